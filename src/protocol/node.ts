@@ -119,7 +119,7 @@ export class Node {
   #persistAsked: Stamp;
 
   /**
-   * Starts a node. A voter starts in recovery, which ends at once for the founder of a mesh.
+   * Starts a node. A voter starts in recovery, which a founder ends at once, or at `open`.
    *
    * @param slots only for `restore`
    */
@@ -307,6 +307,11 @@ export class Node {
     return { type: 'carry', locks: this.#coordinator.heldLocks(), serial: this.#records.serial };
   }
 
+  /** @internal The peers that have sent their locks to this founder, until it opens (13.17). */
+  get gathered(): readonly PeerId[] {
+    return this.#roles.recovery?.gathered ?? [];
+  }
+
   /** @internal Whether this voter keeps a round of that peer. */
   hasEntriesOf(peer: PeerId): boolean {
     return this.#voter.sessions.withEntries().some((sender) => sender.peer === peer);
@@ -365,6 +370,12 @@ export class Node {
       case 'carry':
         this.#records.serial = input.serial;
         return this.#coordinator.claims.carry(input.locks);
+      case 'open':
+        this.#clock.merge(input.clock);
+        this.#records.expect(input.survivors);
+        return this.#roles.endRecovery();
+      case 'survivor-ended':
+        return this.#records.onSurvivorEnded(input.peer);
       case 'options-differ':
         return this.#roles.onOptionsDiffer(input);
       case 'persisted':

@@ -19,7 +19,7 @@ const state = {
 };
 
 function standingAt(now: number): Standing {
-  const flags = { hasQuorum: false, holdsLocks: false, isHidden: false };
+  const flags = { hasQuorum: false, holdsLocks: false, isHidden: false, gathered: [] };
   const links = { linked: new Set<string>(), linkedIds: new Set<string>() };
   return {
     now,

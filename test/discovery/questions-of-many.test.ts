@@ -23,6 +23,7 @@ function pairsAfter(later: DiscoveryInput): number {
     ...{
       hasQuorum: false,
       holdsLocks: false,
+      gathered: [],
       isHidden: false,
       phase: 'open',
       linkedIds: new Set<string>(),

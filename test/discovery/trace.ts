@@ -11,12 +11,14 @@
  *     cut a · mend a                      a cut peer is silent for all others
  *     pause a 60000 · hold a · release a  a holds a lock, or ends it
  *     extra a6                            a6 is a second address of a
- *     start a portless · start a old      a has no address; a does not report its last quorum
+ *     start a portless · start a old      a has no address; a reports like an older version
  *     start a advertise=b · start a two   a names the address of b; a has the addresses a and a6
  *     start a dns · start a foreign       a has a name as its source; a also refuses other sources
  *     fail a [no] · lookups a             a's look-ups fail; prints their times, and a's address
  *     unlink a · relink a                 a's socket file is deleted, and refuses; or it is back
  *     leave a · successor a               a's work has ended; prints what it knows of a successor
+ *     nolinks a [no]                      a answers questions, but cannot link
+ *     note a · late a b                   keeps the report of a; b reads that report only now
  *     mute x                              a question to x gets no result yet
  *     run 1000 · questions                the latter prints who has asked whom since its last use
  */
@@ -48,6 +50,11 @@ interface Peer {
   isHidden?: boolean;
   isCut: boolean;
   holdsLocks: boolean;
+  /** Whether it has made its mesh, and not opened it. */
+  gathers?: boolean;
+  hasNoLinks?: boolean;
+  /** Its report at the command `note`. */
+  noted?: Report;
   wakesAt: number;
   shown: string;
 }
@@ -96,6 +103,9 @@ class Player {
     else if (command === 'unlink' || command === 'relink') set({ refuses: command === 'unlink' });
     else if (command === 'lookups') this.#printLookUps(id);
     else if (command === 'leave') set({ isLeaving: true });
+    else if (command === 'nolinks') set({ hasNoLinks: more !== 'no' });
+    else if (command === 'note') set({ noted: this.#reportOf(this.#peer(id)) });
+    else if (command === 'late') this.#readLate(this.#peer(id), this.#peer(more));
     else if (command === 'mute') this.#mute = id;
     else if (command === 'successor') return [`${this.#peers.get(id)?.discovery.successor}`];
     else if (command === 'crash') this.#peers.delete(id);
@@ -116,6 +126,17 @@ class Player {
       this.#questions.clear();
     }
     return this.#lines;
+  }
+
+  #peer(id: string): Peer {
+    const peer = this.#peers.get(id);
+    if (peer === undefined) throw new Error(`Unknown peer: ${id}`);
+    return peer;
+  }
+
+  #readLate({ id, noted }: Peer, reader: Peer): void {
+    if (noted === undefined) throw new Error(`Write "note ${id}" first`);
+    this.#tell(reader, { type: 'asked', report: noted });
   }
 
   #start(id: string, clock: number, marks: readonly string[]): void {
@@ -171,18 +192,27 @@ class Player {
   #move(peer: Peer, output: DiscoveryOutput): void {
     if (output.type === 'list' || output.type === 'ask') return;
     if (output.type === 'two-meshes') return this.#print(peer, 'reports two meshes');
-    if (peer.holdsLocks)
-      this.#print(peer, `${output.type === 'found' ? 'keeps' : 'loses'} its lock`);
-    peer.holdsLocks &&= output.type === 'found';
+    if (output.type === 'survivor-ended') return this.#print(peer, `does without ${output.peer}`);
+    const keeps = ['gather', 'follow', 'open'].includes(output.type);
+    if (peer.holdsLocks && output.type !== 'open') {
+      this.#print(peer, `${keeps ? 'keeps' : 'loses'} its lock`);
+    }
+    peer.holdsLocks &&= keeps;
+    peer.gathers = output.type === 'gather';
     peer.shown = '';
     if (output.type === 'resign') {
       peer.mesh = null;
       return this.#print(peer, `resigns: ${output.reason}`);
     }
-    peer.mesh = output.type === 'join' ? output.mesh : this.#newMesh(peer);
+    if (output.type !== 'open') peer.mesh = 'mesh' in output ? output.mesh : this.#newMesh(peer);
     peer.clock = Math.max(peer.clock, output.clock);
-    this.#print(peer, `${output.type}s mesh ${peer.mesh.state.origin}, clock ${peer.clock}`);
-    if (output.type === 'found' && output.survivors.length > 0) {
+    const verb = peer.gathers
+      ? 'announces'
+      : output.type === 'follow'
+        ? 'joins'
+        : `${output.type}s`;
+    this.#print(peer, `${verb} mesh ${peer.mesh?.state.origin}, clock ${peer.clock}`);
+    if ('survivors' in output && output.survivors.length > 0) {
       this.#print(peer, `awaits the records of ${output.survivors.join(' ')}`);
     }
   }
@@ -214,7 +244,7 @@ class Player {
 
   #reportOf(peer: Peer): Report {
     const report = peer.discovery.report(this.#standingOf(peer));
-    return peer.isOld ? { ...report, lastQuorum: undefined } : report;
+    return peer.isOld ? { ...report, lastQuorum: undefined, holdsLocks: undefined } : report;
   }
 
   #printLookUps(id: string): void {
@@ -230,11 +260,14 @@ class Player {
   #standingOf(peer: Peer): Standing {
     const { addresses, holdsLocks, isHidden = false, mesh } = peer;
     const linked = [...this.#peers.values()].filter((it) => {
+      if (it !== peer && (it.hasNoLinks || peer.hasNoLinks)) return false;
       return it.mesh?.state.origin === mesh?.state.origin && this.#reaches(peer, it);
     });
-    const hasQuorum = linked.some((it) => it.id === mesh?.state.configuration.voters[0]);
+    const voter = linked.find((it) => it.id === mesh?.state.configuration.voters[0]);
+    const hasQuorum = voter !== undefined && !voter.gathers;
+    const gathered = peer.gathers ? linked.map((it) => peerId(it.id)) : [];
     const times = { now: this.#now, wall: this.#now, clock: stamp(peer.clock) };
-    const own = { addresses, mesh, hasQuorum, holdsLocks, isHidden };
+    const own = { addresses, mesh, hasQuorum, holdsLocks, gathered, isHidden };
     const ids = new Set(linked.map((it) => it.id));
     const phase = peer.isLeaving ? 'leaving' : 'open';
     return { ...times, ...own, phase, linked: ids, linkedIds: ids };

@@ -12,10 +12,11 @@ import type {
 } from '../../protocol/discovery/standing.ts';
 import { assert, unreachable } from '../../protocol/model/assert.ts';
 import { greater, noStamp } from '../../protocol/model/clock.ts';
-import type { PeerId, Stamp } from '../../protocol/model/ids.ts';
+import type { PeerId } from '../../protocol/model/ids.ts';
 import type { DiscoveryStatus } from '../api/status.ts';
 import { isError, messageOf } from '../api/words.ts';
 import type { DiscoveryHooks } from '../driver/core-context.ts';
+import type { Move } from '../driver/driver-supervisor.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import type { Proposals } from '../driver/proposals.ts';
 import { unsettledWarning } from '../events/warnings.ts';
@@ -192,9 +193,12 @@ export class DiscoveryDriver implements DiscoveryHooks {
       this.#doChores();
       this.#context.source.stayListed?.(this.#isVoter, () => this.#wake());
       this.#step({ type: 'wake' });
-      const wasOneZone = this.#roster.isOneZone;
+      const { ids: linked, isOneZone: wasOneZone } = this.#roster;
       this.#roster.review(this.#note(), this.#hasQuorum);
       if (this.#roster.isOneZone && !wasOneZone) this.#log.onOneZone();
+      // The step has not seen the end of that link, and jobs may wait for that peer (rule 14.7).
+      const hasLostLink = this.#roster.ids.size < linked.size;
+      if (hasLostLink && this.#context.settings.platform.carriesLocks) this.onNews();
       // After a new epoch, the loss of the quorum would come up to a second late (change-watch.ts).
       if (this.#reachesVoters && this.#roster.hasLostVoters) this.onQuorum(false);
       this.#alarm.set(Math.min(this.#discovery.wakeAt, this.#roster.wakeAt));
@@ -278,7 +282,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
 
   #perform(output: DiscoveryOutput): void {
     if (this.#state === 'closed') return;
-    const { source } = this.#context;
+    const { core, source } = this.#context;
     switch (output.type) {
       case 'list':
         return void source.list(this.#hasQuorum, this.#stopped.signal).then(
@@ -292,15 +296,25 @@ export class DiscoveryDriver implements DiscoveryHooks {
         return void this.#ask(output.address).catch(this.#peer.onCrash);
       case 'resign':
         this.#log.onResign(output.reason);
-        return this.#moveTo(null, noStamp);
+        return this.#moveTo(null, { clock: noStamp });
       case 'join':
         this.#log.onJoin(output.mesh);
-        return this.#moveTo(output.mesh, output.clock);
+        return this.#moveTo(output.mesh, output);
+      case 'follow':
+        this.#log.onJoin(output.mesh);
+        return this.#moveTo(output.mesh, { clock: output.clock, keepsLocks: true });
       case 'found':
         this.#log.onFound();
+        return this.#moveTo(this.#newMesh(output.address), output);
+      case 'gather':
         // The new mesh has no session of an ended peer, so it needs no proof of an end (13.16).
         source.removeRefusing?.(0);
-        return this.#moveTo(this.#newMesh(output.address), output.clock, output.survivors);
+        return this.#moveTo(this.#newMesh(output.address), { ...output, keepsLocks: true });
+      case 'open':
+        this.#log.onFound();
+        return core.driver.tell(output);
+      case 'survivor-ended':
+        return core.driver.tell(output);
       case 'two-meshes':
         return this.#log.onTwoMeshes(output.since);
       default:
@@ -324,11 +338,12 @@ export class DiscoveryDriver implements DiscoveryHooks {
   }
 
   /** The clock of the new core passes all tokens that this peer has heard of (rule 13.7). */
-  #moveTo(mesh: FoundedMesh | null, clock: Stamp, survivors?: readonly PeerId[]): void {
+  #moveTo(mesh: FoundedMesh | null, move: Move): void {
     const { core } = this.#context;
     if (mesh?.foundedAt !== this.#foundedAt) this.#joinedAt = Infinity;
     this.#foundedAt = mesh?.foundedAt ?? null;
-    core.moveTo(mesh?.state ?? null, greater(clock, core.driver.parts.node.clock), survivors);
+    const clock = greater(move.clock, core.driver.parts.node.clock);
+    core.moveTo(mesh?.state ?? null, { ...move, clock });
     this.onNews();
   }
 
@@ -359,6 +374,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
       hasQuorum: this.#hasQuorum,
       clock: core.driver.parts.node.clock,
       holdsLocks: this.#peer.holdsLocks(),
+      gathered: core.driver.parts.node.gathered,
       linked: this.#roster.addresses,
       linkedIds: this.#roster.ids,
     };

@@ -174,6 +174,7 @@ const isReport = objectOf<SentReport>({
   leaseMs: isLease,
   leads: isFlag,
   isFounding: isFlag,
+  holdsLocks: orAbsent(isFlag),
   wait: orNull(isWait),
   list: orNull(listOf(isAddress)),
 });

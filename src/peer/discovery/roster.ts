@@ -46,6 +46,9 @@ const retestMs = 1_000;
 /** From a failed proposal to the next one. */
 const retryMs = 100;
 
+/** From the proof of an end until the voters have abandoned a target with that peer. */
+const abandonMs = 100;
+
 /** From the listing of a peer to its next look-up. */
 const listingMs = 1_000;
 
@@ -81,6 +84,8 @@ export class Roster {
   #votesSinceMs = Infinity;
   /** Since when too few voters of the target have a link. */
   #blockedAtMs = Infinity;
+  /** When that block ends the quorum of this peer. */
+  #stuckAtMs = Infinity;
 
   /** @param onNews a proposal or a test has ended, so `review` has work */
   constructor(context: DiscoveryContext, proposals: Proposals, onNews: () => void) {
@@ -98,8 +103,7 @@ export class Roster {
   /** A target that may be decided cannot be abandoned (rule 12.12). Only a founding ends that. */
   get isStuck(): boolean {
     const { mesh, runtime } = this.#context;
-    const blockedMs = runtime.monotonic() - this.#blockedAtMs;
-    return mesh.state.target !== null && blockedMs >= mesh.options.leaseMs;
+    return mesh.state.target !== null && runtime.monotonic() >= this.#stuckAtMs;
   }
 
   /** Each voter must say so, because it knows only its own links (rule 13.11). */
@@ -140,7 +144,7 @@ export class Roster {
     this.#address = own.address;
     this.#updatePeers(links);
     this.#updateVotes(links, now);
-    this.wakeAt = this.#retryAt > now ? this.#retryAt : Infinity;
+    this.wakeAt = Math.min(...[this.#retryAt, this.#stuckAtMs].filter((at) => at > now));
     const isVoter = hasQuorum && mesh.voters.includes(own.id);
     this.#reviewFailures(isVoter, now);
     const electorate = isVoter && target === null ? this.#electorate(own, links) : null;
@@ -187,8 +191,15 @@ export class Roster {
     const isThere = (id: PeerId): boolean => id === options.id || this.#linked.has(id);
     const isBlocked = target !== null && target.voters.filter(isThere).length < target.quorum;
     this.#blockedAtMs = isBlocked ? Math.min(this.#blockedAtMs, now) : Infinity;
-    const left = configuration.voters.filter((id) => !isRefusing(links.get(id)));
-    this.hasLostVoters = left.length < configuration.quorum;
+    const isLost = ({ quorum, voters }: MeshOptions): boolean =>
+      voters.filter((id) => !isRefusing(links.get(id))).length < quorum;
+    this.hasLostVoters = isLost(configuration);
+    // A founding costs no lock there. But the voters first get their time to abandon the target
+    // (rule 13.16), because a quorum that returns in a founding ends the carried locks (13.3).
+    const { delayMs, platform } = this.#context.settings;
+    const isFutile = platform.carriesLocks && target !== null && isLost(target);
+    const waitMs = Math.min(mesh.options.leaseMs, isFutile ? delayMs + abandonMs : Infinity);
+    this.#stuckAtMs = this.#blockedAtMs + waitMs;
   }
 
   /** A peer that has failed the test of its url may only be busy, so it is tested again (13.10). */

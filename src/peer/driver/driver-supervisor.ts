@@ -29,6 +29,18 @@ import { DurableState } from './durable-state.ts';
 /** More than a hybrid clock can advance, by new tokens alone, before the end of a turn. */
 const turnMs = 60_000;
 
+/** What a peer brings to its next mesh. */
+export interface Move {
+  /** Where the hybrid clock of the new core starts at least. */
+  readonly clock: Stamp;
+  /** Only for a mesh whose founder gathers the locks (rule 13.17). */
+  readonly keepsLocks?: boolean;
+  /** The peers that may bring records to a founder. */
+  readonly survivors?: readonly PeerId[];
+}
+
+type Restart = Partial<DriverStart> & Pick<Move, 'keepsLocks'>;
+
 export class DriverSupervisor {
   readonly #context: CoreContext;
   driver: Driver;
@@ -68,16 +80,17 @@ export class DriverSupervisor {
     return this.#closing;
   }
 
-  /**
-   * Replaces the core with one in this mesh, or in none. The new core is a member, or the founder.
-   *
-   * @param clock where the hybrid clock of the new core starts at least
-   * @param survivors the peers that may bring records to a founder
-   */
-  moveTo(state: MeshState | null, clock: Stamp, survivors: readonly PeerId[] = []): void {
+  /** Replaces the core with one in this mesh, or in none. It is a member, or the founder. */
+  moveTo(state: MeshState | null, { clock, keepsLocks = false, survivors = [] }: Move): void {
     const isFounder = state?.configuration.voters.includes(this.#context.options.id) ?? false;
     const kept = state === null ? undefined : { state, promised: 0, isBound: false };
-    this.#restart(this.driver.incarnation, null, { kept, entry: { clock, isFounder, survivors } });
+    const entry = {
+      clock,
+      isFounder,
+      survivors,
+      ...(isFounder && keepsLocks && { gathers: true }),
+    };
+    this.#restart(this.driver.incarnation, null, { kept, entry, keepsLocks });
     // A founder must report its quorum before it answers another founder (rule 13.4).
     this.driver.tell({ type: 'wake' });
   }
@@ -135,11 +148,11 @@ export class DriverSupervisor {
     });
   }
 
-  #restart(newest: Incarnation, warning: PeerWarning | null, start?: Partial<DriverStart>): void {
+  #restart(newest: Incarnation, warning: PeerWarning | null, start?: Restart): void {
     if (this.#closing !== undefined) return;
     const old = this.driver;
     if (warning !== null) this.#context.warner.warn(warning);
-    const keepsLocks = start?.entry?.isFounder === true;
+    const keepsLocks = start?.keepsLocks === true;
     this.#context.onRestarting(keepsLocks);
     // The last step of the old core reports the locks that are no longer valid.
     old.close();

@@ -225,7 +225,7 @@ export class Driver implements WatchedCore {
     node: Pick<
       Node,
       | ('tables' | 'awaited' | 'kept' | 'clock' | 'records' | 'hasOldPeer' | 'wishView')
-      | ('carry' | 'hasEntriesOf' | 'voters')
+      | ('carry' | 'gathered' | 'hasEntriesOf' | 'voters')
     >;
     links: Pick<Connections, 'toReporter' | 'write' | 'send'>;
   } {

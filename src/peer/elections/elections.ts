@@ -95,7 +95,7 @@ export class Elections {
     for (const [name, observed] of this.#byName) {
       const { current: kept, floor } = observed;
       this.#context.core.driver.tell({ type: 'observe', name, floor: stamp(floor) });
-      // A founder reports its own term within that call, unless the term has just ended.
+      // The core reports a carried term within that call, unless the term has just ended.
       if (kept !== null && observed.current === kept) this.onLeader(name, null);
     }
   }

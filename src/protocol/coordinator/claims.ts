@@ -145,13 +145,13 @@ export class Claims {
   /** Holds the locks of the last core again, with their tokens. None is cached (rule 13.17). */
   carry(locks: readonly CarriedLock[]): void {
     const { at, options } = this.#context;
-    assert(options.discovery?.isFounder === true && this.size === 0, 'a new founder carries locks');
+    assert(options.discovery !== undefined && this.size === 0, 'a new core carries locks');
     const fixed = { type: 'acquire', patience: 'wait', timeoutMs: Infinity, lingerMs: 0 } as const;
-    for (const { isWatched, maxHoldUntil, token, ...lock } of locks) {
+    for (const { isWatched, maxHoldUntil, token, validUntil = Infinity, ...lock } of locks) {
       const maxHoldMs = Math.max(0, maxHoldUntil - at.now);
       const claim = this.#create({ ...fixed, ...lock, maxHoldMs }, this.#rounds.reserveNumber());
       this.#queues.add(claim);
-      claim.round = this.#rounds.carry(claim, token);
+      claim.round = this.#rounds.carry(claim, token, validUntil - at.now);
       claim.state = 'held';
       this.#queues.rank(claim);
       if (isWatched) this.watchContended(lock.claim);

@@ -88,11 +88,20 @@ export class Coordinator {
         this.claims.beginBatches(Infinity);
         return this.#queries.ask(call);
       case 'observe':
-        return this.leaders.observe(call.name, call.floor);
+        return this.#observe(call.name, call.floor);
       case 'unobserve':
         return this.leaders.unobserve(call.name);
       default:
         return unreachable(call);
+    }
+  }
+
+  #observe(name: string, floor: Stamp): void {
+    this.leaders.observe(name, floor);
+    if (!this.rounds.leases.isKeeping) return;
+    // No voter may know of a carried term yet, but its leader must see no gap (rule 13.17).
+    for (const { resources, round, state } of this.claims.all()) {
+      if (state === 'held' && round && resources[0]?.name === name) this.leaders.onOwnRound(round);
     }
   }
 
@@ -343,6 +352,7 @@ export class Coordinator {
         token: grantedToken(round),
         value: request.value,
         maxHoldUntil: later(now, round.phase.maxHoldUntil - lease),
+        validUntil: later(now, this.rounds.leases.validUntil(round) - lease),
         isWatched: contended === 'watched',
       };
     });

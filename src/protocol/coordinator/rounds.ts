@@ -121,12 +121,13 @@ export class Rounds {
     return round;
   }
 
-  /** Begins a round that is committed already. Its votes make it valid (rule 13.17). */
-  carry(claim: Claim, token: Stamp): Round {
+  /** Begins a round that is committed already. Only votes extend its deadline (rule 13.17). */
+  carry(claim: Claim, token: Stamp, validForMs: number): Round {
     const round = this.#create(claim, token, 1);
     round.given = 1;
     round.phase = this.#committed(round);
-    if (round.maxHoldMs !== Infinity) this.#maxHolds.add(round.phase.maxHoldUntil, round);
+    this.leases.keepCarried(round, validForMs, this.#context.at.lease);
+    this.#scheduleLoss(round);
     this.prepare(round);
     return round;
   }

@@ -35,7 +35,7 @@ export class VoteLeases {
   /** The deadlines that held rounds had before the latest state. Nothing extends them (12.5). */
   readonly #kept = new Map<RoundNumber, number>();
   /** The values in `#kept`, each once. */
-  #keptLimits: readonly number[] = [];
+  #keptLimits: number[] = [];
   /** Reused, because each read of `lock.held` sorts limits. */
   readonly #limits: number[] = [];
 
@@ -55,6 +55,13 @@ export class VoteLeases {
       if (isCommitted(round)) this.#kept.set(round.number, this.#byVotesOrKept(round));
     }
     this.#keptLimits = [...new Set(this.#kept.values())];
+  }
+
+  /** The founder may have a shorter lease, and its session must outlast this deadline (13.17). */
+  keepCarried({ number }: Round, validForMs: number, now: number): void {
+    const until = now + Math.min(validForMs, this.#countMs);
+    this.#kept.set(number, until);
+    if (!this.#keptLimits.includes(until)) this.#keptLimits.push(until);
   }
 
   /** Drops a kept deadline once the votes are as good, or are fresh (rule 12.6). */

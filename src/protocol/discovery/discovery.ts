@@ -28,6 +28,7 @@ import {
   type Wait,
 } from './report.ts';
 import type { DiscoveryInput, DiscoveryOptions, DiscoveryOutput, Standing } from './standing.ts';
+import { Survivors } from './survivors.ts';
 
 export class Discovery {
   readonly contacts: Contacts = new Contacts();
@@ -41,6 +42,8 @@ export class Discovery {
   readonly #membership: Membership;
   readonly #lookUps = new LookUps();
   #founding: Founding;
+  /** Of the mesh that this peer has opened in a folder. */
+  #survivors = new Survivors();
   readonly #createdAt: number;
   /** The peer at the latest step, after that step's outputs. */
   #own: Standing;
@@ -71,7 +74,7 @@ export class Discovery {
     this.#own = {
       ...{ now, wall: options.startedAt, addresses: [], mesh: null, clock: noStamp },
       ...{ isHidden: false, hasQuorum: false, holdsLocks: false, phase: 'open' },
-      ...{ linked: new Set(), linkedIds: new Set() },
+      ...{ linked: new Set(), linkedIds: new Set(), gathered: [] },
     };
   }
 
@@ -138,9 +141,9 @@ export class Discovery {
       // A peer that never had a quorum or a vote knows no token.
       clock: meshLeaseMs > 0 ? own.clock : noStamp,
       leaseMs: Math.max(leaseMs, meshLeaseMs),
-      // A busy holder may have no list yet. A younger founder would wait for its locks (13.17).
-      leads: this.#leads || (platform.carriesLocks && own.holdsLocks && !hasQuorum),
+      leads: this.#leads,
       isFounding: this.#founding.isAnnounced,
+      ...(platform.carriesLocks && { holdsLocks: own.holdsLocks }),
       wait: this.wait,
       list: hasList ? this.contacts.list : [],
     };
@@ -172,7 +175,11 @@ export class Discovery {
     const since = contact.result?.kind === result.kind ? contact.result.since : contact.askedAt;
     // The address may have left the list since the question.
     if (question.wasListed && this.#founding.isDisturbedBy(contact, result)) this.#restartWait();
+    if (this.#founding.isDesertedBy(contact, result)) this.#restartWait();
     this.#founding.onResult(contact, question, result);
+    for (const peer of this.#survivors.takeEnded(contact.address, result)) {
+      this.#outputs.push({ type: 'survivor-ended', peer });
+    }
     // That peer may grant the same locks, so its address must not pass as vacant (rule 13.3).
     if (showsOtherOptions(result)) this.contacts.listExtra(contact, this.#own.now);
     contact.question = null;
@@ -198,7 +205,8 @@ export class Discovery {
       this.#restartForPastQuorum(report);
       this.#founding.hear(report, address);
     }
-    this.#move(this.#membership.hear(report, this.#own));
+    // Two founders must not join each other. The second in line withdraws first (rule 13.17).
+    if (!this.#founding.isAnnounced) this.#move(this.#membership.hear(report, this.#own));
   }
 
   /** A quorum can come, move a vote, and go between two questions (rule 13.5). */
@@ -314,11 +322,11 @@ export class Discovery {
 
   /** Takes the next step of a founding. @returns what it waits for; `null` once the mesh opens */
   #tryToFound(contacts: readonly Contact[]): Wait | null {
-    const { holdsLocks, now } = this.#own;
+    const { gathered, holdsLocks, now } = this.#own;
     const leaseMs = Math.max(this.#options.leaseMs, this.#meshLeaseMs);
     const { listSerial } = this.#lookUps;
     const [serial, { stopped }] = [this.#serial, this.contacts];
-    const survey = { contacts, holdsLocks, leaseMs, listSerial, now, serial, stopped };
+    const survey = { contacts, gathered, holdsLocks, leaseMs, listSerial, now, serial, stopped };
     const silence = this.#founding.silenceIn(survey);
     if (silence !== null) this.#restartWait();
     else this.#founding.tryToBegin(survey);
@@ -338,8 +346,10 @@ export class Discovery {
         this.wakeAt = Math.min(this.wakeAt, progress.until);
         return progress.wait;
       case 'announce':
-        // A holder stays in its old mesh, where its locks are still valid (rule 13.17).
-        if (!holdsLocks) this.#move(this.#membership.resign(this.#own, 'founding'));
+        if (this.#options.platform.carriesLocks) {
+          this.#membership.leave(this.#own);
+          this.#move([{ type: 'gather', address, clock: progress.clock }]);
+        } else this.#move(this.#membership.resign(this.#own, 'founding'));
         return this.#tryToFound(contacts);
       case 'list':
         // After a failure, the next look-up comes at its usual time.
@@ -347,7 +357,10 @@ export class Discovery {
         return this.#lookUps.fault ?? { code: 'asking' };
       case 'open': {
         const { clock, survivors } = progress;
-        this.#move([{ type: 'found', address, clock, survivors }]);
+        if (this.#options.platform.carriesLocks) {
+          this.#survivors = survivors;
+          this.#outputs.push({ type: 'open', clock, survivors: survivors.ids });
+        } else this.#move([{ type: 'found', address, clock, survivors: survivors.ids }]);
         // All peers hear of the new mesh at once.
         for (const contact of contacts) contact.askedAt = now - pollMs;
         return null;
@@ -403,8 +416,12 @@ export class Discovery {
       if ((result?.serial ?? 0) <= this.#leavingSerial) return askedAt;
       if (contact.report !== null) return askedAt + quickPollMs;
     }
-    if (!founding.isAnnounced || founding.hasResigned(contact)) return askedAt + this.#pollMs;
-    return askedAt + (founding.isCurrent(contact) ? quickPollMs : 0);
+    // Jobs wait for the records of an unlinked survivor, until its address refuses (rule 14.7).
+    if (this.#own.hasQuorum && this.#survivors.isAt(contact.address)) return askedAt + quickPollMs;
+    if (!founding.isAnnounced) return askedAt + this.#pollMs;
+    if (founding.needsAnswerOf(contact)) return askedAt;
+    const hasResigned = founding.hasResigned(contact, this.#own.gathered);
+    return askedAt + (hasResigned ? this.#pollMs : quickPollMs);
   }
 
   #lookUpList(): void {
@@ -418,8 +435,11 @@ export class Discovery {
     for (const output of outputs) {
       this.#outputs.push(output);
       if (output.type === 'two-meshes') continue;
-      const mesh = output.type === 'join' ? output.mesh : null;
-      this.#own = { ...this.#own, mesh, hasQuorum: false, holdsLocks: false };
+      const mesh = 'mesh' in output ? output.mesh : null;
+      const carries = output.type === 'gather' || output.type === 'follow';
+      const holdsLocks = carries && this.#own.holdsLocks;
+      this.#own = { ...this.#own, mesh, hasQuorum: false, holdsLocks, gathered: [] };
+      this.#survivors = new Survivors();
     }
   }
 

@@ -17,19 +17,23 @@
  * 4. `#tryToOpen` waits until all have resigned, and then for the lease of any unlisted holder.
  *    The new mesh starts above the clocks of all these peers, so tokens go on rising.
  *
+ * In a folder, all holders are listed. So the announcement names the new mesh, and each peer joins
+ * it with its locks instead of resigning. The founder opens once it has them all (rule 13.17).
+ *
  * Questions and look-ups have serial numbers. They show which answers were asked for after a step.
  */
 
 import { greater, noStamp } from '../model/clock.ts';
 import type { PeerId, Stamp } from '../model/ids.ts';
 import { type Contact, isListed, type Question } from './contacts.ts';
-import { byPlaceInLine, type Report, type Result, type Wait } from './report.ts';
+import { byPlaceInLine, type Report, type Result, showsEnd, type Wait } from './report.ts';
 import type { DiscoveryOptions } from './standing.ts';
+import { Survivors } from './survivors.ts';
 
 interface Announcement {
   /** Since when no peer has reported a mesh; `null` while one does. */
   resignedAt: number | null;
-  /** The last list must come from a later look-up; `null` until all else is done. */
+  /** The last list, and a folder's last answers, must be later; `null` until all else is done. */
   doneSerial: number | null;
 }
 
@@ -44,14 +48,16 @@ export interface Survey {
   readonly contacts: readonly Contact[];
   readonly stopped: readonly string[];
   readonly holdsLocks: boolean;
+  readonly gathered: readonly PeerId[];
   readonly leaseMs: number;
 }
 
 export type Progress =
   | { readonly step: 'wait'; readonly wait: Wait; readonly until: number }
-  | { readonly step: 'announce' | 'list' }
+  | { readonly step: 'announce'; readonly clock: Stamp }
+  | { readonly step: 'list' }
   /** With what the new mesh takes over from the earlier ones. */
-  | { readonly step: 'open'; readonly clock: Stamp; readonly survivors: readonly PeerId[] };
+  | { readonly step: 'open'; readonly clock: Stamp; readonly survivors: Survivors };
 
 const asking: Progress = { step: 'wait', wait: { code: 'asking' }, until: Infinity };
 
@@ -71,8 +77,7 @@ export class Founding {
    * restarts nothing, and a mesh can form beside new instances that crash or pause (rule 13.6).
    */
   readonly #clear = new Map<string, 'refused' | 'followed'>();
-  /** The peers that may bring records, with their addresses. Some have none. */
-  readonly #survivors = new Map<PeerId, string | null>();
+  readonly #survivors = new Survivors();
   #clock: Stamp = noStamp;
   #leaseMs = 0;
 
@@ -103,11 +108,26 @@ export class Founding {
     return result !== null && result.serial > this.#sinceSerial;
   }
 
-  /** Whether the contact is clear, or showed no mesh at a question after the announcement. */
-  hasResigned(contact: Contact): boolean {
+  /** Whether the contact is clear, or showed no old mesh at a question after the announcement. */
+  hasResigned(contact: Contact, gathered: readonly PeerId[]): boolean {
     const { result } = contact;
     if (this.isClear(contact)) return true;
-    return this.isCurrent(contact) && (result?.kind !== 'answers' || result.report.mesh === null);
+    if (!this.isCurrent(contact)) return false;
+    if (result?.kind !== 'answers' || result.report.mesh === null) return true;
+    const { holdsLocks, id } = result.report;
+    // A vote must not come before the committed rounds of a holder (rule 13.17).
+    return hasJoined(result) && (!holdsLocks || gathered.includes(id));
+  }
+
+  /** Whether a question to the contact can take an announced founding further at once. */
+  needsAnswerOf(contact: Contact): boolean {
+    if (!this.isCurrent(contact)) return !this.isClear(contact);
+    return mustJoin(contact.result) || this.#lacksLastAnswer(contact);
+  }
+
+  /** A peer that has read the announcement, and is in another mesh, needs a new one (13.17). */
+  isDesertedBy(contact: Contact, next: Result): boolean {
+    return this.isAnnounced && this.isCurrent(contact) && mustJoin(next);
   }
 
   /** Whether the peer there may have passed a vote to an unlisted instance (rule 13.5). */
@@ -122,10 +142,7 @@ export class Founding {
 
   /** `hear` must follow for an answer. */
   onResult({ address }: Contact, { serial, wasListed }: Question, result: Result): void {
-    // The new mesh would wait a lease for the records of a peer that has ended.
-    for (const [id, at] of this.#survivors) {
-      if (at === address && wasListed && showsEnd(result, id)) this.#survivors.delete(id);
-    }
+    if (wasListed) this.#survivors.takeEnded(address, result);
     if (!this.#options.platform.clearsAddresses) return;
     // After an earlier question, a process there may have got a vote before the wait began.
     if (this.#begun === null || serial <= this.#begun.serial || result.kind === 'silent') return;
@@ -145,7 +162,7 @@ export class Founding {
     this.#clock = greater(this.#clock, clock);
     this.#leaseMs = Math.max(this.#leaseMs, leaseMs);
     // Only a peer that has had a quorum or a vote reports its clock.
-    if (clock !== noStamp) this.#survivors.set(id, address);
+    if (clock !== noStamp) this.#survivors.add(id, address);
     // A peer with a mesh may have a vote, or get one (rule 13.6).
     if (mesh !== null && address !== null) this.#clear.delete(address);
     // It may also have renewed the lock of an unlisted holder, so the lease begins again.
@@ -191,12 +208,12 @@ export class Founding {
     if (mustWait) return waitUntil('old-locks', now + leaseMs, now);
     this.#sinceSerial = serial;
     this.#announcement = { resignedAt: null, doneSerial: null };
-    return { step: 'announce' };
+    return { step: 'announce', clock: this.#clock };
   }
 
   #tryToOpen(announcement: Announcement, survey: Survey): Progress {
-    const { contacts, now } = survey;
-    const haveResigned = contacts.every((it) => this.hasResigned(it));
+    const { contacts, gathered, now } = survey;
+    const haveResigned = contacts.every((it) => this.hasResigned(it, gathered));
     if (haveResigned) announcement.resignedAt ??= now;
     // An address may enter the list during the lease. It must answer too.
     const objection =
@@ -208,8 +225,18 @@ export class Founding {
     // A peer that has ended may have given its vote to a peer that the last list lacks.
     announcement.doneSerial ??= survey.serial;
     if (survey.listSerial <= announcement.doneSerial) return { step: 'list' };
+    if (contacts.some((it) => this.#lacksLastAnswer(it))) return asking;
     this.#announcement = null;
-    return { step: 'open', clock: this.#clock, survivors: [...this.#survivors.keys()] };
+    return { step: 'open', clock: this.#clock, survivors: this.#survivors };
+  }
+
+  /**
+   * A late report may have led a peer back to voters that had not left yet. Without the wait of a
+   * lease, only an answer from after the last voter has left shows that it got no lock (13.17).
+   */
+  #lacksLastAnswer({ result }: Contact): boolean {
+    if (!this.#options.platform.carriesLocks || result?.kind !== 'answers') return false;
+    return result.serial <= (this.#announcement?.doneSerial ?? 0);
   }
 
   #watched(contacts: readonly Contact[], now: number): readonly Contact[] {
@@ -246,8 +273,15 @@ export class Founding {
   }
 }
 
-function showsEnd(result: Result, of: PeerId): boolean {
-  return result.kind === 'answers' ? result.report.id !== of : result.kind === 'refuses';
+/** Whether the peer is in the mesh that the question has announced. */
+function hasJoined({ question, report }: Extract<Result, { kind: 'answers' }>): boolean {
+  return report.mesh?.state.origin === question.mesh?.state.origin;
+}
+
+/** A peer answers before it reads the question. So its first answer has its old mesh. */
+function mustJoin(result: Result | null): boolean {
+  if (result?.kind !== 'answers' || result.report.holdsLocks === undefined) return false;
+  return result.report.mesh !== null && !hasJoined(result);
 }
 
 function waitUntil(code: 'discovery-delay' | 'old-locks', until: number, now: number): Progress {

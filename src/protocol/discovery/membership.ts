@@ -1,4 +1,4 @@
-/** Decides when a peer leaves its mesh, and which mesh it joins (rules 13.1, 13.3, 13.7, 13.9). */
+/** Decides when a peer leaves its mesh, and which mesh it joins (rules 13.1, 13.3, 13.7, 13.17). */
 
 import { compareStates, type MeshState } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
@@ -18,7 +18,16 @@ export class Membership {
   }
 
   /** What the peer must do about the report of another peer. */
-  hear({ clock, hasQuorum, isFounding, mesh }: Report, own: Standing): DiscoveryOutput[] {
+  hear(report: Report, own: Standing): DiscoveryOutput[] {
+    const { clock, hasQuorum, isFounding, mesh } = report;
+    // An older founder reports its old mesh, and would not wait for a carried lock (rule 13.17).
+    const gathers = isFounding && report.holdsLocks !== undefined;
+    if (gathers && mesh !== null && !own.hasQuorum) {
+      const { origin } = mesh.state;
+      if (own.mesh?.state.origin === origin) return [];
+      // After a return, the founder would take the SETTLED of the earlier core for that of this one.
+      if (!this.#left.has(origin)) return this.#join({ type: 'follow', mesh, clock }, own);
+    }
     // A holder keeps its locks until their deadlines. The founder waits for that (rule 13.7).
     const isFree = !own.hasQuorum && !own.holdsLocks;
     if (isFounding && isFree) return this.resign(own, 'founding');
@@ -39,21 +48,24 @@ export class Membership {
 
   resign(own: Standing, reason: ResignReason): DiscoveryOutput[] {
     if (own.mesh === null) return [];
-    this.#remember(own.mesh.state);
+    this.leave(own);
     return [{ type: 'resign', reason }];
   }
 
   /** A new core has forgotten all votes and promises, so it may only be a member (rule 13.1). */
-  #join(join: Extract<DiscoveryOutput, { type: 'join' }>, own: Standing): DiscoveryOutput[] {
+  #join(join: Extract<DiscoveryOutput, { mesh: FoundedMesh }>, own: Standing): DiscoveryOutput[] {
     const { state } = join.mesh;
     if (votersIn(state).includes(this.#id)) return [];
     // From an older state, it could go on to the state in which it has voted.
     if (compareStates(state, this.#left.get(state.origin) ?? state) < 0) return [];
-    if (own.mesh !== null) this.#remember(own.mesh.state);
+    this.leave(own);
     return [join];
   }
 
-  #remember(state: MeshState): void {
+  /** Notes that the peer leaves its mesh. */
+  leave({ mesh }: Standing): void {
+    if (mesh === null) return;
+    const { state } = mesh;
     this.#left.delete(state.origin);
     this.#left.set(state.origin, state);
     const [oldest = 0] = this.#left.keys();

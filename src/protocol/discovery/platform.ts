@@ -20,7 +20,7 @@ export interface Platform {
   readonly replacesPausedPeers: boolean;
   /** Whether a founder may stop watching an address that cannot have a vote (rule 13.6). */
   readonly clearsAddresses: boolean;
-  /** Whether a founder takes its valid locks into the new mesh (rule 13.17). */
+  /** Whether all peers take their valid locks into a new mesh (rule 13.17). */
   readonly carriesLocks: boolean;
   /** Whether peers send each other their lists, because a list may be truncated (rule 13.3). */
   readonly sharesLists: boolean;
@@ -63,7 +63,7 @@ export const folder: Platform = {
   sharesLists: false,
   // A deleted socket file may return. And a wait of 250 ms needs no such shortcut.
   clearsAddresses: false,
-  // The founder waits for no lease, so the mesh opens while those locks are valid.
+  // The founder knows all holders, so it can gather their locks instead of waiting for a lease.
   carriesLocks: true,
   // A third instance must not wait a lease to be ready.
   probationLeases: 0,

@@ -60,6 +60,8 @@ export interface Report extends Instance {
   readonly leads: boolean;
   /** Whether it has announced a founding (rule 13.4). */
   readonly isFounding: boolean;
+  /** Only from a peer that carries its locks. If it founds, `mesh` is the new mesh (13.17). */
+  readonly holdsLocks?: boolean | undefined;
   readonly wait: Wait | null;
   /** Its latest answer from discovery, while it has no quorum (rule 13.3). */
   readonly list: readonly string[];
@@ -98,6 +100,11 @@ export type Result =
   | { readonly kind: 'refuses' }
   /** `cause` is the code of the fault, such as `timeout` or `secret`. */
   | { readonly kind: 'silent'; readonly detail: string; readonly cause?: string | undefined };
+
+/** Whether that peer has left the address. */
+export function showsEnd(result: Result, of: PeerId): boolean {
+  return result.kind === 'answers' ? result.report.id !== of : result.kind === 'refuses';
+}
 
 /** Whether a peer runs there, but the two cannot share a mesh. */
 export function showsOtherOptions(result: Result): boolean {

@@ -1,6 +1,7 @@
 /** The inputs and outputs of `Discovery`, and what each step knows of its own peer. */
 
 import type { PeerId, Stamp } from '../model/ids.ts';
+import type { Open, SurvivorEnded } from '../model/input.ts';
 import type { Platform } from './platform.ts';
 import type { FoundedMesh, Note, Report, Result } from './report.ts';
 
@@ -33,6 +34,8 @@ export interface Standing {
   /** The hybrid clock of its core. */
   readonly clock: Stamp;
   readonly holdsLocks: boolean;
+  /** The peers that have sent their locks to this founder, until it opens (rule 13.17). */
+  readonly gathered: readonly PeerId[];
   /** The addresses of the linked peers. */
   readonly linked: ReadonlySet<string>;
   readonly linkedIds: ReadonlySet<string>;
@@ -60,12 +63,15 @@ export type DiscoveryInput =
   /** Another peer has asked. Its answer is the report from before this step. */
   | { readonly type: 'asked'; readonly report: Report };
 
-/** `resign`, `join` and `found` replace the core. Only `found` keeps its locks (rule 13.17). */
+/**
+ * `resign`, `join` and `found` replace the core, and end its locks. In a folder, `gather` and `open`
+ * stand for `found`, and `follow` joins between the two. These keep the locks (rule 13.17).
+ */
 export type DiscoveryOutput =
   | { readonly type: 'list' }
   | { readonly type: 'ask'; readonly address: string }
   | { readonly type: 'resign'; readonly reason: ResignReason }
-  | { readonly type: 'join'; readonly mesh: FoundedMesh; readonly clock: Stamp }
+  | { readonly type: 'join' | 'follow'; readonly mesh: FoundedMesh; readonly clock: Stamp }
   /** `survivors` have been in an earlier mesh, and may bring its records (rule 14.7). */
   | {
       readonly type: 'found';
@@ -73,4 +79,7 @@ export type DiscoveryOutput =
       readonly clock: Stamp;
       readonly survivors: readonly PeerId[];
     }
+  | { readonly type: 'gather'; readonly address: string; readonly clock: Stamp }
+  | Open
+  | SurvivorEnded
   | { readonly type: 'two-meshes'; readonly since: number };

@@ -113,7 +113,7 @@ export interface PeekRecord {
 
 export type RecordCall = ReadRecord | PeekRecord | WriteRecord | InheritRecords;
 
-/** The first input of a founder: the locks that the last node of its process held (rule 13.17). */
+/** The first input of a node: the locks that the last node of its process held (rule 13.17). */
 export interface Carry {
   readonly type: 'carry';
   readonly locks: readonly CarriedLock[];
@@ -121,10 +121,27 @@ export interface Carry {
   readonly serial: number;
 }
 
+/** A founder that gathers has the locks of all peers, and begins to vote (rule 13.17). */
+export interface Open {
+  readonly type: 'open';
+  /** At least every token of the earlier meshes. */
+  readonly clock: Stamp;
+  /** The peers of earlier meshes, which may bring records (rule 14.7). */
+  readonly survivors: readonly PeerId[];
+}
+
+/** The address of a survivor refuses, so it brings no records. Its locks stay (rule 14.7). */
+export interface SurvivorEnded {
+  readonly type: 'survivor-ended';
+  readonly peer: PeerId;
+}
+
 export interface CarriedLock extends Pick<Acquire, 'claim' | 'resources' | 'value'> {
   readonly token: Stamp;
   /** By the monotonic clock; Infinity for no limit. */
   readonly maxHoldUntil: TimeMs;
+  /** Its deadline in the last core, by the monotonic clock. A trace of 0.2.0 has none. */
+  readonly validUntil?: TimeMs;
   /** Whether the holder still waits for the output `wanted`. */
   readonly isWatched: boolean;
 }
@@ -228,6 +245,8 @@ export type Input =
   | LinkDown
   | PeerEnded
   | Carry
+  | Open
+  | SurvivorEnded
   | OptionsDiffer
   | FrameArrived
   | Flush

@@ -44,6 +44,8 @@ export interface DiscoveryStart {
   readonly clock: Stamp;
   /** Whether this core opens the mesh. It has forgotten no vote, so it needs no recovery. */
   readonly isFounder: boolean;
+  /** For a founder: whether it gathers locks, and votes only after `open` (rule 13.17). */
+  readonly gathers?: boolean;
   /** For a founder: the peers of earlier meshes, which may bring records (rule 14.7). */
   readonly survivors?: readonly PeerId[];
 }

@@ -89,6 +89,14 @@ export class Records {
     for (const slot of call.slots) if (slot.promised <= last) this.table.copy(slot);
   }
 
+  expect(survivors: readonly PeerId[]): void {
+    this.#restoration?.expect(survivors);
+  }
+
+  onSurvivorEnded(peer: PeerId): void {
+    this.#restoration?.onSurvivorEnded(peer);
+  }
+
   onClaimEnded(claim: ClaimId): void {
     if (this.isInUse) this.#requests.drop(claim);
   }

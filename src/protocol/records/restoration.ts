@@ -15,6 +15,7 @@ export type CopyState = 'asked' | 'partial' | 'complete';
 
 export interface RestorationSnapshot {
   readonly copies: readonly (readonly [PeerId, CopyState])[];
+  readonly survivors: readonly PeerId[];
   readonly isSecondRound: boolean;
   readonly waitsForMs: number;
   readonly ageMs: number;
@@ -23,7 +24,7 @@ export interface RestorationSnapshot {
 export class Restoration {
   readonly #parts: RecordParts;
   /** The peers that may bring records of an earlier mesh to its founder. */
-  readonly #survivors: readonly PeerId[];
+  #survivors: readonly PeerId[] = [];
   #copies = new Map<PeerId, CopyState>();
   #isSecondRound = false;
   /** Until when this voter waits for an unlinked peer. Recovery has waited for it already. */
@@ -33,8 +34,16 @@ export class Restoration {
   constructor(parts: RecordParts) {
     this.#parts = parts;
     this.#startedAt = parts.context.at.now;
-    this.#survivors = parts.context.options.discovery?.survivors ?? [];
-    if (this.#survivors.length > 0) this.wait();
+    this.expect(parts.context.options.discovery?.survivors ?? []);
+  }
+
+  expect(survivors: readonly PeerId[]): void {
+    this.#survivors = survivors;
+    if (survivors.length > 0) this.wait();
+  }
+
+  onSurvivorEnded(peer: PeerId): void {
+    this.#survivors = this.#survivors.filter((survivor) => survivor !== peer);
   }
 
   get dueAt(): number {
@@ -96,7 +105,9 @@ export class Restoration {
   #sources(): PeerId[] {
     const { context, oldPeers } = this.#parts;
     const others = context.voters.decidesAlone ? this.#parts.links.recordTakers() : [];
-    const all = new Set([...context.voters.all, ...this.#survivors, ...others]);
+    // A founder has forgotten no write, so it must not wait for a later voter that has ended.
+    const voters = context.options.discovery?.gathers ? [] : context.voters.all;
+    const all = new Set([...voters, ...this.#survivors, ...others]);
     return [...all].filter((peer) => peer !== context.options.id && !oldPeers.has(peer)).sort();
   }
 
@@ -116,13 +127,15 @@ export class Restoration {
     const waitsForMs = Math.max(0, this.#waitsUntil - now);
     return {
       copies: [...this.#copies].sort(),
+      survivors: this.#survivors,
       isSecondRound: this.#isSecondRound,
       waitsForMs,
       ageMs: now - this.#startedAt,
     };
   }
 
-  restore({ ageMs, copies, isSecondRound, waitsForMs }: RestorationSnapshot): void {
+  restore({ ageMs, copies, isSecondRound, survivors, waitsForMs }: RestorationSnapshot): void {
+    this.#survivors = survivors;
     this.#startedAt = this.#parts.context.at.now - ageMs;
     this.#copies = new Map(copies);
     this.#isSecondRound = isSecondRound;

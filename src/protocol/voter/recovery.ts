@@ -2,7 +2,7 @@
  * Decides when a restarted voter may vote again: when no peer counts a vote that it forgot (rules
  * 7.1, 7.3, 7.4). Either every other voter has sent SETTLED, or one lease has passed. Recovery
  * takes longer if the clock was set back (rule 7.6), or if another voter is refused for its mesh
- * options (rule 7.7).
+ * options (rule 7.7). Only discovery ends the recovery of a founder that gathers (rule 13.17).
  */
 
 import { type HybridClock, stampAt } from '../model/clock.ts';
@@ -24,6 +24,8 @@ import type { VoterSet } from '../model/voter-set.ts';
 export interface RecoverySnapshot {
   /** The other voters that have not sent SETTLED; `null` if SETTLED cannot end the recovery. */
   readonly unsettled: readonly PeerId[] | null;
+  /** The peers that have sent SETTLED to a founder that gathers; `null` for any other voter. */
+  readonly gathered: readonly PeerId[] | null;
   readonly endsAt: TimeMs;
   readonly setBack: SetBackSnapshot | null;
   /** The longest lease of this peer, and of all peers that it has refused for their options. */
@@ -68,10 +70,12 @@ export class Recovery {
   }
 
   static start(options: CoreOptions, voters: VoterSet, now: TimeMs): Recovery {
-    const { id, leaseMs, setBackFrom: from } = options;
+    const { discovery, id, leaseMs, setBackFrom: from } = options;
+    const founderMs = discovery?.gathers ? Infinity : 0;
     return new Recovery({
       unsettled: needsLease(options, voters) ? null : voters.all.filter((voter) => voter !== id),
-      endsAt: options.discovery?.isFounder ? now : later(now, leaseMs),
+      gathered: discovery?.gathers ? [] : null,
+      endsAt: later(now, discovery?.isFounder ? founderMs : leaseMs),
       setBack: from === undefined ? null : { from, isCovered: false, received: [], since: null },
       longestLeaseMs: leaseMs,
       rivals: [],
@@ -93,6 +97,10 @@ export class Recovery {
 
   get leaseMs(): number {
     return this.#state.longestLeaseMs;
+  }
+
+  get gathered(): readonly PeerId[] | null {
+    return this.#state.gathered;
   }
 
   get isSettled(): boolean {
@@ -144,6 +152,7 @@ export class Recovery {
   /** `peer` counts no forgotten vote, except for the held claims that it has reported. */
   settle(peer: PeerId): void {
     this.#state.unsettled &&= this.#state.unsettled.filter((voter) => voter !== peer);
+    this.#state.gathered &&= [...new Set(this.#state.gathered).add(peer)];
   }
 
   /** Counts the frame of another voter, if it was sent after the lease (rule 7.6). */

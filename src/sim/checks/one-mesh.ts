@@ -13,6 +13,7 @@ export class OneMesh extends Checker {
   readonly #cores = new Map<CoreView, boolean>();
   /** The cores that were paused, and have taken no step since. Their report is out of date. */
   readonly #stale = new WeakSet<CoreView>();
+  readonly #hadQuorum = new WeakSet<CoreView>();
   #hasTwoOrigins = false;
 
   watch(model: MeshModel): void {
@@ -26,6 +27,7 @@ export class OneMesh extends Checker {
     });
     model.emitted.push((core, output) => {
       if (output.type === 'quorum' && core.origin !== null) this.#cores.set(core, output.present);
+      if (output.type === 'quorum') this.#hadQuorum.add(core);
     });
     model.stepped.push((core) => {
       if (this.#hasTwoOrigins) this.#stale.delete(core);
@@ -54,6 +56,8 @@ export class OneMesh extends Checker {
   #canHold(core: CoreView): boolean {
     if (core.host.machine.isPaused) this.#stale.add(core);
     if (this.#cores.get(core) === true && !this.#stale.has(core)) return true;
+    // Its locks are carried from an earlier mesh. The check `carry` follows them (rule 13.17).
+    if (!this.#hadQuorum.has(core)) return false;
     return [...core.held].some(({ asked }) => core.core.holds(asked.claim));
   }
 }

@@ -220,10 +220,12 @@ export class MeshModel extends ModelEvents implements WorldListener {
     return claim;
   }
 
-  #carry(core: CoreView, { maxHoldUntil, token, ...lock }: CarriedLock): void {
+  #carry(core: CoreView, carried: CarriedLock): void {
+    const { maxHoldUntil, token, validUntil = Infinity, ...lock } = carried;
     const times = { lingerMs: 0, maxHoldMs: maxHoldUntil - core.time.now, timeoutMs: Infinity };
     const claim = this.#ask(core, { type: 'acquire', patience: 'wait', ...lock, ...times }, null);
     this.#hold(claim, token);
+    claim.validForMs = Math.min(validUntil - core.time.now, core.mesh.countMs);
     for (const notify of this.carried) notify(claim, token);
   }
 

@@ -22,7 +22,7 @@ export abstract class ModelEvents {
   /** An application has made a claim. */
   readonly asked: Listeners<[claim: Claim]> = [];
   readonly granted: Listeners<[claim: Claim, output: Granted]> = [];
-  /** A founder holds a claim of its previous core, without a grant (rule 13.17). */
+  /** A core holds a claim of the previous core, without a grant (rule 13.17). */
   readonly carried: Listeners<[claim: Claim, token: Stamp]> = [];
   readonly failed: Listeners<[claim: Claim, output: Failed]> = [];
   readonly lost: Listeners<[claim: Claim, output: Lost]> = [];

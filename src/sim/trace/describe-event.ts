@@ -48,6 +48,8 @@ const kinds: Readonly<Record<Input['type'], EventKind>> = Object.freeze({
   peek: 'call',
   inherit: 'other',
   carry: 'life',
+  open: 'life',
+  'survivor-ended': 'life',
   'peer-ended': 'life',
   'link-up': 'link',
   'link-down': 'link',
@@ -156,6 +158,10 @@ function actOf({ input, outputs }: PeerEvent & { readonly type: 'step' }): strin
       return `asks whether the record ${input.name} has changed`;
     case 'inherit':
       return `takes ${input.slots.length} records from its last core`;
+    case 'open':
+      return 'has gathered all locks, and begins to vote';
+    case 'survivor-ended':
+      return `awaits no records of ${input.peer}`;
     case 'carry':
       return `keeps ${describeResources(input.locks.flatMap(({ resources }) => resources))}`;
     case 'peer-ended':

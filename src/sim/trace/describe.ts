@@ -139,7 +139,10 @@ export function describeInput(input: Input, show: ShowStamp = describeStamp): st
       return `link-up peer=${input.peer} incarnation=${input.incarnation}`;
     case 'link-down':
     case 'peer-ended':
+    case 'survivor-ended':
       return `${input.type} peer=${input.peer}`;
+    case 'open':
+      return `open clock=${show(input.clock)} survivors=[${input.survivors.join(' ')}]`;
     case 'carry': {
       const locks = input.locks.map(({ claim, maxHoldUntil, resources, token, value }) => {
         const terms = `token=${show(token)}${bound('maxHoldUntil', maxHoldUntil)}${valued(value)}`;

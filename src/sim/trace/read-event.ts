@@ -91,6 +91,7 @@ const carriedLock = object<CarriedLock>({
   token: stamp,
   value: electionValue,
   maxHoldUntil: (value, field) => timeMs(ms(value, field)),
+  validUntil: optional((value, field) => timeMs(ms(value, field))),
   isWatched: flag,
 });
 
@@ -122,6 +123,8 @@ const input = union<Input, 'type'>('input', 'type', {
   'link-down': { peer },
   'peer-ended': { peer },
   carry: { locks: list(carriedLock), serial: whole() },
+  open: { clock: stamp, survivors: list(peer) },
+  'survivor-ended': { peer },
   'options-differ': {
     peer,
     incarnation,
@@ -269,7 +272,12 @@ const nodeOptions = object<NodeOptions & { name?: string }>({
   fixedIds: optional(object<FixedIdsOptions>({ addresses: list(text), listens: flag })),
   kept: optional(kept),
   discovery: optional(
-    object<DiscoveryStart>({ clock: stamp, isFounder: flag, survivors: optional(list(peer)) }),
+    object<DiscoveryStart>({
+      clock: stamp,
+      isFounder: flag,
+      gathers: optional(flag),
+      survivors: optional(list(peer)),
+    }),
   ),
   limits: readLimits,
   resultPrefix: optional(text),

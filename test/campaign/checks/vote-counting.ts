@@ -73,7 +73,10 @@ export function countVotes(model: MeshModel): void {
     if (before === null) votesOf(core).open(number);
   });
   model.granted.push(inheritSupport, ({ core, number }) => votesOf(core).hold(number));
-  model.carried.push(({ core, number }) => votesOf(core).hold(number));
+  model.carried.push(({ core, number, validForMs }) => {
+    votesOf(core).hold(number);
+    votesOf(core).keep(number, core.leaseMs + validForMs);
+  });
   model.shared.push(share);
   for (const ended of [model.released, model.failed, model.lost]) ended.push(end);
 }
