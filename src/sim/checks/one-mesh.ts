@@ -1,22 +1,27 @@
 /**
  * With `discover`, two meshes can never hold locks at the same time (protocol.md, section 13). A
  * mesh can hold locks while one of its cores has a valid claim, or runs and reports a quorum.
+ * No mesh opens beside a carried lock, unless its founder has received that lock (rule 13.17).
  */
 
 import type { CoreView } from '../model/core-view.ts';
 import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
-import { describeCore } from './wording.ts';
+import { describeClaim, describeCore } from './wording.ts';
 
 export class OneMesh extends Checker {
   /** The cores that belong to a mesh, and whether each reports a quorum. */
   readonly #cores = new Map<CoreView, boolean>();
   /** The cores that were paused, and have taken no step since. Their report is out of date. */
   readonly #stale = new WeakSet<CoreView>();
-  readonly #hadQuorum = new WeakSet<CoreView>();
+  /** The cores that have carried locks, and have had no quorum since. */
+  readonly #carriers = new Set<CoreView>();
+  /** The committed rounds that each founder has received before it opens, as peer and token. */
+  readonly #gathered = new Map<CoreView, Set<string>>();
   #hasTwoOrigins = false;
 
   watch(model: MeshModel): void {
+    this.#watchOpenings(model);
     model.begun.push((core) => {
       if (core.origin === null) return;
       this.#cores.set(core, false);
@@ -27,7 +32,6 @@ export class OneMesh extends Checker {
     });
     model.emitted.push((core, output) => {
       if (output.type === 'quorum' && core.origin !== null) this.#cores.set(core, output.present);
-      if (output.type === 'quorum') this.#hadQuorum.add(core);
     });
     model.stepped.push((core) => {
       if (this.#hasTwoOrigins) this.#stale.delete(core);
@@ -35,6 +39,38 @@ export class OneMesh extends Checker {
     model.turned.push(() => {
       if (this.#hasTwoOrigins) this.#check();
     });
+  }
+
+  #watchOpenings(model: MeshModel): void {
+    model.begun.push((core) => {
+      if (core.start.options.discovery?.gathers) this.#gathered.set(core, new Set());
+    });
+    model.carried.push(({ core }) => this.#carriers.add(core));
+    model.received.push((core, { peer }, message) => {
+      if (message.type !== 'prepare' || !message.committed) return;
+      this.#gathered.get(core)?.add(`${peer} ${message.token}`);
+    });
+    const forget = (core: CoreView): void => {
+      this.#carriers.delete(core);
+      this.#gathered.delete(core);
+    };
+    model.gone.push(forget);
+    model.emitted.push((core, { type }) => {
+      if (type !== 'quorum') return;
+      const gathered = this.#gathered.get(core);
+      forget(core);
+      if (gathered !== undefined) this.#checkOpening(core, gathered);
+    });
+  }
+
+  #checkOpening(founder: CoreView, gathered: ReadonlySet<string>): void {
+    for (const { core, held } of this.#carriers) {
+      for (const claim of held) {
+        const isKnown = gathered.has(`${core.peer} ${claim.grant?.token}`);
+        if (isKnown || !core.holds(claim.asked.claim)) continue;
+        this.violate(`${describeCore(founder)} opens its mesh without ${describeClaim(claim)}`);
+      }
+    }
   }
 
   #countOrigins(): void {
@@ -56,8 +92,8 @@ export class OneMesh extends Checker {
   #canHold(core: CoreView): boolean {
     if (core.host.machine.isPaused) this.#stale.add(core);
     if (this.#cores.get(core) === true && !this.#stale.has(core)) return true;
-    // Its locks are carried from an earlier mesh. The check `carry` follows them (rule 13.17).
-    if (!this.#hadQuorum.has(core)) return false;
+    // Its locks still belong to an earlier mesh. `#checkOpening` follows them.
+    if (this.#carriers.has(core)) return false;
     return [...core.held].some(({ asked }) => core.core.holds(asked.claim));
   }
 }

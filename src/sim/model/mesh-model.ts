@@ -221,7 +221,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
   }
 
   #carry(core: CoreView, carried: CarriedLock): void {
-    const { maxHoldUntil, token, validUntil = Infinity, ...lock } = carried;
+    const { maxHoldUntil, token, validUntil = core.time.now, ...lock } = carried;
     const times = { lingerMs: 0, maxHoldMs: maxHoldUntil - core.time.now, timeoutMs: Infinity };
     const claim = this.#ask(core, { type: 'acquire', patience: 'wait', ...lock, ...times }, null);
     this.#hold(claim, token);
