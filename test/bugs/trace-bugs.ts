@@ -101,7 +101,7 @@ A peer without a socket file joins a mesh, and can hold locks that no founder wa
 + ) return;`),
   },
   {
-    wrong: /b founds/,
+    wrong: /b opens/,
     ...parseBug(`deleted-file-is-clear: check restored-file, rules 13.6
 A founder takes a deleted socket file for an ended peer, also after the file is back.
 @ src/protocol/discovery/founding.ts
@@ -137,8 +137,8 @@ A peer asks a failing source every second, and so keeps it throttled.
     ...parseBug(`founder-forgets-a-survivor: check survivors-without-a-port, rules 13.7
 A founder does not wait for the records of a peer, so a fire can run again.
 @ src/protocol/discovery/founding.ts
-- if (clock !== noStamp) this.#survivors.set(id, address);
-+ this.#survivors.delete(id);`),
+- if (clock !== noStamp) this.#survivors.add(id, address);
++ void id;`),
   },
   {
     wrong: /^33.00 s: c founds/m,
@@ -158,11 +158,11 @@ A peer founds although its advertised address refuses, so no other instance can 
   },
   {
     wrong: /b loses its lock/,
-    ...parseBug(`holder-resigns-to-found: check founder-keeps-its-locks, rules 13.17
+    ...parseBug(`holder-resigns-to-found: check survivors-keep-their-locks, rules 13.17
 A founder resigns when it announces itself, and so loses a valid lock.
 @ src/protocol/discovery/discovery.ts
-- if (!holdsLocks) this.#move(
-+ this.#move(`),
+- this.#membership.leave(this.#own);
++ this.#move(this.#membership.resign(this.#own, 'founding'));`),
   },
   {
     wrong: /look-ups: 26 27 28/,
@@ -197,11 +197,51 @@ The last voter waits for the address of a deleted pod, which delays a Recreate b
 + true`),
   },
   {
-    wrong: /^(?![\s\S]*c keeps its lock)/,
-    ...parseBug(`newcomer-passes-a-holder: check founder-keeps-its-locks, rules 13.17
-A restarted process announces before the busy survivor, and waits until its locks are lost.
+    wrong: /c loses its lock/,
+    ...parseBug(`survivor-joins-without-its-locks: check survivors-keep-their-locks, rules 13.17
+A holder joins the announced mesh like any other, and so loses a valid lock.
+@ src/protocol/discovery/membership.ts
+- { type: 'follow', mesh, clock }
++ { type: 'join', mesh, clock }`),
+  },
+  {
+    wrong: /b opens[\s\S]*^nolinks c no/m,
+    ...parseBug(`unlinked-holder-counts-as-gathered: check founder-awaits-the-locks, rules 13.17
+A founder opens before a holder has sent its locks, and can grant them again.
+@ src/protocol/discovery/founding.ts
+- (!holdsLocks || gathered.includes(id))
++ true`),
+  },
+  {
+    wrong: /b opens mesh 2/,
+    ...parseBug(`early-answer-is-trusted: check late-report-leads-back, rules 13.17
+A founder opens although a peer has returned to the old mesh, and has a lock there.
+@ src/protocol/discovery/founding.ts
+- if (contacts.some((it) => this.#lacksLastAnswer(it))) return asking;
++ void contacts;`),
+  },
+  {
+    wrong: /d joins mesh 2[\s\S]*d joins mesh 2/,
+    ...parseBug(`holder-returns-to-a-left-mesh: check rival-announcements, rules 13.17
+A holder carries its lock into a mesh whose founder counts the SETTLED of its earlier core.
+@ src/protocol/discovery/membership.ts
+- if (!this.#left.has(origin)) return
++ return`),
+  },
+  {
+    wrong: /b joins mesh 2/,
+    ...parseBug(`founder-joins-a-rival: check rival-announcements, rules 13.17
+An announced founder joins the mesh of a rival, and goes on to open it.
 @ src/protocol/discovery/discovery.ts
-- platform.carriesLocks && own.holdsLocks
+- if (!this.#founding.isAnnounced) this.#move(
++ this.#move(`),
+  },
+  {
+    wrong: /^run 200\n----\n\(nothing\)/m,
+    ...parseBug(`unlinked-survivor-is-asked-slowly: check survivor-ends-unlinked, rules 14.7
+Jobs wait for the records of an ended peer, until the founder's next ordinary question.
+@ src/protocol/discovery/discovery.ts
+- this.#survivors.isAt(contact.address)
 + false`),
   },
 ];

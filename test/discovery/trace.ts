@@ -11,7 +11,7 @@
  *     cut a · mend a                      a cut peer is silent for all others
  *     pause a 60000 · hold a · release a  a holds a lock, or ends it
  *     extra a6                            a6 is a second address of a
- *     start a portless · start a old      a has no address; a reports like an older version
+ *     start a portless · start a old      a has no address; a is of 0.1.0 (4c293409)
  *     start a advertise=b · start a two   a names the address of b; a has the addresses a and a6
  *     start a dns · start a foreign       a has a name as its source; a also refuses other sources
  *     fail a [no] · lookups a             a's look-ups fail; prints their times, and a's address
@@ -53,8 +53,6 @@ interface Peer {
   /** Whether it has made its mesh, and not opened it. */
   gathers?: boolean;
   hasNoLinks?: boolean;
-  /** Its report at the command `note`. */
-  noted?: Report;
   wakesAt: number;
   shown: string;
 }
@@ -62,6 +60,13 @@ interface Peer {
 const leaseMs = 10_000;
 const stepMs = 50;
 const failure = { type: 'list-failed', detail: 'no answer' } as const;
+const verbs = {
+  found: 'founds',
+  gather: 'announces',
+  open: 'opens',
+  join: 'joins',
+  follow: 'joins',
+};
 
 export function playTrace(text: string): string {
   const player = new Player();
@@ -78,6 +83,7 @@ export function playTrace(text: string): string {
 
 class Player {
   readonly #peers = new Map<string, Peer>();
+  readonly #noted = new Map<string, Report>();
   readonly #questions = new Set<string>();
   #source = { platform: network, delayMs: 30_000 };
   #list: readonly string[] = [];
@@ -104,8 +110,8 @@ class Player {
     else if (command === 'lookups') this.#printLookUps(id);
     else if (command === 'leave') set({ isLeaving: true });
     else if (command === 'nolinks') set({ hasNoLinks: more !== 'no' });
-    else if (command === 'note') set({ noted: this.#reportOf(this.#peer(id)) });
-    else if (command === 'late') this.#readLate(this.#peer(id), this.#peer(more));
+    else if (command === 'note') this.#noted.set(id, this.#reportOf(this.#peer(id)));
+    else if (command === 'late') this.#readLate(id, this.#peer(more));
     else if (command === 'mute') this.#mute = id;
     else if (command === 'successor') return [`${this.#peers.get(id)?.discovery.successor}`];
     else if (command === 'crash') this.#peers.delete(id);
@@ -134,7 +140,8 @@ class Player {
     return peer;
   }
 
-  #readLate({ id, noted }: Peer, reader: Peer): void {
+  #readLate(id: string, reader: Peer): void {
+    const noted = this.#noted.get(id);
     if (noted === undefined) throw new Error(`Write "note ${id}" first`);
     this.#tell(reader, { type: 'asked', report: noted });
   }
@@ -143,7 +150,8 @@ class Player {
     const advertise = marks.find((mark) => mark.startsWith('advertise='))?.split('=')[1];
     const all = marks.includes('two') ? [id, `${id}6`] : [advertise ?? id];
     const own = { id: peerId(id), startedAt: this.#now, leaseMs, advertise };
-    const platform = marks.includes('dns') ? network : this.#source.platform;
+    const source = marks.includes('dns') ? network : this.#source.platform;
+    const platform = marks.includes('old') ? { ...source, carriesLocks: false } : source;
     const discovery = new Discovery({ ...own, ...this.#source, platform }, this.#now);
     const state = {
       addresses: marks.includes('portless') ? [] : all,
@@ -206,12 +214,7 @@ class Player {
     }
     if (output.type !== 'open') peer.mesh = 'mesh' in output ? output.mesh : this.#newMesh(peer);
     peer.clock = Math.max(peer.clock, output.clock);
-    const verb = peer.gathers
-      ? 'announces'
-      : output.type === 'follow'
-        ? 'joins'
-        : `${output.type}s`;
-    this.#print(peer, `${verb} mesh ${peer.mesh?.state.origin}, clock ${peer.clock}`);
+    this.#print(peer, `${verbs[output.type]} mesh ${peer.mesh?.state.origin}, clock ${peer.clock}`);
     if ('survivors' in output && output.survivors.length > 0) {
       this.#print(peer, `awaits the records of ${output.survivors.join(' ')}`);
     }
@@ -244,7 +247,7 @@ class Player {
 
   #reportOf(peer: Peer): Report {
     const report = peer.discovery.report(this.#standingOf(peer));
-    return peer.isOld ? { ...report, lastQuorum: undefined, holdsLocks: undefined } : report;
+    return peer.isOld ? { ...report, lastQuorum: undefined } : report;
   }
 
   #printLookUps(id: string): void {

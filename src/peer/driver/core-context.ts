@@ -42,7 +42,7 @@ export interface CoreContext extends SharedContext {
   onOutput(output: PeerOutput): void;
   /** The remaining messages of this turn are about to leave. New claims still go with them. */
   onTurnEnding(): void;
-  /** The running core ends. Only a founder keeps its locks (rule 13.17). */
+  /** The running core ends. Only a founding in a folder keeps its locks (rule 13.17). */
   onRestarting(keepsLocks: boolean): void;
   /** A new core runs, and has no claims. The listener must first give it these inputs. */
   onRestarted(legacy: readonly Input[]): void;

@@ -25,7 +25,7 @@ export class Membership {
     if (gathers && mesh !== null && !own.hasQuorum) {
       const { origin } = mesh.state;
       if (own.mesh?.state.origin === origin) return [];
-      // After a return, the founder would take the SETTLED of the earlier core for that of this one.
+      // After a return, the founder would count the SETTLED of this peer's earlier core.
       if (!this.#left.has(origin)) return this.#join({ type: 'follow', mesh, clock }, own);
     }
     // A holder keeps its locks until their deadlines. The founder waits for that (rule 13.7).

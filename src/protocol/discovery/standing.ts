@@ -64,8 +64,8 @@ export type DiscoveryInput =
   | { readonly type: 'asked'; readonly report: Report };
 
 /**
- * `resign`, `join` and `found` replace the core, and end its locks. In a folder, `gather` and `open`
- * stand for `found`, and `follow` joins between the two. These keep the locks (rule 13.17).
+ * `resign`, `join` and `found` replace the core, and end its locks. In a folder, `gather` and
+ * `open` stand for `found`, and `follow` joins between the two. These keep the locks (rule 13.17).
  */
 export type DiscoveryOutput =
   | { readonly type: 'list' }
