@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { subscribe } from 'node:diagnostics_channel';
-import { readSync, unlinkSync } from 'node:fs';
+import { promises, readSync, unlinkSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -40,6 +40,8 @@ export interface HolderCalls {
   startChild(): void;
   exit(): void;
   crash(): void;
+  exitInRead(): void;
+  crashInRead(): void;
   /** Also ends all links, because a voter probes only a peer without a link. */
   pause(how?: 'with a full backlog' | 'without its file' | 'without its pipe'): void;
 }
@@ -104,6 +106,11 @@ const calls: HolderCalls = {
   crash() {
     throw new Error('An uncaught exception');
   },
+  exitInRead() {
+    void promises.readFile(library);
+    process.exit(1);
+  },
+  crashInRead: () => void promises.readFile(`${library}.missing`),
   pause(how) {
     const links = [...sockets];
     if (how === 'without its file') unlinkSync(file);

@@ -68,7 +68,7 @@ export class Holder {
     this.#host.stdio[4].write('1');
   }
 
-  async end(how: 'kill' | 'exit' | 'crash'): Promise<void> {
+  async end(how: 'kill' | 'exit' | 'crash' | 'exitInRead' | 'crashInRead'): Promise<void> {
     if (how !== 'kill') this.tell(how);
     else if (this.#host instanceof Worker) await this.#host.terminate();
     else this.#host.kill('SIGKILL');
@@ -79,6 +79,8 @@ export class Holder {
 export class Machine implements AsyncDisposable {
   /** What the next processes imitate. */
   system: MacOs | undefined;
+  /** More variables for the next processes. */
+  env: NodeJS.ProcessEnv = {};
   /** In /tmp, because the path of a socket must be short. */
   readonly folder: string = mkdtempSync(
     join(process.platform === 'win32' ? tmpdir() : '/tmp', 'lockmesh-'),
@@ -103,7 +105,11 @@ export class Machine implements AsyncDisposable {
     const holder = this.#add(
       kind === 'thread'
         ? new Worker(program, { argv, execArgv: [] })
-        : fork(program, argv, { execArgv: [], stdio: ['ignore', 'ignore', 'pipe', 'ipc', 'pipe'] }),
+        : fork(program, argv, {
+            env: { ...process.env, ...this.env },
+            execArgv: [],
+            stdio: ['ignore', 'ignore', 'pipe', 'ipc', 'pipe'],
+          }),
     );
     await until('a peer is in a mesh', async () => (await holder.ask('state')).voters.length > 0);
     return holder;

@@ -13,6 +13,8 @@ describe.runIf(process.platform === 'linux')('in a folder', () => {
     ['kill', 'member', 4],
     ['crash', 'member', 2],
     ['crash', 'voter', 4],
+    ['crashInRead', 'member', 2],
+    ['exitInRead', 'member', 2],
   ] as const)('a %s of a %s of %i frees its lock, and no other', async (how, role, count) => {
     await using machine = new Machine();
     const all = await settled(

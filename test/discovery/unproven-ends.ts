@@ -21,6 +21,13 @@ export const unprovenEnds: Readonly<Record<string, Story>> = {
   'a killed lockmesh run': async (machine) => (await machine.run('x')).end('kill'),
   'an exit beside a child': besideChild('exit'),
   'an exception beside a child': besideChild('crash'),
+  'an exit in a file operation with io_uring': async (machine) => {
+    machine.env = { UV_USE_IO_URING: '1' };
+    await holdAndEnd(await machine.start(), 'exitInRead');
+  },
+  'an exit in a file operation, before its proof': async (machine) => {
+    await holdAndEnd(await machine.start({ discoveryDelay: 60_000 }), 'exitInRead');
+  },
   'close() with unfinished work': async (machine) => {
     const holder = await machine.start();
     await holder.ask('work', 'x');

@@ -21,6 +21,16 @@ export const ends: Stories = {
     await takeOver('the only voter', voter, last);
   },
 
+  async 'an exit or an exception in a file operation frees the lock'(machine) {
+    const voter = await machine.start();
+    for (const how of ['exitInRead', 'crashInRead'] as const) {
+      const holder = await machine.start();
+      const token = await holder.ask('hold', how);
+      await holder.end(how);
+      assert((await voter.ask('hold', how)) > token);
+    }
+  },
+
   async 'the kill of one of three voters frees its lock'(machine) {
     const all = await Promise.all([machine.start(), machine.start(), machine.start()]);
     await settled(all);

@@ -3,6 +3,7 @@
  * may they release their locks.
  */
 
+import { mayUseIoUring } from './io-uring.ts';
 import { nodeTimers } from './node-timers.ts';
 import { listsWork } from './other-runtimes.ts';
 
@@ -13,10 +14,18 @@ export interface Exit {
   readonly isLast: boolean;
   /** Whether no file operation, child process or thread runs. */
   readonly isQuiet: boolean;
+  /** Whether work may go on after the sockets and files of the process have closed. */
+  readonly leavesWork: boolean;
 }
 
-/** File operations, child processes and threads outlast the listeners of `exit`. */
-const outlasting = /^(FSReq|FileHandle|ProcessWrap|MessagePort)/;
+/**
+ * It outlasts the listeners of `exit`. But it runs in a thread, and the kernel closes the sockets
+ * and files of a process only after its last thread (rule 13.16).
+ */
+const fileOperation = /^(FSReq|FileHandle)/;
+
+/** A child outlasts the process. A worker thread may have children that this thread cannot see. */
+const childOrThread = /^(ProcessWrap|MessagePort)/;
 
 /** Marks the listener, because a process may have several copies of this module. */
 const mark = Symbol.for('lockmesh.exit');
@@ -36,9 +45,11 @@ function onExit(): void {
   // The package signal-exit replaces this function, and runs its handlers after all listeners.
   const isNative = String(Reflect.get(process, 'reallyExit')).includes('[native code]');
   const isLast = isNative && mark in (process.listeners('exit').at(-1) ?? {});
-  const isQuiet =
-    listsWork && !process.getActiveResourcesInfo().some((kind) => outlasting.test(kind));
-  for (const callback of callbacks) callback({ isCrashing, isLast, isQuiet });
+  const mayRun = (work: RegExp): boolean =>
+    !listsWork || process.getActiveResourcesInfo().some((kind) => work.test(kind));
+  const leavesWork = mayRun(childOrThread) || (mayRun(fileOperation) && mayUseIoUring());
+  const isQuiet = !leavesWork && !mayRun(fileOperation);
+  for (const callback of callbacks) callback({ isCrashing, isLast, isQuiet, leavesWork });
 }
 Object.assign(onExit, { [mark]: true });
 

@@ -133,7 +133,7 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
       join(this.#path, name),
       O_CREAT | O_EXCL | O_RDWR | unshared,
     );
-    const stopExitHook = atExit(({ isQuiet }) => isQuiet || (file !== null && mark(file)));
+    const stopExitHook = atExit(({ leavesWork }) => leavesWork && file !== null && mark(file));
     const release = (): void => {
       if (file === null) return;
       stopExitHook();

@@ -183,7 +183,7 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
       throw startErrorOf(this.#path, error);
     }
     this.#own = own;
-    const stopExitHook = atExit(({ isQuiet }) => isQuiet || own.markBusy());
+    const stopExitHook = atExit(({ leavesWork }) => leavesWork && own.markBusy());
     return {
       url: `ws://${this.#name}`,
       close: () => {
