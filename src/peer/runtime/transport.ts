@@ -80,3 +80,15 @@ export interface ConnectionHandlers {
    */
   onClose(reason: string, misused: boolean, cause?: Cause): void;
 }
+
+/** What a write gives after the other end has gone, on Linux, macOS and Windows. */
+const endCodes = ['EPIPE', 'ECONNRESET', 'ECONNABORTED', 'ENOTCONN', 'EPROTOTYPE', 'EOF'];
+
+/**
+ * Whether a connection still delivers what has arrived, after a write has failed with this code.
+ * The last message of a voter may be the record of a run (rule 14.7). Real and simulated sockets
+ * both ask here.
+ */
+export function readsOnAfter(code: unknown): boolean {
+  return endCodes.includes(String(code));
+}

@@ -26,6 +26,7 @@ import type {
 import { CertificateWatch } from './client-certificates.ts';
 import { faultOfClient, readAuthorities } from './client-chain.ts';
 import { causeOfDial } from './dial-cause.ts';
+import { delayFailedWrites } from './failed-writes.ts';
 import { HostLookups } from './host-lookups.ts';
 import { listenOnFile, listenOnPort, remoteOf } from './own-port.ts';
 import { checkRenewal, secureOptions } from './secure-options.ts';
@@ -114,6 +115,7 @@ export class WebSocketTransport implements Transport {
     const { files, listen: address, onWait } = this.#options;
     const onUpgrade = createUpgrader(this.#frameOptions(), (webSocket, { socket }) => {
       const connection = new WebSocketConnection(files ? onThisMachine : clientOf(socket));
+      delayFailedWrites(socket, this.#limits.closeTimeoutMs);
       connection.open(webSocket);
       connection.guard(() => onConnection(connection));
     });
@@ -165,6 +167,7 @@ export class WebSocketTransport implements Transport {
       timeoutMs: this.#limits.handshakeTimeoutMs,
       onUpgraded: (head) => {
         this.localIp = socket.localAddress;
+        delayFailedWrites(socket, this.#limits.closeTimeoutMs);
         connection.open(openClient(socket, head, this.#frameOptions()));
       },
       onFailed: (error) => connection.fail(certificate.causeOf(error) ?? causeOfDial(error)),
