@@ -55,6 +55,8 @@ export interface Start extends ScheduledRun {
 }
 
 export class ScheduleCheck {
+  /** Whether the faults of the story may cost the record, so that an attempt starts again. */
+  mayLoseRecord = true;
   readonly #run: JudgedRun;
   readonly #name: string;
   readonly #callers = new Map<string, Caller>();
@@ -102,7 +104,7 @@ export class ScheduleCheck {
       losses = effects.of('records lost in a founding') + effects.of('records lost with a quorum');
       const caller = callerOf(core);
       if (caller === undefined || calls.get(core) !== output.claim) return;
-      if (losses > before) this.#onLoss();
+      if (losses > before && this.mayLoseRecord) this.#onLoss();
       this.#onRecord(caller, output.record && JSON.parse(output.record.value));
     });
   }

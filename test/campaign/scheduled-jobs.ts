@@ -100,6 +100,11 @@ export class ScheduledJobs {
     for (const { check } of this.#jobs) check.onHarm(ms);
   }
 
+  /** From now on, a lost record excuses no second start. */
+  requireRecords(): void {
+    for (const { check } of this.#jobs) check.mayLoseRecord = false;
+  }
+
   jump(node: SimNode, ms: number): void {
     // Only a step forward ends leases (rule 6.7).
     if (ms > 0) this.harm(0);

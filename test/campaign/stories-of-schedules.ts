@@ -27,6 +27,11 @@ export const deployedSchedules: Readonly<Record<string, DeployedStory>> = {
     ...deployed('an attempt followed a crash', [1, 2, 2, 3], kill),
     discovery: folder,
   },
+  'schedule-busy-survivor': deployed('an attempt followed a crash', [2], killBesideBusy),
+  'schedule-busy-survivor-in-a-folder': {
+    ...deployed('an attempt followed a crash', [2], killBesideBusy),
+    discovery: folder,
+  },
   'schedule-pauses': deployed('an attempt began beside paused work', [2, 3], async (run, jobs) => {
     const node = await victim(run, jobs);
     const ms = run.sim.random.pick([3_000, 9_000, 14_000, 25_000]);
@@ -165,6 +170,26 @@ async function kill(run: DeployedRun, jobs: ScheduledJobs): Promise<void> {
   const ms = run.ms(1, 10);
   jobs.harm(ms);
   run.crash(node, ms, run.isFolder ? undefined : run.sim.random.pick([undefined, 'silent']));
+}
+
+/** The only voter crashes in a run. The survivor has its record unread, and writes first. */
+async function killBesideBusy(run: DeployedRun, jobs: ScheduledJobs): Promise<void> {
+  jobs.requireRecords();
+  await run.pass(25);
+  await jobs.atSecond(run.pick('voter'), 58);
+  const voter = run.pick('voter');
+  const survivor = run.pick('member');
+  const lock = await survivor.peer.acquire('report');
+  const ms = run.ms(4, 6);
+  jobs.harm(ms);
+  survivor.pause(ms);
+  void lock.release();
+  await jobs.atSecond(voter, 1);
+  voter.crash({ network: 'reset' });
+  // A simulated restart breaks the old connections, with all that is unread.
+  await run.until(() => !survivor.isPaused, 10);
+  await run.pass(1, 10);
+  await voter.restart();
 }
 
 function allReady(run: DeployedRun): Promise<void> {

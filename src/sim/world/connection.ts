@@ -4,7 +4,11 @@
  */
 
 import type { FaultCode } from '../../peer/runtime/cause.ts';
-import type { Connection, ConnectionHandlers } from '../../peer/runtime/transport.ts';
+import {
+  type Connection,
+  type ConnectionHandlers,
+  readsOnAfter,
+} from '../../peer/runtime/transport.ts';
 import type { Effects } from './effects.ts';
 import type { Kernel } from './kernel.ts';
 import type { Link, Mishap, Parcel, ParcelWire } from './link.ts';
@@ -57,6 +61,8 @@ export class End implements Connection {
   /** A message in transit is lost if this number has changed since the message was sent. */
   #lane = 0;
   #receivedCount = 0;
+  /** When a reset reaches the socket of this end. A busy process notices it later. */
+  #resetAtUs = Infinity;
 
   constructor(wire: Wire, actor: Actor, way: { readonly link: Link; readonly remote: string }) {
     this.#wire = wire;
@@ -107,7 +113,9 @@ export class End implements Connection {
   }
 
   #send(bytes: Uint8Array): void {
-    const { effects } = this.#wire;
+    const { effects, kernel } = this.#wire;
+    // Node destroys a socket whose write fails, with all that the process has not read.
+    if (this.#resetAtUs <= kernel.nowUs && !readsOnAfter('EPIPE')) this.break('write EPIPE', 0);
     if (this.#isDeaf) {
       effects.count('messages lost');
       return;
@@ -216,6 +224,7 @@ export class End implements Connection {
   }
 
   #closeIn(delayUs: number, detail: string): void {
+    this.#resetAtUs = Math.min(this.#resetAtUs, this.#wire.kernel.nowUs + delayUs);
     const run = (): void => this.#ended(detail);
     this.#wire.kernel.after(delayUs, { kind: 'close', actor: this.actor, detail, run });
   }
