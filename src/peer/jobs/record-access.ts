@@ -172,7 +172,22 @@ export class RecordAccess {
     // Only a later holder, or a peer from another mesh, brings a greater token.
     if (result.outcome === 'stale') open?.reject(lostError(open.lock, 'lease'));
     else if (result.outcome === 'full') open?.reject(fullError(open.lock));
-    else open?.resolve(result);
+    else if (open !== undefined) this.#answer(open, result);
+  }
+
+  /**
+   * The only voter may crash in the work that follows a write, so the copy for its heirs must have
+   * left (rule 14.7). TLS sends one frame at once, and the others at the end of the turn.
+   */
+  #answer(open: OpenCall, result: Recorded): void {
+    const { core, options, runtime } = this.#context;
+    if (options.tls === null || open.call.type === 'read') return open.resolve(result);
+    const { driver } = core;
+    runtime.endOfTurn(() => {
+      // A new core gets the call again, and gives its own answer.
+      if (core.driver === driver) open.resolve(result);
+      runtime.watcher?.onSent?.();
+    });
   }
 
   /** A new core holds the carried locks, but knows none of their calls (rule 13.17). */
