@@ -3,26 +3,36 @@
  */
 
 import { readFileSync } from 'node:fs';
+import { sum } from './statistics.ts';
 
 /** Linux counts the time of processes for us in hundredths of a second, whatever its own tick. */
 const ticksPerSecond = 100;
 
 /** Seconds of processor time that these processes have used so far. */
 export function cpuSeconds(pids: readonly number[]): number {
-  const ticks = pids.reduce((sum, pid) => sum + ticksIn(read(`/proc/${pid}/stat`)), 0);
+  const ticks = sum(pids.map((pid) => ticksIn(read(`/proc/${pid}/stat`))));
   return ticks / ticksPerSecond;
+}
+
+/** Seconds of processor time that the ended children of this process have used. */
+export function endedChildrenSeconds(): number {
+  return sum(timesIn(read('/proc/self/stat')).slice(2)) / ticksPerSecond;
 }
 
 /** Of the text of /proc/PID/stat: its own time, user and system, and that of ended children. */
 export function ticksIn(stat: string): number {
+  return sum(timesIn(stat));
+}
+
+function timesIn(stat: string): readonly number[] {
   // The name of the program is in brackets, and may contain anything.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0);
+  return fields.slice(11, 15).map(Number);
 }
 
 /** Bytes of memory that these processes need, shared ones in parts. */
 export function memoryBytes(pids: readonly number[]): number {
-  return pids.reduce((sum, pid) => sum + pssIn(read(`/proc/${pid}/smaps_rollup`)), 0);
+  return sum(pids.map((pid) => pssIn(read(`/proc/${pid}/smaps_rollup`))));
 }
 
 /** Of the text of /proc/PID/smaps_rollup. */

@@ -4,6 +4,7 @@
  */
 
 import { measure, startSystems } from './conductor.ts';
+import { type DiscoverySummary, runDiscovery } from './discovery/suite.ts';
 import { type SpeedFlags, wholeService } from './flags.ts';
 import { measureAlone } from './measures/alone.ts';
 import { type LifeFigures, measureLife } from './measures/life.ts';
@@ -25,7 +26,11 @@ interface SpeedSummary {
   readonly alone: Figures;
   readonly ratios: Ratios;
   readonly permits: Summary | null;
+  readonly scripts: DiscoverySummary | null;
 }
+
+/** The scripts are the same in a quick run. */
+const onlyScripts = { suite: 'discovery', measures: ['scripts'], quick: false, pairs: 1 } as const;
 
 export async function runSpeed(flags: SpeedFlags, { children, say }: Stage): Promise<SpeedSummary> {
   const isWhole = flags.systems === null && flags.measures === null;
@@ -49,5 +54,9 @@ export async function runSpeed(flags: SpeedFlags, { children, say }: Stage): Pro
   const permitFlags = { ...flags, suite: 'permits', measures: permitMeasures } as const;
   if (isWhole) say('');
   const permits = isWhole ? await runPermits(permitFlags, { children, say }) : null;
-  return { service, systems: medians, life, alone, ratios, permits };
+  if (isWhole) say('');
+  const scripts = isWhole
+    ? await runDiscovery({ ...flags, ...onlyScripts }, { children, say })
+    : null;
+  return { service, systems: medians, life, alone, ratios, permits, scripts };
 }

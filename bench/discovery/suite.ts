@@ -14,11 +14,12 @@ import { missingFor, type Need, skippedLine, startClients } from '../systems.ts'
 import { discoveryRatios, discoveryTables } from './figures.ts';
 import { formMesh, runningOf, startInstances } from './instances.ts';
 import { type Load, measureHandOver, measureSize } from './measures.ts';
-import type { DiscoveryMeasure } from './names.ts';
+import { type DiscoveryMeasure, type ScriptWay, scriptCounts } from './names.ts';
+import { measureScripts } from './scripts.ts';
 import { killFlock, killInMesh, killLockfile } from './takeovers.ts';
 
 /** The content of the line of JSON. */
-interface DiscoverySummary {
+export interface DiscoverySummary {
   readonly ratios: Raw;
   readonly medians: Raw;
 }
@@ -45,6 +46,12 @@ export async function runDiscovery(
       ...ifThere('flock', freshStep('takeover.flock', killFlock)),
       ...ifThere('proper-lockfile', freshStep('takeover.proper-lockfile', killLockfile)),
     ],
+    scripts: scriptCounts.flatMap((count) => [
+      ...ifThere('flock', scriptStep('flock', count)),
+      ...ifThere('proper-lockfile', scriptStep('proper-lockfile', count)),
+      scriptStep('close', count),
+      scriptStep('exit', count),
+    ]),
     mesh3: [sizeStep(3, load)],
     mesh30: [sizeStep(30, load)],
     mesh100: [sizeStep(100, load)],
@@ -98,6 +105,10 @@ async function measureFolder(running: Running, load: Load): Promise<object> {
 
 function killStep(role: 'voter' | 'member', count: number): Step {
   return freshStep(`takeover.${role}-of-${count}`, (children) => killInMesh(children, role, count));
+}
+
+function scriptStep(way: ScriptWay, count: number): Step {
+  return freshStep(`scripts.${count}.${way}`, (children) => measureScripts(children, way, count));
 }
 
 function sizeStep(count: number, load: Load): Step {

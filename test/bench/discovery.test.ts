@@ -37,3 +37,22 @@ test('a mesh that only the first round measures keeps its figures', () => {
   expect(text).toMatch(/100 +4\.00/);
   expect(text).toMatch(/instances\.100\.readyMs +12,000/);
 });
+
+test('scripts are compared with as many scripts under flock', () => {
+  const raw = {
+    'scripts.1.close.totalMs': 500,
+    'scripts.1.close.cpuMs': 200,
+    'scripts.20.flock.totalMs': 400,
+    'scripts.20.flock.cpuMs': 300,
+    'scripts.20.close.totalMs': 800,
+    'scripts.20.exit.totalMs': 600,
+    'scripts.20.exit.cpuMs': 900,
+  };
+  expect(discoveryRatios(raw)).toEqual({
+    closingScriptsOverFlock: 2,
+    exitingScriptsOverFlock: 1.5,
+  });
+  const [one, twenty] = discoveryTables([raw]);
+  expect(one).toMatch(/close\(\) +500 +– +200 +–/);
+  expect(twenty).toMatch(/exit\(\) +600 +1\.50 +900 +3\.00/);
+});

@@ -123,7 +123,7 @@ describe('flags of the suite service', () => {
 
 describe('flags of the suite discovery', () => {
   test('leave the large meshes out of a quick run', () => {
-    const small = ['member', 'folder', 'takeover', 'mesh3'];
+    const small = ['member', 'folder', 'takeover', 'scripts', 'mesh3'];
     expect(parseFlags(['--suite', 'discovery']).measures).toEqual([...small, 'mesh30', 'mesh100']);
     expect(parseFlags(['--suite', 'discovery', '--quick']).measures).toEqual(small);
   });
