@@ -14,6 +14,7 @@ import { Fleet, first, type Plan, times } from './fleet.ts';
 import type { Page } from './logbook.ts';
 import { domain } from './name-server.ts';
 import type { Host } from './site.ts';
+import { killEachSubset } from './subsets.ts';
 
 type Play = (fleet: Fleet, name: string) => Promise<void>;
 
@@ -46,13 +47,15 @@ const rows: readonly (readonly [string, Play, ...Plan[]])[] = [
 ];
 
 export function ordinaryDay(plan: Omit<Plan, 'times'>): Run[] {
-  return rows.flatMap(([title, play, ...places]) => {
+  const runs = rows.flatMap(([title, play, ...places]) => {
     return places.map((place) => {
       const name = `${title}, ${place.isInFolder ? 'in a folder' : 'by DNS'}`;
       const run = () => Fleet.run({ ...plan, ...place, load: 'light' }, (it) => play(it, name));
       return { name, run };
     });
   });
+  const name = 'a kill of each subset of four holders, in a folder';
+  return [...runs, { name, isHeavy: true, run: () => killEachSubset(gapMsMax) }];
 }
 
 function rollingKill(count: number): Play {
@@ -265,7 +268,7 @@ function keepsLocks(
 
 /**
  * The event ends the mesh. The next mesh forms, and knows the run of the job. In a folder, it forms
- * at once, and its founder keeps its lock (rule 13.17).
+ * at once, and every survivor keeps its lock (rule 13.17).
  */
 function keepsRuns(fleet: Fleet, name: string, event: () => Promise<unknown>): Promise<void> {
   const { isInFolder, logbook } = fleet;
