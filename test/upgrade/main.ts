@@ -19,6 +19,7 @@ import { Mesh } from '../faults/mesh.ts';
 import { type Checks, runChecks } from '../harness/run-checks.ts';
 import { requireDoctor } from './doctor.ts';
 import { requireFleets } from './fleets.ts';
+import { requireFoundings } from './foundings.ts';
 import { requireJobs } from './jobs.ts';
 import { requireKills } from './kills.ts';
 import { requirePrograms, requireTypes } from './programs.ts';
@@ -73,6 +74,7 @@ function addChecks(release: Release): void {
     add('small fleets by DNS', (old) => requireFleets(old, false));
     add('small fleets in a folder', (old) => requireFleets(old, true));
     add('kills of either version in a folder', requireKills);
+    add('foundings of either version in a folder', requireFoundings);
     add("its programs fit today's types", requireTypes);
     return;
   }
