@@ -132,7 +132,7 @@ function killOne(recipes: Recipes, logbook: Logbook, role: Role, count: number):
     const losses = others.flatMap((page) => page.incidents).filter(({ type }) => type === 'loss');
     assert.deepEqual(losses, []);
   };
-  const costs = role === 'voter' && count < 3 ? 'the mesh' : 'some locks';
+  const costs = role === 'voter' && count < 3 ? 'a founding' : 'some locks';
   return logbook.tell(`kill -9 of a ${role} of ${count}`, costs, story, waiter && takeoverMsMax);
 }
 

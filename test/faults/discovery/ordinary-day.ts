@@ -43,6 +43,7 @@ const rows: readonly (readonly [string, Play, ...Plan[]])[] = [
   ['a founding beside the address of another service', otherService, quick],
   ['a founding after a run with the wrong mesh', wrongRun, quick, folder],
   ['a founding with survivors without a port', withoutPort, quick],
+  ['a kill of two voters of 5', twoVoters, folder],
   ['reloads of one instance', reloads, quick, folder],
 ];
 
@@ -243,6 +244,14 @@ async function withoutPort(fleet: Fleet, name: string): Promise<void> {
   const survivors = await Promise.all([host, host].map((it) => fleet.started(fleet.start(it))));
   await fleet.logbook.working();
   await keepsRuns(fleet, name, () => whilePaused(fleet, survivors, () => fleet.restartVoter()));
+}
+
+/** Three holders survive without a quorum. */
+async function twoVoters(fleet: Fleet, name: string): Promise<void> {
+  await begin(fleet, 5);
+  await fleet.logbook.settled(5);
+  const victims = fleet.logbook.voters().slice(1);
+  await keepsRuns(fleet, name, () => Promise.all(victims.map((it) => fleet.end(it, 'SIGKILL'))));
 }
 
 /** Waits for no more than a platform can see, and for the first run of the job. */
