@@ -24,7 +24,6 @@ interface Founding {
   readonly keepsLocks?: true;
 }
 
-const lease = 3_000;
 const foundings: readonly Founding[] = [
   { peers: ['new holder', 'old waiter', 'new holder'], keepsLocks: true },
   { peers: ['new holder', 'old holder', 'new holder'] },
@@ -36,8 +35,13 @@ const foundings: readonly Founding[] = [
 export async function requireFoundings({ entry }: BuiltRelease): Promise<void> {
   for (const founding of foundings) {
     await using machine = new Machine();
-    await Rivals.run(machine, lease, (rivals) => play(rivals, founding, entry));
+    await Rivals.run(machine, leaseOf(founding), (rivals) => play(rivals, founding, entry));
   }
+}
+
+/** Only a founding that waits for a lease needs a short one. */
+function leaseOf({ keepsLocks }: Founding): number {
+  return keepsLocks ? 10_000 : 5_000;
 }
 
 async function play(rivals: Rivals, founding: Founding, library: string): Promise<void> {
@@ -54,7 +58,7 @@ async function play(rivals: Rivals, founding: Founding, library: string): Promis
   if (killsFounder) await killFounder(all.slice(2), oldMesh);
   const ended = all.slice(0, killsFounder ? 3 : 2);
   const survivors = all.slice(ended.length);
-  await recovered(survivors, ended, lease);
+  await recovered(survivors, ended, leaseOf(founding));
   const losers = survivors.filter((rival) => holdOf(rival, rival.home)?.lostAt);
   await until('each lost lock has its next grant', async () => {
     return losers.every(({ home }) => survivors.every((rival) => holdOf(rival, home)));
