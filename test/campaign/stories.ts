@@ -5,6 +5,7 @@
 
 import { keyOf } from '../../src/sim/world/random.ts';
 import type { DeployedStory } from './deployed-run.ts';
+import { storiesOfAnnouncements } from './stories-of-announcements.ts';
 import { storiesOfChange } from './stories-of-change.ts';
 import { storiesOfDiscovery } from './stories-of-discovery.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';
@@ -53,6 +54,7 @@ export const ofDiscovery: Stories<DeployedStory> = gather<DeployedStory>([
   [1, deployedSchedules],
   [1, storiesOfKubernetes],
   [1, storiesOfTakeover],
+  [1, storiesOfAnnouncements],
   [7, storiesOfOrdinaryDays],
 ]);
 
