@@ -62,8 +62,14 @@ export class Budget {
     const views = lives.flatMap(viewOf);
     if (this.#waitAtMs !== null) this.dueAtMs += pausedMs + leaseMs - this.#extraMs;
     this.#extraMs = pausedMs + leaseMs;
-    if (hasQuorum(views, () => true)) this.#lookAtMesh(views);
+    if (this.#run.hasOnlyProvenEnds) this.#lookAtEnds();
+    else if (hasQuorum(views, () => true)) this.#lookAtMesh(views);
     else if (this.#run.mayFound) this.#lookAtFounding(views);
+  }
+
+  /** A proven end costs no lease, whatever the survivors hold (rules 13.16, 13.17). */
+  #lookAtEnds(): void {
+    this.#allow(this.#around.endedAt + promptMs, 'a process has ended');
   }
 
   /** Enough voters run. Only a fault that keeps each caller from them costs time. */

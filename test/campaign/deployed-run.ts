@@ -115,6 +115,12 @@ export class DeployedRun extends JudgedRun {
     return this.severity === 'mild' || this.isOrderly;
   }
 
+  /** In a folder: no fault but ends of processes, for as long as a session can remember one. */
+  get hasOnlyProvenEnds(): boolean {
+    const { leaseMs, troubledAt } = this.surroundings;
+    return this.isFolder && this.sim.now - troubledAt > leaseMs + promptMs;
+  }
+
   get mayFound(): boolean {
     return this.severity === 'any' || this.#foundedAt === undefined;
   }
@@ -201,6 +207,21 @@ export class DeployedRun extends JudgedRun {
     return result;
   }
 
+  /** Fails the run unless this work ends within a second, or a second after the last end. */
+  async promptly(work: Promise<unknown>): Promise<void> {
+    let isDone = false;
+    const watch = async (): Promise<void> => {
+      for (let ms = promptMs; ms >= 1 && !isDone; ) {
+        await this.sim.sleep(ms);
+        ms = this.surroundings.endedAt + promptMs - this.sim.now;
+      }
+      if (!isDone) this.check('gap', false, `A call waits 1 s after an end. ${this.#describe()}`);
+    };
+    void watch();
+    await work;
+    isDone = true;
+  }
+
   add(zone: number, options: SimAddOptions = {}): SimNode {
     return this.deployment.add({ ...options, peer: { zone: `zone-${zone}` } });
   }
@@ -268,6 +289,7 @@ export class DeployedRun extends JudgedRun {
       if (this.isMild && this.#serves && !service.isWaiting) this.#budget = null;
       if (surroundings.lives.some(({ host }) => !host.isStopping)) this.onDemand(false);
       else this.#budget = null;
+      if (this.isFolder) surroundings.look();
       this.#budget?.look();
       if (this.#budget !== null && sim.now > this.#budget.dueAtMs) {
         const { reason, sinceMs } = this.#budget;

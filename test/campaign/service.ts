@@ -84,7 +84,9 @@ export class Service {
     peer.on('lost', (_, error) => {
       // The end of the service also wakes the peers of killed processes.
       if (!this.#runs(process)) return;
-      run.check(run.isOrderly ? 'orderly' : 'kept', !run.isMild, `${id}: ${error.message}`);
+      const isAskedFor = error.reason === 'max-hold' || error.reason === 'stolen';
+      const isExcused = !run.isMild && (isAskedFor || !run.hasOnlyProvenEnds);
+      run.check(run.isOrderly ? 'orderly' : 'kept', isExcused, `${id}: ${error.message}`);
     });
     peer.on('ready', () => run.onMesh(peer));
     peer.on('unready', () => {

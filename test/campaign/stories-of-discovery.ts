@@ -192,7 +192,6 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   'crash-1-of-1': { warm: 1, play: crashVoters(1) },
   'crash-voter-of-2': { warm: 2, play: crashVoters(1) },
   'crash-2-of-3': { warm: 3, play: crashVoters(2) },
-  // The founder waits until the locks of the last voter have expired.
   'crash-folder': { ...folder, warm: 4, play: crashVoters(2) },
   'crash-one-by-one': {
     severity: 'minor',

@@ -53,7 +53,7 @@ export function waitOf(node: SimNode): string | undefined {
   return node.peer.status().discovery?.waiting?.code;
 }
 
-function meshOf(node: SimNode): number | null {
+export function meshOf(node: SimNode): number | null {
   return node.peer.status().discovery?.foundedAt ?? null;
 }
 

@@ -5,21 +5,21 @@ import type { SimNode, SimProcess } from '../../src/sim/index.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
 import { cut } from './stories-of-founding.ts';
 
-type Held = Omit<Lock, 'downgrade'>;
+export type Held = Omit<Lock, 'downgrade'>;
 
 const folder = { discovery: { source: 'folder' }, isBrief: true } as const;
-const quiet = { ...folder, holdsNothing: true } as const;
+export const quiet: Omit<DeployedStory, 'play'> = { ...folder, holdsNothing: true };
 const stealing = { peer: { allowSteal: true } } as const;
 
-function othersThan({ deployment, sim }: DeployedRun, node: SimNode): readonly SimNode[] {
+export function othersThan({ deployment, sim }: DeployedRun, node: SimNode): readonly SimNode[] {
   return sim.random.shuffled(deployment.instances).filter((other) => other !== node);
 }
 
-function kill({ deployment, sim }: DeployedRun, { id }: SimNode): void {
+export function kill({ deployment, sim }: DeployedRun, { id }: SimNode): void {
   deployment.kill(id, { network: sim.random.pick(['reset', 'reset, tail lost'] as const) });
 }
 
-function take({ peer }: SimNode, name = 'y'): Promise<void> {
+export function take({ peer }: SimNode, name = 'y'): Promise<void> {
   return peer.locks.request(name, () => {});
 }
 
@@ -64,7 +64,7 @@ async function pauseHolder(run: DeployedRun): Promise<void> {
   await next;
 }
 
-async function release(run: DeployedRun, locks: readonly Held[]): Promise<void> {
+export async function release(run: DeployedRun, locks: readonly Held[]): Promise<void> {
   for (const lock of locks) {
     run.check('kept', lock.held, `${lock.name} is lost: ${lock.signal.reason}`);
     await lock.release();
@@ -72,22 +72,25 @@ async function release(run: DeployedRun, locks: readonly Held[]): Promise<void> 
 }
 
 /** Takes a lock of each kind. Two of them have a round that an earlier claim has used. */
-async function takeEachKind(peer: Peer): Promise<readonly Held[]> {
-  const [outer, downgraded] = [await peer.acquire('outer'), await peer.acquire('downgraded')];
+export async function takeEachKind(peer: Peer, prefix = ''): Promise<readonly Held[]> {
+  const [outer, downgraded] = [
+    await peer.acquire(`${prefix}outer`),
+    await peer.acquire(`${prefix}downgraded`),
+  ];
   await downgraded.downgrade();
-  for (const name of ['cached', 'cached', 'idle'])
+  for (const name of [`${prefix}cached`, `${prefix}cached`, `${prefix}idle`])
     await (await peer.acquire(name, { linger: 5_000 })).release();
-  for (let count = 0; count < 5; count += 1) void peer.locks.request('batched', () => {});
+  for (let count = 0; count < 5; count += 1) void peer.locks.request(`${prefix}batched`, () => {});
   return Promise.all([
     outer,
     downgraded,
-    peer.acquire('batched'),
-    peer.acquire('cached', { linger: 5_000 }),
-    peer.acquire('inner', { holding: [outer] }),
-    peer.acquire('shared', { mode: 'shared' }),
-    peer.acquire('shared', { mode: 'shared' }),
-    peer.acquire(['one', { name: 'two', mode: 'shared' }]),
-    peer.acquireAny(['either', 'or']),
+    peer.acquire(`${prefix}batched`),
+    peer.acquire(`${prefix}cached`, { linger: 5_000 }),
+    peer.acquire(`${prefix}inner`, { holding: [outer] }),
+    peer.acquire(`${prefix}shared`, { mode: 'shared' }),
+    peer.acquire(`${prefix}shared`, { mode: 'shared' }),
+    peer.acquire([`${prefix}one`, { name: `${prefix}two`, mode: 'shared' }]),
+    peer.acquireAny([`${prefix}either`, `${prefix}or`]),
   ]);
 }
 
@@ -202,7 +205,7 @@ async function killNewVoter(run: DeployedRun): Promise<void> {
   await run.within(1, take(survivor));
 }
 
-/** Most voters are killed. Only the founder carries its lock, and it waits for the other holder. */
+/** Most voters are killed. Each survivor waits for the lock of the other, until its release. */
 async function killQuorum(run: DeployedRun): Promise<void> {
   const killed = run.sim.random.shuffled(run.deployment.voters).slice(1);
   const survivors = run.deployment.instances.filter((node) => !killed.includes(node));
@@ -214,7 +217,7 @@ async function killQuorum(run: DeployedRun): Promise<void> {
     await release(run, [lock]);
     await run.pass(0, 1);
   }
-  await run.within(10, Promise.all(waiters));
+  await run.within(1, Promise.all(waiters));
 }
 
 /** One random call, on a few names that all processes use. */

@@ -18,6 +18,7 @@ import { deployedResults, storiesOfResults } from './stories-of-results.ts';
 import { storiesOfRollouts } from './stories-of-rollouts.ts';
 import { deployedSchedules, storiesOfSchedules } from './stories-of-schedules.ts';
 import { storiesOfStops } from './stories-of-stops.ts';
+import { storiesOfSurvivors } from './stories-of-survivors.ts';
 import { storiesOfTakeover } from './stories-of-takeover.ts';
 import { storiesOfUse } from './stories-of-use.ts';
 import type { Story } from './story.ts';
@@ -54,6 +55,7 @@ export const ofDiscovery: Stories<DeployedStory> = gather<DeployedStory>([
   [1, deployedSchedules],
   [1, storiesOfKubernetes],
   [1, storiesOfTakeover],
+  [1, storiesOfSurvivors],
   [1, storiesOfAnnouncements],
   [7, storiesOfOrdinaryDays],
 ]);

@@ -20,6 +20,10 @@ export class Surroundings {
   pausedMs = 0;
   /** When connections last broke or a clock jumped. Such a fault has no duration. */
   shakenAt: number = -Infinity;
+  /** When a process last ended. */
+  endedAt: number = -Infinity;
+  /** The last moment of a fault that is more than the end of a process whose address refuses. */
+  troubledAt: number = -Infinity;
   readonly #world: World;
   /** Oldest first. */
   readonly #lives = new Map<Host, Life>();
@@ -38,15 +42,20 @@ export class Surroundings {
       onStart: (host) => this.#onStart(host),
       onStep: () => {},
       onTurn: () => {
-        if (pausedAt !== null) this.pausedMs += sim.now - pausedAt;
+        if (pausedAt !== null) {
+          this.pausedMs += sim.now - pausedAt;
+          this.troubledAt = sim.now;
+        }
         pausedAt = null;
         for (const host of this.#lives.keys()) {
-          if (!host.process.isAlive) this.#lives.delete(host);
-          else if (host.machine.isPaused) pausedAt = sim.now;
+          if (!host.process.isAlive) {
+            this.#lives.delete(host);
+            this.endedAt = sim.now;
+          } else if (host.machine.isPaused) pausedAt = sim.now;
         }
       },
       onFault: ({ lasts }) => {
-        if (!lasts) this.shakenAt = sim.now;
+        if (!lasts) this.troubledAt = this.shakenAt = sim.now;
         return () => {};
       },
     });
@@ -69,6 +78,15 @@ export class Surroundings {
     return Math.max(...[...this.#world.hosts.values()].map((it) => it.options.lease ?? 10_000));
   }
 
+  /** Notices silent machines and cut links, of which no event tells. */
+  look(): void {
+    const { listed, lives } = this;
+    const isHidden = (other: Host): boolean => {
+      return this.isSilent(other) || lives.some(({ host }) => this.isCut(host, other));
+    };
+    if ([...listed].some(isHidden)) this.troubledAt = this.#world.nowMs;
+  }
+
   /** Whether the machine neither answers nor refuses. */
   isSilent(host: Host): boolean {
     return host.isUp ? isStalled(host) : this.#world.network.isDark(host.name);
@@ -79,7 +97,9 @@ export class Surroundings {
     const { network } = this.#world;
     return [network.link(one, other), network.link(other, one)].some((link) => {
       const isSlow = link.slowness > 1 || link.extraUs > 0;
-      return link.isHeld || link.refusesDials || link.hostility !== null || isSlow;
+      return (
+        link.isHeld || link.refusesDials || link.hostility !== null || link.tap !== null || isSlow
+      );
     });
   }
 
@@ -88,13 +108,13 @@ export class Surroundings {
     const source = process.discovery;
     if (source === undefined || this.#lives.get(host)?.process === process) return;
     const life = { host, process, startedAt: world.nowMs, answeredAt: world.nowMs, failedAt: 0 };
-    this.#lives.delete(host);
+    if (this.#lives.delete(host)) this.endedAt = world.nowMs;
     this.#lives.set(host, life);
     let last: readonly string[] = [];
     const lookUp = source.list.bind(source);
     source.list = async (...given) => {
       const answer = await lookUp(...given).catch((error: unknown) => {
-        life.failedAt = world.nowMs;
+        this.troubledAt = life.failedAt = world.nowMs;
         throw error;
       });
       life.answeredAt = world.nowMs;
