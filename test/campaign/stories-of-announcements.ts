@@ -142,6 +142,7 @@ async function regainQuorum(run: DeployedRun): Promise<void> {
   const holders = await Holders.start(run, random.pick([3, 4]));
   const { instances, voters } = run.deployment;
   const reunite = divide(run, instances);
+  await run.at(() => instances.every((node) => waitOf(node) !== undefined), 1.5);
   const founder = startFirstInLine(run, 1);
   await beforeAnnouncement(run, founder);
   const read = delay(run, founder, random.shuffled(voters).slice(random.pick([0, 1, 1, 2])));

@@ -237,12 +237,12 @@ async function foundersPartUnseen(run: DeployedRun): Promise<void> {
 }
 
 /** The vote moves between a founder's look-up and its question. The next look-ups fail. */
-async function quickHandOver(run: DeployedRun) {
+async function quickHandOver(run: DeployedRun, failMs = 2_800) {
   const voter = run.pick('voter');
   const founder = start(run, 2);
   const reach = cut(run, founder, [voter]);
   await run.until(() => founder.isUp && founder.peer.status().discovery?.list.length === 2, 2);
-  run.deployment.failAnswers({ zone: 'zone-2', for: 2_800 });
+  run.deployment.failAnswers({ zone: 'zone-2', for: failMs });
   const next = start(run, 1);
   cut(run, founder, [next]);
   await handOver(run, voter, next);
@@ -252,12 +252,13 @@ async function quickHandOver(run: DeployedRun) {
 
 /** The vote then moves on to a peer that has just followed the founder, and is now busy. */
 async function followerGetsVote(run: DeployedRun): Promise<void> {
-  const { founder, next } = await quickHandOver(run);
+  const { founder, next } = await quickHandOver(run, run.ms(1, 2.8));
   const follower = start(run, 1);
   const reach = cut(run, follower, [next]);
   await run.pass(0.5);
-  confirm(run, () => meshOf(follower) === null);
-  cut(run, follower, [founder]);
+  confirm(run, () => meshOf(follower) === meshOf(founder) && !hasQuorum(founder));
+  if (run.sim.random.chance(0.5)) cut(run, follower, [founder]);
+  else run.sim.link(follower.id, founder.id).hold();
   reach();
   await outlast(run, await handOver(run, next, follower), 6);
 }
