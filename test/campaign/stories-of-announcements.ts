@@ -6,7 +6,7 @@
 import type { SimNode } from '../../src/sim/index.ts';
 import type { DeployedRun, DeployedStory } from './deployed-run.ts';
 import { Holders } from './holders.ts';
-import { cut, hasQuorum, meshOf, startFirstInLine, waitOf } from './stories-of-founding.ts';
+import { confirm, cut, hasQuorum, meshOf, startFirstInLine, waitOf } from './stories-of-founding.ts';
 import { kill, othersThan, quiet } from './stories-of-takeover.ts';
 
 /** Delays what a node sends to others. @returns what ends that */
@@ -98,27 +98,23 @@ async function answerWithoutLink(run: DeployedRun): Promise<void> {
   await holders.judge({ mayLose: isLong, seconds: 6 });
 }
 
-/** A founder announces itself unheard. Meanwhile, a peer that seems older gets as far as it can. */
+/** The oldest peer lists itself late, so the next in line does not follow it. Both announce. */
 async function announceTwice(run: DeployedRun): Promise<void> {
   const { random } = run.sim;
-  const holders = await Holders.start(run, 4);
-  holders.killQuorum();
-  const survivors = run.deployment.instances;
-  const first = startFirstInLine(run, 1);
-  await beforeAnnouncement(run, first);
-  const unheard = survivors.filter(() => random.chance(0.7));
-  const hear = delay(run, first, unheard);
-  // The rival asks the first founder just before the announcement, and reads nothing after it.
-  const rival = run.add(1, { boot: 0 });
-  rival.clock.jump(-run.sim.now - 2_000);
-  await run.sim.sleep(random.between(0, 60) / 10);
-  delay(run, first, [rival]);
-  delay(run, rival, [first]);
+  const { founder, holders } = await loseQuorum(run, 4);
+  const rival = startFirstInLine(run, 1);
+  rival.clock.jump(-1_000);
+  run.surroundings.unlisted.add(rival.id);
+  await run.pass(0.24);
+  run.surroundings.unlisted.clear();
+  const ends = [delay(run, founder, [rival]), delay(run, rival, [founder])];
   await run.pass(0.2, 0.5);
-  hear();
-  await run.pass(0, 0.3);
-  run.sim.heal();
-  await holders.judge({ seconds: 6 });
+  confirm(run, () => new Set([null, meshOf(founder), meshOf(rival)]).size === 3);
+  for (const end of random.shuffled(ends)) {
+    end();
+    await run.pass(0, random.pick([0, 0.3]));
+  }
+  await holders.judge();
 }
 
 /** A holder reads an announcement late. Its founder may have ended, or have announced again. */

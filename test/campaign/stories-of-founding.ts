@@ -236,13 +236,14 @@ async function foundersPartUnseen(run: DeployedRun): Promise<void> {
   await outlast(run, late, 45);
 }
 
-/** The vote moves between a founder's look-up and its question. The next look-ups fail. */
-async function quickHandOver(run: DeployedRun, failMs = 2_800) {
+/** The vote moves between a founder's look-up and its question. Then look-ups fail or stall. */
+async function quickHandOver(run: DeployedRun, isSlow = false) {
   const voter = run.pick('voter');
   const founder = start(run, 2);
   const reach = cut(run, founder, [voter]);
   await run.until(() => founder.isUp && founder.peer.status().discovery?.list.length === 2, 2);
-  run.deployment.failAnswers({ zone: 'zone-2', for: failMs });
+  if (isSlow) run.surroundings.stallLookUps(founder, run.pass(2.8));
+  else run.deployment.failAnswers({ zone: 'zone-2', for: 2_800 });
   const next = start(run, 1);
   cut(run, founder, [next]);
   await handOver(run, voter, next);
@@ -252,7 +253,7 @@ async function quickHandOver(run: DeployedRun, failMs = 2_800) {
 
 /** The vote then moves on to a peer that has just followed the founder, and is now busy. */
 async function followerGetsVote(run: DeployedRun): Promise<void> {
-  const { founder, next } = await quickHandOver(run, run.ms(1, 2.8));
+  const { founder, next } = await quickHandOver(run, run.sim.random.chance(0.5));
   const follower = start(run, 1);
   const reach = cut(run, follower, [next]);
   await run.pass(0.5);

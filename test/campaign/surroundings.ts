@@ -1,6 +1,6 @@
 /** What the platform really does to the instances of a run, whichever story or swarm causes it. */
 
-import type { Sim } from '../../src/sim/index.ts';
+import type { Sim, SimNode } from '../../src/sim/index.ts';
 import { runStateOfSim } from '../../src/sim/scenario/sim.ts';
 import type { Host } from '../../src/sim/world/host.ts';
 import type { World } from '../../src/sim/world/world.ts';
@@ -24,10 +24,13 @@ export class Surroundings {
   endedAt: number = -Infinity;
   /** The last moment of a fault that is more than the end of a process whose address refuses. */
   troubledAt: number = -Infinity;
+  /** The nodes whose lists lack their own socket file. */
+  readonly unlisted: Set<string> = new Set();
   readonly #world: World;
   /** Oldest first. */
   readonly #lives = new Map<Host, Life>();
   readonly #listedAt = new Map<string, number>();
+  readonly #stalls = new Map<string, Promise<void>>();
   /** For how long an answer of discovery counts (rules 13.3, 13.18). */
   readonly #freshMs: number;
 
@@ -87,6 +90,12 @@ export class Surroundings {
     if ([...listed].some(isHidden)) this.troubledAt = this.#world.nowMs;
   }
 
+  /** No look-up of this node begins until then, as in a busy thread pool. */
+  stallLookUps({ id }: SimNode, until: Promise<void>): void {
+    this.#stalls.set(id, until);
+    void until.then(() => this.#stalls.delete(id));
+  }
+
   /** Whether the machine neither answers nor refuses. */
   isSilent(host: Host): boolean {
     return host.isUp ? isStalled(host) : this.#world.network.isDark(host.name);
@@ -113,6 +122,7 @@ export class Surroundings {
     let last: readonly string[] = [];
     const lookUp = source.list.bind(source);
     source.list = async (...given) => {
+      if (this.#stalls.has(host.name)) await this.#stalls.get(host.name);
       const answer = await lookUp(...given).catch((error: unknown) => {
         this.troubledAt = life.failedAt = world.nowMs;
         throw error;
@@ -123,7 +133,8 @@ export class Surroundings {
         this.#listedAt.set(address.replace(/:\d+$/, ''), world.nowMs);
       }
       last = answer.list;
-      return answer;
+      if (!this.unlisted.has(host.name)) return answer;
+      return { ...answer, list: last.filter((it) => world.network.machineAt(it) !== host.name) };
     };
   }
 }
