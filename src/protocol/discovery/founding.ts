@@ -33,8 +33,12 @@ import { Survivors } from './survivors.ts';
 interface Announcement {
   /** Since when no peer has reported a mesh; `null` while one does. */
   resignedAt: number | null;
-  /** The last list, and a folder's last answers, must be later; `null` until all else is done. */
-  doneSerial: number | null;
+  /** The last list must be later than `serial`; `null` until all else is done. */
+  done: {
+    readonly serial: number;
+    /** Of the arrival of that list. A folder's last answers must be later. */
+    listedSerial: number | null;
+  } | null;
 }
 
 /** What one review knows. */
@@ -207,7 +211,7 @@ export class Founding {
     const mustWait = holdsLocks && !this.#options.platform.carriesLocks;
     if (mustWait) return waitUntil('old-locks', now + leaseMs, now);
     this.#sinceSerial = serial;
-    this.#announcement = { resignedAt: null, doneSerial: null };
+    this.#announcement = { resignedAt: null, done: null };
     return { step: 'announce', clock: this.#clock };
   }
 
@@ -219,12 +223,14 @@ export class Founding {
     const objection =
       this.#oldLocksIn(announcement, survey) ?? (haveResigned ? this.#objectionIn(survey) : asking);
     if (objection !== null) {
-      announcement.doneSerial = null;
+      announcement.done = null;
       return objection;
     }
     // A peer that has ended may have given its vote to a peer that the last list lacks.
-    announcement.doneSerial ??= survey.serial;
-    if (survey.listSerial <= announcement.doneSerial) return { step: 'list' };
+    announcement.done ??= { serial: survey.serial, listedSerial: null };
+    if (survey.listSerial <= announcement.done.serial) return { step: 'list' };
+    // During a slow look-up, such a peer may pass its vote to a peer that has answered, and end.
+    announcement.done.listedSerial ??= survey.serial;
     if (contacts.some((it) => this.#lacksLastAnswer(it))) return asking;
     this.#announcement = null;
     return { step: 'open', clock: this.#clock, survivors: this.#survivors };
@@ -236,7 +242,7 @@ export class Founding {
    */
   #lacksLastAnswer({ result }: Contact): boolean {
     if (!this.#options.platform.carriesLocks || result?.kind !== 'answers') return false;
-    return result.serial <= (this.#announcement?.doneSerial ?? 0);
+    return result.serial <= (this.#announcement?.done?.listedSerial ?? 0);
   }
 
   #watched(contacts: readonly Contact[], now: number): readonly Contact[] {
