@@ -102,12 +102,14 @@ async function answerWithoutLink(run: DeployedRun): Promise<void> {
 async function announceTwice(run: DeployedRun): Promise<void> {
   const { random } = run.sim;
   const { founder, holders } = await loseQuorum(run, 4);
+  await run.pass(0, 0.02);
   const rival = startFirstInLine(run, 1);
   rival.clock.jump(-1_000);
   run.surroundings.unlisted.add(rival.id);
   await run.pass(0.24);
   run.surroundings.unlisted.clear();
-  const ends = [delay(run, founder, [rival]), delay(run, rival, [founder])];
+  const unreached = random.chance(0.5) ? [founder] : othersThan(run, rival);
+  const ends = [delay(run, founder, [rival]), delay(run, rival, unreached)];
   await run.pass(0.2, 0.5);
   confirm(run, () => new Set([null, meshOf(founder), meshOf(rival)]).size === 3);
   for (const end of random.shuffled(ends)) {

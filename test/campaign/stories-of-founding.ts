@@ -264,6 +264,39 @@ async function followerGetsVote(run: DeployedRun): Promise<void> {
   await outlast(run, await handOver(run, next, follower), 6);
 }
 
+/** A peer has never reported a mesh. After the last list, it passes a vote on, and ends. */
+async function followerPassesVote(run: DeployedRun): Promise<void> {
+  const { sim, surroundings } = run;
+  const voter = run.pick('voter');
+  const founder = startFirstInLine(run, 2);
+  const follower = start(run, 1);
+  const reachVoter = cut(run, voter, [founder, follower]);
+  await run.pass(0.5);
+  const stall = run.pass(2);
+  surroundings.stallLookUps(founder, stall);
+  const next = start(run, 1);
+  cut(run, next, [founder]);
+  const reachNext = cut(run, next, [follower]);
+  await handOver(run, voter, next);
+  reachVoter();
+  await run.at(() => meshOf(follower) !== null, 1);
+  // Its answer to the announcement still arrives.
+  await sim.sleep(1.5);
+  const link = sim.link(follower.id, founder.id);
+  link.hold();
+  reachNext();
+  await handOver(run, next, follower);
+  await stall;
+  await run.pass(0.05);
+  surroundings.stallLookUps(founder, run.pass(2));
+  const last = start(run, 1);
+  cut(run, last, [founder]);
+  await handOver(run, follower, last);
+  link.break();
+  link.release();
+  await outlast(run, last, 3);
+}
+
 /** Two instances must found within so many seconds, while others come and go without end. */
 function foundBeside(seconds: number, comeAndGo: (run: DeployedRun) => Promise<void>) {
   return async (run: DeployedRun): Promise<void> => {
@@ -363,6 +396,7 @@ export const storiesOfFounding: Readonly<Record<string, DeployedStory>> = {
     ...folder,
     play: async (run) => outlast(run, (await quickHandOver(run)).next, 4),
   },
+  'folder-follower-passes-vote': { ...folder, network: 1, play: followerPassesVote },
   'folder-follower-gets-vote': { ...folder, play: followerGetsVote },
   'followers-vanish': { ...exact, play: foundBeside(45, followAndVanish) },
   'followers-refuse': { ...exact, play: foundBeside(45, followAndRefuse) },
