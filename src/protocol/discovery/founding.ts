@@ -145,8 +145,13 @@ export class Founding {
   }
 
   /** `hear` must follow for an answer. */
-  onResult({ address }: Contact, { serial, wasListed }: Question, result: Result): void {
+  onResult(contact: Contact, { serial, wasListed }: Question, result: Result): void {
+    const { address } = contact;
     if (wasListed) this.#survivors.takeEnded(address, result);
+    const hasEnded = contact.result?.kind === 'answers' && result.kind === 'refuses';
+    // It gives no last answer, and a list from before its end may lack its successor (rule 13.17).
+    if (hasEnded && this.#announcement !== null && this.#options.platform.carriesLocks)
+      this.#announcement.done = null;
     if (!this.#options.platform.clearsAddresses) return;
     // After an earlier question, a process there may have got a vote before the wait began.
     if (this.#begun === null || serial <= this.#begun.serial || result.kind === 'silent') return;
