@@ -6,7 +6,14 @@
 import type { SimNode } from '../../src/sim/index.ts';
 import type { DeployedRun, DeployedStory } from './deployed-run.ts';
 import { Holders } from './holders.ts';
-import { confirm, cut, hasQuorum, meshOf, startFirstInLine, waitOf } from './stories-of-founding.ts';
+import {
+  confirm,
+  cut,
+  hasQuorum,
+  meshOf,
+  startFirstInLine,
+  waitOf,
+} from './stories-of-founding.ts';
 import { kill, othersThan, quiet } from './stories-of-takeover.ts';
 
 /** Delays what a node sends to others. @returns what ends that */

@@ -73,10 +73,8 @@ export async function release(run: DeployedRun, locks: readonly Held[]): Promise
 
 /** Takes a lock of each kind. Two of them have a round that an earlier claim has used. */
 export async function takeEachKind(peer: Peer, prefix = ''): Promise<readonly Held[]> {
-  const [outer, downgraded] = [
-    await peer.acquire(`${prefix}outer`),
-    await peer.acquire(`${prefix}downgraded`),
-  ];
+  const outer = await peer.acquire(`${prefix}outer`);
+  const downgraded = await peer.acquire(`${prefix}downgraded`);
   await downgraded.downgrade();
   for (const name of [`${prefix}cached`, `${prefix}cached`, `${prefix}idle`])
     await (await peer.acquire(name, { linger: 5_000 })).release();
