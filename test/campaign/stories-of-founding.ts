@@ -242,7 +242,7 @@ async function quickHandOver(run: DeployedRun, isSlow = false) {
   const founder = start(run, 2);
   const reach = cut(run, founder, [voter]);
   await run.until(() => founder.isUp && founder.peer.status().discovery?.list.length === 2, 2);
-  if (isSlow) run.surroundings.stallLookUps(founder, run.pass(2.8));
+  if (isSlow) void run.pass(2.8).then(run.surroundings.stallLookUps(founder));
   else run.deployment.failAnswers({ zone: 'zone-2', for: 2_800 });
   const next = start(run, 1);
   cut(run, founder, [next]);
@@ -257,7 +257,8 @@ async function followerGetsVote(run: DeployedRun): Promise<void> {
   const follower = start(run, 1);
   const reach = cut(run, follower, [next]);
   await run.pass(0.5);
-  confirm(run, () => meshOf(follower) === meshOf(founder) && !hasQuorum(founder));
+  await run.until(() => meshOf(follower) === meshOf(founder), 1);
+  confirm(run, () => !hasQuorum(founder));
   if (run.sim.random.chance(0.5)) cut(run, follower, [founder]);
   else run.sim.link(follower.id, founder.id).hold();
   reach();
@@ -272,8 +273,7 @@ async function followerPassesVote(run: DeployedRun): Promise<void> {
   const follower = start(run, 1);
   const reachVoter = cut(run, voter, [founder, follower]);
   await run.pass(0.5);
-  const stall = run.pass(2);
-  surroundings.stallLookUps(founder, stall);
+  const readList = surroundings.stallLookUps(founder);
   const next = start(run, 1);
   cut(run, next, [founder]);
   const reachNext = cut(run, next, [follower]);
@@ -286,9 +286,9 @@ async function followerPassesVote(run: DeployedRun): Promise<void> {
   link.hold();
   reachNext();
   await handOver(run, next, follower);
-  await stall;
+  readList();
   await run.pass(0.05);
-  surroundings.stallLookUps(founder, run.pass(2));
+  void run.pass(2).then(surroundings.stallLookUps(founder));
   const last = start(run, 1);
   cut(run, last, [founder]);
   await handOver(run, follower, last);

@@ -30,7 +30,7 @@ export class Surroundings {
   /** Oldest first. */
   readonly #lives = new Map<Host, Life>();
   readonly #listedAt = new Map<string, number>();
-  readonly #stalls = new Map<string, Promise<void>>();
+  readonly #stalls = new Map<string, (() => void)[]>();
   /** For how long an answer of discovery counts (rules 13.3, 13.18). */
   readonly #freshMs: number;
 
@@ -90,10 +90,14 @@ export class Surroundings {
     if ([...listed].some(isHidden)) this.troubledAt = this.#world.nowMs;
   }
 
-  /** No look-up of this node begins until then, as in a busy thread pool. */
-  stallLookUps({ id }: SimNode, until: Promise<void>): void {
-    this.#stalls.set(id, until);
-    void until.then(() => this.#stalls.delete(id));
+  /** No look-up of this node begins, as in a busy thread pool. @returns what ends that */
+  stallLookUps({ id }: SimNode): () => void {
+    const waiting: (() => void)[] = [];
+    this.#stalls.set(id, waiting);
+    return () => {
+      this.#stalls.delete(id);
+      for (const begin of waiting) begin();
+    };
   }
 
   /** Whether the machine neither answers nor refuses. */
@@ -122,7 +126,8 @@ export class Surroundings {
     let last: readonly string[] = [];
     const lookUp = source.list.bind(source);
     source.list = async (...given) => {
-      if (this.#stalls.has(host.name)) await this.#stalls.get(host.name);
+      const waiting = this.#stalls.get(host.name);
+      if (waiting) await new Promise<void>((begin) => waiting.push(begin));
       const answer = await lookUp(...given).catch((error: unknown) => {
         this.troubledAt = life.failedAt = world.nowMs;
         throw error;
