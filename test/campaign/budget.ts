@@ -181,6 +181,8 @@ interface View {
   readonly id: string;
   readonly foundedAt: number;
   readonly epoch: number;
+  /** Whether it has announced that mesh, and has not opened it (rule 13.17). */
+  readonly isGathering: boolean;
   /** The voters in force, and those of a change. */
   readonly groups: readonly (readonly string[])[];
 }
@@ -192,7 +194,8 @@ function viewOf(life: Life): readonly View[] {
   if (!peer || !status || !foundedAt) return [];
   const { change, epoch, voters } = status;
   const groups = [voters.map(({ id }) => id), ...(change === null ? [] : [change.voters])];
-  return [{ life, id: peer.id, foundedAt, epoch, groups }];
+  const isGathering = voters.every(({ id, state }) => id === peer.id && state === 'recovering');
+  return [{ life, id: peer.id, foundedAt, epoch, isGathering, groups }];
 }
 
 /** Whether most voters of the newest mesh run in it, and pass the test. */
@@ -201,7 +204,7 @@ function hasQuorum(views: readonly View[], test: (voter: Host) => boolean): bool
   const peers = views.filter((view) => view.foundedAt === foundedAt);
   const epoch = Math.max(...peers.map((view) => view.epoch));
   const groups = peers.flatMap((view) => (view.epoch === epoch ? view.groups : []));
-  const fit = peers.filter(({ life }) => test(life.host)).map(({ id }) => id);
+  const fit = peers.filter((view) => !view.isGathering && test(view.life.host)).map(({ id }) => id);
   const hasMost = (ids: readonly string[]): boolean => {
     return 2 * ids.filter((id) => fit.includes(id)).length > ids.length;
   };

@@ -93,12 +93,14 @@ async function failAfterJoining(run: DeployedRun): Promise<void> {
   await holders.judge();
 }
 
-/** A holder answers each question, but the frames of its link to the founder are lost. */
+/** A holder answers each question, but the frames of its links are lost. */
 async function answerWithoutLink(run: DeployedRun): Promise<void> {
   const { sim } = run;
-  const { founder, holders } = await loseQuorum(run, 4);
-  const holder = sim.random.pick(othersThan(run, founder));
-  sim.link(holder.id, founder.id).drop();
+  const holders = await Holders.start(run, 4);
+  holders.killQuorum();
+  const holder = sim.random.pick(run.deployment.instances);
+  if (sim.random.chance(0.5)) startFirstInLine(run, 1);
+  for (const { id } of othersThan(run, holder)) sim.link(holder.id, id).drop();
   const isLong = sim.random.chance(0.4);
   await (isLong ? run.pass(12) : run.pass(1, 3));
   sim.heal();
