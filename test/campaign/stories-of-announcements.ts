@@ -168,13 +168,33 @@ async function foundWithOtherLease(run: DeployedRun): Promise<void> {
   holders.killQuorum();
   const holder = random.pick(run.deployment.instances);
   const lease = random.pick([2_000, 2_000, 15_000]);
-  const founder = run.deployment.add({ boot: 100, peer: { lease } });
+  const maxClockDrift = random.pick([0.01, 0.2]);
+  const founder = run.deployment.add({ boot: 100, peer: { lease, maxClockDrift } });
   founder.clock.jump(-run.sim.now - 1_000);
   const opens = (): boolean => founder.isUp && hasQuorum(founder);
   await run.at(opens, 1);
   holders.want(founder, holder);
   if (random.chance(0.6)) await holders.suffer(holder, 'long pause');
   await holders.judge();
+}
+
+/** A holder reads its deadline, and pauses after a founder with a short lease has opened. */
+async function trustDeadline(run: DeployedRun): Promise<void> {
+  const holders = await Holders.start(run, 4);
+  const holder = run.pick('member');
+  const lock = await holder.peer.acquire('x');
+  const leftMs = await holder.run(() => lock.deadline - Date.now());
+  const deadline = run.sim.now + leftMs;
+  for (const voter of run.deployment.voters) kill(run, voter);
+  const founder = run.deployment.add({ boot: 100, peer: { lease: 2_000 } });
+  founder.clock.jump(-run.sim.now - 1_000);
+  await run.at(() => founder.isUp && hasQuorum(founder), 1);
+  const granted = founder.peer.locks.request('x', () => run.sim.now);
+  await run.pass(0, run.sim.random.pick([0, 1.5]));
+  await holders.suffer(holder, 'long pause');
+  await holders.judge();
+  const earlyMs = deadline - (await granted);
+  run.check('kept', earlyMs <= 0, `x is granted ${earlyMs} ms before its holder's deadline`);
 }
 
 export const storiesOfAnnouncements: Readonly<Record<string, DeployedStory>> = {
@@ -184,5 +204,6 @@ export const storiesOfAnnouncements: Readonly<Record<string, DeployedStory>> = {
   'folder-rival-announcements': { ...quiet, play: announceTwice },
   'folder-late-announcement': { ...quiet, play: readAnnouncementLate },
   'folder-quorum-returns': { ...quiet, play: regainQuorum },
+  'folder-deadline-holds': { ...quiet, share: 1 / 2, play: trustDeadline },
   'folder-unequal-leases': { ...quiet, play: foundWithOtherLease },
 };

@@ -7,7 +7,7 @@ import type { Lock, Peer } from '../../src/peer/index.ts';
 import type { SimNode } from '../../src/sim/index.ts';
 import type { DeployedRun, DeployedStory } from './deployed-run.ts';
 import { Holders } from './holders.ts';
-import { hasQuorum } from './stories-of-founding.ts';
+import { hasQuorum, meshOf, startFirstInLine } from './stories-of-founding.ts';
 import { kill, othersThan, quiet, take, takeEachKind } from './stories-of-takeover.ts';
 
 type Call = (peer: Peer, name: string, work: () => Promise<void>) => Promise<unknown>;
@@ -35,6 +35,65 @@ function scripts(call: Call, closingShare: number): DeployedStory {
     deployment.add({ boot: 0 });
   };
   return { ...quiet, play };
+}
+
+/** Scripts start and end all through a founding, and one holder is slow to answer. */
+async function streamScripts(run: DeployedRun): Promise<void> {
+  const { deployment, sim } = run;
+  const holders = await Holders.start(run, 4);
+  holders.killQuorum();
+  const founder = startFirstInLine(run, 1);
+  const busy = sim.random.pick(othersThan(run, founder));
+  const isOpen = (): boolean => founder.isUp && hasQuorum(founder);
+  const script = async (): Promise<void> => {
+    const node = deployment.add({ boot: run.ms(0, 0.2) });
+    await run.pass(0.5, 0.7);
+    if (!isOpen()) kill(run, node);
+  };
+  const started: Promise<void>[] = [];
+  for (let turn = 0; turn < 25 && !isOpen(); turn++) {
+    started.push(script(), script());
+    busy.pause(200);
+    await sim.sleep(201);
+  }
+  run.check('gap', isOpen(), 'Short scripts hold a founding up for 5 s');
+  await Promise.all(started);
+  await holders.judge();
+}
+
+/** Scripts wait for one founding. Its founder is served last, because its exit ends the mesh. */
+async function serveFounderLast(run: DeployedRun): Promise<void> {
+  const nodes = [0, 20].map((boot) => run.deployment.add({ boot }));
+  await run.at(() => nodes.every(({ isUp }) => isUp), 1);
+  const served: SimNode[] = [];
+  const script = async (node: SimNode): Promise<void> => {
+    const { locks } = node.peer;
+    const order: string[] = [];
+    await Promise.all([
+      locks.request('p', () => served.push(node)),
+      locks.request(node.id, { ifAvailable: true }, () => order.push('first')),
+      locks.request(node.id, () => order.push('second')),
+    ]);
+    run.check('calls', order[0] === 'first', `A call of ${node.id} has passed an earlier call`);
+  };
+  await run.within(1, Promise.all(nodes.map(script)));
+  run.check('gap', served[1] === run.pick('voter'), 'The founder has served itself first');
+}
+
+/** Scripts start together, and exit after their turns. One founding serves them all. */
+async function serveCrowd(run: DeployedRun): Promise<void> {
+  const meshes = new Set<unknown>();
+  const script = async (): Promise<void> => {
+    const node = run.deployment.add({ boot: run.ms(0, 0.1) });
+    await run.at(() => node.isUp, 1);
+    await node.peer.locks.request('p', () => run.pass(0.02, 0.08));
+    meshes.add(meshOf(node));
+    await run.sim.sleep(2);
+    kill(run, node);
+  };
+  await run.within(5, Promise.all(Array.from({ length: 10 }, script)));
+  run.check('gap', meshes.size === 1, `Ten scripts have needed ${meshes.size} meshes`);
+  run.deployment.add({ boot: 0 });
 }
 
 /** Any of the holders end. One more may end, close or pause while the others recover. */
@@ -159,6 +218,9 @@ export const storiesOfSurvivors: Readonly<Record<string, DeployedStory>> = {
   'folder-scripts-once-exit': scripts(once, 0),
   'folder-scripts-once-close': scripts(once, 1),
   'folder-scripts-once-mixed': scripts(once, 0.5),
+  'folder-stream-of-scripts': { ...quiet, share: 1 / 2, network: 1, play: streamScripts },
+  'folder-founder-comes-last': { ...quiet, share: 1 / 2, play: serveFounderLast },
+  'folder-crowd-needs-one-mesh': { ...quiet, share: 1 / 2, network: 1, play: serveCrowd },
   'folder-any-holders-end': { ...quiet, share: 2, play: killSubset },
   'folder-all-keep-each-kind': { ...quiet, share: 1 / 2, play: keepEachKind },
   'folder-all-keep-their-work': { ...quiet, share: 1 / 2, network: 1, warm: 5, play: keepWork },

@@ -19,7 +19,8 @@
  *     leave a · successor a               a's work has ended; prints what it knows of a successor
  *     nolinks a [no]                      a answers questions, but cannot link
  *     note a · late a b                   keeps the report of a; b reads that report only now
- *     mute x                              a question to x gets no result yet
+ *     mute x · mute list                  a question to x, or a look-up, gets no result yet
+ *     answer                              those that wait get their results now
  *     run 1000 · questions                the latter prints who has asked whom since its last use
  */
 
@@ -90,6 +91,7 @@ class Player {
   #extra: readonly string[] = [];
   #stopped: readonly string[] = [];
   #mute = '';
+  readonly #muted: (() => void)[] = [];
   #lines: string[] = [];
   #now = 0;
   #meshes = 0;
@@ -113,6 +115,7 @@ class Player {
     else if (command === 'note') this.#noted.set(id, this.#reportOf(this.#peer(id)));
     else if (command === 'late') this.#readLate(id, this.#peer(more));
     else if (command === 'mute') this.#mute = id;
+    else if (command === 'answer') for (const answer of this.#muted.splice(0)) answer();
     else if (command === 'successor') return [`${this.#peers.get(id)?.discovery.successor}`];
     else if (command === 'crash') this.#peers.delete(id);
     else if (command === 'list' && !words.includes('for')) this.#list = words;
@@ -189,12 +192,20 @@ class Player {
     for (const output of outputs) {
       if (output.type === 'list') {
         peer.lookUps.push(this.#now / 1_000);
-        this.#tell(peer, peer.fails ? failure : { type: 'listed', ...answer });
+        const listed = peer.fails ? failure : ({ type: 'listed', ...answer } as const);
+        this.#unlessMuted('list', () => this.#tell(peer, listed));
       }
-      if (output.type !== 'ask' || output.address === this.#mute) continue;
+      if (output.type !== 'ask') continue;
       const { address } = output;
-      this.#tell(peer, { type: 'result', address, result: this.#ask(peer, address) });
+      this.#unlessMuted(address, () => {
+        this.#tell(peer, { type: 'result', address, result: this.#ask(peer, address) });
+      });
     }
+  }
+
+  #unlessMuted(name: string, answer: () => void): void {
+    if (name === this.#mute) this.#muted.push(answer);
+    else answer();
   }
 
   #move(peer: Peer, output: DiscoveryOutput): void {

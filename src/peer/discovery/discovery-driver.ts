@@ -72,6 +72,8 @@ export class DiscoveryDriver implements DiscoveryHooks {
   #joinedAt = Infinity;
   /** `close()` waits here for the hand-over. */
   readonly #left = new Waiters();
+  /** The lease that the carried locks needed, when this peer last announced a mesh. */
+  #carried = { leaseMs: 0, at: 0 };
   #choresAt = 0;
   #state: 'new' | 'idle' | 'stepping' | 'closed' = 'new';
   #isWakeQueued = false;
@@ -301,7 +303,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
         this.#log.onJoin(output.mesh);
         return this.#moveTo(output.mesh, output);
       case 'follow':
-        this.#log.onJoin(output.mesh);
+        this.#log.onFollow(output.mesh);
         return this.#moveTo(output.mesh, { clock: output.clock, keepsLocks: true });
       case 'found':
         this.#log.onFound();
@@ -309,7 +311,11 @@ export class DiscoveryDriver implements DiscoveryHooks {
       case 'gather':
         // The new mesh has no session of an ended peer, so it needs no proof of an end (13.16).
         source.removeRefusing?.(0);
-        return this.#moveTo(this.#newMesh(output.address), { ...output, keepsLocks: true });
+        this.#carried = { leaseMs: output.leaseMs, at: this.#context.runtime.monotonic() };
+        return this.#moveTo(this.#newMesh(output.address), {
+          ...output,
+          keepsLocks: true,
+        });
       case 'open':
         this.#log.onFound();
         return core.driver.tell(output);
@@ -416,9 +422,12 @@ export class DiscoveryDriver implements DiscoveryHooks {
   }
 
   get #wish(): Wish {
-    const { mesh, settings } = this.#context;
+    const { mesh, runtime, settings } = this.#context;
     const { allowSteal, leaseMs, maxClockDrift } = { ...mesh.options, ...settings.wish };
-    return { allowSteal, leaseMs, maxClockDrift };
+    // A change to a shorter lease would also move the deadlines of the old mesh closer (13.17).
+    const { at, leaseMs: carriedMs } = this.#carried;
+    const neededMs = runtime.monotonic() < at + carriedMs ? carriedMs : 0;
+    return { allowSteal, leaseMs: Math.max(leaseMs, neededMs), maxClockDrift };
   }
 }
 

@@ -101,6 +101,10 @@ export class DiscoveryLog {
     this.#context.log.write('info', 'Joining a running mesh', { foundedAt });
   }
 
+  onFollow({ foundedAt }: FoundedMesh): void {
+    this.#context.log.write('info', 'Joining a new mesh that has not opened yet', { foundedAt });
+  }
+
   onFound(): void {
     this.#context.log.write('info', 'Founded a new mesh, with this peer as its only voter');
   }

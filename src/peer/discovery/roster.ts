@@ -52,6 +52,10 @@ const abandonMs = 100;
 /** From the listing of a peer to its next look-up. */
 const listingMs = 1_000;
 
+/** For how long a founder expects the next script to end, and all of them (rule 13.17). */
+const scriptMs = 250;
+const scriptsMsMax = 3_000;
+
 /** The address refuses, another process has it, or the voter has resigned. */
 const endings: readonly string[] = ['connection-refused', 'wrong-peer', 'mesh'];
 
@@ -86,6 +90,9 @@ export class Roster {
   #blockedAtMs = Infinity;
   /** When that block ends the quorum of this peer. */
   #stuckAtMs = Infinity;
+  /** Since when this peer votes with a quorum, and when a link has last ended. */
+  #openedAtMs = Infinity;
+  #unlinkedAtMs = -Infinity;
 
   /** @param onNews a proposal or a test has ended, so `review` has work */
   constructor(context: DiscoveryContext, proposals: Proposals, onNews: () => void) {
@@ -147,6 +154,8 @@ export class Roster {
     this.wakeAt = Math.min(...[this.#retryAt, this.#stuckAtMs].filter((at) => at > now));
     const isVoter = hasQuorum && mesh.voters.includes(own.id);
     this.#reviewFailures(isVoter, now);
+    this.#openedAtMs = isVoter ? Math.min(this.#openedAtMs, now) : Infinity;
+    if (this.#growsAtMs > now) this.wakeAt = Math.min(this.wakeAt, this.#growsAtMs);
     const electorate = isVoter && target === null ? this.#electorate(own, links) : null;
     this.#settledEpoch = electorate && isSettled(electorate) ? epoch : 0;
     if (electorate && this.#proposal === null && this.#retryAt <= now) this.#choose(electorate);
@@ -173,6 +182,7 @@ export class Roster {
     for (const [id, { note }] of this.#linked) {
       if (links.get(id)?.state === 'up') continue;
       this.#linked.delete(id);
+      this.#unlinkedAtMs = this.#context.runtime.monotonic();
       if (note !== null) this.#takeovers.onLinkDown(note);
     }
     this.ids = new Set(this.#linked.keys());
@@ -248,6 +258,15 @@ export class Roster {
     }
   }
 
+  /** Scripts that wait for their turns would get votes, and end the mesh as they exit (13.17). */
+  get #growsAtMs(): number {
+    const { core, mesh, settings } = this.#context;
+    if (!settings.platform.carriesLocks || mesh.state.epoch !== 1) return -Infinity;
+    if (![...this.ids].some((id) => core.driver.parts.node.hasEntriesOf(id))) return -Infinity;
+    const calmAtMs = Math.max(this.#openedAtMs, this.#unlinkedAtMs) + scriptMs;
+    return Math.min(calmAtMs, this.#openedAtMs + scriptsMsMax);
+  }
+
   #electorate(own: Note, links: ReadonlyMap<PeerId, LinkStatus>): Electorate {
     const { mesh, runtime } = this.#context;
     const { configuration } = mesh.state;
@@ -259,11 +278,12 @@ export class Roster {
       const note = this.#voterNotes.get(id) ?? null;
       return { ...voter, link: this.#linkOf(links.get(id), note !== null, now), note };
     });
+    const mayGrow = now >= this.#growsAtMs;
     const members = [...this.#linked].flatMap(([id, { note, startedAtMs }]) => {
       if (note === null || configuration.voters.includes(id)) return [];
       // Two killed commands must not end the mesh of a service, on any platform (rule 13.10).
       const leases = note.isCommand ? 1 : this.#context.settings.platform.probationLeases;
-      const isProven = now - startedAtMs >= leases * configuration.leaseMs;
+      const isProven = mayGrow && now - startedAtMs >= leases * configuration.leaseMs;
       return { id, note, isProven, isUnreachable: this.#failures.has(id) };
     });
     return { self: own.id, configuration, voters, members };

@@ -88,7 +88,7 @@ export class DriverSupervisor {
       clock,
       isFounder,
       survivors,
-      ...(isFounder && keepsLocks && { gathers: true }),
+      ...(keepsLocks && (isFounder ? { gathers: true } : { follows: true })),
     };
     this.#restart(this.driver.incarnation, null, { kept, entry, keepsLocks });
     // A founder must report its quorum before it answers another founder (rule 13.4).

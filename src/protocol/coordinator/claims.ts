@@ -207,8 +207,10 @@ export class Claims {
    */
   admit(claim: Claim, usedSpan = 0): void {
     if (this.stalled.blocks(claim.request)) return this.stalled.add(claim.request);
+    // Only a waiting claim outlasts a founding, and later claims must not pass another (13.17).
+    this.#voterStates.claimsEarly &&= claim.request.patience === 'wait';
     // A round would get only a few votes, and block the peers that reach a quorum (rule 5.1).
-    if (!this.#voterStates.wasSeenFor(claim.resources)) return;
+    if (!this.#voterStates.claimsEarly && !this.#voterStates.wasSeenFor(claim.resources)) return;
     this.#queues.add(claim);
     // A claim that holds other locks needs a round, or no voter could see a deadlock (rule 9.1).
     const ahead = claim.holding.length === 0 ? equalAhead(claim) : undefined;

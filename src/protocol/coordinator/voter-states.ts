@@ -11,6 +11,7 @@ export interface VoterStatesSnapshot {
   /** `null` once each group has had a quorum. */
   readonly seen: readonly PeerId[] | null;
   readonly hasQuorum: boolean;
+  readonly claimsEarly: boolean;
 }
 
 export class VoterStates {
@@ -18,12 +19,15 @@ export class VoterStates {
   isComplete = true;
   /** Whether a quorum of the voters in force votes. */
   hasQuorum = false;
+  /** Whether a claim may begin before the founder, the only voter, has opened (rule 13.17). */
+  claimsEarly: boolean;
   readonly #context: NodeContext;
   #states = new Map<PeerId, VoterState>();
   #seen: VoterStatesSnapshot['seen'] = [];
 
   constructor(context: NodeContext) {
     this.#context = context;
+    this.claimsEarly = context.options.discovery?.follows === true;
   }
 
   /** The state that was last reported. */
@@ -53,6 +57,7 @@ export class VoterStates {
     if (present !== this.hasQuorum) emit({ type: 'quorum', present });
     this.hasQuorum = present;
     if (this.#seen === null) return false;
+    this.claimsEarly &&= voters.all.length === 1;
     const seen = voters.all.filter((voter) => votes(voter) || this.#seen?.includes(voter));
     const isEnough = (groups: Groups | null) =>
       groups?.hasQuorum((it) => seen.includes(it)) ?? true;
@@ -67,12 +72,18 @@ export class VoterStates {
   }
 
   snapshot(): VoterStatesSnapshot {
-    return { states: [...this.#states], seen: this.#seen, hasQuorum: this.hasQuorum };
+    return {
+      states: [...this.#states],
+      seen: this.#seen,
+      hasQuorum: this.hasQuorum,
+      claimsEarly: this.claimsEarly,
+    };
   }
 
-  restore({ states, seen, hasQuorum }: VoterStatesSnapshot): void {
+  restore({ states, seen, hasQuorum, claimsEarly }: VoterStatesSnapshot): void {
     this.#set(states);
     this.#seen = seen;
     this.hasQuorum = hasQuorum;
+    this.claimsEarly = claimsEarly;
   }
 }

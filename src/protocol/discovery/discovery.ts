@@ -44,6 +44,8 @@ export class Discovery {
   #founding: Founding;
   /** Of the mesh that this peer has opened in a folder. */
   #survivors = new Survivors();
+  /** The origins of the meshes that this peer has announced, and has never opened. */
+  readonly #unopened = new Set<number>();
   readonly #createdAt: number;
   /** The peer at the latest step, after that step's outputs. */
   #own: Standing;
@@ -85,6 +87,7 @@ export class Discovery {
     this.#own = own;
     this.#outputs = [];
     this.#meshLeaseMs = this.#meshLeaseOf(own);
+    if (this.#founding.isAnnounced && own.mesh !== null) this.#unopened.add(own.mesh.state.origin);
     // Other instances may have founded a mesh without this peer, so it must grant no more (13.9).
     if (hasSlept) this.#move(this.#membership.resign(own, 'pause'));
     // No founder can find a hidden peer, so none would wait for its locks (rule 13.13).
@@ -174,7 +177,8 @@ export class Discovery {
     if (question === null) return;
     const since = contact.result?.kind === result.kind ? contact.result.since : contact.askedAt;
     // The address may have left the list since the question.
-    if (question.wasListed && this.#founding.isDisturbedBy(contact, result)) this.#restartWait();
+    if (question.wasListed && this.#founding.isDisturbedBy(contact, result, this.#unopened))
+      this.#restartWait();
     if (this.#founding.isDesertedBy(contact, result)) this.#restartWait();
     this.#founding.onResult(contact, question, result);
     for (const peer of this.#survivors.takeEnded(contact.address, result)) {
@@ -348,7 +352,9 @@ export class Discovery {
       case 'announce':
         if (this.#options.platform.carriesLocks) {
           this.#membership.leave(this.#own);
-          this.#move([{ type: 'gather', address, clock: progress.clock }]);
+          this.#move([
+            { type: 'gather', address, clock: progress.clock, leaseMs: progress.leaseMs },
+          ]);
         } else this.#move(this.#membership.resign(this.#own, 'founding'));
         return this.#tryToFound(contacts);
       case 'list':
@@ -359,6 +365,7 @@ export class Discovery {
         const { clock, survivors } = progress;
         if (this.#options.platform.carriesLocks) {
           this.#survivors = survivors;
+          this.#unopened.clear();
           this.#outputs.push({ type: 'open', clock, survivors: survivors.ids });
         } else this.#move([{ type: 'found', address, clock, survivors: survivors.ids }]);
         // All peers hear of the new mesh at once.

@@ -33,6 +33,8 @@ import { Survivors } from './survivors.ts';
 interface Announcement {
   /** Since when no peer has reported a mesh; `null` while one does. */
   resignedAt: number | null;
+  /** When it first lacked only the claims of some peers. */
+  readyAt: number | null;
   /** The last list must be later than `serial`; `null` until all else is done. */
   done: {
     readonly serial: number;
@@ -58,12 +60,16 @@ export interface Survey {
 
 export type Progress =
   | { readonly step: 'wait'; readonly wait: Wait; readonly until: number }
-  | { readonly step: 'announce'; readonly clock: Stamp }
+  | { readonly step: 'announce'; readonly clock: Stamp; readonly leaseMs: number }
   | { readonly step: 'list' }
   /** With what the new mesh takes over from the earlier ones. */
   | { readonly step: 'open'; readonly clock: Stamp; readonly survivors: Survivors };
 
 const asking: Progress = { step: 'wait', wait: { code: 'asking' }, until: Infinity };
+
+/** How long a founder waits for the link of a peer without a lock, and how often it looks. */
+const linkMs = 250;
+const linkPollMs = 10;
 
 /** How many of the refusing addresses a message names. */
 const namedMax = 3;
@@ -126,7 +132,7 @@ export class Founding {
   /** Whether a question to the contact can take an announced founding further at once. */
   needsAnswerOf(contact: Contact): boolean {
     if (!this.isCurrent(contact)) return !this.isClear(contact);
-    return mustJoin(contact.result) || this.#lacksLastAnswer(contact);
+    return mustJoin(contact.result) || (this.#hasLastList && this.#lacksLastAnswer(contact));
   }
 
   /** A peer that has read the announcement, and is in another mesh, needs a new one (13.17). */
@@ -135,23 +141,23 @@ export class Founding {
   }
 
   /** Whether the peer there may have passed a vote to an unlisted instance (rule 13.5). */
-  isDisturbedBy(contact: Contact, next: Result): boolean {
+  isDisturbedBy(contact: Contact, next: Result, unopened: ReadonlySet<number>): boolean {
     if (this.isClear(contact)) return false;
     if (next.kind === 'silent') return true;
     const { report, result } = contact;
     const latest = [report, result?.kind === 'answers' ? result.report : null];
     // A peer that has ended cannot say whether it had a quorum in its last second.
-    return this.#begun !== null && latest.some((it) => it?.mesh && showsEnd(next, it.id));
+    const isLost = latest.some((it) => it && mayHaveVote(it, unopened) && showsEnd(next, it.id));
+    return this.#begun !== null && isLost;
   }
 
   /** `hear` must follow for an answer. */
   onResult(contact: Contact, { serial, wasListed }: Question, result: Result): void {
     const { address } = contact;
     if (wasListed) this.#survivors.takeEnded(address, result);
-    const hasEnded = contact.result?.kind === 'answers' && result.kind === 'refuses';
+    const hasEnded = result.kind === 'refuses' && this.#lacksLastAnswer(contact);
     // It gives no last answer, and a list from before its end may lack its successor (rule 13.17).
-    if (hasEnded && this.#announcement !== null && this.#options.platform.carriesLocks)
-      this.#announcement.done = null;
+    if (hasEnded && this.#announcement !== null) this.#announcement.done = null;
     if (!this.#options.platform.clearsAddresses) return;
     // After an earlier question, a process there may have got a vote before the wait began.
     if (this.#begun === null || serial <= this.#begun.serial || result.kind === 'silent') return;
@@ -216,8 +222,11 @@ export class Founding {
     const mustWait = holdsLocks && !this.#options.platform.carriesLocks;
     if (mustWait) return waitUntil('old-locks', now + leaseMs, now);
     this.#sinceSerial = serial;
-    this.#announcement = { resignedAt: null, done: null };
-    return { step: 'announce', clock: this.#clock };
+    this.#announcement = { resignedAt: null, readyAt: null, done: null };
+    // A shorter lease would end a carried lock before the deadline that its holder has read.
+    const leases = contacts.map(({ report }) => (report?.holdsLocks ? report.leaseMs : 0));
+    const neededMs = Math.max(holdsLocks ? leaseMs : 0, ...leases);
+    return { step: 'announce', clock: this.#clock, leaseMs: neededMs };
   }
 
   #tryToOpen(announcement: Announcement, survey: Survey): Progress {
@@ -228,7 +237,11 @@ export class Founding {
     const objection =
       this.#oldLocksIn(announcement, survey) ?? (haveResigned ? this.#objectionIn(survey) : asking);
     if (objection !== null) {
-      announcement.done = null;
+      // A peer that has started after the last list must answer too. But if each repeated the last
+      // answers, a stream of scripts would outrun a slow peer for ever (rule 13.17).
+      const isNew = (it: Contact): boolean => this.#hasLastList && it.result === null;
+      const awaited = contacts.filter((it) => !this.hasResigned(it, gathered));
+      if (haveResigned || !awaited.every(isNew)) announcement.done = null;
       return objection;
     }
     // A peer that has ended may have given its vote to a peer that the last list lacks.
@@ -237,6 +250,14 @@ export class Founding {
     // During a slow look-up, such a peer may pass its vote to a peer that has answered, and end.
     announcement.done.listedSerial ??= survey.serial;
     if (contacts.some((it) => this.#lacksLastAnswer(it))) return asking;
+    // A script that founds ends the mesh with its exit, so other claims must come first (13.17).
+    announcement.readyAt ??= now;
+    const lacksClaims = contacts.some(
+      ({ report }) => report?.holdsLocks === false && !gathered.includes(report.id),
+    );
+    if (this.#options.platform.carriesLocks && lacksClaims && now < announcement.readyAt + linkMs) {
+      return { step: 'wait', wait: { code: 'asking' }, until: now + linkPollMs };
+    }
     this.#announcement = null;
     return { step: 'open', clock: this.#clock, survivors: this.#survivors };
   }
@@ -247,7 +268,11 @@ export class Founding {
    */
   #lacksLastAnswer({ result }: Contact): boolean {
     if (!this.#options.platform.carriesLocks || result?.kind !== 'answers') return false;
-    return result.serial <= (this.#announcement?.done?.listedSerial ?? 0);
+    return result.serial <= (this.#announcement?.done?.listedSerial ?? Infinity);
+  }
+
+  get #hasLastList(): boolean {
+    return (this.#announcement?.done?.listedSerial ?? null) !== null;
   }
 
   #watched(contacts: readonly Contact[], now: number): readonly Contact[] {
@@ -282,6 +307,11 @@ export class Founding {
     const counts = { refusing: refusing.length, listed: listed.length + 1, addresses };
     return { step: 'wait', wait: { code: 'refusing-addresses', ...counts }, until: Infinity };
   }
+}
+
+/** A newcomer in a mesh that has never opened equals a peer without a mesh (rule 13.17). */
+function mayHaveVote({ lastQuorum, mesh }: Report, unopened: ReadonlySet<number>): boolean {
+  return mesh !== null && (lastQuorum !== null || !unopened.has(mesh.state.origin));
 }
 
 /** Whether the peer is in the mesh that the question has announced. */

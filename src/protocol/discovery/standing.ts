@@ -79,7 +79,13 @@ export type DiscoveryOutput =
       readonly clock: Stamp;
       readonly survivors: readonly PeerId[];
     }
-  | { readonly type: 'gather'; readonly address: string; readonly clock: Stamp }
+  /** `leaseMs`: the carried locks need at least this lease. */
+  | {
+      readonly type: 'gather';
+      readonly address: string;
+      readonly clock: Stamp;
+      readonly leaseMs: number;
+    }
   | Open
   | SurvivorEnded
   | { readonly type: 'two-meshes'; readonly since: number };

@@ -46,6 +46,8 @@ export interface DiscoveryStart {
   readonly isFounder: boolean;
   /** For a founder: whether it gathers locks, and votes only after `open` (rule 13.17). */
   readonly gathers?: boolean;
+  /** For a member: whether its founder gathers, and so takes claims early (rule 13.17). */
+  readonly follows?: boolean;
   /** For a founder: the peers of earlier meshes, which may bring records (rule 14.7). */
   readonly survivors?: readonly PeerId[];
 }

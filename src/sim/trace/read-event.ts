@@ -276,6 +276,7 @@ const nodeOptions = object<NodeOptions & { name?: string }>({
       clock: stamp,
       isFounder: flag,
       gathers: optional(flag),
+      follows: optional(flag),
       survivors: optional(list(peer)),
     }),
   ),
