@@ -190,9 +190,11 @@ async function trustDeadline(run: DeployedRun): Promise<void> {
   founder.clock.jump(-run.sim.now - 1_000);
   await run.at(() => founder.isUp && hasQuorum(founder), 1);
   const granted = founder.peer.locks.request('x', () => run.sim.now);
-  await run.pass(0, run.sim.random.pick([0, 1.5]));
-  await holders.suffer(holder, 'long pause');
+  await run.pass(run.sim.random.pick([0, 1.5]));
+  await holders.suffer(holder, run.sim.random.pick(['short pause', 'long pause']));
   await holders.judge();
+  await run.pass(10);
+  await lock.release();
   const earlyMs = deadline - (await granted);
   run.check('kept', earlyMs <= 0, `x is granted ${earlyMs} ms before its holder's deadline`);
 }

@@ -68,13 +68,12 @@ async function serveFounderLast(run: DeployedRun): Promise<void> {
   const served: SimNode[] = [];
   const script = async (node: SimNode): Promise<void> => {
     const { locks } = node.peer;
-    const order: string[] = [];
     await Promise.all([
       locks.request('p', () => served.push(node)),
-      locks.request(node.id, { ifAvailable: true }, () => order.push('first')),
-      locks.request(node.id, () => order.push('second')),
+      // The check `answers` sees to the order of these two.
+      locks.request(node.id, { ifAvailable: true }, () => {}),
+      locks.request(node.id, () => {}),
     ]);
-    run.check('calls', order[0] === 'first', `A call of ${node.id} has passed an earlier call`);
   };
   await run.within(1, Promise.all(nodes.map(script)));
   run.check('gap', served[1] === run.pick('voter'), 'The founder has served itself first');
