@@ -1,0 +1,123 @@
+/** Asks the API server for pods. Only a complete answer is a list (rule 13.18). */
+
+import { ClientRequest, type IncomingMessage } from 'node:http';
+import { Agent } from 'node:https';
+import { TLSSocket } from 'node:tls';
+import { printable } from '../api/printable.ts';
+import { messageOf } from '../api/words.ts';
+import { isRecord } from '../options/checks.ts';
+import { addressOf } from '../options/ip-addresses.ts';
+import type { KubernetesSource } from '../options/resolve-discovery.ts';
+import { unmocked } from '../sockets/unmocked.ts';
+import { answerMsMax, inTime } from './answer-time.ts';
+import { isPodList, type Pod } from './pod-objects.ts';
+import {
+  KubernetesError,
+  reachCure,
+  readAccountFile,
+  type ServiceAccount,
+} from './service-account.ts';
+
+export interface PodQuery extends KubernetesSource {
+  readonly account: ServiceAccount;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Enough for 2,000 pods of 16 kB each. */
+const answerBytesMax = 32_000_000;
+
+/** @throws {KubernetesError} */
+export async function fetchPods(query: PodQuery): Promise<readonly Pod[]> {
+  // Kubernetes replaces these files while the pod runs.
+  const [token, ca] = [readAccountFile('token'), readAccountFile('ca.crt')];
+  // The application may have a proxy in its global agent, or NODE_TLS_REJECT_UNAUTHORIZED=0.
+  const agent = new Agent({ ca, rejectUnauthorized: true });
+  const reading = send(query, agent, token).then((response) => read(query, response));
+  const answer = await inTime(reading).finally(() => agent.destroy());
+  if (answer === undefined) throw fault(query, `did not answer within ${answerMsMax / 1_000} s`);
+  const { status, body } = answer;
+  if (status !== 200) {
+    const words = isRecord(body) && typeof body.message === 'string' ? ` (${body.message})` : '';
+    const shown = printable(words.replaceAll(token, '…').slice(0, 400));
+    throw fault(query, `answered HTTP ${status}${shown}`, cureOf(status, query));
+  }
+  if (isPodList(body)) return body.items ?? [];
+  throw fault(query, 'sent no complete list of pods', proxyCure);
+}
+
+function send(query: PodQuery, agent: Agent, token: string): Promise<IncomingMessage> {
+  const { account, selector, signal } = query;
+  const { host, namespace, port } = account;
+  // `resourceVersion` would allow an old list, and `limit` a part of the list.
+  const search = new URLSearchParams({
+    labelSelector: selector,
+    // Ended jobs can leave thousands of pods.
+    fieldSelector: 'status.phase!=Succeeded,status.phase!=Failed',
+  });
+  const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods?${search}`;
+  const authorization = `Bearer ${token}`;
+  const headers = { accept: 'application/json', authorization, 'user-agent': 'lockmesh' };
+  return new Promise((resolve, reject) => {
+    // global-agent replaces `https.get`, and would swap this agent for that of its proxy.
+    const options = { agent, headers, host, path, port, protocol: 'https:', signal };
+    const request = unmocked(() => new ClientRequest(options, resolve).end());
+    request.on('error', (error: NodeJS.ErrnoException) => {
+      const why = error.code ?? messageOf(error);
+      if (request.socket instanceof TLSSocket && request.socket.authorizationError) {
+        reject(fault(query, `has an untrusted certificate (${why})`, certificateCure));
+      } else reject(fault(query, `is unreachable (${why})`));
+    });
+  });
+}
+
+async function read(query: PodQuery, response: IncomingMessage) {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  let body: unknown;
+  try {
+    for await (const chunk of response) {
+      bytes += chunk.length;
+      if (bytes > answerBytesMax) break;
+      chunks.push(chunk);
+    }
+    if (bytes <= answerBytesMax) body = JSON.parse(Buffer.concat(chunks).toString());
+  } catch {
+    // The answer is cut off, or no JSON. The error would quote it, and a pod may contain secrets.
+  }
+  if (bytes <= answerBytesMax) return { status: response.statusCode, body };
+  const what = `sent more than ${answerBytesMax / 1e6} MB`;
+  throw fault(query, what, 'Narrow the selector to the pods of this service');
+}
+
+const proxyCure = 'Check the API server, and any proxy before it';
+
+const certificateCure =
+  'Check that KUBERNETES_SERVICE_HOST and the ca.crt of the service account belong to this ' +
+  'cluster, and that no proxy answers there';
+
+function cureOf(status: number | undefined, { account, selector }: PodQuery): string {
+  switch (status) {
+    case 400:
+      return `Correct the selector in discover. Test it with kubectl get pods -l '${selector}'`;
+    case 401:
+      return (
+        'The token of this pod has expired, or is invalid. Check that its service account ' +
+        'exists, and replace the pod'
+      );
+    case 403:
+      return (
+        'Give the service account of this pod a Role with the verb list on pods, and a ' +
+        `RoleBinding, in the namespace ${account.namespace}`
+      );
+    case 429:
+      return 'It throttles requests. Lower its load, or give this service account a FlowSchema';
+    default:
+      return proxyCure;
+  }
+}
+
+function fault({ account }: PodQuery, what: string, advice = reachCure): KubernetesError {
+  const { host, port } = account;
+  const address = addressOf(host, port) ?? `${host}:${port}`;
+  return new KubernetesError(`the Kubernetes API at ${address} ${what}`, advice);
+}
