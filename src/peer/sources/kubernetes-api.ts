@@ -1,15 +1,17 @@
 /** Asks the API server for pods. Only a complete answer is a list (rule 13.18). */
 
+import { X509Certificate } from 'node:crypto';
 import { ClientRequest, type IncomingMessage } from 'node:http';
 import { Agent } from 'node:https';
-import { TLSSocket } from 'node:tls';
+import { isIPv6 } from 'node:net';
+import { checkServerIdentity, type PeerCertificate, TLSSocket } from 'node:tls';
 import { printable } from '../api/printable.ts';
 import { messageOf } from '../api/words.ts';
 import { isRecord } from '../options/checks.ts';
 import { addressOf } from '../options/ip-addresses.ts';
 import type { KubernetesSource } from '../options/resolve-discovery.ts';
 import { unmocked } from '../sockets/unmocked.ts';
-import { answerMsMax, inTime } from './answer-time.ts';
+import { inTime } from './answer-time.ts';
 import { isPodList, type Pod } from './pod-objects.ts';
 import {
   KubernetesError,
@@ -26,14 +28,23 @@ export interface PodQuery extends KubernetesSource {
 /** Enough for 2,000 pods of 16 kB each. */
 const answerBytesMax = 32_000_000;
 
+/** A busy API server queues a request for up to 15 s. A new request would queue again. */
+const answerMsMax = 20_000;
+
 /** @throws {KubernetesError} */
 export async function fetchPods(query: PodQuery): Promise<readonly Pod[]> {
   // Kubernetes replaces these files while the pod runs.
   const [token, ca] = [readAccountFile('token'), readAccountFile('ca.crt')];
   // The application may have a proxy in its global agent, or NODE_TLS_REJECT_UNAUTHORIZED=0.
-  const agent = new Agent({ ca, rejectUnauthorized: true });
+  const agent = new Agent({
+    ca,
+    rejectUnauthorized: true,
+    // The authority of a cluster may be an intermediate one. Clients in Go need no root either.
+    allowPartialTrustChain: true,
+    checkServerIdentity: checkApiIdentity,
+  });
   const reading = send(query, agent, token).then((response) => read(query, response));
-  const answer = await inTime(reading).finally(() => agent.destroy());
+  const answer = await inTime(reading, answerMsMax).finally(() => agent.destroy());
   if (answer === undefined) throw fault(query, `did not answer within ${answerMsMax / 1_000} s`);
   const { status, body } = answer;
   if (status !== 200) {
@@ -43,6 +54,12 @@ export async function fetchPods(query: PodQuery): Promise<readonly Pod[]> {
   }
   if (isPodList(body)) return body.items ?? [];
   throw fault(query, 'sent no complete list of pods', proxyCure);
+}
+
+/** Some releases of Node match no IPv6 address in a certificate, so OpenSSL compares it. */
+function checkApiIdentity(host: string, certificate: PeerCertificate): Error | undefined {
+  if (isIPv6(host) && new X509Certificate(certificate.raw).checkIP(host)) return undefined;
+  return checkServerIdentity(host, certificate);
 }
 
 function send(query: PodQuery, agent: Agent, token: string): Promise<IncomingMessage> {
@@ -102,7 +119,8 @@ function cureOf(status: number | undefined, { account, selector }: PodQuery): st
     case 401:
       return (
         'The token of this pod has expired, or is invalid. Check that its service account ' +
-        'exists, and replace the pod'
+        'exists, and replace the pod. If this pod was deleted by force, end its process now: new ' +
+        'pods cannot find it, and may grant its locks again'
       );
     case 403:
       return (

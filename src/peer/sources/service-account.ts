@@ -29,13 +29,15 @@ export class KubernetesError extends Error {
 
 /** @throws {ConfigError} outside a pod, or in a pod without the files of its service account */
 export function findServiceAccount(): ServiceAccount {
-  const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT_HTTPS: digits } = process.env;
-  const port = Number(digits);
+  const host = process.env.KUBERNETES_SERVICE_HOST;
+  // Other clients read only the first, so that is the one which a manifest overrides.
+  const portName = process.env.KUBERNETES_SERVICE_PORT ? 'PORT' : 'PORT_HTTPS';
+  const port = Number(process.env[`KUBERNETES_SERVICE_${portName}`]);
   try {
     if (host && port >= 1 && port <= 65_535) {
       return { host, port, namespace: readAccountFile('namespace') };
     }
-    const variable = host ? 'PORT_HTTPS has no port' : 'HOST is not set';
+    const variable = host ? `${portName} has no port` : 'HOST is not set';
     throw new KubernetesError(
       `discover asks Kubernetes, but KUBERNETES_SERVICE_${variable}`,
       'Run this in a pod, as with kubectl exec. Elsewhere, set discover to a folder or a DNS name',
