@@ -156,7 +156,7 @@ export type WarningType =
   | 'not-listed'
   /**
    * Most voters run in one `zone`. If that zone fails, the mesh ends. Spread the instances over
-   * three hosts, or set `zone`.
+   * three hosts, or set `zone`. Pods with a zone label need three availability zones.
    */
   | 'one-zone'
   /**
@@ -241,7 +241,8 @@ export type WarningType =
    * No mesh can form, because a voter at a listed address may still grant locks.
    *
    * - The address does not answer in time. Open the port in the firewall, or resume the process.
-   *   Remove the address from the list only if its machine is off.
+   *   Remove the address from the list only if its machine is off. With `kubernetes:`, the voters
+   *   name a silent pod and its node while the mesh still works.
    * - The address hangs up, or answers with an HTTP status. Exclude the port from the proxy or
    *   sidecar. If no instance runs there, remove the address from the list.
    * - The peer there has another `secret`, `tls`, `mesh` or `discover`. Either side may be wrong.

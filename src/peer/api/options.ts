@@ -496,7 +496,8 @@ export interface PeerOptions {
    * With `discover`: a name for the peers that may fail together, such as an availability zone.
    * The mesh takes its voters from different zones if it can.
    *
-   * @default the boot id of Linux, which all containers on one host share; else the host name
+   * @default with `kubernetes:`, the pod's label `topology.kubernetes.io/zone`; else the boot id of
+   * Linux, which all containers on one host share; else the host name
    */
   readonly zone?: string | undefined;
 }

@@ -4,6 +4,7 @@
  */
 
 import { Discovery } from '../../protocol/discovery/discovery.ts';
+import type { Pod } from '../../protocol/discovery/pods.ts';
 import type { FoundedMesh, Note, Report, Wish } from '../../protocol/discovery/report.ts';
 import type {
   DiscoveryInput,
@@ -28,7 +29,7 @@ import type { Connection } from '../runtime/transport.ts';
 import { Waiters } from '../runtime/wait.ts';
 import { DiscoveryLog } from './discovery-log.ts';
 import { describeDiscovery } from './discovery-status.ts';
-import { isMismatch } from './explanations.ts';
+import { isMismatch, podAt } from './explanations.ts';
 import type { Sender } from './messages.ts';
 import { Questions, urlAt } from './questions.ts';
 import { type DiscoveryContext, Roster } from './roster.ts';
@@ -61,6 +62,8 @@ export class DiscoveryDriver implements DiscoveryHooks {
   readonly #startedAt: number;
   readonly #startedAtMs: number;
   #addresses: readonly string[] = [];
+  /** Of the latest list. */
+  #pods: readonly Pod[] = [];
   /** `null` without a mesh. */
   #foundedAt: number | null = null;
   /** Of the voters in force. */
@@ -112,12 +115,22 @@ export class DiscoveryDriver implements DiscoveryHooks {
     const nowMs = runtime.monotonic();
     const links = { hasQuorum: this.#hasQuorum, peers: this.#roster.peers, nowMs };
     const pidAt = (address: string) => runtime.discovery?.pidAt?.(address);
-    const view = { ...settings, ...own, ...links, id: options.id, pidAt };
+    const view = {
+      ...settings,
+      ...own,
+      ...links,
+      zone: this.#place.zone,
+      id: options.id,
+      pidAt,
+      pods: this.#pods,
+    };
     return describeDiscovery(this.#discovery, view);
   }
 
   /** Why a peer with a quorum is not ready yet. */
   get whyUnsettled(): string {
+    if (this.#discovery.answer.replacesAllVoters)
+      return 'its pod lacks the containerPort of its peers';
     if (!this.#discovery.lacksPods) return 'the mesh still chooses its voters';
     return 'the Kubernetes API shows this peer no instance. Its log has the cause';
   }
@@ -196,7 +209,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
       this.#context.source.stayListed?.(this.#isVoter, () => this.#wake());
       this.#step({ type: 'wake' });
       const { ids: linked, isOneZone: wasOneZone } = this.#roster;
-      this.#roster.review(this.#note(), this.#hasQuorum);
+      this.#roster.review(this.#note(), this.#hasQuorum, this.#discovery.answer.terminating ?? []);
       if (this.#roster.isOneZone && !wasOneZone) this.#log.onOneZone();
       // The step has not seen the end of that link, and jobs may wait for that peer (rule 14.7).
       const hasLostLink = this.#roster.ids.size < linked.size;
@@ -288,9 +301,11 @@ export class DiscoveryDriver implements DiscoveryHooks {
     switch (output.type) {
       case 'list':
         return void source.list(this.#hasQuorum, this.#stopped.signal).then(
-          ({ doubt, list, ...answer }) => {
+          ({ doubt, list, pods = [], ...answer }) => {
+            this.#pods = pods;
             if (doubt !== undefined && this.#state === 'idle') this.#log.onDoubt(doubt);
             this.#tell({ type: 'listed', list: list.toSorted(), ...answer });
+            if (answer.terminating?.length) this.onNews();
           },
           (error: unknown) => this.#tell(listFailure(error)),
         );
@@ -335,6 +350,16 @@ export class DiscoveryDriver implements DiscoveryHooks {
       this.#log.onMismatch(address, result.detail);
     }
     this.#tell({ type: 'result', address, result });
+    if (this.#hasQuorum && this.#state === 'idle' && this.#pods.length > 0) this.#checkPod(address);
+  }
+
+  /** A silent pod does no harm while the mesh works, but blocks the next founding (rule 13.5). */
+  #checkPod(address: string): void {
+    const { contacts } = this.#discovery;
+    if (!contacts.list.includes(address)) return;
+    const { result } = contacts.ensure(address);
+    const pod = podAt(address, this.#pods);
+    if (pod && result?.kind === 'silent') this.#log.onSilentPod(pod, result);
   }
 
   /** After a long pause, the peer resigns first, so that it reports no old quorum (rule 13.9). */
@@ -389,11 +414,10 @@ export class DiscoveryDriver implements DiscoveryHooks {
   #note(): Note & Sender {
     const { options, settings, source } = this.#context;
     const own = { id: options.id, startedAt: this.#startedAt, address: this.#discovery.address };
-    const { zone } = settings;
     return {
       ...own,
       ...this.#sender(),
-      zone,
+      ...this.#place,
       wish: this.#wish,
       phase: this.#phase,
       dismisses: false,
@@ -411,6 +435,12 @@ export class DiscoveryDriver implements DiscoveryHooks {
     if (!settings.platform.votesUnlisted) return { ...service, port: null };
     const [, port] = /:(\d+)$/.exec(this.#addresses[0] ?? '') ?? [];
     return { ...service, port: port ? Number(port) : null };
+  }
+
+  get #place(): Pick<Note, 'machine' | 'zone'> {
+    const { isZoneSet, zone } = this.#context.settings;
+    const label = this.#discovery.answer.zone;
+    return isZoneSet || label === undefined ? { zone } : { zone: label, machine: zone };
   }
 
   get #isVoter(): boolean {

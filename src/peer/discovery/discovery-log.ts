@@ -1,16 +1,23 @@
 /** Writes the steps of discovery to the log, and warns of each fault once while it lasts. */
 
-import type { FoundedMesh, Wait } from '../../protocol/discovery/report.ts';
+import type { Pod } from '../../protocol/discovery/pods.ts';
+import type { FoundedMesh, Result, Wait } from '../../protocol/discovery/report.ts';
 import type { ResignReason } from '../../protocol/discovery/standing.ts';
 import type { PeerWarning, WarningType } from '../api/events.ts';
+import { printable } from '../api/printable.ts';
 import { describeMs } from '../api/words.ts';
 import type { SharedContext } from '../driver/core-context.ts';
 import { describeSource, type Source } from '../options/resolve-discovery.ts';
 import { RateLimit } from '../runtime/rate-limit.ts';
-import { portCure, zoneCure } from './explanations.ts';
+import { isMismatch, portCure, silentPodCure, zoneCure } from './explanations.ts';
 
 /** A shorter fault is normal while instances start and stop. */
 const faultMsMin = 1_500;
+
+/** A pod may be silent for a shorter time as it ends, or as it boots behind a proxy. */
+const podMsMin = 60_000;
+
+type Silence = Extract<Result, { kind: 'silent' }> & { readonly since: number };
 
 export class DiscoveryLog {
   readonly #context: SharedContext;
@@ -63,12 +70,23 @@ export class DiscoveryLog {
     this.#warnSeldom(address, { type: 'refused', message });
   }
 
+  onSilentPod(pod: Pod, { cause, detail, since }: Silence): void {
+    const { runtime } = this.#context;
+    const overdueMs = runtime.wall() - (pod.deletedAt ?? Infinity);
+    if (isMismatch(cause) || Math.max(runtime.monotonic() - since, overdueMs) < podMsMin) return;
+    const message =
+      `Locks work, but ${pod.addresses[0]} is silent (${detail}). If the voters crash, no new ` +
+      `mesh can form. ${silentPodCure(pod, cause)}.`;
+    this.#warnSeldom(`pod ${pod.name}`, { type: 'silent-address', message: printable(message) });
+  }
+
   onOneZone(): void {
     // All peers of a folder share one machine, and the user knows that.
     if (this.#source.kind === 'folder') return;
     const message =
       'Most voters run in one zone. If it fails, no lock is granted until a new mesh has formed. ' +
-      `${zoneCure}.`;
+      `${zoneCure}.` +
+      (this.#source.kind === 'kubernetes' ? ' Pods with a zone label need three such zones.' : '');
     this.#warnSeldom('one-zone', { type: 'one-zone', message });
   }
 

@@ -21,13 +21,18 @@ export interface DiscoveryView extends Omit<Setting, 'list' | 'unanswered'> {
 const oldMs = 10_000;
 
 export function describeDiscovery(discovery: Discovery, view: DiscoveryView): DiscoveryStatus {
-  const { address, contacts } = discovery;
+  const { address, answer, contacts } = discovery;
+  const stopped = new Set(answer.stopped);
   // Discovery learns of a quorum only at the end of the turn.
   const wait = view.hasQuorum && !isAboutList(discovery.wait) ? null : discovery.wait;
-  const list = [...contacts.list];
+  const list = [...contacts.list, ...stopped].sort();
   const unanswered: string[] = [];
   const addresses = contacts.all
-    .filter((contact) => contact.report !== null || !contacts.isExtra(contact, view.nowMs))
+    .filter((contact) => {
+      // The silence of a stopped container is no fault (rule 13.19).
+      if (stopped.has(contact.address)) return contact.result?.kind !== 'silent';
+      return contact.report !== null || !contacts.isExtra(contact, view.nowMs);
+    })
     .map((contact) => {
       const status = describeAddress(contact, wait, view);
       const isAwaited = status.result === 'unasked' && contact.question !== null;

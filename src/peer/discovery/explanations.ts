@@ -1,5 +1,6 @@
 /** Says what discovery waits for. The log, the errors of calls and all tools use this text. */
 
+import type { Pod } from '../../protocol/discovery/pods.ts';
 import type { Wait } from '../../protocol/discovery/report.ts';
 import { unreachable } from '../../protocol/model/assert.ts';
 import { describeMs } from '../api/words.ts';
@@ -17,6 +18,7 @@ export interface Setting {
   readonly unanswered: readonly string[];
   readonly hasQuorum: boolean;
   readonly pidAt?: (address: string) => number | undefined;
+  readonly pods?: readonly Pod[];
 }
 
 /** One or more sentences, the last without its full stop. */
@@ -74,12 +76,15 @@ export function describeWait(wait: Wait, setting: Setting): string {
     }
     case 'silent-address': {
       const { address, cause, detail, forMs } = wait;
+      const pod = podAt(address, setting.pods);
       const what = isMismatch(cause)
         ? 'does not accept this peer'
         : `is silent for ${describeMs(forMs)}`;
       return (
         `${start}: ${named(address)} ${what} (${detail}), and may still grant locks. ` +
-        silentCure(cause, isFolder(setting), setting.pidAt?.(address))
+        (pod
+          ? silentPodCure(pod, cause)
+          : silentCure(cause, isFolder(setting), setting.pidAt?.(address)))
       );
     }
     default:
@@ -104,6 +109,12 @@ function describeUnlisted({ addresses, advertise, list, source }: Setting): stri
   const what = `${lists} peer (${fewOf(addresses.toSorted(loopbackLast))})`;
   // For each other cause, this source reports an obstacle.
   if (source.kind === 'kubernetes') {
+    if (addresses.some((address) => list.includes(address))) {
+      return (
+        'the status of this pod does not show yet that this container runs. If this lasts, ' +
+        'check the kubelet, and that this container is the one that declares the port'
+      );
+    }
     return `${what}. This pod has no podIP yet. If this lasts, check its postStart hooks`;
   }
   if (advertise !== undefined) return `${what}. Set advertise to this instance's listed address`;
@@ -192,6 +203,20 @@ export function silentCure(cause: string | undefined, isInFolder: boolean, pid?:
   return (
     'A proxy, a sidecar or another program may answer there, or only one side has tls. Exclude ' +
     'the port from the sidecar. If no instance runs there, remove the address from the list'
+  );
+}
+
+export function podAt(address: string, pods: readonly Pod[] = []): Pod | undefined {
+  return pods.find(({ addresses, container }) => container !== null && addresses[0] === address);
+}
+
+/** The API cannot know whether a process on a lost node still runs. Only an operator can. */
+export function silentPodCure({ name, node }: Pod, cause: string | undefined): string {
+  const which = `That is the pod ${name}${node ? ` on the node ${node}` : ''}`;
+  if (cause !== 'timeout' && cause !== 'no-route') return `${which}. ${silentCure(cause, false)}`;
+  return (
+    `${which}. If it runs, open the port in the firewall or network policy. Only if its node is ` +
+    `off, run kubectl taint node ${node ?? 'NODE'} node.kubernetes.io/out-of-service:NoExecute`
   );
 }
 

@@ -182,6 +182,7 @@ const isReport = objectOf<SentReport>({
 const isNote = objectOf<Note & Sender>({
   ...sender,
   zone: isText,
+  machine: orAbsent(isText),
   wish: objectOf(wish),
   phase: oneOf('open', 'draining', 'leaving'),
   dismisses: isFlag,

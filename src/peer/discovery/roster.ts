@@ -79,6 +79,7 @@ export class Roster {
   readonly #takeovers: Takeovers;
   /** Where this peer offers to vote. */
   #address: string | null = null;
+  #terminating: ReadonlySet<string | null> = new Set();
   /** The epoch that this voter finds settled; else 0. */
   #settledEpoch = 0;
   #proposal: MeshOptions | null = null;
@@ -142,13 +143,19 @@ export class Roster {
     return true;
   }
 
-  /** Call this after each change, and about once a second. @param own the note of this peer */
-  review(own: Note & Sender, hasQuorum: boolean): void {
+  /**
+   * Call this after each change, and about once a second.
+   *
+   * @param own the note of this peer
+   * @param terminating the addresses whose processes the platform will end soon
+   */
+  review(own: Note & Sender, hasQuorum: boolean, terminating: readonly string[]): void {
     const { core, mesh, runtime } = this.#context;
     const { epoch, target } = mesh.state;
     const now = runtime.monotonic();
     const links = new Map(core.driver.linkStatus().map((link) => [link.peer, link]));
     this.#address = own.address;
+    this.#terminating = new Set(terminating);
     this.#updatePeers(links);
     this.#updateVotes(links, now);
     this.wakeAt = Math.min(...[this.#retryAt, this.#stuckAtMs].filter((at) => at > now));
@@ -160,7 +167,7 @@ export class Roster {
     this.#settledEpoch = electorate && isSettled(electorate) ? epoch : 0;
     if (electorate && this.#proposal === null && this.#retryAt <= now) this.#choose(electorate);
     // A voter counts a peer from its first note, so this also delays `ready()` (rule 13.18).
-    if (!this.#awaitsListing(own)) this.#sendNotes(own);
+    if (!this.#awaitsListing(own)) this.#sendNotes(this.#withDeletion(own));
   }
 
   /** Call `review` first. */
@@ -242,8 +249,8 @@ export class Roster {
 
   #sendNotes(own: Note & Sender): void {
     const { voters } = this.#context.mesh;
-    const { address, phase, port, takeoverMs, wish } = own;
-    const common = [address, port, phase, takeoverMs, ...Object.values(wish)].join();
+    const { address, phase, port, takeoverMs, wish, zone } = own;
+    const common = [address, port, phase, takeoverMs, zone, ...Object.values(wish)].join();
     for (const [peer, linked] of this.#linked) {
       // A leaving member waits for this, because a target with an ended peer blocks grants (13.12).
       const mayVote = voters.includes(peer) || this.#proposal?.voters.includes(peer);
@@ -267,6 +274,12 @@ export class Roster {
     return Math.min(calmAtMs, this.#openedAtMs + scriptsMsMax);
   }
 
+  /** The application of a Terminating pod may never call `close()` (rule 13.20). */
+  #withDeletion<Sent extends Note>(note: Sent): Sent {
+    const isDeleted = note.phase === 'open' && this.#terminating.has(note.address);
+    return isDeleted ? { ...note, phase: 'draining' } : note;
+  }
+
   #electorate(own: Note, links: ReadonlyMap<PeerId, LinkStatus>): Electorate {
     const { mesh, runtime } = this.#context;
     const { configuration } = mesh.state;
@@ -274,8 +287,9 @@ export class Roster {
     const voters = configuration.voters.map((id, at): Voter => {
       const hasMoved = this.#urlOf(id) !== configuration.addresses[at];
       const voter = { id, hasMoved, isUnreachable: this.#failures.has(id) };
-      if (id === own.id) return { ...voter, link: 'up', note: own };
-      const note = this.#voterNotes.get(id) ?? null;
+      if (id === own.id) return { ...voter, link: 'up', note: this.#withDeletion(own) };
+      const last = this.#voterNotes.get(id);
+      const note = last ? this.#withDeletion(last) : null;
       return { ...voter, link: this.#linkOf(links.get(id), note !== null, now), note };
     });
     const mayGrow = now >= this.#growsAtMs;
@@ -284,7 +298,12 @@ export class Roster {
       // Two killed commands must not end the mesh of a service, on any platform (rule 13.10).
       const leases = note.isCommand ? 1 : this.#context.settings.platform.probationLeases;
       const isProven = mayGrow && now - startedAtMs >= leases * configuration.leaseMs;
-      return { id, note, isProven, isUnreachable: this.#failures.has(id) };
+      return {
+        id,
+        note: this.#withDeletion(note),
+        isProven,
+        isUnreachable: this.#failures.has(id),
+      };
     });
     return { self: own.id, configuration, voters, members };
   }

@@ -28,6 +28,8 @@ export interface ResolvedDiscovery {
   readonly platform: Platform;
   readonly delayMs: number;
   readonly zone: string;
+  /** Whether `zone` is the option. Otherwise, it stands for the machine. */
+  readonly isZoneSet: boolean;
   /** Where other peers reach this peer, if no interface has that address (rule 13.2). */
   readonly advertise?: string | undefined;
   /** Whether this is the peer of `lockmesh run`, and no instance of the service. */
@@ -84,6 +86,7 @@ export function discoveryOf(raw: RawOptions, zone: string): Omit<ResolvedDiscove
     // A voter needs that time to replace a deleted socket file, or a second mesh could open.
     delayMs: source.kind === 'folder' ? Math.max(delayMs, folderDelayMs) : delayMs,
     zone: zoneOf(raw.zone ?? zone),
+    isZoneSet: (raw.zone ?? null) !== null,
     advertise: advertiseOf(raw.advertise, source),
   };
 }

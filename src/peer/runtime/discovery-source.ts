@@ -1,10 +1,13 @@
 /** Where a peer with `discover` learns the addresses of its instances. */
 
+import type { Pod } from '../../protocol/discovery/pods.ts';
 import type { Answer } from '../../protocol/discovery/standing.ts';
 
 export interface SourceAnswer extends Answer {
   /** Why other instances may not find this peer, and the cure. The set-up may be right anyway. */
   readonly doubt?: string | undefined;
+  /** In Kubernetes, for messages. */
+  readonly pods?: readonly Pod[] | undefined;
 }
 
 /** An address is what stands after `ws://`: `10.0.0.1:7400`, `[fd00::1]:7400` or a socket file. */

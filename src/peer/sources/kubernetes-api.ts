@@ -12,7 +12,7 @@ import { addressOf } from '../options/ip-addresses.ts';
 import type { KubernetesSource } from '../options/resolve-discovery.ts';
 import { unmocked } from '../sockets/unmocked.ts';
 import { inTime } from './answer-time.ts';
-import { isPodList, type Pod } from './pod-objects.ts';
+import { type HostedPod, readPods } from './pod-objects.ts';
 import {
   KubernetesError,
   reachCure,
@@ -32,7 +32,7 @@ const answerBytesMax = 32_000_000;
 const answerMsMax = 20_000;
 
 /** @throws {KubernetesError} */
-export async function fetchPods(query: PodQuery): Promise<readonly Pod[]> {
+export async function fetchPods(query: PodQuery): Promise<readonly HostedPod[]> {
   // Kubernetes replaces these files while the pod runs.
   const [token, ca] = [readAccountFile('token'), readAccountFile('ca.crt')];
   // The application may have a proxy in its global agent, or NODE_TLS_REJECT_UNAUTHORIZED=0.
@@ -52,7 +52,8 @@ export async function fetchPods(query: PodQuery): Promise<readonly Pod[]> {
     const shown = printable(words.replaceAll(token, '…').slice(0, 400));
     throw fault(query, `answered HTTP ${status}${shown}`, cureOf(status, query));
   }
-  if (isPodList(body)) return body.items ?? [];
+  const pods = readPods(body, query.port);
+  if (pods !== null) return pods;
   throw fault(query, 'sent no complete list of pods', proxyCure);
 }
 

@@ -1,5 +1,6 @@
-/** The fields of a pod that discovery reads. The API leaves out each empty field. */
+/** Reads the pods in an answer of the API server. The API leaves out each empty field. */
 
+import type { ContainerState, Pod } from '../../protocol/discovery/pods.ts';
 import { isRecord } from '../options/checks.ts';
 import { addressOf } from '../options/ip-addresses.ts';
 import {
@@ -19,14 +20,34 @@ const isIp = (value: unknown): value is string => isText(value) && addressOf(val
 const isContainer = objectOf({
   name: isText,
   restartPolicy: orAbsent(isText),
+  readinessProbe: orAbsent(isRecord),
   ports: orAbsent(listOf(objectOf({ containerPort: isAmount, protocol: orAbsent(isText) }))),
 });
 
-const isStatuses = orAbsent(listOf(objectOf({ name: isText, state: orAbsent(isRecord) })));
+const isState = objectOf({
+  waiting: orAbsent(isRecord),
+  running: orAbsent(isRecord),
+  terminated: orAbsent(isRecord),
+});
+
+const isStatus = objectOf({
+  name: isText,
+  ready: orAbsent(isFlag),
+  state: orAbsent(isState),
+  lastState: orAbsent(isState),
+});
+
+const isStatuses = orAbsent(listOf(isStatus));
 
 const isPod = objectOf({
-  metadata: objectOf({ name: isText }),
+  metadata: objectOf({
+    name: isText,
+    labels: orAbsent(isRecord),
+    ownerReferences: orAbsent(listOf(objectOf({ kind: isText, name: isText }))),
+    deletionTimestamp: orAbsent(isText),
+  }),
   spec: objectOf({
+    nodeName: orAbsent(isText),
     hostname: orAbsent(isText),
     hostNetwork: orAbsent(isFlag),
     containers: listOf(isContainer),
@@ -42,12 +63,82 @@ const isPod = objectOf({
 });
 
 /** One unreadable pod fails the whole list, because a voter may run there. */
-export const isPodList = objectOf({
+const isPodList = objectOf({
   kind: oneOf('PodList'),
   // With `continue`, the answer is one page of the list.
   metadata: objectOf({ continue: oneOf(undefined, '') }),
   items: orNull(listOf(isPod)),
 });
 
-/** The type that `isPod` proves. */
-export type Pod = typeof isPod extends Shape<infer Fields> ? Fields : never;
+/** The type that a shape proves. */
+type Proved<Test> = Test extends Shape<infer Fields> ? Fields : never;
+
+type PodObject = Proved<typeof isPod>;
+
+export interface HostedPod extends Pod {
+  /** Of its processes, without a domain; `null` if it is that of the node. */
+  readonly hostname: string | null;
+}
+
+/** @returns the pods that have not ended; `null` if this is no complete list */
+export function readPods(body: unknown, port: number): readonly HostedPod[] | null {
+  if (!isPodList(body)) return null;
+  return (body.items ?? [])
+    .filter(({ status }) => status.phase !== 'Succeeded' && status.phase !== 'Failed')
+    .map((object) => readPod(object, port));
+}
+
+function readPod({ metadata, spec, status }: PodObject, port: number): HostedPod {
+  const { containers, initContainers = [] } = spec;
+  const { containerStatuses = [], initContainerStatuses = [], podIP, podIPs = [] } = status;
+  const sidecars = initContainers.filter(({ restartPolicy }) => restartPolicy === 'Always');
+  const withPort = [...containers, ...sidecars].filter(({ ports = [] }) => {
+    return ports.some((it) => it.containerPort === port && (it.protocol ?? 'TCP') === 'TCP');
+  });
+  const statuses = [...containerStatuses, ...initContainerStatuses];
+  const states = withPort.map((container) => stateOf(container, statuses));
+  const starts = statuses.flatMap(({ state }) => timeOf(state?.running?.startedAt) ?? []);
+  const ips = new Set([podIP ?? '', ...podIPs.map(({ ip }) => ip)]);
+  const zone = metadata.labels?.['topology.kubernetes.io/zone'];
+  return {
+    name: metadata.name,
+    hostname: spec.hostNetwork ? null : (spec.hostname ?? metadata.name.slice(0, 63)),
+    node: spec.nodeName,
+    zone: isText(zone) && zone !== '' ? zone : undefined,
+    workload: workloadOf(metadata),
+    addresses: [...ips].flatMap((ip) => addressOf(ip, port) ?? []),
+    container: safestFirst.find((state) => states.includes(state)) ?? null,
+    startedAt: starts.length > 0 ? Math.max(...starts) : undefined,
+    deletedAt: timeOf(metadata.deletionTimestamp),
+  };
+}
+
+/** Several containers may declare the port. */
+const safestFirst: readonly ContainerState[] = ['running', 'restarted', 'stopped'];
+
+function stateOf(
+  { name, readinessProbe }: Proved<typeof isContainer>,
+  statuses: readonly Proved<typeof isStatus>[],
+): ContainerState {
+  const { lastState, ready, state } = statuses.find((status) => status.name === name) ?? {};
+  // A container may run if it has no status, or if the kubelet has only lost sight of it.
+  const end = state?.terminated ?? lastState?.terminated;
+  if (end?.reason === 'ContainerStatusUnknown') return 'running';
+  if (state?.waiting || state?.terminated) return 'stopped';
+  // Without a probe, a container is ready from its start.
+  return end && !(ready && readinessProbe) ? 'restarted' : 'running';
+}
+
+function workloadOf({ ownerReferences = [] }: PodObject['metadata']): string | undefined {
+  for (const { kind, name } of ownerReferences) {
+    // A Deployment adds a hash to its name for each release.
+    if (kind === 'ReplicaSet') return `Deployment ${name.replace(/-[^-]+$/, '')}`;
+    if (kind === 'StatefulSet' || kind === 'DaemonSet') return `${kind} ${name}`;
+  }
+  return undefined;
+}
+
+function timeOf(text: unknown): number | undefined {
+  // biome-ignore lint/style/noRestrictedGlobals: this call reads no clock
+  return (isText(text) && Date.parse(text)) || undefined;
+}

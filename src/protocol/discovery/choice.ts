@@ -87,8 +87,8 @@ function chooseVoters({ members, voters }: Electorate, phase: Note['phase']): re
   // A silent voter keeps its link for a lease, and must not get the only vote (rule 13.10).
   linked.sort((one, other) => Number(one.isUnreachable) - Number(other.isUnreachable));
   const chosen: Chosen[] = size === 1 ? linked.slice(0, 1) : staying;
-  // A proven peer comes first, then one in an unused zone, then the oldest.
-  const rank = (it: Member): number => 2 * Number(!it.isProven) + Number(sharesZone(it, chosen));
+  // A proven peer comes first, then one in an unused zone or on an unused machine, then the oldest.
+  const rank = (it: Member): number => 3 * Number(!it.isProven) + closeness(it, chosen);
   const takeBest = (): Member | undefined =>
     spare.sort((one, other) => rank(one) - rank(other) || byNote(one, other)).shift();
   while (chosen.length < size) {
@@ -97,10 +97,11 @@ function chooseVoters({ members, voters }: Electorate, phase: Note['phase']): re
     chosen.push(best);
   }
   if (!isSame(chosen, voters) || linked.length < size) return chosen;
-  // A healthy voter loses its vote only to a proven peer in an unused zone.
-  const crowded = linked.findLast((voter) => sharesZone(voter, chosen));
+  // A healthy voter loses its vote only to a proven peer that is further from the other voters.
+  const worst = Math.max(...linked.map((voter) => closeness(voter, chosen)));
+  const crowded = linked.findLast((voter) => closeness(voter, chosen) === worst);
   const best = takeBest();
-  if (crowded === undefined || best === undefined || rank(best) > 0) return chosen;
+  if (best === undefined || rank(best) >= worst) return chosen;
   return chosen.map((voter) => (voter === crowded ? best : voter));
 }
 
@@ -122,8 +123,16 @@ function isSame(chosen: readonly Chosen[], voters: readonly Voter[]): boolean {
 }
 
 function sharesZone(peer: Chosen, others: readonly Chosen[]): boolean {
-  const zone = peer.note?.zone;
-  return zone !== undefined && others.some((it) => it !== peer && it.note?.zone === zone);
+  return closeness(peer, others) > 0;
+}
+
+/** 2 on the machine of another, 1 in its zone, else 0. A cluster may have only one zone (13.20). */
+function closeness(peer: Chosen, others: readonly Chosen[]): number {
+  const { note } = peer;
+  if (note === null) return 0;
+  const notes = others.flatMap((it) => (it === peer ? [] : (it.note ?? [])));
+  if (notes.some((it) => (it.machine ?? it.zone) === (note.machine ?? note.zone))) return 2;
+  return Number(notes.some((it) => it.zone === note.zone));
 }
 
 /** Most commands end within seconds, and some are killed. So the mesh does not grow for them. */

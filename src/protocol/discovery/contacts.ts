@@ -29,8 +29,6 @@ export interface Contact {
 export class Contacts {
   /** This peer's latest answer from discovery. */
   list: readonly string[] = [];
-  /** As in `Answer`. */
-  stopped: readonly string[] = [];
   #extra: ReadonlySet<string> = new Set();
   readonly #byAddress = new Map<string, Contact>();
 

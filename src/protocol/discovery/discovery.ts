@@ -27,7 +27,13 @@ import {
   votersIn,
   type Wait,
 } from './report.ts';
-import type { DiscoveryInput, DiscoveryOptions, DiscoveryOutput, Standing } from './standing.ts';
+import type {
+  Answer,
+  DiscoveryInput,
+  DiscoveryOptions,
+  DiscoveryOutput,
+  Standing,
+} from './standing.ts';
 import { Survivors } from './survivors.ts';
 
 export class Discovery {
@@ -38,6 +44,8 @@ export class Discovery {
   wakeAt = 0;
   /** Where this peer offers to vote (rule 13.2). */
   address: string | null = null;
+  /** The latest answer of the source. That of a member may be old. */
+  answer: Answer = { list: [] };
   readonly #options: DiscoveryOptions;
   readonly #membership: Membership;
   readonly #lookUps = new LookUps();
@@ -65,6 +73,8 @@ export class Discovery {
   #leads = false;
   /** Whether this peer has no quorum, and no other peer to follow. */
   #asksAll = false;
+  /** Whether this peer has no quorum, and no list could make it the founder now. */
+  #follows = false;
   /** The longest lease of the last mesh; 0 until this peer may know a token. */
   #meshLeaseMs = 0;
 
@@ -125,9 +135,10 @@ export class Discovery {
     return hasList && awaited.every((it) => asked.includes(it)) ? 'none' : 'unknown';
   }
 
-  /** Whether the API of Kubernetes has shown this peer no instance yet. */
+  /** Whether the API of Kubernetes has shown this peer no instance that outlasts its rollout. */
   get lacksPods(): boolean {
-    const hasNoList = this.contacts.list.length === 0 && this.address === null;
+    if (this.answer.replacesAllVoters) return true;
+    const hasNoList = this.answer.list.length === 0 && this.address === null;
     return hasNoList && !this.#options.platform.votesUnlisted;
   }
 
@@ -157,10 +168,7 @@ export class Discovery {
       case 'wake':
         return;
       case 'listed':
-        this.#lookUps.onList(this.#own.now, input.obstacle);
-        this.contacts.setList(input.list, hashOfText(this.#options.id) >>> 0, this.#own.now);
-        this.contacts.stopped = input.stopped ?? [];
-        return this.contacts.setExtra(input.extra ?? []);
+        return this.#onList(input);
       case 'list-failed':
         return this.#lookUps.onFailure(this.#own.now, input.detail, input.isEmpty);
       case 'result':
@@ -170,6 +178,17 @@ export class Discovery {
       default:
         return unreachable(input);
     }
+  }
+
+  #onList(answer: Answer): void {
+    const { now } = this.#own;
+    this.answer = answer;
+    this.#lookUps.onList(now, answer.obstacle);
+    // No peer votes while its container counts as stopped, so none can hide there (rule 13.19).
+    const stopped = new Set(answer.stopped);
+    const list = answer.list.filter((address) => !stopped.has(address));
+    this.contacts.setList(list, hashOfText(this.#options.id) >>> 0, now);
+    this.contacts.setExtra([...(answer.extra ?? []), ...stopped]);
   }
 
   #onResult(contact: Contact, result: Result): void {
@@ -246,10 +265,11 @@ export class Discovery {
     const lookUps = this.#lookUps;
     this.#leads = false;
     this.#asksAll = false;
+    this.#follows = false;
     this.wait = null;
     // A member looks up only until it has found its own address (rule 13.2).
-    const needsNoList = !this.lacksPods && (this.#knowsAddress || addresses.length === 0);
-    if (!this.#isPolling && needsNoList) return;
+    const seeksAddress = !this.#knowsAddress && addresses.length > 0 && !this.answer.lacksPort;
+    if (!this.#isPolling && !this.lacksPods && !seeksAddress) return;
     const missed = this.contacts.forgetOld(now, addresses);
     // The peer at such an address may have passed a vote on, after its last answer (rule 13.5).
     if (missed.some((contact) => !this.#founding.isClear(contact))) this.#restartWait();
@@ -259,6 +279,10 @@ export class Discovery {
       // A new instance then joins, even if its own list has no other address (rule 13.3).
       this.#ask(this.#others.filter((contact) => !this.#isLinked(contact)));
     } else if (this.lacksPods) this.wait = lookUps.fault;
+    // Each list has all pods, so the load of followers would grow with their square (rule 13.18).
+    const mayBeListedSoon = seeksAddress && lookUps.obstacle === null;
+    const mayRest = this.#follows && lookUps.listSerial > 0 && !mayBeListedSoon;
+    if (mayRest && !this.#options.platform.followersLookUp) return;
     // A closing voter reads the list once more, because it may show a successor (rule 13.12).
     const needsLastList = phase === 'leaving' && lookUps.endedSerial <= this.#leavingSerial;
     const lookUpAt = needsLastList ? now : lookUps.nextAt(this.#lookUpMs);
@@ -268,9 +292,9 @@ export class Discovery {
 
   /** An extra address is usually the second address of a peer, so only the id shows its link. */
   #isLinked(contact: Contact): boolean {
-    const { linked, linkedIds, now } = this.#own;
+    const { linked, linkedIds } = this.#own;
     if (linked.has(contact.address)) return true;
-    return this.contacts.isExtra(contact, now) && linkedIds.has(contact.report?.id ?? '');
+    return this.#isExtra(contact) && linkedIds.has(contact.report?.id ?? '');
   }
 
   /**
@@ -297,10 +321,13 @@ export class Discovery {
     const only = guide ?? (this.#leads ? undefined : this.#firstInLine(heard));
     this.#asksAll = only === undefined;
     if (only === undefined) return this.#ask([...contacts, ...this.#advertised]);
+    this.#follows = guide !== undefined || this.answer.lacksPort === true;
     // This peer does not watch all addresses now, so its wait does not count.
     this.#restartWait();
     // The founder cannot ask a peer without an address, but needs its clock and records (13.7).
-    if (this.address === null && this.#quorumAt !== null) return this.#ask(contacts);
+    if (this.address === null && this.#quorumAt !== null) {
+      return this.#ask(contacts.filter((it) => it === only || !this.#isExtra(it)));
+    }
     // The oldest peer asks this peer anyway, and its question tells as much as its answer.
     const askAt = only.heardAt + 1.5 * this.#pollMs;
     if (askAt <= this.#own.now) this.#ask([only]);
@@ -310,7 +337,11 @@ export class Discovery {
   /** A firewall may drop all IPv6, so a founder awaits an extra address only once (rule 13.3). */
   #isVacant(contact: Contact): boolean {
     const hasNoPeer = contact.result !== null && contact.report === null;
-    return hasNoPeer && this.contacts.isExtra(contact, this.#own.now);
+    return hasNoPeer && this.#isExtra(contact);
+  }
+
+  #isExtra(contact: Contact): boolean {
+    return this.contacts.isExtra(contact, this.#own.now);
   }
 
   /** @returns `undefined` if this peer is first */
@@ -329,8 +360,10 @@ export class Discovery {
     const { gathered, holdsLocks, now } = this.#own;
     const leaseMs = Math.max(this.#options.leaseMs, this.#meshLeaseMs);
     const { listSerial } = this.#lookUps;
-    const [serial, { stopped }] = [this.#serial, this.contacts];
-    const survey = { contacts, gathered, holdsLocks, leaseMs, listSerial, now, serial, stopped };
+    const serial = this.#serial;
+    const { booting = [], stopped = [] } = this.answer;
+    const excused = [...stopped, ...booting];
+    const survey = { contacts, excused, gathered, holdsLocks, leaseMs, listSerial, now, serial };
     const silence = this.#founding.silenceIn(survey);
     if (silence !== null) this.#restartWait();
     else this.#founding.tryToBegin(survey);
@@ -397,14 +430,26 @@ export class Discovery {
     return leftMs > 0 ? { code: 'discovery-delay', leftMs } : { code: 'not-listed' };
   }
 
+  /** A firewall may drop the dials to many extra addresses. They must delay nothing (rule 13.4). */
   #ask(contacts: readonly Contact[]): void {
+    const listed = contacts.filter((it) => !this.#isExtra(it));
+    const extra = contacts.filter((it) => this.#isExtra(it));
+    this.#askInTurn(listed, false);
+    // Each peer leads until it has met an older one, and hundreds must not dial all at once.
+    const isFounder = this.#asksAll && this.#leads && listed.every((it) => it.result !== null);
+    this.#askInTurn(extra, isFounder);
+  }
+
+  /** @param isUrgent whether the first dial to each address begins at once */
+  #askInTurn(contacts: readonly Contact[], isUrgent: boolean): void {
     const { now } = this.#own;
     const idle = contacts.filter(({ question }) => question === null);
     for (const contact of idle) this.#wakeBy(this.#nextQuestionAt(contact));
     const due = idle.filter((contact) => this.#nextQuestionAt(contact) <= now);
     let dials = freeDials(contacts, now, this.#options.platform.slowDialsMax);
     for (const contact of due.sort(byUrgency)) {
-      if (needsDial(contact) && dials-- <= 0) continue;
+      const mayWait = !isUrgent || contact.result !== null;
+      if (mayWait && needsDial(contact) && dials-- <= 0) continue;
       const isOwn = this.#own.addresses.includes(contact.address);
       const wasListed = !isOwn && (isListed(contact, now) || isUnasked(contact));
       contact.askedAt = now;
@@ -507,7 +552,9 @@ export class Discovery {
     const { platform } = this.#options;
     // A member only waits to be listed, which becomes less likely with its age (rule 13.2).
     const memberMs = pollMs + Math.floor((now - this.#createdAt) / 8);
-    if (!this.#isPolling) return Math.min(platform.memberLookUpMsMax, memberMs);
+    const isHopeless = this.#lookUps.obstacle !== null && !this.lacksPods;
+    const msMax = isHopeless ? platform.obstacleLookUpMsMax : platform.memberLookUpMsMax;
+    if (!this.#isPolling) return Math.min(msMax, memberMs);
     const awaitsList = this.#asksAll || !this.#knowsAddress || phase !== 'open';
     return platform.lookUpMs({ hasQuorum, awaitsList, listed: this.contacts.list.length });
   }

@@ -52,7 +52,8 @@ export interface Survey {
   readonly listSerial: number;
   /** All contacts, except this peer. */
   readonly contacts: readonly Contact[];
-  readonly stopped: readonly string[];
+  /** The addresses whose refusal the platform explains. */
+  readonly excused: readonly string[];
   readonly holdsLocks: boolean;
   readonly gathered: readonly PeerId[];
   readonly leaseMs: number;
@@ -287,7 +288,7 @@ export class Founding {
     return now < opensAt ? waitUntil('old-locks', opensAt, now) : null;
   }
 
-  #objectionIn({ contacts, now, stopped }: Survey): Progress | null {
+  #objectionIn({ contacts, excused, now }: Survey): Progress | null {
     // Each founder announces before it asks, so one of two founders sees the other (rule 13.4).
     if (contacts.some(({ report }) => report?.isFounding)) return asking;
     // A firewall that refuses would give each instance its own mesh. So the founder and the
@@ -296,8 +297,8 @@ export class Founding {
     const listed = contacts.filter((it) => isListed(it, now));
     const answering = listed.filter(({ report, result }) => report && result?.kind === 'answers');
     const refusing = listed.filter(({ address, result }) => {
-      // The platform explains this refusal, so it is no sign of a firewall (rule 13.18).
-      if (stopped.includes(address)) return false;
+      // The platform explains this refusal, so it is no sign of a firewall (rule 13.19).
+      if (excused.includes(address)) return false;
       // A peer that has followed was reachable, so its refusal shows only its end.
       const mark = this.#clear.get(address);
       return mark === undefined ? result?.kind === 'refuses' : mark === 'refused';

@@ -24,6 +24,8 @@ export interface Platform {
   readonly carriesLocks: boolean;
   /** Whether peers send each other their lists, because a list may be truncated (rule 13.3). */
   readonly sharesLists: boolean;
+  /** Whether a peer goes on looking up while it follows another (rule 13.4). */
+  readonly followersLookUp: boolean;
   /** Whether a peer offers its address, and so may vote, before its list has it (rule 13.2). */
   readonly votesUnlisted: boolean;
   /** For how many leases an instance must run, before the mesh grows for it (rule 13.10). */
@@ -32,6 +34,8 @@ export interface Platform {
   readonly slowDialsMax: number;
   /** From one look-up to the next, at most, for a member that is not listed (rule 13.2). */
   readonly memberLookUpMsMax: number;
+  /** The same, if only an operator can remove the cause. */
+  readonly obstacleLookUpMsMax: number;
   /** From one look-up to the next, for a voter or a peer without a quorum. */
   lookUpMs(peer: { hasQuorum: boolean; awaitsList: boolean; listed: number }): number;
 }
@@ -44,10 +48,12 @@ export const network: Platform = {
   clearsAddresses: true,
   carriesLocks: false,
   sharesLists: true,
+  followersLookUp: true,
   votesUnlisted: true,
   probationLeases: 1,
   slowDialsMax: 3,
   memberLookUpMsMax: 60_000,
+  obstacleLookUpMsMax: 60_000,
   lookUpMs: () => pollMs,
 };
 
@@ -80,9 +86,12 @@ const calmPollMs = 5_000;
 export const kubernetes: Platform = {
   ...network,
   sharesLists: false,
+  followersLookUp: false,
   // A pod may run long before it is listed. Without a vote, it is no danger to a founder.
   votesUnlisted: false,
   // A closing voter may wait until this member has seen its own address.
   memberLookUpMsMax: calmPollMs,
+  // Hundreds of workers may run outside the selector.
+  obstacleLookUpMsMax: Infinity,
   lookUpMs: ({ awaitsList }) => (awaitsList ? pollMs : calmPollMs),
 };

@@ -17,8 +17,10 @@ export interface Instance {
 /** What a peer sends on each link, and again when a field changes. */
 export interface Note extends Instance {
   readonly zone: string;
+  /** Its machine, if `zone` comes from the platform (rule 13.20). */
+  readonly machine?: string | undefined;
   readonly wish: Wish;
-  /** A peer drains from the call of `close()`, and leaves once its work has ended. */
+  /** A peer drains from `close()` or its pod's deletion, and leaves once its work has ended. */
   readonly phase: 'open' | 'draining' | 'leaving';
   /** Whether the sender knows that the receiver leaves, and has no vote for it (rule 13.12). */
   readonly dismisses: boolean;

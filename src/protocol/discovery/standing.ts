@@ -46,8 +46,18 @@ export interface Answer {
   readonly list: readonly string[];
   /** These addresses are asked too, but count only if a peer answers there (rule 13.3). */
   readonly extra?: readonly string[] | undefined;
-  /** The listed addresses at which the platform runs no process now (rule 13.18). */
+  /** The listed addresses at which the platform runs no process now (rule 13.19). */
   readonly stopped?: readonly string[] | undefined;
+  /** The listed addresses at which a process has just been restarted (rule 13.19). */
+  readonly booting?: readonly string[] | undefined;
+  /** The listed addresses whose processes the platform will end soon (rule 13.20). */
+  readonly terminating?: readonly string[] | undefined;
+  /** The zone of this peer, if the platform knows it (rule 13.20). */
+  readonly zone?: string | undefined;
+  /** Whether the pod of this peer does not declare the port. That never changes. */
+  readonly lacksPort?: boolean | undefined;
+  /** Whether it lacks the port, and its rollout replaces all pods that have it (rule 13.18). */
+  readonly replacesAllVoters?: boolean | undefined;
   /** Why this peer must not found a mesh from this list, and the cure (rule 13.4). */
   readonly obstacle?: string | undefined;
 }

@@ -30,6 +30,7 @@ export async function doctorOfAll(setup: SurveySetup): Promise<Answer> {
     findings: findingsOf(sightings, source),
     obstacle: survey.answer.obstacle,
     stopped: survey.answer.stopped,
+    pods: survey.answer.pods,
     pidAt: (address) => findPid(source, address),
   };
   const answering = addressesOf(listing, 'answers');

@@ -5,6 +5,7 @@
 import { printable } from '../../peer/api/printable.ts';
 import { messageOf } from '../../peer/api/words.ts';
 import type { DialOptions } from '../../peer/connections/dial.ts';
+import type { SourceAnswer } from '../../peer/runtime/discovery-source.ts';
 import type { Timer } from '../../peer/runtime/runtime.ts';
 import { wait } from '../../peer/runtime/wait.ts';
 import { KubernetesError } from '../../peer/sources/service-account.ts';
@@ -39,7 +40,7 @@ const waveMs = 50;
 /** Call one method, once. */
 export class Survey {
   /** The answer of the source, once it has come. */
-  answer: Answer = { list: [] };
+  answer: SourceAnswer = { list: [] };
   readonly #setup: SurveySetup;
   readonly #sessions = new Map<string, Session>();
   readonly #sightings: Sighting[] = [];
@@ -119,9 +120,12 @@ export class Survey {
     const { runtime, source, timeoutMs } = this.#setup;
     const { signal } = this.#closing;
     try {
-      const answer = await wait<Answer>({ runtime, ms: timeoutMs, signal }, (resolve, reject) => {
-        return void source.list(signal).then(resolve, reject);
-      });
+      const answer = await wait<SourceAnswer>(
+        { runtime, ms: timeoutMs, signal },
+        (resolve, reject) => {
+          return void source.list(signal).then(resolve, reject);
+        },
+      );
       if (!answer) return this.#error(`it gave no list within ${timeoutMs} ms`, source.lateAdvice);
       this.answer = answer;
       const { extra = [], list, obstacle = 'it lists no instance' } = this.answer;

@@ -1,8 +1,15 @@
 /** Finds the faults that show when `doctor` or a voter dials each listed address. */
 
 import type { PeerStatus } from '../../peer/api/status.ts';
-import { describeObstacle, refusingCure, silentCure } from '../../peer/discovery/explanations.ts';
+import {
+  describeObstacle,
+  podAt,
+  refusingCure,
+  silentCure,
+  silentPodCure,
+} from '../../peer/discovery/explanations.ts';
 import { isSameSource } from '../../peer/discovery/service.ts';
+import type { Pod } from '../../protocol/discovery/pods.ts';
 import { hasQuorum } from '../observer/has-quorum.ts';
 import type { ObserverError } from '../observer/observer.ts';
 import type { MeshReport, PeerReport } from '../observer/report.ts';
@@ -37,8 +44,9 @@ export interface Listing {
   readonly findings: readonly Finding[];
   /** Why a peer in the place of the command would found no mesh. */
   readonly obstacle?: string | undefined;
-  /** The addresses whose container does not run. Their refusals block no founding. */
+  /** The addresses whose container does not run. They block no founding. */
   readonly stopped?: readonly string[] | undefined;
+  readonly pods?: readonly Pod[] | undefined;
   /** The process behind a socket file, if the system shows it. */
   pidAt?(address: string): number | undefined;
 }
@@ -132,10 +140,15 @@ export function findAddressFaults(listing: Listing): Fault[] {
     add('not-listed', what, describeObstacle(obstacle, !isDown));
   }
   const silent = findings.flatMap((finding) => (finding.kind === 'silent' ? finding : []));
-  if (silent[0] !== undefined) {
-    const { address, cause, detail } = silent[0];
-    const what = `No peer answers at ${formatPeers(addressesOf(listing, 'silent'))}: ${detail}.`;
-    add('silent-address', what, silentCure(cause, isFolder(source), listing.pidAt?.(address)));
+  const blocking = silent.filter(({ address }) => !listing.stopped?.includes(address));
+  if (blocking[0] !== undefined) {
+    const { address, cause, detail } = blocking[0];
+    const what = `No peer answers at ${formatPeers(blocking.map((it) => it.address))}: ${detail}.`;
+    const pod = podAt(address, listing.pods);
+    const cure = pod
+      ? silentPodCure(pod, cause)
+      : silentCure(cause, isFolder(source), listing.pidAt?.(address));
+    add('silent-address', what, cure);
   }
   // A socket file that refuses is left from an ended process, and the peers delete it.
   const closed = isFolder(source) ? [] : addressesOf(listing, 'refuses', 'foreign');
