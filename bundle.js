@@ -40,7 +40,8 @@ const adapters = { 'fast-check': 'src/sim/fast-check.ts', vitest: 'src/sim/vites
 const ofAdapters = /^src\/sim\/(\w+\/)?(fast-check|lock-commands|plan-arbitrary|vitest)\./;
 const ofMesh = /^(src\/(peer|protocol)|node_modules\/msgpackr)\//;
 /** What only the source for Kubernetes needs, which loads it on demand. */
-const ofKubernetes = /^src\/peer\/sources\/kubernetes\./;
+const ofKubernetes =
+  /^src\/peer\/sources\/(container-start|kubernetes|kubernetes-api|pod-objects)\./;
 /** What only the adapters need, so that `lockmesh/sim` does not load it. */
 const ofGenerators = /^src\/sim\/(commands\/|faults\/draw-mesh|deprecated\/draw-plan)/;
 const ofSimulator = /^src\/sim\/(?!(adapter-core|index)\.)/;

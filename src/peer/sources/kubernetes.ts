@@ -24,7 +24,11 @@ export async function listPods(
   const named = all.find(({ name }) => name === hostname());
   // An ending pod may still show the IP that this pod has now. That entry must give no vote.
   const pods = all.filter((pod) => named === undefined || pod === named || !isHere(pod));
-  const pod = named ?? pods.find((it) => isHere(it) && it.container !== null);
+  // With `hostNetwork`, several pods have this address, and the newest is most likely this one.
+  const here = pods
+    .filter(isHere)
+    .sort((one, other) => (other.startedAt ?? 0) - (one.startedAt ?? 0));
+  const pod = named ?? here.find(({ container }) => container !== null) ?? onlyPod(here, pods);
   const facts = judgePods(pods, { pod, startedAt, wall });
   const { list } = facts;
   const answer = { ...facts, ...own.judge({ list }, describeSource(query)), pods };
@@ -58,6 +62,11 @@ function whyTooSlow(ms: number): string | undefined {
     `the Kubernetes API took ${describeMs(ms)} for a list, but a founding needs one every ` +
     `${describeMs(blindMs)}. Lower its load, or give this service account a FlowSchema`
   );
+}
+
+/** A pod without the port stops its look-ups, so no other pod may be this one. */
+function onlyPod(here: readonly HostedPod[], all: readonly HostedPod[]): Pod | undefined {
+  return all.some((pod) => mayBeThisPod(pod) && !here.includes(pod)) ? undefined : here[0];
 }
 
 function mayBeThisPod(pod: HostedPod): boolean {

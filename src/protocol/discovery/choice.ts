@@ -130,9 +130,12 @@ function sharesZone(peer: Chosen, others: readonly Chosen[]): boolean {
 function closeness(peer: Chosen, others: readonly Chosen[]): number {
   const { note } = peer;
   if (note === null) return 0;
-  const notes = others.flatMap((it) => (it === peer ? [] : (it.note ?? [])));
-  if (notes.some((it) => (it.machine ?? it.zone) === (note.machine ?? note.zone))) return 2;
-  return Number(notes.some((it) => it.zone === note.zone));
+  // Virtual nodes in several zones may share a kernel. An older peer names only its machine.
+  const isNear = (it: Note): boolean =>
+    it.zone === note.zone || it.zone === note.machine || it.machine === note.zone;
+  const near = others.flatMap((it) => (it === peer ? [] : (it.note ?? []))).filter(isNear);
+  if (near.some((it) => (it.machine ?? it.zone) === (note.machine ?? note.zone))) return 2;
+  return Number(near.length > 0);
 }
 
 /** Most commands end within seconds, and some are killed. So the mesh does not grow for them. */

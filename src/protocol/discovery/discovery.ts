@@ -320,8 +320,10 @@ export class Discovery {
     // If no peer can found, only the oldest asks all.
     const only = guide ?? (this.#leads ? undefined : this.#firstInLine(heard));
     this.#asksAll = only === undefined;
+    // A peer with an obstacle may be older than the founder, and so has no guide.
+    const isPassed = this.#lookUps.obstacle !== null && heard.some(({ report }) => report?.leads);
+    this.#follows = guide !== undefined || isPassed || (!this.#asksAll && !!this.answer.lacksPort);
     if (only === undefined) return this.#ask([...contacts, ...this.#advertised]);
-    this.#follows = guide !== undefined || this.answer.lacksPort === true;
     // This peer does not watch all addresses now, so its wait does not count.
     this.#restartWait();
     // The founder cannot ask a peer without an address, but needs its clock and records (13.7).

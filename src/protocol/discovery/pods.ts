@@ -1,6 +1,6 @@
 /**
- * Decides what the state of each pod means for discovery (rules 13.18 to 13.20). The real source and
- * the simulator both ask here. Any status may be late, but the statuses of one pod keep their order.
+ * Decides what the state of each pod means for discovery (rules 13.18 to 13.20). The real source
+ * and the simulator both ask here. Any status may be late, but those of one pod keep their order.
  */
 
 import type { Answer } from './standing.ts';
