@@ -73,7 +73,7 @@ export const ofDiscovery: readonly TraceBug[] = [
     ...parseBug(`extra-addresses-are-not-asked: check extra-addresses, rules 13.3
 One IPv4 record hides all IPv6 records, so a new instance founds a second mesh.
 @ src/protocol/discovery/discovery.ts
-- this.contacts.setExtra(input.extra ?? []);
+- this.contacts.setExtra([...(answer.extra ?? []), ...stopped]);
 + this.contacts.setExtra([]);`),
   },
   {
@@ -121,8 +121,8 @@ Each of two instances that advertise one address founds a mesh.
     ...parseBug(`member-never-learns-its-address: check own-address, rules 13.2
 A member looks up no more, so it never offers its listed address.
 @ src/protocol/discovery/discovery.ts
-- (this.#knowsAddress || addresses.length === 0)
-+ hasQuorum`),
+- !this.lacksPods && !seeksAddress
++ !this.lacksPods`),
   },
   {
     wrong: /look-ups: 31 32 33 34/,
@@ -163,6 +163,30 @@ A founder resigns when it announces itself, and so loses a valid lock.
 @ src/protocol/discovery/discovery.ts
 - this.#membership.leave(this.#own);
 + this.#move(this.#membership.resign(this.#own, 'founding'));`),
+  },
+  {
+    wrong: /^(?![\s\S]*a→t)/,
+    ...parseBug(`extra-dials-wait-in-line: check lists-of-many-pods, rules 13.4
+A founder dials the pods without the port a few at a time, and waits 5 s for each.
+@ src/protocol/discovery/discovery.ts
+- this.#askInTurn(extra, isFounder);
++ this.#askInTurn(extra, isFounder && extra.length < 2);`),
+  },
+  {
+    wrong: / 5.1 10.1; address: b/,
+    ...parseBug(`followers-strain-the-api: check lists-of-many-pods, rules 13.18
+Each pod without a quorum fetches all pods every 5 s.
+@ src/protocol/discovery/platform.ts
+- followersLookUp: false
++ followersLookUp: true`),
+  },
+  {
+    wrong: /^(?![\s\S]*none; address: null)/,
+    ...parseBug(`workers-strain-the-api: check lists-of-many-pods, rules 13.18
+Each pod without the port fetches all pods for its whole life.
+@ src/protocol/discovery/discovery.ts
+- addresses.length > 0 && !this.answer.lacksPort
++ addresses.length > 0`),
   },
   {
     wrong: /look-ups: 26 27 28/,

@@ -15,6 +15,7 @@ function peerOf(text: string) {
   const id = peerId(name);
   const note: Note = {
     ...{ id, startedAt: name.charCodeAt(0), zone: mark('zone') ?? name },
+    machine: mark('on'),
     address: marks.includes('portless') ? null : name,
     wish: { allowSteal: false, leaseMs: Number(mark('lease') ?? leaseMs), maxClockDrift: 0 },
     phase: (['draining', 'leaving'] as const).find((it) => marks.includes(it)) ?? 'open',
@@ -66,6 +67,11 @@ describe('the first linked voter proposes', () => {
     ['a silent voter if no other stays', 'a:leaving b:busy c:leaving', '', 'b'],
     ['no unlinked peer as the only voter', 'a:leaving b:leaving c:down', 'd', 'd'],
     ['a move to an unused zone', 'a b:zone=a c', 'd:zone=c e', 'a c e'],
+    ['unused machines within one zone', 'a:zone=x:on=1', 'b:zone=x:on=1 c:zone=x:on=2 d', 'a c d'],
+    ['a move to an unused machine', 'a:zone=x:on=1 b:zone=x:on=1 c', 'd:zone=x:on=2', 'a c d'],
+    ['no move between unused machines', 'a:zone=x:on=1 b:zone=x:on=2 c', 'd:zone=x:on=3', null],
+    ['unused zones on one kernel', 'a:on=1', 'b:zone=a:on=1 c:on=1 d:on=1', 'a c d'],
+    ['no peer on the machine of an older release', 'a', 'b:on=a c d', 'a c d'],
     ['no move to a new peer, or within a zone', 'a b:zone=a c', 'd:zone=c e:new', null],
   ])('%s', (_what, voters, members, expected) => {
     expect(chooseTarget(electorateOf(voters, members))?.voters.join(' ') ?? null).toBe(expected);

@@ -1,9 +1,12 @@
 /** Peers, commands and the package beside a mock API, which calls `syncBuiltinESMExports`. */
 
+import { once } from 'node:events';
 import { rmSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { hostname } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { createObserver } from '../../src/tools/observer/create-observer.ts';
 import { Running, run } from '../cli/command.ts';
 import { deadUrl, failureOf } from '../harness/sockets.ts';
@@ -21,6 +24,7 @@ test.each<[string, string, Reply]>([
   ['not-listed', 'does not match this pod', pods(pod(undefined))],
   ['not-listed', 'add containerPort', pods(pod(a, { port: 80 }))],
   ['not-listed', 'has no podIP yet', pods(pod(undefined, own))],
+  ['not-listed', 'that this container runs', pods(pod(a, { ...own, state: 'waiting' }))],
   ['not-listed', 'Leave out listen.host', pods(pod(b, own))],
 ])('a peer waits with %s, and says "%s", until that is mended', async (code, words, reply) => {
   const api = await mockApi(reply);
@@ -36,8 +40,54 @@ test.each<[string, string, Reply]>([
 
 test('a slow answer is a failure, and its connection ends', async () => {
   const { requests } = await mockApi((to) => to.write('{'));
-  await expectNoMesh(await start(at(a)), 'no-list', 'within 5 s. Check the API server');
+  await expectNoMesh(await start(at(a)), 'no-list', 'within 20 s. Check the API server');
   expect(requests[0]?.socket.destroyed).toBe(true);
+});
+
+test('an API that takes 9 s is named, and one that takes 6 s gives a mesh', async () => {
+  let ms = 9_000;
+  await mockApi((to) => setTimeout(pods(pod(a, own)), ms, to));
+  const started = await start(at(a));
+  await expectNoMesh(started, 'not-listed', 'a founding needs one every 8 s');
+  ms = 6_000;
+  await started.peer.ready();
+});
+
+test.each([
+  [undefined, 'label'],
+  ['option', 'option'],
+])('with the option zone: %s, the zone is the %s', async (zone, expected) => {
+  const metadata = { labels: { 'topology.kubernetes.io/zone': 'label' } };
+  await mockApi(pods(pod(a, { ...own, metadata })));
+  const { peer } = await start({ ...at(a), zone });
+  await peer.ready();
+  expect(peer.status().discovery?.zone).toBe(expected);
+});
+
+test('a voter and doctor name the pod of a dead node, while the mesh works', async () => {
+  const api = await mockApi(pods(pod(a, { port })));
+  const voter = await start(at(a));
+  await voter.peer.ready();
+  const mute = createServer((socket) => socket.resume().on('error', () => {}));
+  await once(mute.listen(port, b), 'listening');
+  onTestFinished(() => void mute.close());
+  const metadata = { name: 'lost', deletionTimestamp: '2020-01-01T00:00:00Z' };
+  api.reply = pods(pod(a, { port }), pod(b, { port, metadata, spec: { nodeName: 'dead' } }));
+  const words = /pod lost on the node dead.*taint node dead .*out-of-service/;
+  await eventually(() => expect(JSON.stringify(voter.warnings)).toMatch(words));
+  expect((await run(['doctor', '--json', '--discover', discover], api.env)).stdout).toMatch(words);
+});
+
+test('a pod of a release without the port takes locks, stays unready, and says why', async () => {
+  const of = (name: string) => ({ ownerReferences: [{ kind: 'ReplicaSet', name }] });
+  const old = pod(a, { port, metadata: of('billing-old') });
+  await mockApi(pods(old, pod(b, { port: 80, metadata: of('billing-new') })));
+  await (await start(at(a))).peer.ready();
+  const { peer, warnings } = await start(at(b));
+  await peer.acquire('x');
+  await sleep(4 * lease);
+  expect(peer.health().ready).toBe(false);
+  expect(JSON.stringify(warnings)).toContain('no pod of the Deployment billing could vote');
 });
 
 test('a job and run join quietly, and crashing pods block neither peers nor doctor', async () => {

@@ -60,6 +60,35 @@ test.runIf(hasIPv6)('the API server may have an IPv6 address', async () => {
   expect((await list()).list).toEqual([address]);
 });
 
+test.runIf(hasIPv6)('a certificate for another IPv6 address gets no token', async () => {
+  const { folder, requests, server } = await mockApi(pods(), '::1');
+  const other = certificateFor('IP:::2,DNS:kubernetes.default.svc');
+  server.setSecureContext(other);
+  writeFileSync(`${folder}/ca.crt`, other.cert);
+  await expectFailure(/untrusted certificate/);
+  expect(requests).toEqual([]);
+});
+
+test('an intermediate authority needs no root, and its siblings are not trusted', async () => {
+  const { folder, server } = await mockApi(pods(pod(ip)));
+  const root = certificateFor('DNS:company');
+  const cluster = certificateFor('DNS:cluster', root);
+  writeFileSync(`${folder}/ca.crt`, cluster.cert);
+  server.setSecureContext(certificateFor('IP:127.0.0.1', cluster));
+  expect((await list()).list).toEqual([address]);
+  server.setSecureContext(certificateFor('IP:127.0.0.1', root));
+  await expectFailure(/untrusted certificate/);
+});
+
+test.each([
+  ['KUBERNETES_SERVICE_PORT_HTTPS', 'none'],
+  ['KUBERNETES_SERVICE_PORT', undefined],
+])('the other variable gives the port if %s is %s', async (name, value) => {
+  await mockApi(pods(pod(ip)));
+  vi.stubEnv(name, value);
+  expect((await list()).list).toEqual([address]);
+});
+
 const listed = { list: [address] };
 const stopped = { ...listed, stopped: [address] };
 const extra = { extra: [address] };
@@ -99,6 +128,40 @@ test.each([
   expect(await list()).toMatchObject({ list: [], extra: [], stopped: [], ...answer });
 });
 
+const now = new Date().toISOString();
+const restart = { state: { running: { startedAt: now } }, lastState: { terminated: {} } };
+const probed = {
+  containers: [{ name: 'app', ports: [{ containerPort: 7400 }], readinessProbe: {} }],
+};
+const unknown = { terminated: { reason: 'ContainerStatusUnknown' } };
+const ownedBy = (kind: string, name: string) => ({
+  metadata: { ownerReferences: [{ kind, name }] },
+});
+
+test.each([
+  ['its node', { spec: { nodeName: 'n' } }, { node: 'n' }],
+  ['its zone', { metadata: { labels: { 'topology.kubernetes.io/zone': 'z' } } }, { zone: 'z' }],
+  ['its deletion', { metadata: { deletionTimestamp: now } }, { deletedAt: Date.parse(now) }],
+  ['its Deployment', ownedBy('ReplicaSet', 'a-b-5d8f'), { workload: 'Deployment a-b' }],
+  ['its StatefulSet', ownedBy('StatefulSet', 'a-b'), { workload: 'StatefulSet a-b' }],
+  ['no workload for a Job', ownedBy('Job', 'a'), { workload: undefined }],
+  ['a restart', { container: restart }, { container: 'restarted', startedAt: Date.parse(now) }],
+  [
+    'a restart without a probe',
+    { container: { ...restart, ready: true } },
+    { container: 'restarted' },
+  ],
+  [
+    'the end of a boot',
+    { container: { ...restart, ready: true }, spec: probed },
+    { container: 'running' },
+  ],
+  ['no stop of a lost container', { container: { state: unknown } }, { container: 'running' }],
+])('a pod shows %s', async (_what, parts, fields) => {
+  await mockApi(pods(pod(ip, parts)));
+  expect((await list()).pods).toMatchObject([fields]);
+});
+
 test('an unlisted member is warned only if no pod is listed', async () => {
   const api = await mockApi(pods(pod('127.0.0.3')));
   expect((await list(true)).doubt).toBeUndefined();
@@ -113,6 +176,7 @@ const cutOff: Reply = (to) => to.write(JSON.stringify(empty), () => to.destroy()
 test.each<[string, Reply, RegExp]>([
   ['an invalid selector', json({ message: 'a\nb' }, 400), /400 \(a.+b\)\. Correct the selector/],
   ['an expired token', json({ message: `bad ${token}` }, 401), /401.*expired.*replace the pod/],
+  ['a deleted pod', json({}, 401), /deleted by force, end its process/],
   ['a missing Role', json({}, 403), /403.*Role with the verb list on pods.*namespace shop/],
   ['throttling', (to) => to.writeHead(429).end('later'), /429.*FlowSchema/],
   ['a list with another status', json(empty, 206), /HTTP 206/],

@@ -23,11 +23,19 @@ export interface MockApi {
 
 export const token = 'token-of-the-test';
 
-export function certificateFor(names: string): { cert: string; key: string } {
+interface Certificate {
+  readonly cert: string;
+  readonly key: string;
+}
+
+/** Each certificate can sign others. */
+export function certificateFor(names: string, issuer?: Certificate): Certificate {
   const cwd = temporaryFolder();
+  if (issuer) writeFileSync(`${cwd}/issuer`, issuer.cert + issuer.key);
   const words =
     'req -x509 -config /dev/null -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes ' +
-    `-subj /CN=${cwd.slice(-6)} -keyout key -out cert -addext subjectAltName=${names}`;
+    `-subj /CN=${cwd.slice(-6)} -keyout key -out cert -addext subjectAltName=${names} ` +
+    `-addext basicConstraints=CA:true${issuer ? ' -CA issuer' : ''}`;
   execFileSync('openssl', words.split(' '), { cwd, stdio: 'pipe' });
   return { cert: readFileSync(`${cwd}/cert`, 'utf8'), key: readFileSync(`${cwd}/key`, 'utf8') };
 }
@@ -47,7 +55,11 @@ export async function mockApi(reply: Reply, host = '127.0.0.1'): Promise<MockApi
   for (const [name, text] of Object.entries(files)) writeFileSync(`${folder}/${name}`, text);
   onTestFinished(mountAccount(folder));
   const port = String(portOf(server.address()));
-  const ofPod = { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT_HTTPS: port };
+  const ofPod = {
+    KUBERNETES_SERVICE_HOST: host,
+    KUBERNETES_SERVICE_PORT: port,
+    KUBERNETES_SERVICE_PORT_HTTPS: port,
+  };
   for (const [name, value] of Object.entries(ofPod)) vi.stubEnv(name, value);
   const env = { ...ofPod, NODE_OPTIONS: `--import ${folder}/preload.mjs` };
   const api: MockApi = { reply, requests: [], server, folder, env };
@@ -66,15 +78,18 @@ interface PodParts {
   readonly name?: string;
   readonly port?: number;
   readonly state?: 'running' | 'terminated' | 'waiting';
+  /** More fields of the container's status. */
+  readonly container?: object;
+  readonly metadata?: object;
   readonly spec?: object;
   readonly status?: object;
 }
 
 export function pod(ip: string | undefined, parts: PodParts = {}): object {
   const { name = `pod-${ip}`, port = 7400, state = 'running', spec, status } = parts;
-  const containerStatuses = [{ name: 'app', state: { [state]: {} } }];
+  const containerStatuses = [{ name: 'app', state: { [state]: {} }, ...parts.container }];
   return {
-    metadata: { name },
+    metadata: { name, ...parts.metadata },
     spec: { containers: [{ name: 'app', ports: [{ containerPort: port }] }], ...spec },
     status: { phase: 'Running', podIP: ip, containerStatuses, ...status },
   };

@@ -4,6 +4,8 @@
  *
  *     source [folder] [delay=30000]       the first command; the lease is 10 s
  *     source kubernetes · stopped a b     the platform reports that these containers do not run
+ *     booting a b                         the platform reports that these have just restarted
+ *     start a worker                      the pod of a does not declare the port
  *     start a [clock=5] · crash a         a crashed peer's address refuses
  *     list a b · list a b for c           the answer of discovery, for all peers or for one
  *     extra a b · obstacle a · clear a    the extra addresses; a's answers get or lose an obstacle
@@ -19,7 +21,7 @@
  *     leave a · successor a               a's work has ended; prints what it knows of a successor
  *     nolinks a [no]                      a answers questions, but cannot link
  *     note a · late a b                   keeps the report of a; b reads that report only now
- *     mute x · mute list                  a question to x, or a look-up, gets no result yet
+ *     mute x y · mute list                a question to x or y, or a look-up, gets no result yet
  *     answer                              those that wait get their results now
  *     run 1000 · questions                the latter prints who has asked whom since its last use
  */
@@ -39,6 +41,7 @@ interface Peer {
   readonly discovery: Discovery;
   readonly addresses: readonly string[];
   readonly isOld: boolean;
+  readonly isWorker: boolean;
   readonly isForeign: boolean;
   readonly lookUps: number[];
   fails?: boolean;
@@ -90,7 +93,8 @@ class Player {
   #list: readonly string[] = [];
   #extra: readonly string[] = [];
   #stopped: readonly string[] = [];
-  #mute = '';
+  #booting: readonly string[] = [];
+  #mute: readonly string[] = [];
   readonly #muted: (() => void)[] = [];
   #lines: string[] = [];
   #now = 0;
@@ -114,7 +118,8 @@ class Player {
     else if (command === 'nolinks') set({ hasNoLinks: more !== 'no' });
     else if (command === 'note') this.#noted.set(id, this.#reportOf(this.#peer(id)));
     else if (command === 'late') this.#readLate(id, this.#peer(more));
-    else if (command === 'mute') this.#mute = id;
+    else if (command === 'mute') this.#mute = words;
+    else if (command === 'booting') this.#booting = words;
     else if (command === 'answer') for (const answer of this.#muted.splice(0)) answer();
     else if (command === 'successor') return [`${this.#peers.get(id)?.discovery.successor}`];
     else if (command === 'crash') this.#peers.delete(id);
@@ -159,6 +164,7 @@ class Player {
     const state = {
       addresses: marks.includes('portless') ? [] : all,
       isOld: marks.includes('old'),
+      isWorker: marks.includes('worker'),
       isForeign: marks.includes('foreign'),
       lookUps: [],
       mesh: null,
@@ -188,7 +194,12 @@ class Player {
       this.#print(peer, `waits: ${code}`);
     }
     const lists = { list: peer.list ?? this.#list, extra: this.#extra, stopped: this.#stopped };
-    const answer = { ...lists, obstacle: peer.obstacle };
+    const answer = {
+      ...lists,
+      booting: this.#booting,
+      lacksPort: peer.isWorker,
+      obstacle: peer.obstacle,
+    };
     for (const output of outputs) {
       if (output.type === 'list') {
         peer.lookUps.push(this.#now / 1_000);
@@ -196,6 +207,7 @@ class Player {
         this.#unlessMuted('list', () => this.#tell(peer, listed));
       }
       if (output.type !== 'ask') continue;
+      this.#questions.add(`${peer.id}→${output.address}`);
       const { address } = output;
       this.#unlessMuted(address, () => {
         this.#tell(peer, { type: 'result', address, result: this.#ask(peer, address) });
@@ -204,7 +216,7 @@ class Player {
   }
 
   #unlessMuted(name: string, answer: () => void): void {
-    if (name === this.#mute) this.#muted.push(answer);
+    if (this.#mute.includes(name)) this.#muted.push(answer);
     else answer();
   }
 
@@ -246,7 +258,6 @@ class Player {
 
   #ask(peer: Peer, address: string): Result {
     const other = this.#peers.get(address.replace(/6$/, ''));
-    this.#questions.add(`${peer.id}→${address}`);
     if (other === undefined || other.refuses) return { kind: 'refuses' };
     if (!this.#reaches(peer, other)) return { kind: 'silent', detail: '' };
     if (peer.isForeign !== other.isForeign) return { kind: 'silent', detail: '', cause: 'mesh' };

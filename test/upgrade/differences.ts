@@ -20,6 +20,9 @@ type Kind =
   | 'less room for results'
   // It has no entry: the released test that expects the refusal imports an inner file.
   | 'a folder in the home that is no longer refused'
+  // These have no entry: no public test of a release expects the old wait, or sets both ports.
+  | 'a shorter wait after an exit during a file operation'
+  | 'the port of the API from KUBERNETES_SERVICE_PORT'
   | 'superseded by a later release';
 
 export interface Difference {
