@@ -64,6 +64,17 @@ test.each([
   expect(peer.status().discovery?.zone).toBe(expected);
 });
 
+test('a pod votes although its first list had only a Terminating pod at its address', async () => {
+  const others = [pod(a, { port }), pod(b, { port })];
+  const metadata = { deletionTimestamp: new Date().toISOString() };
+  const api = await mockApi(pods(...others, pod(c, { port, metadata })));
+  await expectOneMesh([await start(at(a)), await start(at(b))]);
+  const { peer } = await start(at(c));
+  await peer.acquire('x');
+  api.reply = pods(...others, pod(c, { port }));
+  await eventually(() => expect(peer.status().voters).toHaveLength(3));
+});
+
 test('a voter and doctor name the pod of a dead node, while the mesh works', async () => {
   const api = await mockApi(pods(pod(a, { port })));
   const voter = await start(at(a));

@@ -156,6 +156,14 @@ test.each([
     { container: { ...restart, ready: true }, spec: probed },
     { container: 'running' },
   ],
+  [
+    'no restart from before that of a sidecar',
+    {
+      container: { ...restart, state: { running: { startedAt: '2020-01-01T00:00:00Z' } } },
+      status: { initContainerStatuses: [{ name: 'side', ...restart }] },
+    },
+    { container: 'running' },
+  ],
   ['no stop of a lost container', { container: { state: unknown } }, { container: 'running' }],
 ])('a pod shows %s', async (_what, parts, fields) => {
   await mockApi(pods(pod(ip, parts)));

@@ -208,9 +208,9 @@ export class DiscoveryDriver implements DiscoveryHooks {
       this.#doChores();
       this.#context.source.stayListed?.(this.#isVoter, () => this.#wake());
       this.#step({ type: 'wake' });
-      const { ids: linked, isOneZone: wasOneZone } = this.#roster;
+      const linked = this.#roster.ids;
       this.#roster.review(this.#note(), this.#hasQuorum, this.#discovery.answer.terminating ?? []);
-      if (this.#roster.isOneZone && !wasOneZone) this.#log.onOneZone();
+      this.#log.onZones(this.#roster.isOneZone && this.#isVoter, this.#place.machine !== undefined);
       // The step has not seen the end of that link, and jobs may wait for that peer (rule 14.7).
       const hasLostLink = this.#roster.ids.size < linked.size;
       if (hasLostLink && this.#context.settings.platform.carriesLocks) this.onNews();

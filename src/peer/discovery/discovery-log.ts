@@ -17,6 +17,9 @@ const faultMsMin = 1_500;
 /** A pod may be silent for a shorter time as it ends, or as it boots behind a proxy. */
 const podMsMin = 60_000;
 
+/** A rollout often has no pod in one of three availability zones. */
+const rolloutMs = 300_000;
+
 type Silence = Extract<Result, { kind: 'silent' }> & { readonly since: number };
 
 export class DiscoveryLog {
@@ -26,6 +29,8 @@ export class DiscoveryLog {
   #wait: { readonly code: Wait['code']; readonly sinceMs: number } | null = null;
   /** The causes of this wait that the log has. Another cause has another cure. */
   readonly #told = new Set<string | undefined>();
+  /** When to warn; Infinity after the warning, and `null` while the voters are spread. */
+  #oneZoneDueMs: number | null = null;
   #hasToldPort = false;
   #hasToldDoubt = false;
 
@@ -73,20 +78,27 @@ export class DiscoveryLog {
   onSilentPod(pod: Pod, { cause, detail, since }: Silence): void {
     const { runtime } = this.#context;
     const overdueMs = runtime.wall() - (pod.deletedAt ?? Infinity);
-    if (isMismatch(cause) || Math.max(runtime.monotonic() - since, overdueMs) < podMsMin) return;
+    const silentMs = Math.min(runtime.monotonic() - since, runtime.wall() - (pod.startedAt ?? 0));
+    if (isMismatch(cause) || Math.max(silentMs, overdueMs) < podMsMin) return;
     const message =
       `Locks work, but ${pod.addresses[0]} is silent (${detail}). If the voters crash, no new ` +
       `mesh can form. ${silentPodCure(pod, cause)}.`;
     this.#warnSeldom(`pod ${pod.name}`, { type: 'silent-address', message: printable(message) });
   }
 
-  onOneZone(): void {
+  /** @param isByLabel whether the zones come from the labels of pods */
+  onZones(isOneZone: boolean, isByLabel: boolean): void {
+    const now = this.#context.runtime.monotonic();
+    this.#oneZoneDueMs = isOneZone
+      ? (this.#oneZoneDueMs ?? now + (isByLabel ? rolloutMs : 0))
+      : null;
+    if (this.#oneZoneDueMs === null || now < this.#oneZoneDueMs) return;
+    this.#oneZoneDueMs = Infinity;
     // All peers of a folder share one machine, and the user knows that.
     if (this.#source.kind === 'folder') return;
     const message =
       'Most voters run in one zone. If it fails, no lock is granted until a new mesh has formed. ' +
-      `${zoneCure}.` +
-      (this.#source.kind === 'kubernetes' ? ' Pods with a zone label need three such zones.' : '');
+      `${zoneCure}.`;
     this.#warnSeldom('one-zone', { type: 'one-zone', message });
   }
 

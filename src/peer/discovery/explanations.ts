@@ -156,7 +156,9 @@ export const refusingCure: string =
   'pods of a job or of another service: in Kubernetes, narrow the selector. If an instance runs ' +
   'there, check its port and the firewall';
 
-export const zoneCure = 'Spread the instances over three hosts, or set the option zone';
+export const zoneCure: string =
+  'Spread the instances over three hosts, or set the option zone. Pods with a zone label need ' +
+  'three availability zones';
 
 const eitherSide = 'Either side may be wrong. If one side grants locks, correct the other';
 

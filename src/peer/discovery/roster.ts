@@ -288,8 +288,8 @@ export class Roster {
       const hasMoved = this.#urlOf(id) !== configuration.addresses[at];
       const voter = { id, hasMoved, isUnreachable: this.#failures.has(id) };
       if (id === own.id) return { ...voter, link: 'up', note: this.#withDeletion(own) };
-      const last = this.#voterNotes.get(id);
-      const note = last ? this.#withDeletion(last) : null;
+      // A voter reports its own deletion. Else a voter with an older list would take it back.
+      const note = this.#voterNotes.get(id) ?? null;
       return { ...voter, link: this.#linkOf(links.get(id), note !== null, now), note };
     });
     const mayGrow = now >= this.#growsAtMs;

@@ -97,7 +97,7 @@ function readPod({ metadata, spec, status }: PodObject, port: number): HostedPod
   });
   const statuses = [...containerStatuses, ...initContainerStatuses];
   const states = withPort.map((container) => stateOf(container, statuses));
-  const starts = statuses.flatMap(({ state }) => timeOf(state?.running?.startedAt) ?? []);
+  const starts = startsOf(statuses);
   const ips = new Set([podIP ?? '', ...podIPs.map(({ ip }) => ip)]);
   const zone = metadata.labels?.['topology.kubernetes.io/zone'];
   return {
@@ -125,8 +125,15 @@ function stateOf(
   const end = state?.terminated ?? lastState?.terminated;
   if (end?.reason === 'ContainerStatusUnknown') return 'running';
   if (state?.waiting || state?.terminated) return 'stopped';
+  // The start of a sidecar must not make an old restart look new.
+  const startedAt = timeOf(state?.running?.startedAt) ?? 0;
+  if (startsOf(statuses).some((other) => other > startedAt)) return 'running';
   // Without a probe, a container is ready from its start.
   return end && !(ready && readinessProbe) ? 'restarted' : 'running';
+}
+
+function startsOf(statuses: readonly Proved<typeof isStatus>[]): readonly number[] {
+  return statuses.flatMap(({ state }) => timeOf(state?.running?.startedAt) ?? []);
 }
 
 function workloadOf({ ownerReferences = [] }: PodObject['metadata']): string | undefined {

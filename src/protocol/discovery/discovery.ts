@@ -268,7 +268,9 @@ export class Discovery {
     this.#follows = false;
     this.wait = null;
     // A member looks up only until it has found its own address (rule 13.2).
-    const seeksAddress = !this.#knowsAddress && addresses.length > 0 && !this.answer.lacksPort;
+    // The mark of a deletion may be that of the pod which had this address before (rule 13.20).
+    const isSure = this.#knowsAddress && !this.answer.terminating?.includes(this.address ?? '');
+    const seeksAddress = !isSure && addresses.length > 0 && !this.answer.lacksPort;
     if (!this.#isPolling && !this.lacksPods && !seeksAddress) return;
     const missed = this.contacts.forgetOld(now, addresses);
     // The peer at such an address may have passed a vote on, after its last answer (rule 13.5).
