@@ -41,40 +41,84 @@ spec:
   ports:
     - { name: http, port: 80, targetPort: 3000 }
 ---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: billing
+spec:
+  podSelector:
+    matchLabels: { app: billing }
+  ingress:
+    - ports: [{ port: 3000 }] # add your other ports, or this policy closes them
+    - ports: [{ port: 7400 }]
+      from:
+        - podSelector: # each pod that takes locks, of all versions
+            matchLabels: { app: billing }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: billing
+spec:
+  maxUnavailable: 1 # a drain leaves pods that can take the votes
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: { app: billing }
+    matchExpressions: # a pod of a Job in this budget would block each drain
+      - { key: pod-template-hash, operator: Exists }
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: billing
 spec:
   replicas: 3
+  minReadySeconds: 20 # a release that crashes this early replaces no old pod
   selector:
     matchLabels: { app: billing }
   template:
     metadata:
       labels: { app: billing }
     spec:
-      terminationGracePeriodSeconds: 60
-      topologySpreadConstraints: # the failure of one node then takes only one voter
+      terminationGracePeriodSeconds: 60 # a voter hands its vote over
+      topologySpreadConstraints: # the failure of one node or zone then takes only one voter
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app: billing }
           matchLabelKeys: [pod-template-hash] # an update spreads its new pods, too
+        - maxSkew: 1 # remove this entry if your nodes lack the label, or neither entry counts
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: billing }
+          matchLabelKeys: [pod-template-hash]
       containers:
         - name: billing
           image: billing:1 # your image
           ports:
-            - { name: peers, containerPort: 7400 }
+            - { name: peers, containerPort: 7400 } # in the container that runs the peer
           envFrom:
             - secretRef: { name: billing }
           env:
             - { name: LOCKMESH_DISCOVER, value: 'billing-peers:7400' }
-          livenessProbe:
+          securityContext:
+            runAsNonRoot: true
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
+            seccompProfile: { type: RuntimeDefault }
+          resources: # a starved peer misses its lease
+            requests: { cpu: 250m, memory: 256Mi }
+          startupProbe:
             httpGet: { path: /livez, port: 3000 }
-          readinessProbe:
-            httpGet: { path: /readyz, port: 3000 }
+            periodSeconds: 2
+            failureThreshold: 60
+          livenessProbe: # ignores the quorum, because restarts would prolong an outage
+            httpGet: { path: /livez, port: 3000 }
+          readinessProbe: # a rollout waits for the peer, and the Service outlasts a lost quorum
+            httpGet: { path: /joined, port: 3000 }
             periodSeconds: 2
           lifecycle:
             preStop: # requests still arrive while the pod is removed from the Service
-              exec: { command: [sleep, '5'] }
+              sleep: { seconds: 5 }

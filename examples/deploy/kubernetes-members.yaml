@@ -24,6 +24,13 @@ spec:
             - name: LOCKMESH_ID
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
+          securityContext:
+            runAsNonRoot: true
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
+            seccompProfile: { type: RuntimeDefault }
+          resources: # a starved peer misses its lease
+            requests: { cpu: 250m, memory: 256Mi }
           livenessProbe:
             httpGet: { path: /livez, port: 3000 }
           readinessProbe:
@@ -31,4 +38,4 @@ spec:
             periodSeconds: 2
           lifecycle:
             preStop: # requests still arrive while the pod is removed from the Service
-              exec: { command: [sleep, '5'] }
+              sleep: { seconds: 5 }

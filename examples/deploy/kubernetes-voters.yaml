@@ -104,14 +104,21 @@ spec:
             - { name: LOCKMESH_STATE_FILE, value: /var/lib/billing/state }
           volumeMounts:
             - { name: state, mountPath: /var/lib/billing }
+          securityContext:
+            runAsNonRoot: true
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
+            seccompProfile: { type: RuntimeDefault }
+          resources: # a starved peer misses its lease
+            requests: { cpu: 250m, memory: 256Mi }
           livenessProbe:
             httpGet: { path: /livez, port: 3000 }
-          readinessProbe:
+          readinessProbe: # the budget and an update must count only voters that vote
             httpGet: { path: /readyz, port: 3000 }
             periodSeconds: 2
           lifecycle:
             preStop: # requests still arrive while the pod is removed from the Service
-              exec: { command: [sleep, '5'] }
+              sleep: { seconds: 5 }
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

@@ -12,6 +12,10 @@ peer.on('close', (error) => {
 });
 
 async function answer({ method, url }) {
+  if (url === '/joined') {
+    const { state } = peer.status(); // unlike /readyz, this probe outlasts a lost quorum
+    return [state === 'ready' || state === 'unready' ? 200 : 503, state];
+  }
   if (method !== 'POST' || url !== '/pay') return [404, 'not found'];
   let failure = [503, 'try again later'];
   try {

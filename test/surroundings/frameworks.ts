@@ -74,6 +74,7 @@ export function inExpress(): Promise<void> {
     const statement = /^const server = createServer\(.*?^\}\);$/ms;
     edit(recipes, 'server.mjs', [statement, blocksOf('Express').join('')]);
     await serveAndStop(recipes, { args: ['server.mjs'], probe: '/readyz', end: 0 });
+    await serveAndStop(recipes, { args: ['server.mjs'], probe: '/joined', end: 0 });
   });
 }
 

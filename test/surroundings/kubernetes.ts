@@ -16,6 +16,9 @@ interface Manifest {
   data: Environment;
   spec: {
     clusterIP?: string;
+    ingress: { ports: { port: number }[]; from?: object[] }[];
+    podSelector: object;
+    ports: [{ targetPort: number }];
     podManagementPolicy?: string;
     publishNotReadyAddresses?: boolean;
     replicas: number;
@@ -29,6 +32,7 @@ interface ContainerSpec {
   env: { name: string; value?: string; valueFrom?: { fieldRef: { fieldPath: string } } }[];
   envFrom: { configMapRef?: { name: string } }[];
   livenessProbe: { httpGet: { path: string } };
+  ports: [{ containerPort: number }];
   readinessProbe: { httpGet: { path: string } };
   volumeMounts?: { mountPath: string }[];
 }
@@ -55,9 +59,17 @@ export function onKubernetes(): Promise<void> {
 
     await startAndUpdate(recipes, parse(text));
 
-    assert.equal(schemaErrors(recipes, parse(recipes.read('kubernetes.yaml'))), '');
     const discovering = parse(recipes.read('kubernetes-dns.yaml'));
-    assert.equal(schemaErrors(recipes, discovering), '');
+    for (const manifests of [parse(recipes.read('kubernetes.yaml')), discovering]) {
+      assert.equal(schemaErrors(recipes, manifests), '');
+      requireOpenPorts(manifests);
+    }
+    assert.match(recipes.read('Dockerfile'), /^USER [1-9]\d*:\d+$/m, 'runAsNonRoot needs a number');
+    const shared = (file: string) => {
+      const [, rest = assert.fail()] = recipes.read(file).split('kind: NetworkPolicy');
+      return rest.replace(/.*(serviceAccountName|LOCKMESH_DISCOVER).*\n/g, '');
+    };
+    assert.equal(shared('kubernetes-dns.yaml'), shared('kubernetes.yaml'));
     await startDeployment(recipes, discovering);
   });
 }
@@ -69,6 +81,18 @@ function startDeployment(recipes: Recipes, manifests: readonly Manifest[]): Prom
   requireHeadless(find(manifests, 'Service', name), deployment);
   const [{ env } = assert.fail()] = podsOf(manifests, deployment);
   return runReplicas(recipes, { name, count: deployment.spec.replicas, env });
+}
+
+/** All clients reach the port of the Service, and only the pods reach that of the peers. */
+function requireOpenPorts(manifests: readonly Manifest[]): void {
+  const { metadata, spec } = find(manifests, 'Deployment', 'billing').spec.template;
+  const [{ targetPort }] = find(manifests, 'Service', 'billing').spec.ports;
+  const { ingress, podSelector } = find(manifests, 'NetworkPolicy', 'billing').spec;
+  assert.deepEqual(podSelector, { matchLabels: metadata.labels });
+  assert.deepEqual(ingress, [
+    { ports: [{ port: targetPort }] },
+    { ports: [{ port: spec.containers[0].ports[0].containerPort }], from: [{ podSelector }] },
+  ]);
 }
 
 /** Only then is a pod in the DNS before it is ready. */
@@ -113,9 +137,11 @@ async function startAndUpdate(recipes: Recipes, manifests: readonly Manifest[]):
     workloads.flatMap((one) => podsOf(manifests, one)),
   );
   const voters = pods.slice(-set.spec.replicas);
+  const [member = assert.fail()] = pods;
   for (const pod of pods) {
     pod.start();
     await answers(pod.origin + pod.livePath);
+    if (pod === member) await answers(`${pod.origin}/joined`, 503);
     // Members start first, so they have no quorum yet.
     if (!voters.includes(pod)) await answers(pod.origin + pod.readyPath, 503);
     else if (set.spec.podManagementPolicy !== 'Parallel') await answers(pod.origin + pod.readyPath);
@@ -127,7 +153,10 @@ async function startAndUpdate(recipes: Recipes, manifests: readonly Manifest[]):
     for (const pod of pods) if (pod !== voter) await pay(pod.origin);
     await answers(voter.origin + voter.readyPath);
   }
-  await Promise.all(pods.map((pod) => pod.stop()));
+  await Promise.all(pods.slice(1).map((pod) => pod.stop()));
+  await answers(`${member.origin}/readyz`, 503);
+  for (const path of ['/joined', '/livez']) await answers(member.origin + path);
+  await member.stop();
 }
 
 function podsOf(manifests: readonly Manifest[], { metadata, spec }: Manifest): readonly Pod[] {
