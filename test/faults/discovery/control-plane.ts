@@ -43,8 +43,11 @@ export class ControlPlane {
     this.#start('kubectl --kubeconfig=kubeconfig proxy --unix-socket=api');
     const client = '--kubeconfig=kubeconfig --leader-elect=false --secure-port=0';
     this.#start(`kube-scheduler ${client}`);
-    const controllers = 'deployment,replicaset,job,endpoint,endpointslice,serviceaccount';
-    this.#start(`kube-controller-manager ${client} --controllers=${controllers},garbagecollector`);
+    const controllers = [
+      'deployment,replicaset,job,endpoint,endpointslice,serviceaccount',
+      'garbagecollector,podgc,disruption',
+    ];
+    this.#start(`kube-controller-manager ${client} --controllers=${controllers}`);
     this.#start(`coredns -conf ${this.#site.write('Corefile', corefile)}`);
     await this.#logbook.until('the controllers work', () => {
       return this.request('GET', 'serviceaccounts/default').catch(() => false);

@@ -11,7 +11,7 @@ import type { Run } from '../scale-simulated.ts';
 import { ControlPlane, search } from './control-plane.ts';
 import { first, times } from './fleet.ts';
 import { Kubelet } from './kubelet.ts';
-import { Logbook } from './logbook.ts';
+import { Logbook, seconds } from './logbook.ts';
 import { Site } from './site.ts';
 
 interface Cluster {
@@ -30,16 +30,24 @@ interface Deployment {
 /** Each story begins with the pods that the one before it has left. */
 type Story = (cluster: Cluster) => Promise<void>;
 
-/** The longest times without a grant. */
-const msMax = { founding: 15_000, crash: 22_000, noCost: 1_000 };
+/** The longest times without a grant. Kubernetes acts on a taint within 20 s. */
+const msMax = { founding: 15_000, crash: 22_000, noCost: 1_000, taint: 23_000 + 20_000 + 22_000 };
 const { lease } = times.defaults;
 /** The cache of the DNS may hide the first pods. */
 const cacheWarnings = ['no-list', 'not-listed', 'one-zone'];
 const scale = 'scale deployment/billing --replicas';
 const setImage = 'set image deployment/billing billing';
+/** What the level `restricted` asks of each container. */
+const securityContext = {
+  runAsNonRoot: true,
+  allowPrivilegeEscalation: false,
+  capabilities: { drop: ['ALL'] },
+  seccompProfile: { type: 'RuntimeDefault' },
+};
 
 export const deployments: readonly Run[] = [
   row('pods that ask the API', [updates, moves, lateAddress, crash, strangers, mistakes, outage]),
+  row('failures of pods that ask the API', [admission, withoutClose, slowBoot, deadNode]),
   row('pods that ask the DNS', [byName]),
 ];
 
@@ -54,14 +62,35 @@ function row(name: string, stories: readonly Story[]): Run {
     for (const node of ['node-1', 'node-2', 'node-3']) await kubelet.addNode(node);
     const secret = `--from-literal=LOCKMESH_SECRET=${randomUUID()}`;
     await plane.kubectl(`create secret generic billing ${secret}`);
-    const wrong = recipes.read('kubernetes.yaml').replace('periodSeconds', 'periodSecs');
-    const refused = plane.kubectl('apply --dry-run=server -f -', wrong);
-    await assert.rejects(refused, /unknown field.*periodSecs/);
+    await plane.kubectl('label namespace default pod-security.kubernetes.io/enforce=restricted');
     for (const story of stories) await story({ apiServer, kubelet, logbook, plane, recipes });
     return logbook.judge();
   };
   const run = () => Recipes.use([], (it) => Site.use({ search }, (site) => play(it, site)));
   return { name, run };
+}
+
+/** The API server refuses only pods. For their template, it warns. */
+async function admission({ plane, recipes }: Cluster): Promise<void> {
+  const admit = (text: string) => {
+    return plane.kubectl('apply --dry-run=server --warnings-as-errors -f -', text);
+  };
+  for (const variant of ['', '-dns', '-voters', '-members']) {
+    const text = recipes.read(`kubernetes${variant}.yaml`);
+    const asRoot = text.replace('runAsNonRoot: true', '');
+    await assert.rejects(admit(asRoot), /violate PodSecurity "restricted.*runAsNonRoot/);
+    await admit(text);
+  }
+  const misspelt = recipes.read('kubernetes.yaml').replace('periodSeconds', 'periodSecs');
+  await assert.rejects(admit(misspelt), /unknown field.*periodSecs/);
+  await assert.rejects(plane.kubectl('run root --image=report'), /forbidden: violates PodSecurity/);
+}
+
+/** Later rollouts go without `minReadySeconds`. That is quicker, and harder for the mesh. */
+function hurry({ recipes }: Cluster): void {
+  for (const file of ['kubernetes.yaml', 'kubernetes-dns.yaml']) {
+    recipes.write(file, recipes.read(file).replace(/minReadySeconds: \d+/, 'minReadySeconds: 0'));
+  }
 }
 
 async function updates(cluster: Cluster): Promise<void> {
@@ -90,6 +119,7 @@ async function moves(cluster: Cluster): Promise<void> {
     };
     return cluster.logbook.tell(name, 'nothing', story, msMax.noCost);
   };
+  hurry(cluster);
   await move('a move to the DNS name', 'kubernetes-dns.yaml', 'role,rolebinding', cacheWarnings);
   await forgottenRole(cluster);
   await move('a move from the DNS name to the API', 'kubernetes.yaml', 'service', ['one-zone']);
@@ -143,6 +173,82 @@ async function crash(cluster: Cluster): Promise<void> {
   await logbook.tell('the voter of 2 crashes, and stays down', 'the mesh', story, msMax.crash);
 }
 
+/** Kubernetes does not wait for the end of an old pod, so all voters are Terminating at once. */
+async function withoutClose(cluster: Cluster): Promise<void> {
+  const { kubelet, logbook, plane } = cluster;
+  hurry(cluster);
+  await rollOut(cluster, 3, apply(cluster, 'kubernetes.yaml'));
+  const story = async () => {
+    await plane.kubectl(`${setImage}=billing:2`);
+    await kubelet.until('all old pods are Terminating', (pods) => {
+      return pods.filter((pod) => pod.metadata.deletionTimestamp).length === 3;
+    });
+    await kubelet.until('they have ended, and the new pods vote', (pods) => {
+      return pods.length === 3 && logbook.voters().length === 3;
+    });
+    return rollOut(cluster, 3, `${scale}=3`);
+  };
+  kubelet.losesSignal = true;
+  await tellServing(cluster, 'a rolling update without close()', 'nothing', story, msMax.noCost);
+  kubelet.losesSignal = false;
+}
+
+/** The container counts as running, while its port refuses. */
+async function slowBoot(cluster: Cluster): Promise<void> {
+  const { kubelet, logbook } = cluster;
+  await rollOut(cluster, 2, `${scale}=2`);
+  const story = async () => {
+    await kubelet.restart(first(logbook.voters()).pid, 25_000);
+    await kubelet.until('it has booted', () => logbook.running().length === 2);
+    await rollOut(cluster, 2, `${scale}=2`);
+  };
+  const name = 'the voter of 2 restarts, and boots for 25 s';
+  await tellServing(cluster, name, 'the mesh', story, msMax.crash);
+}
+
+/** The pod stays Terminating. A mesh may run there, so only the operator can end the wait. */
+async function deadNode(cluster: Cluster): Promise<void> {
+  const { kubelet, logbook, plane } = cluster;
+  const taint = 'node.kubernetes.io/out-of-service';
+  await rollOut(cluster, 3, `${scale}=3`);
+  let dead = { pod: '', node: '' };
+  const death = async () => {
+    dead = await kubelet.unplug(first(logbook.voters()).pid);
+    await plane.kubectl(`${scale}=2`); // deletes the unready pod, as an eviction would
+    await kubelet.until('a warning names the pod, its node and the taint', () => {
+      const incidents = logbook.running().flatMap((page) => page.incidents);
+      return incidents.some(({ code, message }) => {
+        const words = [dead.pod, dead.node, taint];
+        return code === 'silent-address' && words.every((word) => message.includes(word));
+      });
+    });
+    await logbook.settled(2);
+  };
+  await tellServing(cluster, 'the node of a voter of 3 dies', 'some locks', death, msMax.noCost);
+  const story = async () => {
+    await kubelet.restart(first(logbook.voters()).pid, 0);
+    const since = now() + msMax.noCost;
+    const grants = () => logbook.running().some((page) => (page.grants.at(-1) ?? 0) > since);
+    await kubelet.until('a founding is overdue', () => now() > since + msMax.crash);
+    assert(!grants(), 'A mesh was founded beside a silent pod');
+    await plane.kubectl(`taint node ${dead.node} ${taint}=nodeshutdown:NoExecute`);
+    await kubelet.until('the dead pod is gone, and grants return', grants);
+    await rollOut(cluster, 2, `${scale}=2`);
+  };
+  const name = 'the voter of the other 2 restarts, and the dead node gets its taint 23 s later';
+  await tellServing(cluster, name, 'the mesh', story, msMax.taint);
+}
+
+/** Tells a story in which the Service must always have a pod. */
+async function tellServing({ kubelet, logbook }: Cluster, ...told: Parameters<Logbook['tell']>) {
+  const [name] = told;
+  kubelet.unreadyMs = 0;
+  await logbook.tell(...told).finally(() => {
+    console.log(`${seconds(kubelet.unreadyMs)} without a ready pod: ${name}`);
+  });
+  assert.equal(kubelet.unreadyMs, 0, `"${name}" has left the Service without a pod`);
+}
+
 /** The rollout adds one healthy pod, and waits for it. Six addresses refuse that pod. */
 async function strangers(cluster: Cluster): Promise<void> {
   const { kubelet, logbook, plane } = cluster;
@@ -152,7 +258,10 @@ async function strangers(cluster: Cluster): Promise<void> {
   await plane.kubectl(`${scale}=3`);
   const template = {
     metadata: { labels: { app: 'billing' } },
-    spec: { restartPolicy: 'Never', containers: [{ name: 'report', image: 'report' }] },
+    spec: {
+      restartPolicy: 'Never',
+      containers: [{ name: 'report', image: 'report', securityContext }],
+    },
   };
   const spec = { parallelism: 3, template };
   const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'report' }, spec };
@@ -161,15 +270,19 @@ async function strangers(cluster: Cluster): Promise<void> {
   const story = () => rollOut(cluster, 3, `${setImage}=billing:4`);
   const name = 'a start beside 3 crashed pods and 3 pods of a job';
   await logbook.tell(name, 'a founding', story, msMax.founding);
+  await kubelet.until('the budget allows one eviction, beside the pods of the job', async () => {
+    return (await plane.kubectl('get pdb billing -o=jsonpath={..disruptionsAllowed}')) === '1';
+  });
 }
 
 /** The real answers of the server must give the cure. Each pod has a label of its own. */
 async function mistakes(cluster: Cluster): Promise<void> {
   const { kubelet, plane } = cluster;
   const explains = async (name: string, selector: string, cure: RegExp) => {
-    const spec = JSON.stringify({ spec: { serviceAccountName: 'billing' } });
+    const containers = [{ name, securityContext }];
+    const spec = JSON.stringify({ spec: { serviceAccountName: 'billing', containers } });
     const flags = [
-      `--image=billing:4 --port=7400 --overrides=${spec}`,
+      `--image=billing:4 --port=7400 --override-type=strategic --overrides=${spec}`,
       `--env=LOCKMESH_DISCOVER=kubernetes:${selector}:7400 --env=LOCKMESH_SECRET=${randomUUID()}`,
     ];
     await plane.kubectl(`run ${name} ${flags.join(' ')}`);
