@@ -124,7 +124,7 @@ export class Kubelet {
     running.life = await this.#launch(running.pod, running.host, bootMs);
   }
 
-  /** The node of this process dies. Its pod is silent, and its container still counts as running. */
+  /** The node of this process dies. Its pod is silent, and still counts as running. */
   async unplug(pid: number): Promise<{ pod: string; node: string }> {
     const running = this.#runningAs(pid);
     const { metadata, spec } = running.pod;

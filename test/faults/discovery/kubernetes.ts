@@ -47,7 +47,7 @@ const securityContext = {
 
 export const deployments: readonly Run[] = [
   row('pods that ask the API', [updates, moves, lateAddress, crash, strangers, mistakes, outage]),
-  row('failures of pods that ask the API', [admission, withoutClose, slowBoot, deadNode]),
+  row('failures of pods, with the API', [admission, withoutClose, slowBoot, deadNode]),
   row('pods that ask the DNS', [byName]),
 ];
 
@@ -231,7 +231,7 @@ async function deadNode(cluster: Cluster): Promise<void> {
     const grants = () => logbook.running().some((page) => (page.grants.at(-1) ?? 0) > since);
     await kubelet.until('a founding is overdue', () => now() > since + msMax.crash);
     assert(!grants(), 'A mesh was founded beside a silent pod');
-    await plane.kubectl(`taint node ${dead.node} ${taint}=nodeshutdown:NoExecute`);
+    await plane.kubectl(`taint node ${dead.node} ${taint}:NoExecute`);
     await kubelet.until('the dead pod is gone, and grants return', grants);
     await rollOut(cluster, 2, `${scale}=2`);
   };
