@@ -80,7 +80,7 @@ spec:
     spec:
       serviceAccountName: billing
       terminationGracePeriodSeconds: 60 # a voter hands its vote over
-      topologySpreadConstraints: # the failure of one node or zone then takes only one voter
+      topologySpreadConstraints: # three replicas then seldom lose two voters at once
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway

@@ -14,6 +14,7 @@ import {
   orNull,
   type Shape,
 } from '../options/shapes.ts';
+import { timeOfIso } from '../runtime/iso-time.ts';
 
 const isIp = (value: unknown): value is string => isText(value) && addressOf(value, 1) !== null;
 
@@ -146,6 +147,5 @@ function workloadOf({ ownerReferences = [] }: PodObject['metadata']): string | u
 }
 
 function timeOf(text: unknown): number | undefined {
-  // biome-ignore lint/style/noRestrictedGlobals: this call reads no clock
-  return (isText(text) && Date.parse(text)) || undefined;
+  return (isText(text) && timeOfIso(text)) || undefined;
 }
