@@ -1,6 +1,8 @@
-/** Stories of pods that ask the API of Kubernetes (rule 13.18). Times are in seconds. */
+/** Stories of pods in Kubernetes (rules 13.18 to 13.20). Times are in seconds. */
 
 import { type SimNode, swarm } from '../../src/sim/index.ts';
+import { hostOfNode } from '../../src/sim/scenario/sim-node.ts';
+import type { SimPod } from '../../src/sim/world/pods.ts';
 import { chaos, drainOf, ofMachines, ofPlatforms, orderlyChaos } from './chaos.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
 import {
@@ -157,6 +159,113 @@ async function holderIsUnlisted(run: DeployedRun): Promise<void> {
   run.sim.heal();
 }
 
+function podOf(node: SimNode): SimPod {
+  const pod = hostOfNode.get(node)?.instance?.pod;
+  if (pod === undefined) throw new Error(`${node.id} is no pod`);
+  return pod;
+}
+
+/** The next statuses of the pod are so many seconds late. All further ones only keep their order. */
+function delayStatuses(node: SimNode, ...seconds: number[]): void {
+  podOf(node).drawLag = () => 1_000 * (seconds.shift() ?? 0);
+}
+
+/** The container crashes, and restarts within 2 s. Its peer listens `boot` seconds after that. */
+async function reboot(run: DeployedRun, node: SimNode, boot = 0): Promise<void> {
+  node.crash();
+  await run.pass(0.1, 2);
+  podOf(node).start(hostOfNode.get(node)?.machine.wallMs() ?? 0);
+  await run.pass(boot);
+  if (!node.isUp) await node.restart();
+}
+
+/** No signal reaches the application, so each old pod is killed after its grace period. */
+async function rollWithoutClose(run: DeployedRun): Promise<void> {
+  await run.warm(run.sim.random.pick([1, 2, 3]));
+  const ends: Promise<void>[] = [];
+  for (const old of run.deployment.instances) {
+    const next = run.deployment.add();
+    await run.until(() => isReady(next), 30);
+    podOf(old).terminate(30_000);
+    ends.push(run.pass(30).then(() => run.deployment.kill(old.id)));
+  }
+  await Promise.all(ends);
+  await run.pass(15);
+}
+
+/** The voter is Terminating behind a partition, and outlives its grace period. */
+async function terminatingVoterIsHidden(run: DeployedRun): Promise<void> {
+  const voter = run.pick('voter');
+  run.deployment.isolate([voter.id]);
+  podOf(voter).terminate(5_000);
+  await run.pass(45);
+  run.sim.heal();
+}
+
+async function voterBootsSlowly(run: DeployedRun): Promise<void> {
+  const member = run.pick('member');
+  await run.pass(0, 10);
+  void reboot(run, run.pick('voter'), 40);
+  await firstLock(run, [member], 20);
+}
+
+/** The API shows the container of the voter as stopped, and its address is silent. */
+async function stoppedVoterIsSilent(run: DeployedRun): Promise<void> {
+  const member = run.pick('member');
+  await run.pass(0, 10);
+  run.deployment.kill(run.pick('voter').id, { lag: 300_000 });
+  await firstLock(run, [member], 20);
+}
+
+/**
+ * The voter leaves beside a restarted pod. A founder then reads "stopped" of that pod, and cannot
+ * reach it. If that status is late, the pod first reads the "running" of its previous container.
+ */
+async function successorCountsAsStopped(run: DeployedRun, late: number): Promise<void> {
+  const [old, next] = [run.pick('voter'), run.pick('member')];
+  delayStatuses(next, late, 55);
+  await reboot(run, next);
+  await run.until(() => isReady(next), 10);
+  const refuses = run.sim.random.chance(0.5);
+  run.deployment.isolate([next.id], { from: 'zone-5', refuses });
+  await remove(run, old);
+  await firstLock(run, [start(run, 5)], 45);
+  run.sim.heal();
+}
+
+/** A firewall separates two pods, and both restart. @param late the lag of one of the restarts */
+async function restartBehindFirewall(run: DeployedRun, late: number): Promise<void> {
+  const { deployment } = run;
+  const voter = run.pick('voter');
+  deployment.isolate([voter.id], { refuses: true });
+  delayStatuses(voter, 0, late);
+  await Promise.all(deployment.instances.map((node) => reboot(run, node)));
+  await run.pass(late + 20);
+  run.sim.heal();
+}
+
+/** Two of three pods restart, and get votes again. Then a firewall hides them from the third. */
+async function firewallHidesRestartedVoters(run: DeployedRun): Promise<void> {
+  const oldest = run.pick('voter');
+  for (const node of run.deployment.instances.filter((it) => it !== oldest)) {
+    await reboot(run, node);
+    await run.until(() => votes(node), 30);
+  }
+  await run.pass(2);
+  run.deployment.isolate([oldest.id], { refuses: true });
+  await run.pass(30);
+  run.sim.heal();
+}
+
+/** Containers restart faster than their statuses arrive, beside partitions and rollouts. */
+function chaosOfRestarts(run: DeployedRun): Promise<void> {
+  const restart = (_: DeployedRun, node: SimNode): void => run.crash(node, run.ms(1, 2));
+  return chaos(run, [...ofPlatforms, restart, restart, restart, restart], [1, 3, 10, 20]);
+}
+
+/** Two pods, of which one votes. No holder delays a founder. */
+const pair = { ...pods(2), holdsNothing: true, warm: 2 } as const;
+
 const anyChaos = (run: DeployedRun) => chaos(run, [...ofPlatforms, ...ofMachines]);
 
 export const storiesOfKubernetes: Readonly<Record<string, DeployedStory>> = {
@@ -174,6 +283,15 @@ export const storiesOfKubernetes: Readonly<Record<string, DeployedStory>> = {
   'kubernetes-vote-moves-while-blind': { ...exact, warm: [1], play: voteMovesWhileBlind },
   'kubernetes-voters-meet-again': { ...exact, warm: 3, play: votersMeetAgain },
   'kubernetes-holder-unlisted': { ...exact, warm: [1], play: holderIsUnlisted },
+  'kubernetes-terminating-without-close': { ...pods(2), severity: 'minor', play: rollWithoutClose },
+  'kubernetes-terminating-hidden': { ...pair, play: terminatingVoterIsHidden },
+  'kubernetes-status-boots-slowly': { ...pair, play: voterBootsSlowly },
+  'kubernetes-status-stopped-and-silent': { ...pair, play: stoppedVoterIsSilent },
+  'kubernetes-status-start-is-late': { ...pair, play: (run) => successorCountsAsStopped(run, 0) },
+  'kubernetes-status-end-is-late': { ...pair, play: (run) => successorCountsAsStopped(run, 12) },
+  'kubernetes-firewall-both-restart': { ...pair, play: (run) => restartBehindFirewall(run, 0) },
+  'kubernetes-firewall-late-restart': { ...pair, play: (run) => restartBehindFirewall(run, 20) },
+  'kubernetes-firewall-after-restarts': { ...exact, warm: 3, play: firewallHidesRestartedVoters },
   'kubernetes-firewall-rejects': {
     discovery: pods(5).discovery,
     isBlockedBy: 'refusing-addresses',
@@ -184,6 +302,7 @@ export const storiesOfKubernetes: Readonly<Record<string, DeployedStory>> = {
   },
   'kubernetes-chaos': { ...pods(2, 0.5), play: anyChaos },
   'kubernetes-chaos-listed-late': { ...pods(40, 0.5), play: anyChaos },
+  'kubernetes-chaos-of-restarts': { ...pods(40), play: chaosOfRestarts },
   'kubernetes-chaos-in-order': { ...pods(2), severity: 'orderly', warm: 2, play: orderlyChaos },
   'kubernetes-swarm': {
     ...pods(20),

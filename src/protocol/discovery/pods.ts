@@ -40,7 +40,7 @@ export interface PodReader {
 const roundingMs = 1_000;
 
 /** The API server ends each request after this time, so no status is on its way for longer. */
-const requestMsMax = 60_000;
+export const requestMsMax = 60_000;
 
 /** For how long a restart explains a refusal. */
 const bootMsMax = 60_000;

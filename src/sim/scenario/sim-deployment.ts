@@ -204,6 +204,7 @@ export class SimDeployment {
     const drain = msOf(act, options.drain ?? 0, 'drain');
     const host = this.#hostOf(node);
     const { process } = host;
+    host.instance?.pod?.terminate(drain + graceMs);
     if (!host.isGone && node.isUp) {
       const signalMs = this.#chance.between(0, this.#chance.pick([0, 20, 2_000]));
       const fail = (error: unknown): void => this.#runState.fail('scenario', error);

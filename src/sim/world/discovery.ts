@@ -8,6 +8,7 @@ import type { Transport } from '../../peer/runtime/transport.ts';
 import { Folder } from './folder.ts';
 import type { Kernel } from './kernel.ts';
 import type { Network } from './network.ts';
+import { SimPod } from './pods.ts';
 import { Stream } from './random.ts';
 import type { Actor } from './schedule.ts';
 
@@ -25,9 +26,13 @@ export interface DiscoverySetting {
 export interface Instance {
   readonly zone: string;
   readonly ip: string;
+  /** Only in Kubernetes. */
+  readonly pod: SimPod | undefined;
   /** Creates the transport and the discovery source for a new process of this instance. */
-  equip(process: Actor): Equipment;
+  equip(process: ClockedActor): Equipment;
 }
+
+type ClockedActor = Actor & { wall(): number };
 
 export interface Equipment {
   readonly transport: Transport;
@@ -63,9 +68,8 @@ export class Discovery {
   readonly #unlisted = new WeakSet<Instance>();
   /** The socket files of a folder, with the process that listens on each. */
   readonly #files = new Map<string, Actor>();
-  /** In Kubernetes: the latest process of each machine, and the pods that run by their status. */
-  readonly #containers = new Map<string, { instance: Instance; process: Actor }>();
-  readonly #running = new WeakSet<Instance>();
+  /** In Kubernetes: the pod of each machine. */
+  readonly #pods = new Map<string, SimPod>();
   readonly #caches = new Map<string, { untilUs: number; answer: SourceAnswer }>();
   readonly #disturbances = new Set<Disturbance>();
   readonly #freeIps: string[] = [];
@@ -75,14 +79,20 @@ export class Discovery {
     this.#world = world;
     this.#setting = setting;
     this.#chance = Stream.of(world.seed, 'discovery');
-    world.network.onDied = ({ name }) => this.#updateStatus(name);
+    world.network.onDied = ({ name }, how) => this.#pods.get(name)?.stop(how !== 'silent');
   }
 
   /** Gives a machine an address, and lists it after `lagMs`. */
   enroll(machine: string, zone: string, lagMs: number = this.#drawLag()): Instance {
     const reused = this.#chance.chance(this.#setting.reuse) ? this.#freeIps.pop() : undefined;
     const ip = reused ?? this.#createIp();
-    const instance: Instance = { zone, ip, equip: (process) => this.#equip(instance, process) };
+    const pod = this.#setting.source === 'kubernetes' ? this.#createPod(machine, ip) : undefined;
+    const instance: Instance = {
+      zone,
+      ip,
+      pod,
+      equip: (process) => this.#equip(instance, process),
+    };
     this.#world.network.route(ip, machine);
     this.#later(lagMs, `lists ${machine} at ${ip}`, () => {
       if (!this.#unlisted.has(instance)) this.#listed.add(instance);
@@ -117,17 +127,19 @@ export class Discovery {
     return () => this.#disturbances.delete(disturbance);
   }
 
-  #equip(instance: Instance, process: Actor): Equipment {
+  #equip(instance: Instance, process: ClockedActor): Equipment {
     if (this.#setting.source === 'folder') return this.#equipInFolder(instance, process);
     const address = addressOf(instance);
     const inner = this.#world.network.transport(process, `ws://${address}`);
     // The worst cluster IP has session affinity, and leads each peer to itself.
     const dial: Transport['dial'] = (url) => inner.dial(url.replace(clusterAddress, address));
-    const list = (): Promise<SourceAnswer> => this.#deliver(process, this.#answer(instance));
-    if (this.#setting.source === 'kubernetes') {
-      this.#containers.set(process.name, { instance, process });
-      this.#updateStatus(process.name);
-    }
+    const { pod } = instance;
+    pod?.start(process.wall());
+    const list = (): Promise<SourceAnswer> => {
+      const answer = this.#answer(instance);
+      const judged = answer?.pods && pod?.read(answer.pods, process.wall());
+      return this.#deliver(process, judged ?? answer);
+    };
     return { transport: { ...inner, dial }, discovery: { list, addressesOf: () => [address] } };
   }
 
@@ -146,16 +158,6 @@ export class Discovery {
     };
     const inner = network.transport(process, `ws://${file}`);
     return { transport: folder.transportOf(process, file, inner), discovery };
-  }
-
-  /** The API learns late whether the container of a pod runs. */
-  #updateStatus(machine: string): void {
-    if (!this.#containers.has(machine)) return;
-    this.#later(this.#drawLag(), `updates the status of ${machine}`, () => {
-      const container = this.#containers.get(machine);
-      if (container?.process.isAlive) this.#running.add(container.instance);
-      else if (container) this.#running.delete(container.instance);
-    });
   }
 
   /** Gives a process an answer, a moment later. `null` is a failure. */
@@ -188,9 +190,17 @@ export class Discovery {
     if (source === 'folder') return { list: [...this.#files.keys()] };
     if (source === 'cluster-ip') return { list: [clusterAddress] };
     const all = [...this.#listed];
-    const list = this.#chance.shuffled(all).slice(0, recordsMax).map(addressOf);
-    if (source === 'dns') return { list };
-    return { list, stopped: all.filter((each) => !this.#running.has(each)).map(addressOf) };
+    // Each reader makes its own list from the pods.
+    if (source === 'kubernetes')
+      return { list: [], pods: all.flatMap((it) => it.pod?.shown ?? []) };
+    return { list: this.#chance.shuffled(all).slice(0, recordsMax).map(addressOf) };
+  }
+
+  #createPod(name: string, ip: string): SimPod {
+    const addresses = [addressOf({ ip })];
+    const pod = new SimPod(this.#world.kernel, { name, addresses }, () => this.#drawLag());
+    this.#pods.set(name, pod);
+    return pod;
   }
 
   #createIp(): string {
@@ -215,6 +225,6 @@ export class Discovery {
   }
 }
 
-function addressOf({ ip }: Instance): string {
+function addressOf({ ip }: Pick<Instance, 'ip'>): string {
   return `${ip}:${port}`;
 }

@@ -46,7 +46,7 @@ export class Network {
   /** Called with each new link. */
   readonly onLink: Set<(link: Link) => void> = new Set();
   /** Called with each process that has ended. */
-  onDied: (process: Actor) => void = () => {};
+  onDied: (process: Actor, how: Death) => void = () => {};
   /**
    * As over TLS, no call sends its frame at once. So a scenario can act before the frame leaves.
    */
@@ -167,7 +167,7 @@ export class Network {
 
   /** Closes the sockets of an ended process. With `silent`, its machine is off until `relight`. */
   died(actor: Actor, how: Death): void {
-    this.onDied(actor);
+    this.onDied(actor, how);
     for (const [url, listening] of [...this.#listeners]) {
       if (listening.actor === actor) this.#listeners.delete(url);
     }
