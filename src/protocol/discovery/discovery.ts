@@ -36,6 +36,9 @@ import type {
 } from './standing.ts';
 import { Survivors } from './survivors.ts';
 
+/** The API drops the fractions of a second, and a peer may see a crash a second late. */
+const restartSlackMs = 2_000;
+
 export class Discovery {
   readonly contacts: Contacts = new Contacts();
   /** Why the peer has no quorum, or what is wrong with the list of a voter. */
@@ -67,6 +70,8 @@ export class Discovery {
   /** Another peer that has the address in `advertise`. */
   #twin: { readonly wait: Wait; readonly heardAt: number } | null = null;
   #quorumAt: number | null = null;
+  /** The last step that began without `address`. */
+  #unlistedAt = -Infinity;
   /** The last quorum of each other peer, as far as it has been judged. */
   readonly #judged = new Map<PeerId, number>();
   /** Whether younger peers may follow this peer. */
@@ -252,6 +257,7 @@ export class Discovery {
   /** A voter's new address changes the mesh. So one list that lacks the peer changes nothing. */
   #findAddress(): void {
     const { addresses, dialsFrom } = this.#own;
+    if (this.address === null) this.#unlistedAt = this.#own.now;
     const kept = addresses.find((address) => address === this.address);
     // Without an address, a peer gets no vote (rule 13.18).
     const mayGuess = this.#options.platform.votesUnlisted;
@@ -365,8 +371,7 @@ export class Discovery {
     const leaseMs = Math.max(this.#options.leaseMs, this.#meshLeaseMs);
     const { listSerial } = this.#lookUps;
     const serial = this.#serial;
-    const { booting = [], stopped = [] } = this.answer;
-    const excused = [...stopped, ...booting];
+    const excused = this.#excused;
     const survey = { contacts, excused, gathered, holdsLocks, leaseMs, listSerial, now, serial };
     const silence = this.#founding.silenceIn(survey);
     if (silence !== null) this.#restartWait();
@@ -528,6 +533,18 @@ export class Discovery {
       ? addresses.filter((address) => this.contacts.lists(address, now))
       : addresses.filter((address) => this.contacts.list.includes(address));
     return listed.find((address) => address === this.address) ?? listed[0];
+  }
+
+  /**
+   * A restarted container may vote behind a firewall, if it has run beside this peer's quorum, or
+   * could found without this peer. So only a later restart explains a refusal (rule 13.19).
+   */
+  get #excused(): readonly string[] {
+    const { booting = [], stopped = [] } = this.answer;
+    const { now, wall } = this.#own;
+    const agoMs = now - Math.max(this.#quorumAt ?? -Infinity, this.#unlistedAt);
+    const later = booting.filter(({ startedAt }) => startedAt + restartSlackMs > wall - agoMs);
+    return [...stopped, ...later.map(({ address }) => address)];
   }
 
   get #others(): readonly Contact[] {

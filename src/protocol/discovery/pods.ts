@@ -54,11 +54,14 @@ export function judgePods(pods: readonly Pod[], reader: PodReader): Answer {
     const others = listedOf(pods.filter((pod) => !test(pod)));
     return list.filter((address) => !others.has(address));
   };
+  const booting = new Set(whereAll((pod) => isBooting(pod, reader)));
   return {
     list,
     extra: [...new Set(pods.flatMap((pod) => pod.addresses))].filter((it) => !listed.has(it)),
     stopped: whereAll((pod) => pod.container === 'stopped' || (pod === own && isStale(reader))),
-    booting: whereAll((pod) => isBooting(pod, reader)),
+    booting: pods.flatMap(({ addresses: [address = ''], container, startedAt = -Infinity }) => {
+      return container !== null && booting.has(address) ? { address, startedAt } : [];
+    }),
     terminating: whereAll((pod) => pod.deletedAt !== undefined),
     zone: own?.zone,
     lacksPort: own?.container === null,

@@ -49,7 +49,9 @@ export interface Answer {
   /** The listed addresses at which the platform runs no process now (rule 13.19). */
   readonly stopped?: readonly string[] | undefined;
   /** The listed addresses at which a process has just been restarted (rule 13.19). */
-  readonly booting?: readonly string[] | undefined;
+  readonly booting?:
+    | readonly { readonly address: string; readonly startedAt: number }[]
+    | undefined;
   /** The listed addresses whose processes the platform will end soon (rule 13.20). */
   readonly terminating?: readonly string[] | undefined;
   /** The zone of this peer, if the platform knows it (rule 13.20). */
