@@ -123,6 +123,12 @@ export function isUnasked({ askedAt, listedAt }: Contact): boolean {
   return askedAt < listedAt;
 }
 
+/** Ends its listing at once, also for the question that is under way. */
+export function unlist(contact: Contact): void {
+  contact.listedAt = longAgo;
+  contact.question &&= { ...contact.question, wasListed: false };
+}
+
 export function isHeard({ heardAt }: Contact, now: number): boolean {
   return now - heardAt <= freshMs;
 }

@@ -11,7 +11,15 @@ import { unreachable } from '../model/assert.ts';
 import { noStamp } from '../model/clock.ts';
 import { hashOfText } from '../model/hash.ts';
 import type { PeerId } from '../model/ids.ts';
-import { type Contact, Contacts, freshMs, isHeard, isListed, isUnasked } from './contacts.ts';
+import {
+  type Contact,
+  Contacts,
+  freshMs,
+  isHeard,
+  isListed,
+  isUnasked,
+  unlist,
+} from './contacts.ts';
 import { byUrgency, dialMs, freeDials, needsDial } from './dials.ts';
 import { Founding } from './founding.ts';
 import type { Successor } from './hand-over.ts';
@@ -192,8 +200,15 @@ export class Discovery {
     // No peer votes while its container counts as stopped, so none can hide there (rule 13.19).
     const stopped = new Set(answer.stopped);
     const list = answer.list.filter((address) => !stopped.has(address));
+    const ended = this.contacts.list.filter((address) => stopped.has(address));
     this.contacts.setList(list, hashOfText(this.#options.id) >>> 0, now);
     this.contacts.setExtra([...(answer.extra ?? []), ...stopped]);
+    for (const contact of ended.map((address) => this.contacts.ensure(address))) {
+      if (this.#founding.isClear(contact)) continue;
+      // A last question could only restart the wait too, but up to 10 s later (rule 13.19).
+      this.#restartWait();
+      unlist(contact);
+    }
   }
 
   #onResult(contact: Contact, result: Result): void {
