@@ -103,7 +103,8 @@ export class Budget {
       this.#restart(promptMs, 'a peer of the old mesh has ended');
     this.#inMesh = views.map(({ life }) => life);
     if (sim.now - around.shakenAt <= lookMs) this.#restart(askAgainMs, 'broken connections');
-    this.#lookAtFounder(lives.filter(({ host }) => listed.has(host) && !host.isStopping));
+    const line = lives.filter(({ host }) => listed.has(host) && !host.isStopping);
+    this.#lookAtFounder(line.filter(({ awaitsStatus }) => !awaitsStatus));
     for (const host of listed) this.#lookAtAddress(host);
     const refusing = [...listed].filter((host) => !host.isUp).length;
     if (!this.#run.isFolder && 2 * refusing >= listed.size) this.#hold(promptMs, 'half refuse');

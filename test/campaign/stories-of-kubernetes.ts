@@ -231,6 +231,7 @@ async function successorCountsAsStopped(run: DeployedRun, late: number): Promise
   await remove(run, old);
   await firstLock(run, [start(run, 5)], 45);
   run.sim.heal();
+  await run.until(() => podOf(next).shown.container === 'restarted', 55);
 }
 
 /** A firewall separates two pods, and both restart. @param late the lag of one of the restarts */

@@ -13,6 +13,8 @@ export interface Life {
   /** When discovery last answered it, and when it last failed. */
   answeredAt: number;
   failedAt: number;
+  /** Whether its last answer had no status of its own container yet (rule 13.19). */
+  awaitsStatus?: boolean | undefined;
 }
 
 export class Surroundings {
@@ -120,7 +122,7 @@ export class Surroundings {
     const [world, { process }] = [this.#world, host];
     const source = process.discovery;
     if (source === undefined || this.#lives.get(host)?.process === process) return;
-    const life = { host, process, startedAt: world.nowMs, answeredAt: world.nowMs, failedAt: 0 };
+    const life: Life = { host, process, startedAt: world.nowMs, answeredAt: world.nowMs, failedAt: 0 };
     if (this.#lives.delete(host)) this.endedAt = world.nowMs;
     this.#lives.set(host, life);
     let last: readonly string[] = [];
@@ -133,6 +135,7 @@ export class Surroundings {
         throw error;
       });
       life.answeredAt = world.nowMs;
+      life.awaitsStatus = answer.stopped?.some((it) => it.startsWith(`${host.instance?.ip}:`));
       // A peer keeps a list until the next one comes, also through a pause or an outage.
       for (const address of [...last, ...answer.list]) {
         this.#listedAt.set(address.replace(/:\d+$/, ''), world.nowMs);

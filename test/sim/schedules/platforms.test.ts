@@ -1,4 +1,4 @@
-/** What a peer gains from a folder and from Kubernetes (rules 13.16 to 13.18). */
+/** What a peer gains from a folder and from Kubernetes (rules 13.16 to 13.20). */
 
 import { expect, test } from 'vitest';
 import { formatTrace, readTrace, type Trace } from '../../../src/sim/index.ts';
@@ -15,6 +15,11 @@ test.each([
   ['a pod gets a lock within 15 s beside crashed pods', 'kubernetes-beside-crashing-release'],
   ['a pod gets a lock within 22 s after the crash of its voter', 'kubernetes-voter-of-2'],
   ['a pod without a podIP gets no vote', 'kubernetes-young-voter-ends'],
+  ['the votes leave Terminating pods', 'kubernetes-terminating-without-close'],
+  ['a slow boot of the crashed voter delays no founding', 'kubernetes-status-boots-slowly'],
+  ['a silent pod blocks no founding once it is stopped', 'kubernetes-status-stopped-and-silent'],
+  ['the status of an earlier container gives no vote', 'kubernetes-status-end-is-late'],
+  ['a firewall before restarted voters gives no second mesh', 'kubernetes-firewall-after-restarts'],
 ])('%s', async (_, story) => {
   expect(await failureOf(`${story}/1`)).toBe(null);
 });
