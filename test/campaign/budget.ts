@@ -107,7 +107,9 @@ export class Budget {
     this.#lookAtFounder(line.filter(({ awaitsStatus }) => !awaitsStatus));
     for (const host of listed) this.#lookAtAddress(host);
     const refusing = [...listed].filter((host) => !host.isUp).length;
-    if (!this.#run.isFolder && 2 * refusing >= listed.size) this.#hold(promptMs, 'half refuse');
+    // The answer of a pod that counts as stopped outnumbers no refusal (rule 13.19).
+    const counted = listed.size - line.filter(({ awaitsStatus }) => awaitsStatus).length;
+    if (!this.#run.isFolder && 2 * refusing >= counted) this.#hold(promptMs, 'half refuse');
   }
 
   /** The oldest listed peer founds. The younger ones follow it, so their waits do not count. */

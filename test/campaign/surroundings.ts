@@ -122,7 +122,13 @@ export class Surroundings {
     const [world, { process }] = [this.#world, host];
     const source = process.discovery;
     if (source === undefined || this.#lives.get(host)?.process === process) return;
-    const life: Life = { host, process, startedAt: world.nowMs, answeredAt: world.nowMs, failedAt: 0 };
+    const life: Life = {
+      host,
+      process,
+      startedAt: world.nowMs,
+      answeredAt: world.nowMs,
+      failedAt: 0,
+    };
     if (this.#lives.delete(host)) this.endedAt = world.nowMs;
     this.#lives.set(host, life);
     let last: readonly string[] = [];
