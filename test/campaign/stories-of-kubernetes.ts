@@ -165,7 +165,7 @@ function podOf(node: SimNode): SimPod {
   return pod;
 }
 
-/** The next statuses of the pod are so many seconds late. All further ones only keep their order. */
+/** The next statuses of the pod are so many seconds late. Further ones only keep their order. */
 function delayStatuses(node: SimNode, ...seconds: number[]): void {
   podOf(node).drawLag = () => 1_000 * (seconds.shift() ?? 0);
 }
