@@ -26,7 +26,8 @@ test.each([
   ['no restart of over a minute ago', 'restarted', 105_000, 166_000, []],
   ['no first start', 'running', 105_000, 110_000, []],
 ] as const)('a peer excuses %s', (_what, container, startedAt, wall, booting) => {
-  expect(judge({}, [{ container, startedAt }], wall).booting).toEqual(booting);
+  const expected = booting.map((address) => ({ address, startedAt }));
+  expect(judge({}, [{ container, startedAt }], wall).booting).toEqual(expected);
 });
 
 test('a Terminating pod stays listed, and does not mark a new pod with its address', () => {

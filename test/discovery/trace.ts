@@ -93,7 +93,7 @@ class Player {
   #list: readonly string[] = [];
   #extra: readonly string[] = [];
   #stopped: readonly string[] = [];
-  #booting: readonly string[] = [];
+  #booting: readonly { address: string; startedAt: number }[] = [];
   #mute: readonly string[] = [];
   readonly #muted: (() => void)[] = [];
   #lines: string[] = [];
@@ -119,8 +119,9 @@ class Player {
     else if (command === 'note') this.#noted.set(id, this.#reportOf(this.#peer(id)));
     else if (command === 'late') this.#readLate(id, this.#peer(more));
     else if (command === 'mute') this.#mute = words;
-    else if (command === 'booting') this.#booting = words;
     else if (command === 'answer') for (const answer of this.#muted.splice(0)) answer();
+    else if (command === 'booting')
+      this.#booting = words.map((address) => ({ address, startedAt: this.#now }));
     else if (command === 'successor') return [`${this.#peers.get(id)?.discovery.successor}`];
     else if (command === 'crash') this.#peers.delete(id);
     else if (command === 'list' && !words.includes('for')) this.#list = words;
