@@ -1,4 +1,4 @@
-# Any number of identical pods, which find each other by a DNS name, without rights in the API.
+# Identical pods, which find each other by a DNS name, without rights in the API.
 # They need the Secret `billing`, with the key LOCKMESH_SECRET.
 #
 # A founding takes longer if DNS has cached an old answer. Crashed pods and the pods of a Job

@@ -1,4 +1,4 @@
-# Any number of identical pods, which find each other through the API of Kubernetes.
+# Identical pods, which find each other through the API of Kubernetes.
 # They need the Secret `billing`, with the key LOCKMESH_SECRET.
 #
 # - Each peer lists the matching pods of its own namespace. Leave the token of the service account

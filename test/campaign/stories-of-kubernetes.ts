@@ -245,16 +245,29 @@ async function restartBehindFirewall(run: DeployedRun, late: number): Promise<vo
   run.sim.heal();
 }
 
-/** Two of three pods restart, and get votes again. Then a firewall hides them from the third. */
+/** Two of three pods restart, and get votes again. Then a firewall splits four pods in half. */
 async function firewallHidesRestartedVoters(run: DeployedRun): Promise<void> {
   const oldest = run.pick('voter');
   for (const node of run.deployment.instances.filter((it) => it !== oldest)) {
     await reboot(run, node);
     await run.until(() => votes(node), 30);
   }
+  const fourth = start(run, 4);
+  await run.until(() => isReady(fourth), 30);
   await run.pass(2);
-  run.deployment.isolate([oldest.id], { refuses: true });
+  run.deployment.isolate([oldest.id, fourth.id], { refuses: true });
   await run.pass(30);
+  run.sim.heal();
+}
+
+/** A firewall separates the oldest of three pods. The other two restart, and are a majority. */
+async function majorityRestartsBehindFirewall(run: DeployedRun): Promise<void> {
+  const oldest = run.pick('voter');
+  const others = run.deployment.instances.filter((it) => it !== oldest);
+  run.deployment.isolate([oldest.id], { refuses: true });
+  await run.pass(15);
+  for (const node of others) await reboot(run, node);
+  await run.pass(40);
   run.sim.heal();
 }
 
@@ -293,6 +306,11 @@ export const storiesOfKubernetes: Readonly<Record<string, DeployedStory>> = {
   'kubernetes-firewall-both-restart': { ...pair, play: (run) => restartBehindFirewall(run, 0) },
   'kubernetes-firewall-late-restart': { ...pair, play: (run) => restartBehindFirewall(run, 20) },
   'kubernetes-firewall-after-restarts': { ...exact, warm: 3, play: firewallHidesRestartedVoters },
+  'kubernetes-firewall-majority-restarts': {
+    ...exact,
+    warm: 3,
+    play: majorityRestartsBehindFirewall,
+  },
   'kubernetes-firewall-rejects': {
     discovery: pods(5).discovery,
     isBlockedBy: 'refusing-addresses',

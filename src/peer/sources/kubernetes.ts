@@ -12,13 +12,15 @@ import { fetchPods, type PodQuery } from './kubernetes-api.ts';
 import type { OwnAddresses } from './own-addresses.ts';
 import type { HostedPod } from './pod-objects.ts';
 
+/** Read once, because the wall clock may jump later. */
+const startedAt = containerStart(wallNow());
+
 export async function listPods(
   query: PodQuery,
   own: OwnAddresses,
   hasQuorum = false,
 ): Promise<SourceAnswer> {
   const wall = wallNow();
-  const startedAt = containerStart(wall);
   const all = await fetchPods(query);
   const isHere = (pod: Pod): boolean => pod.addresses.some((at) => own.all.includes(at));
   const named = all.find(({ name }) => name === hostname());

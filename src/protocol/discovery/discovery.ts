@@ -386,8 +386,8 @@ export class Discovery {
     const leaseMs = Math.max(this.#options.leaseMs, this.#meshLeaseMs);
     const { listSerial } = this.#lookUps;
     const serial = this.#serial;
-    const excused = this.#excused;
-    const survey = { contacts, excused, gathered, holdsLocks, leaseMs, listSerial, now, serial };
+    const pods = { booting: this.#booting, stopped: this.answer.stopped ?? [] };
+    const survey = { ...pods, contacts, gathered, holdsLocks, leaseMs, listSerial, now, serial };
     const silence = this.#founding.silenceIn(survey);
     if (silence !== null) this.#restartWait();
     else this.#founding.tryToBegin(survey);
@@ -554,12 +554,12 @@ export class Discovery {
    * A restarted container may vote behind a firewall, if it has run beside this peer's quorum, or
    * could found without this peer. So only a later restart explains a refusal (rule 13.19).
    */
-  get #excused(): readonly string[] {
-    const { booting = [], stopped = [] } = this.answer;
+  get #booting(): readonly string[] {
+    const { booting = [] } = this.answer;
     const { now, wall } = this.#own;
     const agoMs = now - Math.max(this.#quorumAt ?? -Infinity, this.#unlistedAt);
     const later = booting.filter(({ startedAt }) => startedAt + restartSlackMs > wall - agoMs);
-    return [...stopped, ...later.map(({ address }) => address)];
+    return later.map(({ address }) => address);
   }
 
   get #others(): readonly Contact[] {

@@ -52,8 +52,9 @@ export interface Survey {
   readonly listSerial: number;
   /** All contacts, except this peer. */
   readonly contacts: readonly Contact[];
-  /** The addresses whose refusal the platform explains. */
-  readonly excused: readonly string[];
+  readonly stopped: readonly string[];
+  /** The addresses whose refusal a restart may explain. */
+  readonly booting: readonly string[];
   readonly holdsLocks: boolean;
   readonly gathered: readonly PeerId[];
   readonly leaseMs: number;
@@ -288,7 +289,7 @@ export class Founding {
     return now < opensAt ? waitUntil('old-locks', opensAt, now) : null;
   }
 
-  #objectionIn({ contacts, excused, now }: Survey): Progress | null {
+  #objectionIn({ booting, contacts, now, stopped }: Survey): Progress | null {
     // Each founder announces before it asks, so one of two founders sees the other (rule 13.4).
     if (contacts.some(({ report }) => report?.isFounding)) return asking;
     // A firewall that refuses would give each instance its own mesh. So the founder and the
@@ -298,12 +299,15 @@ export class Founding {
     const answering = listed.filter(({ report, result }) => report && result?.kind === 'answers');
     const refusing = listed.filter(({ address, result }) => {
       // The platform explains this refusal, so it is no sign of a firewall (rule 13.19).
-      if (excused.includes(address)) return false;
+      if (stopped.includes(address)) return false;
       // A peer that has followed was reachable, so its refusal shows only its end.
       const mark = this.#clear.get(address);
       return mark === undefined ? result?.kind === 'refuses' : mark === 'refused';
     });
     if (refusing.length <= answering.length) return null;
+    // Behind a firewall, a majority would found too. So restarts only break a tie (rule 13.19).
+    const isTie = refusing.length === answering.length + 1;
+    if (isTie && refusing.every(({ address }) => booting.includes(address))) return null;
     const addresses = refusing.slice(0, namedMax).map(({ address }) => address);
     const counts = { refusing: refusing.length, listed: listed.length + 1, addresses };
     return { step: 'wait', wait: { code: 'refusing-addresses', ...counts }, until: Infinity };
