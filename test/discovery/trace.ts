@@ -54,8 +54,8 @@ interface Peer {
   isHidden?: boolean;
   isCut: boolean;
   holdsLocks: boolean;
-  /** Whether it has made its mesh, and not opened it. */
-  gathers?: boolean;
+  /** The peers that have linked, while it has made its mesh and not opened it. */
+  gathered?: Set<string> | undefined;
   hasNoLinks?: boolean;
   wakesAt: number;
   shown: string;
@@ -230,7 +230,7 @@ class Player {
       this.#print(peer, `${keeps ? 'keeps' : 'loses'} its lock`);
     }
     peer.holdsLocks &&= keeps;
-    peer.gathers = output.type === 'gather';
+    peer.gathered = output.type === 'gather' ? new Set() : undefined;
     peer.shown = '';
     if (output.type === 'resign') {
       peer.mesh = null;
@@ -290,8 +290,10 @@ class Player {
       return it.mesh?.state.origin === mesh?.state.origin && this.#reaches(peer, it);
     });
     const voter = linked.find((it) => it.id === mesh?.state.configuration.voters[0]);
-    const hasQuorum = voter !== undefined && !voter.gathers;
-    const gathered = peer.gathers ? linked.map((it) => peerId(it.id)) : [];
+    const hasQuorum = voter !== undefined && voter.gathered === undefined;
+    // A founder keeps the SETTLED of a peer that has left since.
+    for (const { id } of linked) peer.gathered?.add(id);
+    const gathered = [...(peer.gathered ?? [])].map(peerId);
     const times = { now: this.#now, wall: this.#now, clock: stamp(peer.clock) };
     const own = { addresses, mesh, hasQuorum, holdsLocks, gathered, isHidden };
     const ids = new Set(linked.map((it) => it.id));
