@@ -17,6 +17,9 @@ import type { Orders, Setup } from './instance.ts';
 
 type Instance = Child<Orders, News>;
 
+/** A trend compares the least values of two sixths. One sample alone may be a peak. */
+const samplesMin = 24;
+
 /** V8's optimisers keep adding data that its statistics of code leave out, as a leak would. */
 const execArgv = ['--expose-gc', '--no-opt', '--no-maglev'];
 const patienceMs = 120_000;
@@ -157,7 +160,7 @@ class Soak {
   async #sample(residents: readonly Resident[]): Promise<void> {
     const startedAt = now();
     const runMs = this.#seconds * 1_000;
-    for (let taken = 1; taken <= 6 || now() < startedAt + runMs; taken += 1) {
+    for (let taken = 1; taken <= samplesMin || now() < startedAt + runMs; taken += 1) {
       await sleep(this.#random.below(Math.min(8_000, runMs / 10)));
       for (const resident of residents) {
         const { child, samples } = resident;
