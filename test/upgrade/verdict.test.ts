@@ -20,3 +20,10 @@ test('a listed test that passes, or does not run, is a fault', () => {
     expect(judge(results, accepted).faults).toEqual([expect.stringContaining('no longer differs')]);
   }
 });
+
+test('a clean-up may fail only beside a test that fails as accepted', () => {
+  const cleanUp = { file: 'demo', name: '', errors: ['ENOTEMPTY: directory not empty'] };
+  const ends = { file: 'demo', name: 'ends', errors: ['timeout'] };
+  expect(judge([ends, cleanUp], [{ file: 'demo', tests: ['ends'] }]).faults).toEqual([]);
+  expect(judge([cleanUp], []).faults).toHaveLength(1);
+});

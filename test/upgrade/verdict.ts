@@ -26,6 +26,10 @@ export function judge(
     }
   }
   for (const { file, name, errors } of failed.filter((result) => !differing.has(result))) {
+    // A test that fails as accepted may leave a process that writes during the clean-up. That
+    // clean-up runs again after the edits, and must pass then.
+    const isCleanUp = name === '' && errors.every((error) => error.startsWith('ENOTEMPTY'));
+    if (isCleanUp && [...differing].some((result) => result.file === file)) continue;
     faults.push(`${file}: ${name}\n${errors.join('\n')}`);
   }
   return { differing: [...differing], faults };
