@@ -57,8 +57,8 @@ async function found(fleet: Fleet, older: Version, younger: Version): Promise<vo
     assert.equal(logbook.voters()[0]?.pid, pid, 'The older process must found');
   };
   await logbook.tell(`${older.name} founds`, 'some locks', () => formsAround(founder.pid));
-  const cost = fleet.isInFolder && younger === today ? 'a founding' : 'the mesh';
-  await logbook.tell(`${younger.name} founds after a crash`, cost, async () => {
+  // No lock can be carried, because this `discoveryDelay` lasts a whole lease.
+  await logbook.tell(`${younger.name} founds after a crash`, 'the mesh', async () => {
     fleet.library = older.library;
     await fleet.restartVoter();
     await formsAround(follower.pid);
