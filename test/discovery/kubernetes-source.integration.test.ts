@@ -89,6 +89,12 @@ test.each([
   expect((await list()).list).toEqual([address]);
 });
 
+test('a wrong port of the API is named with its value', async () => {
+  await mockApi(pods());
+  vi.stubEnv('KUBERNETES_SERVICE_PORT', 'abc');
+  expect(list).toThrow(/KUBERNETES_SERVICE_PORT has no port: "abc"\. Set it to/);
+});
+
 const listed = { list: [address] };
 const stopped = { ...listed, stopped: [address] };
 const extra = { extra: [address] };

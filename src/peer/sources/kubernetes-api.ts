@@ -111,7 +111,7 @@ const proxyCure = 'Check the API server, and any proxy before it';
 
 const certificateCure =
   'Check that KUBERNETES_SERVICE_HOST and the ca.crt of the service account belong to this ' +
-  'cluster, and that no proxy answers there';
+  'cluster, and that no proxy answers there. On Node 21 to 22.8, ca.crt needs the root too';
 
 function cureOf(status: number | undefined, { account, selector }: PodQuery): string {
   switch (status) {

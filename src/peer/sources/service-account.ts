@@ -32,10 +32,17 @@ export function findServiceAccount(): ServiceAccount {
   const host = process.env.KUBERNETES_SERVICE_HOST;
   // Other clients read only the first, so that is the one which a manifest overrides.
   const portName = process.env.KUBERNETES_SERVICE_PORT ? 'PORT' : 'PORT_HTTPS';
-  const port = Number(process.env[`KUBERNETES_SERVICE_${portName}`]);
+  const digits = process.env[`KUBERNETES_SERVICE_${portName}`];
+  const port = Number(digits);
   try {
     if (host && port >= 1 && port <= 65_535) {
       return { host, port, namespace: readAccountFile('namespace') };
+    }
+    if (host && digits) {
+      throw new KubernetesError(
+        `KUBERNETES_SERVICE_${portName} has no port: ${JSON.stringify(digits)}`,
+        'Set it to the port of the API server, such as 443',
+      );
     }
     const variable = host ? `${portName} has no port` : 'HOST is not set';
     throw new KubernetesError(
