@@ -2,17 +2,12 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineConfig, type ViteUserConfig } from 'vitest/config';
 
-/** A test file belongs to the first project that matches its path. */
+/** The suffix of a test file gives its tier. The first pattern that matches counts. */
 const projects = Object.entries({
-  // `.ci/run --all`: long searches, limits at their real size, and earlier releases.
-  slow: /\.slow\.test/,
-  // `.ci/run`: whole programs, real sockets, the simulator itself and the benchmark.
-  long: /(\.long|(?<!create-peer)\.integration)\.test|^test\/(bench\/|sim\/(?!schedules\/))/,
-  // `npm run check`: the docs, the lists of exports and the planted bugs fit the code.
-  tidy: /^test\/(tidy|bugs)\b/,
-  // `npm test`: the protocol, the peer, the tools, and the simulator's scenarios of the mesh.
-  // With create-peer, it also runs a mesh on real sockets.
-  quick: /./,
+  slow: /\.slow\.test/, // npm run test:slow
+  long: /\.long\.test/, // npm run test:long
+  tidy: /^test\/tidy\//, // npm run check
+  quick: /./, // npm test
 });
 
 /**
@@ -22,14 +17,17 @@ const projects = Object.entries({
 const replacesSharedState =
   /useFakeTimers|mock\.timers|vi\.(mock|doMock|resetModules)\(|syncBuiltinESMExports/;
 
-const files = readdirSync(join(import.meta.dirname, 'test'), { recursive: true, encoding: 'utf8' })
-  .filter((path) => path.endsWith('.test.ts'))
-  .map((path) => `test/${path.replaceAll('\\', '/')}`)
-  .map((path) => ({
-    path,
-    project: projects.find(([, pattern]) => pattern.test(path))?.[0],
-    isolate: replacesSharedState.test(readFileSync(join(import.meta.dirname, path), 'utf8')),
-  }));
+function testsIn(folder: string): string[] {
+  return readdirSync(join(import.meta.dirname, folder), { recursive: true, encoding: 'utf8' })
+    .filter((path) => path.endsWith('.test.ts') && !path.includes('node_modules'))
+    .map((path) => `${folder}/${path.replaceAll('\\', '/')}`);
+}
+
+const files = ['test', 'bench'].flatMap(testsIn).map((path) => ({
+  path,
+  project: projects.find(([, pattern]) => pattern.test(path))?.[0],
+  isolate: replacesSharedState.test(readFileSync(join(import.meta.dirname, path), 'utf8')),
+}));
 
 const config: ViteUserConfig = defineConfig({
   test: {

@@ -5,7 +5,7 @@
 import { createConnection } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-export { freePorts } from '../test/harness/free-ports.ts';
+export { freePorts } from '../test/support/free-ports.ts';
 
 /** From the port of a server to the port that its clients dial. */
 export type Route = (port: number) => Promise<number>;

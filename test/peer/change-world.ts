@@ -6,9 +6,9 @@ import type { Peer } from '../../src/peer/api/peer.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import { type PeerParts, peerParts } from '../../src/peer/peer-parts.ts';
 import type { MeshState } from '../../src/protocol/model/configuration.ts';
-import { urlOf } from '../harness/manual-network.ts';
-import { type MeshChange, proposeChange } from '../harness/mesh-change.ts';
-import { meshOf, openPeer, type Place, voterOptions, type World } from '../harness/world.ts';
+import { urlOf } from '../support/manual-network.ts';
+import { type MeshChange, proposeChange } from '../support/mesh-change.ts';
+import { meshOf, openPeer, type Place, voterOptions, type World } from '../support/world.ts';
 
 export const leaseMs = 10_000;
 

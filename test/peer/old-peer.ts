@@ -3,7 +3,7 @@
 import type { PeerOptions } from '../../src/peer/api/options.ts';
 import { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
-import type { World } from '../harness/world.ts';
+import type { World } from '../support/world.ts';
 
 /** Today's code, as a member that offers only version 2 of the wire. */
 export async function openOld(world: World, id: string, more: PeerOptions): Promise<MeshPeer> {

@@ -3,7 +3,7 @@
 import { expect } from 'vitest';
 import type { PeerOptions } from '../../src/peer/api/options.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import { Disk, isSettled, openPeer, voterOptions, World } from '../harness/world.ts';
+import { Disk, isSettled, openPeer, voterOptions, World } from '../support/world.ts';
 import { partsOf } from './change-world.ts';
 
 export const leaseMs = 2_000;

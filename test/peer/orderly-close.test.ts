@@ -7,9 +7,9 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { InternalError, PeerClosedError } from '../../src/peer/api/errors.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import { Node } from '../../src/protocol/node.ts';
-import { lead, three } from '../harness/elections.ts';
-import { untilAborted } from '../harness/waiting.ts';
-import { meshOfThree, onePeer, voterOptions, type World } from '../harness/world.ts';
+import { untilAborted } from '../support/waiting.ts';
+import { meshOfThree, onePeer, voterOptions, type World } from '../support/world.ts';
+import { lead, three } from './elections/elections.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 

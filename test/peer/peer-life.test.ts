@@ -5,8 +5,8 @@
 import { describe, expect, test, vi } from 'vitest';
 import { PeerClosedError } from '../../src/peer/api/errors.ts';
 import type { Peer } from '../../src/peer/api/peer.ts';
-import { urlOf } from '../harness/manual-network.ts';
-import { errorOf, warningsOf } from '../harness/waiting.ts';
+import { urlOf } from '../support/manual-network.ts';
+import { errorOf, warningsOf } from '../support/waiting.ts';
 import {
   isSettled,
   meshOf,
@@ -15,7 +15,7 @@ import {
   openPeer,
   voterOptions,
   World,
-} from '../harness/world.ts';
+} from '../support/world.ts';
 
 const ids = ['a', 'b', 'c'];
 

@@ -4,8 +4,8 @@
 
 import { describe, expect, test } from 'vitest';
 import { LockTimeoutError, NoQuorumError, ReentrantError } from '../../src/peer/api/errors.ts';
-import { errorOf } from '../harness/waiting.ts';
-import { isSettled, meshOfThree, onePeer, voterOptions } from '../harness/world.ts';
+import { errorOf } from '../support/waiting.ts';
+import { isSettled, meshOfThree, onePeer, voterOptions } from '../support/world.ts';
 
 const ids = ['a', 'b', 'c'] as const;
 

@@ -23,8 +23,8 @@ import {
   type Vote,
 } from '../../src/protocol/index.ts';
 import { stampAt } from '../../src/protocol/model/clock.ts';
-import { nodeOptions } from '../harness/node-options.ts';
-import { acquire, at, prepareOf } from '../harness/samples.ts';
+import { nodeOptions } from '../support/node-options.ts';
+import { acquire, at, prepareOf } from '../support/samples.ts';
 
 const options = nodeOptions({ prepareTimeoutMs: 300, quorum: 1, voters: [peerId('a')] });
 

@@ -5,8 +5,8 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { playTrace } from '../harness/trace.ts';
-import { TraceMesh } from '../harness/trace-mesh.ts';
+import { playTrace } from '../support/trace.ts';
+import { TraceMesh } from '../support/trace-mesh.ts';
 
 const folder = new URL('./traces/', import.meta.url);
 const names = readdirSync(folder).filter((name) => name.endsWith('.txt'));

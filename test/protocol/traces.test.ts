@@ -5,7 +5,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { playTrace } from '../harness/trace.ts';
+import { playTrace } from '../support/trace.ts';
 
 const folder = new URL('./traces/', import.meta.url);
 const names = readdirSync(folder).filter((name) => name.endsWith('.txt'));

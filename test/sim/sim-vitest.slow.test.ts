@@ -7,7 +7,7 @@ import { execFile } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
 import { coreVersion } from '../../src/protocol/wire/version.ts';
 import { simTest } from '../../src/sim/vitest.ts';
-import { root } from '../tidy/sources.ts';
+import { root } from '../support/sources.ts';
 
 interface Ended {
   readonly code: number;

@@ -3,6 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
+import { filesIn, textOf } from '../support/sources.ts';
 import { examplesIn } from './api-examples.ts';
 import {
   exampleNames,
@@ -14,7 +15,6 @@ import {
   withTls,
 } from './example-runs.ts';
 import { typeErrors } from './snippets.ts';
-import { filesIn, textOf } from './sources.ts';
 
 const examples = filesIn('src', '.ts').flatMap((path) => examplesIn(path, textOf(path)));
 

@@ -1,14 +1,14 @@
 /**
  * The program of docs/deploy.md runs as the page says, and the quotes of examples/deploy are true.
- * test/surroundings gives those files to the real tools.
+ * test/system/recipes gives those files to the real tools.
  */
 
 import { expect, test } from 'vitest';
-import { freePorts } from '../harness/free-ports.ts';
-import { edit } from '../surroundings/frameworks.ts';
-import { answers, pay, Recipes, terminate } from '../surroundings/recipes.ts';
+import { freePorts } from '../support/free-ports.ts';
+import { filesIn, textOf } from '../support/sources.ts';
+import { edit } from '../system/recipes/frameworks.ts';
+import { answers, pay, Recipes, terminate } from '../system/recipes/recipes.ts';
 import { snippetsOf } from './snippets.ts';
-import { filesIn, textOf } from './sources.ts';
 
 const deploy = snippetsOf('docs/deploy.md', textOf('docs/deploy.md'));
 const [serve = '', bundle = '', ...otherCommands] = deploy
@@ -26,9 +26,9 @@ test('deploy.md quotes whole files, or lines of a manifest', () => {
   expect(otherCommands).toEqual([]);
 });
 
-test('deploy.md shows the banner with which test/install bundles', () => {
+test('deploy.md shows the banner with which test/system/install bundles', () => {
   const [, banner = 'no banner in deploy.md'] = /--banner:js="(.+)"/.exec(bundle) ?? [];
-  expect(textOf('test/install/main.ts')).toContain(banner);
+  expect(textOf('test/system/install/main.ts')).toContain(banner);
 });
 
 test('deploy.md names the file that `npm pack` writes', () => {

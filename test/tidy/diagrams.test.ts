@@ -8,7 +8,7 @@ import { runSim } from '../../src/sim/run/run-sim.ts';
 import type { Sim } from '../../src/sim/scenario/sim.ts';
 import { traceToMermaid } from '../../src/sim/trace/to-mermaid.ts';
 import { isOfPeer, type Trace } from '../../src/sim/trace/trace-event.ts';
-import { textOf } from './sources.ts';
+import { textOf } from '../support/sources.ts';
 
 /** Plays a grant, a hand-over and a crash. Returns the times before, between and after them. */
 async function play(sim: Sim): Promise<readonly number[]> {

@@ -13,8 +13,8 @@ import * as vitest from 'vitest';
 import * as simFastCheck from '../../src/sim/fast-check.ts';
 import * as sim from '../../src/sim/index.ts';
 import * as simVitest from '../../src/sim/vitest.ts';
-import { freePorts } from '../harness/free-ports.ts';
-import { root } from './sources.ts';
+import { freePorts } from '../support/free-ports.ts';
+import { root } from '../support/sources.ts';
 
 /** What the examples use and do not declare. docs/api/README.md explains these names. */
 export const exampleNames = `
@@ -89,7 +89,7 @@ export const ofFixedVoters: Mesh = (_folder, ports) => onLoopback(ports);
 /** Also puts the certificates into the folder. */
 export const withTls: Mesh = (folder, ports) => {
   const copy = (from: string, to = from): Buffer => {
-    copyFileSync(join(root, `test/peer/certificates/${from}.pem`), join(folder, `${to}.pem`));
+    copyFileSync(join(root, `test/support/certificates/${from}.pem`), join(folder, `${to}.pem`));
     return readFileSync(join(folder, `${to}.pem`));
   };
   return onLoopback(ports, { ca: copy('cert', 'ca'), cert: copy('cert'), key: copy('key') });

@@ -1,12 +1,12 @@
 /**
  * The SQL of docs/guarantees.md refuses late writes. SQLite runs the statements that it knows.
- * test/surroundings/fencing.ts runs all of them on the real servers.
+ * test/system/recipes/fencing.ts runs all of them on the real servers.
  */
 
 import Database from 'libsql';
 import { expect, test } from 'vitest';
+import { textOf } from '../support/sources.ts';
 import { snippetsOf } from './snippets.ts';
-import { textOf } from './sources.ts';
 
 const path = 'docs/guarantees.md';
 const blocks = snippetsOf(path, textOf(path)).filter(({ language }) => language === 'sql');

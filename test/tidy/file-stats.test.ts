@@ -6,7 +6,7 @@
 
 import ts from 'typescript';
 import { expect, test } from 'vitest';
-import { place, type Source, sourceOf, sourcesIn, walk } from './sources.ts';
+import { place, type Source, sourceOf, sourcesIn, walk } from '../support/sources.ts';
 
 const statName = /^[fl]?stat(Sync)?$/;
 

@@ -8,8 +8,8 @@ import { noQuorumWarning } from '../../src/peer/events/warnings.ts';
 import { errorOf, type FailureContext, lostError } from '../../src/peer/locks/failures.ts';
 import { acquireRequestOf } from '../../src/peer/locks/lock-request.ts';
 import { incarnation, peerId, roundNumber } from '../../src/protocol/model/ids.ts';
+import { textOf } from '../support/sources.ts';
 import { snippetsOf } from './snippets.ts';
-import { textOf } from './sources.ts';
 
 const page = textOf('docs/troubleshooting.md');
 

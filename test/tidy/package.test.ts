@@ -1,10 +1,10 @@
 /**
- * What users install is whole, and asks nothing of them. test/install installs it.
+ * What users install is whole, and asks nothing of them. test/system/install installs it.
  */
 
 import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { exists, filesIn, textOf } from './sources.ts';
+import { exists, filesIn, textOf } from '../support/sources.ts';
 
 describe('dist/package', () => {
   const files = filesIn('dist/package', '').filter((path) => path.includes('.'));

@@ -4,7 +4,7 @@
 
 import { join } from 'node:path';
 import ts from 'typescript';
-import { root } from './sources.ts';
+import { root } from '../support/sources.ts';
 
 interface Export {
   readonly name: string;

@@ -3,7 +3,7 @@
  */
 
 import ts from 'typescript';
-import { type Source, walk } from './sources.ts';
+import { type Source, walk } from '../support/sources.ts';
 
 /** The text between a heading of any depth and the next of the same depth or less. */
 export function section(markdown: string, title: string): string {

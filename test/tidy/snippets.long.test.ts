@@ -9,10 +9,10 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import ts from 'typescript';
 import { expect, onTestFinished, test } from 'vitest';
+import { exists, filesIn, root, textOf } from '../support/sources.ts';
 import { inFolder, runCode, runInMesh } from './example-runs.ts';
 import { snippetNames } from './snippet-names.ts';
 import { snippetsOf, typeErrors } from './snippets.ts';
-import { exists, filesIn, root, textOf } from './sources.ts';
 
 const pages = ['README.md', ...filesIn('docs', '.md')].filter((path) => {
   return !/^docs\/(api|internals)\//.test(path);
@@ -57,7 +57,7 @@ function runNode(file: string, code: string, args = [file]) {
 
 /** The first pattern that matches a block of TypeScript says which test runs it. */
 const kinds = Object.entries({
-  // test/surroundings has the real packages, and gives the work a chance to go wrong.
+  // test/system/recipes has the real packages, and gives the work a chance to go wrong.
   surroundings: /'(fastify|prom-client)'|catchUp|const run =|runOnce/,
   unit: /'vitest'/,
   program: /\b(createPeer|runSim)\(/,

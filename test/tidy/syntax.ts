@@ -1,7 +1,7 @@
 /** Finds the places in the source that break a house rule. */
 
 import ts from 'typescript';
-import { place, type Source, walk } from './sources.ts';
+import { place, type Source, walk } from '../support/sources.ts';
 
 /** The files that import or require the package `name`. */
 export function importsOf(sources: readonly Source[], name: string): readonly string[] {

@@ -1,6 +1,6 @@
 /**
  * The only file that imports ws. It makes ws work in hosts that replace parts of it, and needs
- * private parts of ws for that. test/hosts tries them on its oldest and its newest version.
+ * private parts of ws for that. test/system/hosts tries them on its oldest and its newest version.
  */
 
 import type { IncomingMessage } from 'node:http';

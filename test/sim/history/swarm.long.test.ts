@@ -14,7 +14,7 @@ import {
   swarm,
   type Trace,
 } from '../../../src/sim/index.ts';
-import { checkTrace, runSim } from '../../campaign/checks/with-rules.ts';
+import { checkTrace, runSim } from '../../support/rule-checks/with-rules.ts';
 
 async function takeTurn(peer: Peer, { random, sleep }: SimProcess): Promise<void> {
   const mode = random() < 0.5 ? 'shared' : 'exclusive';

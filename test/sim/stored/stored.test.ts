@@ -10,7 +10,7 @@ import { DurableState } from '../../../src/peer/driver/durable-state.ts';
 import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
 import * as sim from '../../../src/sim/index.ts';
 import { storyOf } from '../../../src/sim/trace/story.ts';
-import { Disk } from '../../harness/world.ts';
+import { Disk } from '../../support/world.ts';
 
 const [voter, member, survivor] = ['vm-728dda1472', 'vm-9cc88b1d5e', 'vm-a408dedf87'];
 

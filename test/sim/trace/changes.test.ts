@@ -5,8 +5,8 @@ import type { Output } from '../../../src/protocol/model/output.ts';
 import { formatTrace, readTrace, type Trace } from '../../../src/sim/index.ts';
 import { proposes } from '../../../src/sim/run/resolve-sim.ts';
 import { urlOf } from '../../../src/sim/world/host.ts';
-import { checkTrace, runSim } from '../../campaign/checks/with-rules.ts';
-import { proposeChange } from '../../harness/mesh-change.ts';
+import { proposeChange } from '../../support/mesh-change.ts';
+import { checkTrace, runSim } from '../../support/rule-checks/with-rules.ts';
 
 let trace: Trace = [];
 

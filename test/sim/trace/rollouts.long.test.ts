@@ -8,7 +8,7 @@ import type { Frame, Message, State } from '../../../src/protocol/model/message.
 import * as sim from '../../../src/sim/index.ts';
 import { linesOfEvent } from '../../../src/sim/trace/describe-event.ts';
 import { isOfPeer, type PeerEvent, type Trace } from '../../../src/sim/trace/trace-event.ts';
-import { checkTrace, runSim } from '../../campaign/checks/with-rules.ts';
+import { checkTrace, runSim } from '../../support/rule-checks/with-rules.ts';
 
 type Edit = (event: PeerEvent) => object;
 

@@ -10,7 +10,7 @@ import { storyOf } from '../../../src/sim/trace/story.ts';
 import { traceToHtml } from '../../../src/sim/trace/to-html.ts';
 import { traceToMermaid } from '../../../src/sim/trace/to-mermaid.ts';
 import { isOfPeer, type Trace } from '../../../src/sim/trace/trace-event.ts';
-import { checkTrace, runSim } from '../../campaign/checks/with-rules.ts';
+import { checkTrace, runSim } from '../../support/rule-checks/with-rules.ts';
 
 /** Two claims of one name, a crash of its holder, and a cut. */
 async function scenario(sim: Sim): Promise<void> {

@@ -1,0 +1,81 @@
+/**
+ * The suite service compares the right figures, and counts each pair that a stall delays.
+ */
+
+import { describe, expect, test } from 'vitest';
+import type { LockClient } from './clients/lock-client.ts';
+import { correctedHoldMs } from './service/delay.ts';
+import { pacedTable, serviceFigures } from './service/figures.ts';
+import { runPaced } from './service/loops.ts';
+import { judgeRounds } from './steps.ts';
+
+describe('the ratios', () => {
+  const round = {
+    'local.lockmesh-3.pairP50Ms': 3,
+    'local.redis.pairP50Ms': 2,
+    'delayed.lockmesh-3.pairP50Ms': 3,
+    'delayed.redis.pairP50Ms': 6,
+    'busy.lockmesh-3.pairP50Ms': 1,
+    'busy.redis.pairP50Ms': 1,
+    'busy.lockmesh-3.pairP99Ms': 40,
+    'busy.redis.pairP99Ms': 10,
+  };
+
+  test('are of p50, and of p99 beside busy neighbours', () => {
+    expect(judgeRounds('', serviceFigures, [round]).summary.figures).toEqual({
+      localP50OverRedis: { figure: 1.5, reach: 1.5, aim: 1, verdict: 'reached' },
+      delayedP50OverRedis: { figure: 0.5, reach: 0.7, aim: 0.55, verdict: 'aim' },
+      busyP99OverRedis: { figure: 4, reach: 3, aim: 1, verdict: 'short' },
+    });
+  });
+
+  test('are missing without Redis', () => {
+    const { summary } = judgeRounds('', serviceFigures, [{ 'local.lockmesh-3.pairP50Ms': 3 }]);
+    expect(summary.figures.localP50OverRedis?.verdict).toBe('missing');
+  });
+
+  test('come with their range over the rounds, as do the times', () => {
+    const rounds = [round, { ...round, 'local.lockmesh-3.pairP50Ms': 5 }];
+    expect(judgeRounds('', serviceFigures, rounds).table).toMatch(/2\.000 +1\.500 to 2\.500/);
+    const table = pacedTable('local', ['lockmesh-3', 'redlock-3'], rounds);
+    expect(table).toMatch(/lockmesh-3 +4\.00 +3\.00 to 5\.00/);
+    expect(table).not.toContain('redlock-3');
+  });
+});
+
+test.each([
+  { holdMs: 1, relayedMs: 3, corrected: 0.75 },
+  { holdMs: 0.5, relayedMs: 2, corrected: 0.75 },
+  { holdMs: 1, relayedMs: 9, corrected: 0 },
+  { holdMs: 1, relayedMs: 1, corrected: 1 },
+])('the relay holds data for the rest of 1 ms: %j', ({ holdMs, relayedMs, corrected }) => {
+  expect(correctedHoldMs(holdMs, { directMs: 0.5, relayedMs })).toBe(corrected);
+});
+
+describe('paced pairs', () => {
+  const allDue = { fromMs: 0, everyMs: 0, count: 3, prefix: 'k' };
+  const clientOf = (acquire: LockClient['acquire']): LockClient => ({
+    acquire,
+    close: async () => {},
+  });
+
+  test('begin while earlier ones wait, each with a name of its own', async () => {
+    const keys: string[] = [];
+    const grants: (() => void)[] = [];
+    const client = clientOf(
+      (key) =>
+        new Promise((resolve) => {
+          keys.push(key);
+          grants.push(() => resolve({ release: async () => {} }));
+          if (keys.length === allDue.count) for (const grant of grants) grant();
+        }),
+    );
+    await runPaced(client, allDue);
+    expect(keys).toEqual(['k:0', 'k:1', 'k:2']);
+  });
+
+  test('have no figures if one fails', async () => {
+    const client = clientOf(() => Promise.reject(new Error('No quorum')));
+    await expect(runPaced(client, allDue)).rejects.toThrow('No quorum');
+  });
+});

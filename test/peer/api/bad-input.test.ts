@@ -1,0 +1,391 @@
+/**
+ * The invalid arguments of every call. Each is refused with a TypeError that says what the call got
+ * and what it wants, and no claim is made.
+ */
+
+import { expect, test } from 'vitest';
+import type { Lock } from '../../../src/peer/api/lock.ts';
+import type { MeshPeer } from '../../../src/peer/mesh-peer.ts';
+import { onePeer, openPeer, World } from '../../support/world.ts';
+
+/** A call with arguments that no type allows. */
+type Call = (peer: MeshPeer, ...args: unknown[]) => unknown;
+
+/** What a call is given, and what it says. */
+type Row = readonly [args: readonly unknown[], why: string];
+
+const noop = (): void => {};
+
+/** Too long for a name. */
+const long: string = 'é'.repeat(513);
+
+/** What is no name of one lock, wherever one is wanted: what is said of it. */
+const badNames: readonly Row[] = [
+  [[undefined], 'must be a string, received undefined'],
+  [[null], 'must be a string, received null'],
+  [[42], 'must be a string, received 42'],
+  [[['x', 'y']], 'must be a string, received an array of 2'],
+  [[{ name: 'x' }], 'must be a string, received an object'],
+  [[''], 'bytes of UTF-8, received 0'],
+  [[long], 'bytes of UTF-8, received 1026'],
+  [['\ud800'], 'must have no lone surrogate'],
+  [['\uFEFFx'], 'must not begin with a byte order mark'],
+];
+
+function withMore(rows: readonly Row[], ...more: unknown[]): readonly Row[] {
+  return rows.map(([args, why]) => [[...args, ...more], why]);
+}
+
+function callOf(name: keyof MeshPeer): Call {
+  return (peer, ...args) => Reflect.apply(peer[name] as () => unknown, peer, args);
+}
+
+/** What a call rejects. */
+function testRejected(name: string, call: Call, rows: readonly Row[]): void {
+  test.each(rows)(`${name} rejects %o: %s`, async (args, why) => {
+    const { peer } = await onePeer();
+    const asked = Promise.resolve(call(peer, ...args));
+    asked.catch(noop);
+    // Nothing was asked of the core, and nothing is closed.
+    expect(peer.status()).toMatchObject(untouched);
+    await expect(asked).rejects.toThrow(TypeError);
+    await expect(asked).rejects.toThrow(why);
+    await expect(asked).rejects.toThrow(wording);
+    expect(peer.status()).toMatchObject(untouched);
+  });
+}
+
+/** What a call throws for. */
+function testThrown(name: string, call: Call, rows: readonly Row[]): void {
+  test.each(rows)(`${name} throws for %o: %s`, async (args, why) => {
+    const { peer } = await onePeer();
+    const make = (): unknown => call(peer, ...args);
+    expect(make).toThrow(TypeError);
+    expect(make).toThrow(why);
+    expect(make).toThrow(wording);
+    expect(peer.status()).toMatchObject(untouched);
+  });
+}
+
+const untouched = Object.freeze({ pending: 0, held: 0, state: 'ready' });
+const wording = /^Cannot [a-z]+( [a-z]+)*: /;
+
+const fire = { per: 'fire' } as const;
+const always = { per: 'always' } as const;
+
+const runOf: Call = (peer, ...args) => {
+  const election = peer.elect('x');
+  return Reflect.apply(election.run, election, args);
+};
+
+const onOf: Call = (peer, ...args) => {
+  const election = peer.elect('x');
+  return Reflect.apply(election.on, election, args);
+};
+
+const badQueries: readonly Row[] = [
+  [[{ scope: 'world' }], `scope must be 'local' or 'mesh', received "world"`],
+  ...badNames.slice(1).map(([[name], why]): Row => [[{ name }], why]),
+  [[{ name: '' }], 'Cannot query: a name must have 1 to 1024 bytes of UTF-8, received 0'],
+  [[5], 'Cannot query: options must be an object, received 5'],
+  [[{ scope: null }], `Cannot query: scope must be 'local' or 'mesh', received null`],
+  [[{ scop: 'mesh' }], 'options may have name, scope, received "scop": perhaps scope was meant'],
+];
+
+testRejected('query', callOf('query'), badQueries);
+testRejected('locks.query', (peer, options) => peer.locks.query(options as object), badQueries);
+
+testRejected('election.run', runOf, [
+  [[], 'Cannot run: the work must be a function, received undefined'],
+  [[noop, 5], 'Cannot run: options must be an object, received 5'],
+  [[noop, { signals: [] }], 'may have signal, received "signals": perhaps signal was meant'],
+  [[noop, { signal: {} }], 'Cannot run: signal must be an AbortSignal, received an object'],
+]);
+
+testRejected('a fire', (peer, at) => peer.singleton('x', noop, fire)(at as number), [
+  [[null], 'Cannot run: the fire must be a date, a time in milliseconds, a text, or an object'],
+  [[Number.NaN], 'with a date, received NaN'],
+  [[new Date(Number.NaN)], 'the fire must be a valid date, received Invalid Date'],
+  [[{}], 'with a date, received an object'],
+  [[{ date: 5n }], 'with a date, received an object'],
+  [['\ud800'], 'Cannot run: name and fire must have no lone surrogate, received "x@'],
+  [['y'.repeat(1_023)], 'name and fire must have 1 to 1024 bytes of UTF-8, received 1025'],
+]);
+
+testRejected(
+  'shouldRun',
+  (peer, ...args) => Reflect.apply(peer.runCoordinator().shouldRun, undefined, args),
+  [
+    ...withMore(badNames, 5_000),
+    [[undefined, 5_000], 'Cannot run: key must be a string, received undefined'],
+    [['y'.repeat(1_020), 5_000], 'key must have 1 to 1019 bytes of UTF-8, received 1020'],
+    [['job'], 'Cannot run: ttlMs must be 0 or more ms, received undefined'],
+    [['job', Number.NaN], 'Cannot run: ttlMs must be 0 or more ms, received NaN'],
+    [['job', '5'], 'Cannot run: ttlMs must be 0 or more ms, received "5"'],
+    [['job', -1], 'Cannot run: ttlMs must be 0 or more ms, received -1'],
+  ],
+);
+
+testRejected('ready', callOf('ready'), [
+  [[5], 'Cannot wait until ready: options must be an object, received 5'],
+  [[{ timeout: 5 }], 'Cannot wait until ready: options may have signal, received "timeout"'],
+  [[{ signal: {} }], 'Cannot wait until ready: signal must be an AbortSignal, received an object'],
+]);
+
+testRejected('close', callOf('close'), [
+  [[5], 'Cannot close: options must be an object, received 5'],
+  [[{ drian: 5 }], 'options may have drain, received "drian": perhaps drain was meant'],
+  [[{ drain: Number.NaN }], 'Cannot close: drain must be 0 or more ms, received NaN'],
+  [[{ drain: -1 }], 'Cannot close: drain must be 0 or more ms, received -1'],
+  [[{ drain: '5' }], 'Cannot close: drain must be 0 or more ms, received "5"'],
+]);
+
+testThrown('semaphore', callOf('semaphore'), [
+  ...withMore(badNames, 3),
+  [[long, 3], 'Cannot make a semaphore: its name must have 1 to 1021 bytes of UTF-8, rec'],
+  ...[undefined, null, Number.NaN, Number.POSITIVE_INFINITY, -1, 0, 1.5, 1_025].map(
+    (permits): Row => {
+      const why = `permits must be a whole number from 1 to 1024, received ${permits}`;
+      return [['x', permits], `Cannot make a semaphore: ${why}`];
+    },
+  ),
+  [['x', '3'], 'permits must be a whole number from 1 to 1024, received "3"'],
+  [['x'.repeat(1_020), 1_024], 'its name must have 1 to 1019 bytes of UTF-8, received 1020'],
+]);
+
+testThrown('elect', callOf('elect'), [
+  ...badNames.map(([args, why]): Row => [args, why]),
+  [[''], 'Cannot elect: a name must have 1 to 1024 bytes'],
+  [['x', null], 'Cannot elect: options must be an object, received null'],
+  [['x', { valu: 'y' }], 'options may have value, received "valu": perhaps value was meant'],
+  [['x', { value: 5 }], 'Cannot elect: value must be a string, received 5'],
+  [['x', { value: null }], 'Cannot elect: value must be a string, received null'],
+  [['x', { value: '\uFEFFx' }], 'Cannot elect: value must not begin with a byte order mark'],
+  [['x', { value: long }], 'value must have at most 1024 bytes of UTF-8, received 1026'],
+  [['x', { value: '\ud800' }], 'Cannot elect: value must have no lone surrogate'],
+]);
+
+testThrown('election.on', onOf, [
+  [['changes', noop], `Cannot listen: the event must be 'change', received "changes"`],
+  [['change', 5], 'Cannot listen for change: the listener must be a function, received 5'],
+]);
+
+testThrown('election.once', (peer, listener) => peer.elect('x').once('change', listener as never), [
+  [[5], 'Cannot listen for change: the listener must be a function, received 5'],
+]);
+
+testThrown('singleton', callOf('singleton'), [
+  ...withMore(badNames, noop, fire),
+  ...withMore(badNames, noop, always),
+  [['', noop, fire], 'Cannot make a singleton: a name must have 1 to 992 bytes of UTF-8'],
+  [['x'.repeat(993), noop, fire], '1 to 992 bytes of UTF-8, received 993'],
+  [['', noop, always], 'Cannot make a singleton: a name must have 1 to 1024 bytes of UTF-8'],
+  [['x', 5, always], 'the work must be a function, received 5'],
+  [['x', 5, fire], 'the work must be a function, received 5'],
+  [['x', noop], `per must be 'fire' or 'always', received undefined`],
+  [['x', noop, { per: 'Fire' }], `per must be 'fire' or 'always', received "Fire"`],
+  [['x', noop, { ...fire, remembr: 5 }], '"remembr": perhaps remember was meant'],
+  [['x', noop, { ...fire, remember: -1 }], 'remember must be 0 or more milliseconds, received'],
+  [['x', noop, { ...fire, remember: Number.NaN }], 'remember must be 0 or more milliseconds'],
+  [['x', noop, { ...fire, remember: null }], 'milliseconds, received null'],
+  [['x', noop, { ...always, remember: 5 }], 'allows no other option, received "remember"'],
+]);
+
+testThrown('on', callOf('on'), [
+  [['closed', noop], `must be 'close', 'configuration', 'lost', 'ready', 'unready', 'voter' or 'w`],
+  [['lost', 5], 'Cannot listen for lost: the listener must be a function, received 5'],
+]);
+
+test('a name as long as it may be has room for what is made of it', async () => {
+  const { peer } = await onePeer();
+  const job = peer.singleton('x'.repeat(992), ({ name }) => name.length, fire);
+  expect(await job(-Number.MAX_VALUE)).toBe(1_017);
+  expect(await peer.semaphore('x'.repeat(1_021), 32).acquire()).toMatchObject({ slot: 0 });
+  expect(await peer.runCoordinator().shouldRun('x'.repeat(1_019), 0)).toBe(true);
+});
+
+/** What is no name of one lock, though a request for several, or with a mode, may have it. */
+const badRequests: readonly Row[] = [
+  ...badNames.filter(([[name]]) => !(Array.isArray(name) || typeof name === 'object')),
+  [[null], 'a name must be a string, received null'],
+  [[{}], 'a name must be a string, received undefined'],
+  [[{ name: 5 }], 'a name must be a string, received 5'],
+  [[[]], 'a claim must have 1 to 256 names, received 0'],
+  [
+    [Array.from({ length: 257 }, (_, at) => `n${at}`)],
+    'a claim must have 1 to 256 names, received 257. Use fewer names that each protect more, ' +
+      'or sort the names and acquire up to 256 in each call, and pass the earlier locks as holding',
+  ],
+  [[['x', ['y']]], 'a name must be a string, received an array of 1'],
+  // biome-ignore lint/suspicious/noSparseArray: that it has a hole is what it is for
+  [[['x', , 'y']], 'a name must be a string, received undefined'],
+  [[['x', { name: 'x', mode: 'shared' }]], '"x" must be exclusive or shared, received both'],
+  [[{ name: 'x', mode: 'Shared' }], `mode must be 'exclusive' or 'shared', received "Shared"`],
+  [[['x', { name: 'y', mode: null }]], `mode must be 'exclusive' or 'shared', received null`],
+  [[{ nam: 'x' }], 'a request may have mode, name, received "nam": perhaps name was meant'],
+  [[{ name: 'x', modes: 'shared' }], 'received "modes": perhaps mode was meant'],
+  [[{ name: 'x', steal: true }], 'received "steal", which belongs in the options'],
+  [[['y', { name: 'x', timeout: 0 }]], 'received "timeout", which belongs in the options'],
+  [[{ name: 'x', colour: 'red' }], 'a request may have mode, name, received "colour"'],
+];
+
+/** For whatever takes a lock, and says how long it may be had. */
+const badTryOptions: readonly Row[] = [
+  [['x', 5], 'options must be an object, received 5'],
+  [['x', null], 'options must be an object, received null'],
+  [['x', ['shared']], 'options must be an object, received an array of 1'],
+  [['x', { maxhold: 5 }], 'received "maxhold": perhaps maxHold was meant'],
+  [['x', { mode: 'write' }], `mode must be 'exclusive' or 'shared', received "write"`],
+  [['x', { mode: null }], `mode must be 'exclusive' or 'shared', received null`],
+  [['x', { linger: -1 }], 'linger must be 0 or more milliseconds, received -1'],
+  [['x', { linger: Number.NaN }], 'linger must be 0 or more milliseconds, received NaN'],
+  [['x', { linger: '5' }], 'Cannot acquire: linger must be 0 or more milliseconds, received "5"'],
+  [['x', { maxHold: 0 }], 'maxHold must be a positive number of ms, received 0'],
+  [['x', { maxHold: '9' }], 'maxHold must be a positive number of ms, received "9"'],
+  [['x', { signal: {} }], 'signal must be an AbortSignal, received an object'],
+  [['x', { signal: null }], 'signal must be an AbortSignal, received null'],
+];
+
+const badTimeouts: readonly Row[] = [-1, Number.NaN, '5', null, 5n].map((timeout) => [
+  ['x', { timeout }],
+  `timeout must be 0 or more milliseconds, received ${
+    typeof timeout === 'string' ? `"${timeout}"` : timeout
+  }`,
+]);
+
+const badHoldings: readonly Row[] = [
+  [['x', { holding: 'y' }], 'holding must be an array of locks, received "y"'],
+  [['x', { holding: ['y'] }], 'holding must be locks of this peer, received "y"'],
+  [['x', { holding: [{ held: true }] }], 'holding must be locks of this peer, received an object'],
+];
+
+const badSteals: readonly Row[] = [
+  [['x', { steal: 1 }], 'steal must be true or false, received 1'],
+  [['x', { steal: null }], 'steal must be true or false, received null'],
+  [['x', { steal: true }], 'steal needs a mesh with allowSteal: true on all its peers'],
+];
+
+const badAlternatives: readonly Row[] = [
+  [['x'], 'the names to choose from must be an array, received "x"'],
+  [[{ name: 'x' }], 'the names to choose from must be an array, received an object'],
+  [[new Set(['x'])], 'the names to choose from must be an array, received an object'],
+  [[[]], 'there must be 1 to 32 names to choose from, received 0'],
+  [[Array.from({ length: 33 }, (_, at) => `n${at}`)], 'there must be 1 to 32 names to choose from'],
+  [[['x', 5]], 'a name must be a string, received 5'],
+  [[['x', { name: 'y', maxHold: 5 }]], 'received "maxHold", which belongs in the options'],
+  [[['x'], { steal: true }], 'received "steal"'],
+];
+
+/** Those of a lock, for what takes an array of names. */
+function ofAny(rows: readonly Row[]): readonly Row[] {
+  return rows.map(([[name, options], why]) => [[[name], options], why]);
+}
+
+/** Those of a lock, for what has a name. */
+function ofPermit(rows: readonly Row[]): readonly Row[] {
+  const isMode = ([[, options]]: Row): boolean => Object.hasOwn(Object(options), 'mode');
+  return rows.filter((row) => !isMode(row)).map(([[, options], why]) => [[options], why]);
+}
+
+const noMode: Row = [
+  [{ mode: 'shared' }],
+  'a permit is always exclusive, so remove mode, received "shared"',
+];
+
+testRejected('acquire', callOf('acquire'), [
+  ...[badRequests, badTryOptions, badTimeouts, badHoldings, badSteals].flat(),
+  [['x', { timout: 5 }], 'received "timout": perhaps timeout was meant'],
+  [['x', { ifAvailable: true }], 'received "ifAvailable"'],
+]);
+
+testRejected('tryAcquire', callOf('tryAcquire'), [
+  ...badRequests,
+  ...badTryOptions,
+  [['x', { timeout: 0 }], 'options may have linger, maxHold, mode, signal, received "timeout"'],
+  [['x', { steal: true }], 'received "steal"'],
+  [['x', { holding: [] }], 'received "holding"'],
+]);
+
+testRejected(
+  'acquireAny',
+  callOf('acquireAny'),
+  [badAlternatives, ofAny(badTryOptions), ofAny(badTimeouts)].flat(),
+);
+
+testRejected('tryAcquireAny', callOf('tryAcquireAny'), [
+  ...badAlternatives,
+  ...ofAny(badTryOptions),
+  [[['x'], { timeout: 5 }], 'received "timeout"'],
+]);
+
+testRejected(
+  'semaphore.acquire',
+  (peer, options) => peer.semaphore('x', 3).acquire(options as object),
+  [
+    noMode,
+    ...ofPermit([...badTryOptions, ...badTimeouts]),
+    [[{ steal: true }], 'received "steal"'],
+    [[{ permits: 2 }], 'received "permits"'],
+  ],
+);
+
+testRejected(
+  'semaphore.request',
+  (peer, ...args) => {
+    const semaphore = peer.semaphore('x', 3);
+    return Reflect.apply(semaphore.request, semaphore, args);
+  },
+  [
+    ...withMore([noMode, ...ofPermit([...badTryOptions, ...badTimeouts])], noop),
+    [[], 'the last argument must be a function, received undefined'],
+    [[{}, 'y'], 'the last argument must be a function, received "y"'],
+    [[{ ifAvailable: true }, noop], 'received "ifAvailable"'],
+  ],
+);
+
+testRejected(
+  'semaphore.tryAcquire',
+  (peer, options) => peer.semaphore('x', 3).tryAcquire(options as object),
+  [noMode, ...ofPermit(badTryOptions), [[{ timeout: 5 }], '"timeout"']],
+);
+
+testRejected(
+  'locks.request',
+  (peer, ...args) => Reflect.apply(peer.locks.request, peer.locks, args),
+  [
+    ...withMore(badNames, noop),
+    [['x'], 'the last argument must be a function, received undefined'],
+    [['x', {}, 'y'], 'the last argument must be a function, received "y"'],
+    [['x', 5, noop], 'options must be an object, received 5'],
+    [['x', { mode: 'write' }, noop], `mode must be 'exclusive' or 'shared', received "write"`],
+    [['x', { mode: null }, noop], `mode must be 'exclusive' or 'shared', received null`],
+    [['x', { signal: null }, noop], 'signal must be an AbortSignal, received null'],
+    [['x', { timeout: -1 }, noop], 'timeout must be 0 or more milliseconds, received -1'],
+    [['x', { timeout: '5', ifAvailable: true }, noop], 'timeout must be 0 or more milliseconds'],
+    ...withMore(badHoldings, noop),
+    [['x', { linger: -1 }, noop], 'linger must be 0 or more milliseconds, received -1'],
+    [['x', { maxHold: 0 }, noop], 'maxHold must be a positive number of ms, received 0'],
+  ],
+);
+
+test.each([
+  ['timeout: 0', 'x', { timeout: 0 }, 'steal must wait for the holder'],
+  ['a shared mode', 'x', { mode: 'shared' }, 'steal takes exclusive locks, received the mode'],
+  ['one that is shared', ['y', { name: 'x', mode: 'shared' }], {}, 'steal takes exclusive locks'],
+])('acquire() that steals is refused with %s', async (_, request, options, why) => {
+  const peer = await openPeer(new World(), { allowSteal: true });
+  const asked = callOf('acquire')(peer, request, { ...options, steal: true });
+  await expect(asked).rejects.toThrow(TypeError);
+  await expect(asked).rejects.toThrow(`Cannot acquire: ${why}`);
+});
+
+test('acquire() with locks of another peer is refused, and not with locks that ended', async () => {
+  const [peer, other] = [await openPeer(new World()), await openPeer(new World())];
+  const holding: Lock[] = [await other.acquire('x')];
+  await expect(peer.acquire('y', { holding })).rejects.toThrow(
+    'holding must be locks of this peer, received a lock of another peer',
+  );
+  const ended = await peer.acquire('x');
+  await ended.release();
+  expect((await peer.acquire('x', { holding: [ended] })).held).toBe(true);
+});

@@ -1,0 +1,240 @@
+/**
+ * Several link managers on one simulated network, with one clock that moves when the test says so.
+ * Each peer is driven as the driver of a real one drives it: woken when it asks to be.
+ */
+
+import type { ConnectionsOptions } from '../../../src/peer/connections/connections.ts';
+import { Connections } from '../../../src/peer/connections/connections.ts';
+import { Port } from '../../../src/peer/connections/port.ts';
+import type { Refusal } from '../../../src/peer/connections/refusal-reports.ts';
+import type { LinkStatus } from '../../../src/peer/connections/remote.ts';
+import { CurrentMesh } from '../../../src/peer/options/current-mesh.ts';
+import { defaultLinkLimits } from '../../../src/peer/options/limits.ts';
+import type { MeshFingerprint } from '../../../src/peer/options/resolve-mesh.ts';
+import type { Runtime } from '../../../src/peer/runtime/runtime.ts';
+import { incarnation, type PeerId, peerId } from '../../../src/protocol/model/ids.ts';
+import { microtasks } from '../../../src/sim/world/drain.ts';
+import { Stream } from '../../../src/sim/world/random.ts';
+import { ManualNetwork, urlOf } from '../../support/manual-network.ts';
+
+export interface PeerOfWorld {
+  readonly id: PeerId;
+  readonly incarnation: number;
+  readonly links: Connections;
+  /** Closes the links and the port, as a peer does. */
+  close(): Promise<void>;
+  /** `links.drop`, for tests that look at `misordered`. */
+  drop(peer: PeerId, reason: string): void;
+  /** When each other peer was last heard. */
+  readonly heardAtMs: Map<PeerId, number>;
+  /** What came out of order: a second `up` of a linked peer, a `down` of one that is not. */
+  readonly misordered: string[];
+  /** What the events told, in order: `up b 1`, `down b`, `message b 1,2`, `refused secret`, … */
+  readonly events: string[];
+  readonly refusals: Refusal[];
+  readonly machine: string;
+  /** Its process is gone, and the machine with it: nothing is closed, nothing answers. */
+  isDead: boolean;
+}
+
+export interface JoinOptions
+  extends Partial<Omit<ConnectionsOptions, 'id' | 'incarnation' | 'mesh'>> {
+  readonly incarnation?: number;
+  readonly mesh?: Partial<MeshFingerprint>;
+  readonly addresses?: ReadonlyMap<PeerId, string>;
+  /** Where it runs. By default, the machine is named as the peer. */
+  readonly machine?: string;
+}
+
+export class LinksWorld {
+  readonly network: ManualNetwork;
+  readonly voters: readonly PeerId[];
+  readonly #peers: PeerOfWorld[] = [];
+  readonly #random: Stream;
+  nowMs: number = 1_000;
+
+  constructor(voters: readonly string[], seed = 1) {
+    this.voters = voters.map(peerId);
+    this.#random = new Stream(seed);
+    this.network = new ManualNetwork(seed);
+  }
+
+  /** Starts a peer, without letting anything happen yet. */
+  join(id: string, options: JoinOptions = {}): PeerOfWorld {
+    const { incarnation: started = 1, mesh, machine = id, ...more } = options;
+    const { addresses = new Map(this.voters.map((it) => [it, urlOf(it)])), ...rest } = more;
+    const events: string[] = [];
+    const misordered: string[] = [];
+    const heardAtMs = new Map<PeerId, number>();
+    const linked = new Set<PeerId>();
+    const refusals: Refusal[] = [];
+    const runtime = this.#runtime(machine);
+    const port = new Port(runtime.transport);
+    const links = new Connections(
+      {
+        id: peerId(id),
+        incarnation: incarnation(started),
+        mesh: new CurrentMesh({ id: peerId(id), mesh: { ...this.#mesh(), ...mesh }, addresses }),
+        port,
+        secrets: ['the secret'],
+        limits: defaultLinkLimits,
+        precedence: () => 'voting',
+        ...rest,
+      },
+      runtime,
+      {
+        onUp: (peer, of) => {
+          events.push(`up ${peer} ${of}`);
+          if (linked.has(peer)) misordered.push(`up ${peer}`);
+          linked.add(peer);
+        },
+        onDown: (peer) => {
+          events.push(`down ${peer}`);
+          if (!linked.delete(peer)) misordered.push(`down ${peer}`);
+        },
+        onMessage: (peer, bytes) => {
+          events.push(`message ${peer} ${bytes.join()}`);
+          if (!linked.has(peer)) misordered.push(`message ${peer}`);
+          heardAtMs.set(peer, this.nowMs);
+        },
+        onRefused: (refusal) => {
+          refusals.push(refusal);
+          events.push(`${refusal.byUs ? 'refused' : 'refused by'} ${refusal.peer} ${refusal.code}`);
+        },
+        onOptionsMismatch: ({ peer, leaseMs, precedence }) => {
+          events.push(`mismatch ${peer} ${leaseMs} ${precedence}`);
+        },
+        onDuplicate: () => events.push('duplicate'),
+        onStale: (newest) => events.push(`stale ${newest}`),
+        onDrained: () => events.push('drained'),
+        onScheduled: () => {},
+      },
+    );
+    const peer: PeerOfWorld = {
+      id: peerId(id),
+      incarnation: started,
+      links,
+      close: () => close(links, port),
+      drop: (other, reason) => {
+        linked.delete(other);
+        links.drop(other, reason);
+      },
+      events,
+      misordered,
+      heardAtMs,
+      refusals,
+      machine,
+      isDead: false,
+    };
+    this.#peers.push(peer);
+    if (this.voters.includes(peer.id)) void port.open().then(() => links.start());
+    else links.start();
+    return peer;
+  }
+
+  /** The machine of a peer is gone: those linked to it hear nothing, not even that. */
+  kill(peer: PeerOfWorld): void {
+    peer.isDead = true;
+    for (const other of this.#peers) {
+      if (other !== peer) this.network.silence(peer.machine, other.machine);
+    }
+  }
+
+  /** Its process is gone; its connections break at once. */
+  crash(peer: PeerOfWorld): void {
+    peer.isDead = true;
+    this.network.crash(peer.machine);
+  }
+
+  /** Lets everything happen that needs no time. */
+  async settle(): Promise<void> {
+    // Listening is asynchronous; the peers' own timers are not involved.
+    await microtasks();
+    await this.network.deliver();
+  }
+
+  /** Lets time pass, waking each peer when it has asked for it. */
+  async advance(ms: number): Promise<void> {
+    const until = this.nowMs + ms;
+    await this.settle();
+    for (;;) {
+      const due = this.#nextWakeMs();
+      if (due > until) break;
+      this.nowMs = Math.max(this.nowMs, due);
+      for (const peer of this.#peers) if (!peer.isDead) peer.links.wake();
+      await this.settle();
+    }
+    this.nowMs = until;
+  }
+
+  /** Lets time pass while these peers send each other heartbeats. */
+  async talk(peers: readonly PeerOfWorld[], ms: number): Promise<void> {
+    const intervalMs = this.#mesh().leaseMs / 5;
+    for (let passed = 0; passed < ms; passed += intervalMs) {
+      for (const { links } of peers) {
+        for (const { peer } of links.status()) links.send(peer, new Uint8Array([0]));
+      }
+      await this.advance(intervalMs);
+    }
+  }
+
+  #nextWakeMs(): number {
+    const wakes = this.#peers
+      .filter(({ isDead }) => !isDead)
+      .map(({ links }) => links.nextWakeMs() ?? Number.POSITIVE_INFINITY);
+    return Math.min(...wakes);
+  }
+
+  #mesh(): MeshFingerprint {
+    return {
+      name: 'lockmesh',
+      voters: this.voters,
+      quorum: Math.floor(this.voters.length / 2) + 1,
+      leaseMs: 10_000,
+      maxClockDrift: 0.01,
+      allowSteal: false,
+      members: false,
+      replicas: this.voters.length,
+    };
+  }
+
+  #runtime(machine: string): Runtime {
+    const transport = this.network.join(machine);
+    return {
+      // The path of an address only makes it differ from others: all lead to one machine.
+      transport: { ...transport, dial: (address) => transport.dial(new URL(address).origin) },
+      storage: null,
+      watcher: null,
+      collector: null,
+      lonePeers: null,
+      monotonic: () => this.nowMs,
+      wall: () => this.nowMs,
+      random: () => this.#random.below(1_000_000) / 1_000_000,
+      randomBytes: (size) => this.#random.bytes(size),
+      setTimer: () => {
+        throw new Error('Links hold no timer');
+      },
+      endOfTurn: () => {
+        throw new Error('Links wait for no turn');
+      },
+    };
+  }
+}
+
+async function close(links: Connections, port: Port): Promise<void> {
+  links.close();
+  await port.close();
+  await port.drain({ setTimer: () => ({ cancel() {} }) });
+}
+
+/** The ids that a peer is linked to. */
+export function linkedTo(peer: PeerOfWorld): readonly string[] {
+  return peer.links
+    .status()
+    .filter(({ state }) => state === 'up')
+    .map(({ peer: id }) => id);
+}
+
+export function statusOf(peer: PeerOfWorld, id: string): LinkStatus | undefined {
+  return peer.links.status().find(({ peer: other }) => other === id);
+}

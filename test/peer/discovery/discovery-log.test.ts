@@ -1,0 +1,34 @@
+/** When the voters warn of their zones, and of a silent pod (rule 13.20). */
+
+import { expect, test, vi } from 'vitest';
+import { DiscoveryLog } from '../../../src/peer/discovery/discovery-log.ts';
+
+function open() {
+  const clock = { now: 1_000_000 };
+  const warn = vi.fn();
+  const runtime = { monotonic: () => clock.now, wall: () => clock.now };
+  const source = { kind: 'kubernetes', selector: 'app=billing', port: 7400 } as const;
+  return { clock, warn, log: new DiscoveryLog({ runtime, warner: { warn } } as never, source) };
+}
+
+test('voters in one availability zone warn once, and not during a rollout', () => {
+  const { clock, log, warn } = open();
+  const counts = [true, true, false, true, true, true, true].map((isOneZone) => {
+    log.onZones(isOneZone, true);
+    clock.now += 200_000;
+    return warn.mock.calls.length;
+  });
+  expect(counts).toEqual([0, 0, 0, 0, 0, 1, 1]);
+});
+
+test.each([
+  ['that is silent for a minute', {}, 940_000, 1],
+  ['that is silent for a moment as it ends', { deletedAt: 999_000 }, 995_000, 0],
+  ['that should have ended long ago', { deletedAt: 900_000 }, 995_000, 1],
+  ['whose container has just started', { startedAt: 997_000 }, 900_000, 0],
+])('the warnings for a pod %s', (_what, fields, since, count) => {
+  const { log, warn } = open();
+  const pod = { name: 'a', addresses: ['a:7400'], container: 'running', ...fields } as const;
+  log.onSilentPod(pod, { kind: 'silent', detail: 'no answer', cause: 'timeout', since });
+  expect(warn).toHaveBeenCalledTimes(count);
+});

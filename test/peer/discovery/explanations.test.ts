@@ -1,0 +1,68 @@
+/** Each wait names its address, its likely cause and the way out, and gives no harmful advice. */
+
+import { expect, test } from 'vitest';
+import { describeWait, type Setting } from '../../../src/peer/discovery/explanations.ts';
+import type { Wait } from '../../../src/protocol/discovery/report.ts';
+import { foundingMs, Service } from './mesh-world.ts';
+
+const setting: Setting = {
+  source: { kind: 'name', name: 'peers', port: 1 },
+  ...{ list: ['b:1'], addresses: ['a:1'], unanswered: [], hasQuorum: false },
+};
+const silent = { code: 'silent-address', address: 'b:1', forMs: 5_000, detail: 'why' } as const;
+const refusing = { code: 'refusing-addresses', refusing: 4, listed: 5 } as const;
+const unlisted = { code: 'not-listed' } as const;
+
+test.each([
+  ['timeout', /firewall.*Only if its machine is off/, /delete|sidecar/],
+  ['no-route', /firewall/, /delete|sidecar/],
+  ['closed', /sidecar/, /is off/],
+  ['other-service', /proxy/, /is off/],
+  ['secret', /secret.*Either side/, /silent|remove|restart/i],
+  ['mesh', /mesh and discover.*Either side/, /silent|remove|restart/i],
+  ['tls', /option tls/, /remove/],
+  ['version', /Upgrade/, /remove/],
+  [undefined, /Check the log/, /remove/],
+])('a silent address with the cause %s', (cause, advice, harm) => {
+  const text = describeWait({ ...silent, cause }, setting);
+  expect(text).toMatch(/b:1 .*\(why\)/);
+  expect(text).toMatch(advice);
+  expect(text).not.toMatch(harm);
+});
+
+test.each<[Wait, Partial<Setting>, RegExp]>([
+  [{ ...refusing, addresses: ['b:1', 'c:1', 'd:1'] }, {}, /d:1 and 1 more\..*job.*firewall/],
+  [refusing, {}, /refuse the connection\. If/],
+  [{ ...silent, address: 'a:1' }, {}, /a:1 \(this peer\) is silent/],
+  [unlisted, {}, /headless.*set advertise/],
+  [unlisted, { list: ['[fd00::1]:1'] }, /only IPv6.*listen\.host/],
+  [unlisted, { addresses: ['[fd00::1]:1'] }, /only IPv4.*listen\.host/],
+  [unlisted, { advertise: 'a:1' }, /\(a:1\)\. Set advertise/],
+  [{ ...unlisted, twin: { id: 'b', address: 'a:1' } }, {}, /\(b\) answers at a:1.*own address/],
+  [{ ...unlisted, obstacle: 'why' }, { addresses: [], hasQuorum: true }, /cannot vote: why/],
+  [{ code: 'discovery-delay', leftMs: 1 }, {}, /the list has b:1, but not this peer/],
+])('%j with %j', (wait, more, words) => {
+  expect(describeWait(wait, { ...setting, ...more })).toMatch(words);
+});
+
+test('the first warning names an address that has not answered yet', async () => {
+  const service = new Service();
+  service.listed.add('b');
+  service.world.network.silence('a', 'b');
+  await service.start('a');
+  await service.world.advance(foundingMs);
+  expect(service.warnings[0]?.message).toMatch('no peer answers at b:7400');
+});
+
+test('the log has a new cause of the same wait', async () => {
+  const service = new Service();
+  await service.form('a');
+  await service.start('b', { secret: 'another secret' });
+  await service.world.advance(foundingMs);
+  service.world.network.silence('b', 'a');
+  await service.world.advance(2 * foundingMs);
+  expect(service.warnings.filter(({ type }) => type === 'silent-address')).toMatchObject([
+    { message: expect.stringContaining('secret') },
+    { message: expect.stringContaining('firewall') },
+  ]);
+});

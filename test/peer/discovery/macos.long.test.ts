@@ -1,0 +1,59 @@
+/** A folder on an imitated macOS, with real processes (rules 13.13 and 13.16). No lease expires. */
+
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { type Holder, Machine, until } from '../../support/machine/machine.ts';
+
+const macOS = { system: 'macOS' } as const;
+
+async function heldFileOf(holder: Holder): Promise<string> {
+  return (await holder.ask('state')).file.replace(/sock$/, 'held');
+}
+
+describe.runIf(process.platform === 'linux')('on macOS', () => {
+  test.each(['voter', 'member'])('the kill of a %s frees its lock', async (role) => {
+    await using machine = new Machine();
+    const [voter, member] = [await machine.start(macOS), await machine.start(macOS)];
+    const [holder, waiter] = role === 'voter' ? [voter, member] : [member, voter];
+    const token = await holder.ask('hold', 'x');
+    const held = await heldFileOf(holder);
+    rmSync(held);
+    await until('the held file is back', async () => existsSync(held));
+    await holder.end('kill');
+    expect(await waiter.ask('hold', 'x')).toBeGreaterThan(token);
+  });
+
+  test.each(['with a full backlog', 'without its file'] as const)(
+    'a voter that is paused %s blocks a founding until its end, and leaves no file',
+    async (how) => {
+      await using machine = new Machine();
+      const [voter, member] = [await machine.start(macOS), await machine.start(macOS)];
+      const token = await voter.ask('hold', 'x');
+      const { file, foundedAt } = await voter.ask('state');
+      voter.tell('pause', how);
+      await until('the voter is silent', async () => {
+        const state = await member.ask('state');
+        expect(state.foundedAt ?? foundedAt).toBe(foundedAt);
+        return state.silent.includes(basename(file));
+      });
+      await voter.end('kill');
+      expect(await member.ask('hold', 'x')).toBeGreaterThan(token);
+      await until('its files are gone', async () => readdirSync(dirname(file)).length === 2);
+      await member.ask('close');
+      expect(readdirSync(dirname(file))).toEqual([]);
+    },
+  );
+
+  test('a peer whose disk ignores the lock has no held file, and shares the folder', async () => {
+    await using machine = new Machine();
+    const voter = await machine.start({ system: 'macOS without file locks' });
+    const { file } = await voter.ask('state');
+    expect(readdirSync(dirname(file))).toEqual([basename(file)]);
+    const member = await machine.start(macOS);
+    const token = await voter.ask('hold', 'x');
+    expect(await member.ask('isFree', 'x')).toBe(false);
+    await voter.end('kill');
+    expect(await member.ask('hold', 'x')).toBeGreaterThan(token);
+  });
+});

@@ -1,0 +1,109 @@
+/** Each bad input gives a warning with its cure, and founds no second mesh. */
+
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { expect, onTestFinished, test } from 'vitest';
+import { freePorts } from '../../support/free-ports.ts';
+import { answerLookUps } from '../sources/real-sources.ts';
+import {
+  eventually,
+  expectNoMesh,
+  expectOneMesh,
+  foundedAt,
+  lease,
+  listOf,
+  onPort,
+  start,
+} from './started-peers.ts';
+
+test.each<[string, () => unknown, string]>([
+  ['throws', () => Promise.reject(new Error('HTTP 403')), 'failed (HTTP 403). Check'],
+  ['hangs', () => new Promise(() => {}), 'did not answer within 5 s. Check'],
+  ['returns junk', () => ['billing:7400'], 'returned "billing:7400" at index 0. Return'],
+])('a peer whose function %s waits, and joins once it works', async (_what, broken, words) => {
+  const [first = 0, second = 0] = await freePorts(2);
+  const running = await start(onPort(first, listOf([first])));
+  const lock = await running.peer.acquire('x');
+  let list = broken;
+  const late = await start(onPort(second, () => list() as string[]));
+  await expectNoMesh(late, 'no-list', `Cannot form a mesh: the discover function ${words}`);
+  list = listOf([first, second]);
+  await expectOneMesh([running, late]);
+  expect(lock.held).toBe(true);
+});
+
+test('a peer whose name does not resolve starts, and waits', async () => {
+  answerLookUps(() => 'ENOTFOUND');
+  const [port = 0] = await freePorts(1);
+  const started = await start(onPort(port, `peers.test:${port}`));
+  await expectNoMesh(started, 'no-list', 'peers.test does not resolve (ENOTFOUND). Check the name');
+});
+
+test('a peer whose name later resolves to loopback does not found', async () => {
+  let answer: string | string[] = 'ENOTFOUND';
+  answerLookUps(() => answer);
+  const [port = 0] = await freePorts(1);
+  const started = await start(onPort(port, `peers.test:${port}`));
+  answer = ['127.0.0.1'];
+  await expectNoMesh(started, 'no-list', 'peers.test resolves to loopback');
+});
+
+test('a peer that the list omits does not found', async () => {
+  const started = await start(onPort(0, () => []));
+  await expectNoMesh(started, 'not-listed', 'Cannot form a mesh');
+});
+
+test('an instance with a wrong secret founds no mesh, and disturbs none', async () => {
+  const [first = 0, second = 0] = await freePorts(2);
+  const ports = [first];
+  const running = await start(onPort(first, listOf(ports)));
+  const lock = await running.peer.acquire('x');
+  ports.push(second);
+  const odd = await start({ ...onPort(second, listOf(ports)), secret: 'the wrong secret' });
+  await expectNoMesh(odd, 'silent-address', 'secret');
+  expect(lock.held).toBe(true);
+  expect(JSON.stringify([odd.warnings, running.warnings])).not.toMatch(/(right|wrong) secret/);
+});
+
+test('a peer does not found beside a listed peer with fixed voters, until that ends', async () => {
+  const [first = 0, second = 0] = await freePorts(2);
+  const { listen, secret } = onPort(first, undefined);
+  const voters = { a: `ws://127.0.0.1:${first}` };
+  const fixed = await start({ id: 'a', voters, members: true, lease, listen, secret });
+  const ports = [first, second];
+  const started = await start(onPort(second, listOf(ports)));
+  await expectNoMesh(started, 'silent-address', 'a runs without the option discover');
+  await fixed.peer.close();
+  ports.shift();
+  await expectOneMesh([started]);
+});
+
+test('a peer whose port is in use founds nothing, until it has the port', async () => {
+  const [port = 0] = await freePorts(1);
+  const other = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1');
+  onTestFinished(() => void other.close());
+  await once(other, 'listening');
+  const started = await start(onPort(port, listOf([port])));
+  await expectNoMesh(started, 'port-in-use', 'Cannot form a mesh: the port of this peer is in use');
+  other.close();
+  await expectOneMesh([started]);
+});
+
+test('a peer whose port another peer has takes locks, and later gets port and vote', async () => {
+  const [port = 0] = await freePorts(1);
+  const old = await start(onPort(port, listOf([port])));
+  await old.peer.ready();
+  const next = await start(onPort(port, listOf([port])));
+  await expectOneMesh([old, next]);
+  expect(next.peer.status().voters.map(({ id }) => id)).toEqual([old.peer.id]);
+  const { token } = await old.peer.acquire('x');
+  await old.peer.close();
+  expect((await next.peer.acquire('x')).token).toBeGreaterThan(token);
+  await eventually(() => expect(next.peer.url).toBe(`ws://127.0.0.1:${port}`));
+  expect(foundedAt(next)).not.toBeNull();
+});
+
+test('createPeer rejects another error of the listener', async () => {
+  const options = { ...onPort(0, () => []), tls: { cert: '-----BEGIN x', key: '-----BEGIN x' } };
+  await expect(start(options)).rejects.toMatchObject({ code: 'ERR_CONFIG', field: 'tls' });
+});

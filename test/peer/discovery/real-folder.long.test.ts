@@ -1,0 +1,15 @@
+/** The one line for one machine. */
+
+import { readdirSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { leaveSocket, temporaryFolder } from '../sources/real-sources.ts';
+import { expectOneMesh, start } from './started-peers.ts';
+
+test('peers in a folder share locks, and leave no file, not even that of a crash', async () => {
+  const discover = temporaryFolder();
+  await leaveSocket(discover, '0123456789.sock');
+  const all = [await start({ discover }), await start({ discover })];
+  await expectOneMesh(all);
+  for (const { peer } of all) await peer.close();
+  expect([readdirSync(discover), all.flatMap(({ warnings }) => warnings)]).toEqual([[], []]);
+});

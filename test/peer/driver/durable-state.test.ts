@@ -1,0 +1,91 @@
+/**
+ * The content of a state file: read as the first release wrote it, and refused if it is not whole
+ * or not this peer's.
+ */
+
+import { createHash } from 'node:crypto';
+import { describe, expect, test, vi } from 'vitest';
+import { decode, encode } from '../../../src/peer/codec/codec.ts';
+import { DurableState } from '../../../src/peer/driver/durable-state.ts';
+import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
+import { incarnation, stamp } from '../../../src/protocol/model/ids.ts';
+import { Disk } from '../../support/world.ts';
+
+const voters = { a: 'ws://10.0.0.1:7400', b: 'ws://10.0.0.2:7400', c: 'ws://10.0.0.3:7400' };
+const listen = { host: '127.0.0.1', port: 7400 };
+
+function load(disk: Disk, id = 'a', mesh = 'orders'): Promise<DurableState> {
+  return DurableState.load(disk, resolveOptions({ id, listen, mesh, secret: 'of a test', voters }));
+}
+
+/** The disk of peer a of the mesh orders, after its first start. */
+async function used(): Promise<Disk> {
+  const disk = new Disk();
+  const state = await load(disk);
+  await state.begin(incarnation(1_000_000_000_000_000));
+  await state.raise(stamp(7_000));
+  return disk;
+}
+
+describe('a state file', () => {
+  test('is read by the same peer', async () => {
+    const state = await load(await used());
+    expect(state).toMatchObject({ incarnation: 1_000_000_000_000_000, mark: 7_000 });
+  });
+
+  test('gets one save after another; the last asked for stays', async () => {
+    const disk = new Disk();
+    const state = await load(disk);
+    const save = disk.save.bind(disk);
+    vi.spyOn(disk, 'save').mockImplementationOnce(async (bytes) => {
+      await new Promise(setImmediate);
+      await save(bytes);
+    });
+    await Promise.all([state.begin(incarnation(5)), state.raise(stamp(1)), state.raise(stamp(2))]);
+    expect(await load(disk)).toMatchObject({ incarnation: 5, mark: 2 });
+  });
+
+  test('of the first release is read, and has an owner from then on', async () => {
+    const disk = new Disk();
+    disk.bytes = encode({ version: 1, incarnation: 5, mark: 7 });
+    const state = await load(disk);
+    expect(state).toMatchObject({ incarnation: 5, mark: 7 });
+    await state.begin(incarnation(6));
+    await expect(load(disk, 'b')).rejects.toThrow('peer a of mesh orders');
+  });
+
+  test('can be read by the first release', async () => {
+    const decoded = decode((await used()).bytes ?? new Uint8Array());
+    const content = { version: 1, incarnation: 1_000_000_000_000_000, mark: 7_000 };
+    expect(decoded).toMatchObject({ ok: true, value: content });
+  });
+
+  test('has the checksum that the second release verifies', async () => {
+    const text = '[1000000000000000,7000,"peer a of mesh orders"]';
+    const checksum = createHash('sha256').update(text).digest('base64');
+    expect(decode((await used()).bytes ?? new Uint8Array())).toMatchObject({ value: { checksum } });
+  });
+
+  test.each([
+    ['another peer', 'b', 'orders'],
+    ['a peer of another mesh', 'a', 'mail'],
+  ])('is refused by %s', async (_, id, mesh) => {
+    await expect(load(await used(), id, mesh)).rejects.toMatchObject({
+      code: 'ERR_CONFIG',
+      field: 'stateFile',
+      message:
+        `Cannot create peer: stateFile must be the state file of peer ${id} of mesh ${mesh}, ` +
+        'received that of peer a of mesh orders. Give each peer its own file. If you renamed the ' +
+        'peer or the mesh, delete the file',
+    });
+  });
+
+  test('is refused if any bit of it has changed', async () => {
+    const disk = await used();
+    const whole = disk.bytes ?? new Uint8Array();
+    for (let bit = 0; bit < whole.length * 8; bit++) {
+      disk.bytes = whole.map((byte, at) => (at === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte));
+      await expect(load(disk), `bit ${bit}`).rejects.toMatchObject({ field: 'stateFile' });
+    }
+  });
+});

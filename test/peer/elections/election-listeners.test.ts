@@ -1,0 +1,117 @@
+/** What the listeners of an election hear, also through `once` and `on` of node:events. */
+
+import { on, once } from 'node:events';
+import { describe, expect, test } from 'vitest';
+import type { Election } from '../../../src/peer/api/election.ts';
+import type { Lock } from '../../../src/peer/api/lock.ts';
+import { errorOf, untilAborted } from '../../support/waiting.ts';
+import { meshOf, meshOfThree, onePeer } from '../../support/world.ts';
+import { lead } from './elections.ts';
+
+/** The leaders that a new listener hears of. The list grows. */
+function heardOf(election: Election): (string | null)[] {
+  const heard: (string | null)[] = [];
+  election.on('change', (leader) => heard.push(leader?.peer ?? null));
+  return heard;
+}
+
+describe('a listener that is added right after elect()', () => {
+  test.each(['a', 'b', 'm'] as const)('hears of the existing leader once, on %s', async (id) => {
+    const mesh = await meshOf(['a', 'b', 'c', 'm']);
+    void lead(mesh.a.elect('chief'));
+    await mesh.world.settle();
+    for (const _ of ['first', 'second']) {
+      const election = mesh[id].elect('chief');
+      const next = once(election, 'change');
+      const heard = heardOf(election);
+      await Promise.resolve();
+      const heardAfterAwait = heardOf(election);
+      expect(await mesh.world.run(next)).toEqual([election.current]);
+      const heardLater = heardOf(election);
+      await mesh.world.advance(1_000);
+      expect([heard, heardAfterAwait, heardLater]).toEqual([['a'], ['a'], []]);
+    }
+  });
+
+  test('hears of its own peer before the work starts, also if run() came first', async () => {
+    const { world, peer } = await onePeer();
+    const election = peer.elect('chief');
+    const ran = election.run((): unknown => [...heard]);
+    const heard = heardOf(election);
+    expect(await world.run(ran)).toEqual([peer.id]);
+    expect(heard).toEqual([peer.id, null]);
+  });
+
+  test('hears the changes in order, also if another listener causes one', async () => {
+    const { world, peer } = await onePeer();
+    const first = peer.elect('chief');
+    const locks: Lock[] = [];
+    void first.run((signal, lock) => (locks.push(lock) === 1 ? untilAborted(signal) : undefined));
+    await world.settle();
+    const election = peer.elect('chief').once('change', () => void locks[0]?.release());
+    const heard = heardOf(election);
+    await world.settle();
+    expect(heard).toEqual([peer.id, null, peer.id, null]);
+  });
+
+  test('may close the election, and then the work does not start', async () => {
+    const { world, peer } = await onePeer();
+    const election = peer.elect('chief').on('change', () => void election.close());
+    const ran = errorOf(election.run(untilAborted));
+    expect(await world.run(ran)).toMatchObject({ name: 'AbortError' });
+  });
+
+  test('hears nothing after close()', async () => {
+    const { world, peer } = await onePeer();
+    void lead(peer.elect('chief'));
+    await world.settle();
+    const election = peer.elect('chief');
+    const heard = heardOf(election);
+    await world.run(election.close());
+    expect(heard).toEqual([]);
+  });
+});
+
+describe('node:events', () => {
+  test('once() ends with its signal, and leaves no listener', async () => {
+    const election = (await onePeer()).peer.elect('chief');
+    const controller = new AbortController();
+    const next = errorOf(once(election, 'change', { signal: controller.signal }));
+    controller.abort();
+    expect(await next).toMatchObject({ name: 'AbortError' });
+    expect(election.eventNames()).toEqual([]);
+  });
+
+  test('on() yields each change, and leaves no listener after the loop', async () => {
+    const { world, a, b } = await meshOfThree();
+    const election = b.elect('chief');
+    const heard: unknown[] = [];
+    const loop = async (): Promise<void> => {
+      for await (const [leader] of on(election, 'change')) {
+        heard.push(leader?.peer);
+        if (leader === null) break;
+      }
+    };
+    await world.run(Promise.all([loop(), a.elect('chief').run(() => {})]));
+    expect([heard, election.eventNames()]).toEqual([['a', undefined], []]);
+  });
+
+  test('on() ends with its signal', async () => {
+    const election = (await onePeer()).peer.elect('chief');
+    const controller = new AbortController();
+    const next = errorOf(on(election, 'change', { signal: controller.signal }).next());
+    controller.abort();
+    expect(await next).toMatchObject({ name: 'AbortError' });
+    expect(election.eventNames()).toEqual([]);
+  });
+});
+
+test.each(['on', 'once', 'addListener', 'prependListener', 'prependOnceListener'] as const)(
+  '%s accepts the event error, and refuses an unknown event',
+  async (method) => {
+    const election = (await onePeer()).peer.elect('chief');
+    const add = (event: string) => Reflect.apply(election[method], election, [event, () => {}]);
+    expect(add('error')).toBe(election);
+    expect(() => add('leader')).toThrow(`Cannot listen: the event must be 'change'`);
+  },
+);

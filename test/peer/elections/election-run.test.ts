@@ -1,0 +1,383 @@
+/** Elections as the leader sees them: its work, and the lock that the work gets. */
+
+import { describe, expect, test } from 'vitest';
+import { urlOf } from '../../support/manual-network.ts';
+import { errorOf, gate, untilAborted, warningsOf } from '../../support/waiting.ts';
+import { isSettled, onePeer } from '../../support/world.ts';
+import { lead, three } from './elections.ts';
+
+describe('run()', () => {
+  test('resolves with what the work returns, and leads no more', async () => {
+    const { world, elections } = await three();
+    const ran = elections[0].run((signal, lock) => [signal.aborted, lock.held, lock.name]);
+    expect(await world.run(ran)).toEqual([false, true, 'chief']);
+    await world.settle();
+    expect(elections.map(({ current }) => current)).toEqual([null, null, null]);
+    expect(elections[0].isLeader).toBe(false);
+  });
+
+  test('rejects with what the work throws, and leads no more', async () => {
+    const { world, elections, peers } = await three();
+    const failed = elections[0].run(() => {
+      throw new Error('no disk');
+    });
+    expect(await world.run(errorOf(failed))).toMatchObject({ message: 'no disk' });
+    expect(peers[0]?.status().held).toBe(0);
+  });
+
+  test('waits for the work that has lost, and campaigns again', async () => {
+    const { world, elections, peers } = await three();
+    const [a] = elections;
+    const { opened, open } = gate();
+    const log: string[] = [];
+    const ran = a.run(async (signal, { token }) => {
+      log.push(`begins, ${signal.aborted}`);
+      if (log.length > 1) return token;
+      await untilAborted(signal);
+      log.push(signal.reason.code);
+      await opened;
+      log.push('ends');
+      throw new Error('nobody hears of this');
+    });
+    await world.settle();
+    const before = a.current?.token ?? 0;
+    world.network.cut('a', 'b', 'c');
+    await world.advance(20_000);
+    expect(log).toEqual(['begins, false', 'ERR_LOCK_LOST']);
+    expect(a.isLeader).toBe(false);
+    world.network.mend('a', 'b', 'c');
+    await world.advance(5_000);
+    expect(log).toHaveLength(2);
+    open();
+    await world.advance(5_000);
+    expect(log).toEqual(['begins, false', 'ERR_LOCK_LOST', 'ends', 'begins, false']);
+    expect(await ran).toBeGreaterThan(before);
+    expect(peers[0]?.status().held).toBe(0);
+  });
+
+  test('goes on while no quorum votes', async () => {
+    const { world, elections } = await three();
+    world.network.cut('a', 'b', 'c');
+    await world.advance(1);
+    const ran = elections[0].run(() => 'led');
+    await world.advance(30_000);
+    expect(await isSettled(world, ran)).toBe(false);
+    world.network.mend('a', 'b', 'c');
+    expect(await world.run(ran, 5_000)).toBe('led');
+  });
+
+  test('ends with the reason of its signal, before and while it leads', async () => {
+    const { world, elections, peers } = await three();
+    const [a, b] = elections;
+    const stop = new AbortController();
+    const { opened, open } = gate();
+    void lead(a, opened);
+    await world.settle();
+    const reasons = [new Error('one'), new Error('two')];
+    const waits = errorOf(b.run(() => {}, { signal: stop.signal }));
+    await world.settle();
+    stop.abort(reasons[0]);
+    expect(await waits).toBe(reasons[0]);
+    expect(peers[1]?.status().pending).toBe(0);
+    await expect(b.run(() => {}, { signal: stop.signal })).rejects.toBe(reasons[0]);
+    void a.close();
+    open();
+    await world.settle();
+    const again = new AbortController();
+    const { opened: done, open: finish } = gate();
+    let seen: unknown;
+    const leads = errorOf(
+      b.run(
+        async (signal) => {
+          signal.addEventListener('abort', () => {
+            seen = signal.reason;
+          });
+          await done;
+        },
+        { signal: again.signal },
+      ),
+    );
+    await world.settle();
+    expect(b.isLeader).toBe(true);
+    again.abort(reasons[1]);
+    expect(seen).toBe(reasons[1]);
+    expect([await isSettled(world, leads), b.isLeader]).toEqual([false, true]);
+    finish();
+    expect(await leads).toBe(reasons[1]);
+    expect(b.isLeader).toBe(false);
+  });
+
+  test('is refused in a run, when closed, and where it would wait for itself', async () => {
+    const { world, elections, peers } = await three();
+    const [a, b] = elections;
+    void lead(a);
+    await world.settle();
+    const twice = a.run(() => {});
+    await expect(twice).rejects.toThrow(
+      'Cannot run: the election "chief" already has an active run() on this peer',
+    );
+    await expect(twice).rejects.toMatchObject({ name: 'InvalidStateError' });
+    await b.close();
+    await expect(b.run(() => {})).rejects.toThrow('Cannot run: the election "chief" is closed');
+    await world.run(a.close());
+    const other = peers[2]?.elect('chief');
+    const within = peers[2]?.locks.request('chief', () => other?.run(() => {}));
+    const why = await world.run(within?.catch((error: unknown) => error));
+    expect(why).toMatchObject({ code: 'ERR_REENTRANT' });
+  });
+});
+
+describe('resign()', () => {
+  test('lets those lead that wait, and campaigns again behind them', async () => {
+    const { world, elections } = await three();
+    const [a, b, c] = elections;
+    const { opened, open } = gate();
+    const over = lead(a, opened);
+    await world.settle();
+    void lead(b);
+    await world.settle();
+    await c.resign();
+    const resigned = a.resign();
+    expect(await isSettled(world, resigned)).toBe(false);
+    expect(c.current?.peer).toBe('a');
+    open();
+    await world.run(resigned);
+    expect(c.current?.peer).toBe('b');
+    await world.run(b.resign());
+    expect(c.current?.peer).toBe('a');
+    await world.run(a.close());
+    expect(await over).toMatchObject({ name: 'AbortError' });
+  });
+
+  test('within the work does not wait for it', async () => {
+    const { world, elections } = await three();
+    const [a, b] = elections;
+    let runs = 0;
+    const ran = a.run(async (signal) => {
+      runs += 1;
+      if (runs === 2) return 'the second time';
+      await a.resign();
+      expect(signal.reason).toMatchObject({ name: 'AbortError' });
+      return 'the first time';
+    });
+    void lead(b);
+    await world.settle();
+    expect(b.isLeader).toBe(true);
+    await b.close();
+    expect(await world.run(ran)).toBe('the second time');
+  });
+});
+
+describe('close()', () => {
+  test('ends a run, and looks no more', async () => {
+    const { world, elections, told } = await three();
+    const [a, b, c] = elections;
+    const over = lead(a);
+    await world.settle();
+    const closed = [a.close(), c.close(), c[Symbol.asyncDispose]()];
+    await world.run(Promise.all(closed));
+    expect(await over).toMatchObject({ name: 'AbortError' });
+    void lead(b);
+    await world.settle();
+    expect(elections.map(({ current }) => current?.peer)).toEqual([undefined, 'b', undefined]);
+    expect(told).toEqual([[urlOf('a')], [urlOf('a'), null, urlOf('b')], [urlOf('a')]]);
+  });
+
+  test('within the work does not wait for it', async () => {
+    const { world, elections } = await three();
+    const [a] = elections;
+    expect(await world.run(errorOf(a.run(() => a.close())))).toMatchObject({ name: 'AbortError' });
+  });
+
+  test('leaves nothing behind', async () => {
+    const { world, elections, peers } = await three();
+    for (const election of elections) void lead(election);
+    await world.settle();
+    const closed = elections.map((election) => election.close());
+    await world.run(Promise.all(closed));
+    for (const peer of peers) expect(peer.status()).toMatchObject({ held: 0, pending: 0 });
+  });
+});
+
+describe('release() of the lock of a leader', () => {
+  test('resigns: the signal of the work aborts, and all peers see the next leader', async () => {
+    const { world, elections } = await three();
+    const [a, b, c] = elections;
+    const { opened, open } = gate();
+    const log: unknown[] = [];
+    const ran = a.run(async (signal, lock) => {
+      if (log.length > 0) return 'the second time';
+      log.push(signal.aborted, a.isLeader);
+      await lock.release();
+      log.push(signal.aborted, signal.reason, a.isLeader);
+      await opened;
+      return 'the first time';
+    });
+    void lead(b);
+    await world.settle();
+    const resigned = { name: 'AbortError', message: 'Resigned from "chief"' };
+    expect(log).toEqual([false, true, true, expect.objectContaining(resigned), false]);
+    expect(elections.map(({ current }) => current?.peer)).toEqual(['b', 'b', 'b']);
+    void b.close();
+    await world.settle();
+    // Never two works of an election in one process.
+    expect([await isSettled(world, ran), c.current]).toEqual([false, null]);
+    open();
+    expect(await world.run(ran)).toBe('the second time');
+  });
+
+  test('after resign() hands over the leadership before the work has settled', async () => {
+    const { world, elections } = await three();
+    const [a, b] = elections;
+    const { opened, open } = gate();
+    void a.run(async (signal, lock) => {
+      signal.addEventListener('abort', () => void lock.release());
+      await opened;
+    });
+    await world.settle();
+    void lead(b);
+    await world.settle();
+    const resigned = a.resign();
+    await world.settle();
+    expect([a.isLeader, b.isLeader]).toEqual([false, true]);
+    open();
+    await resigned;
+    expect(b.isLeader).toBe(true);
+  });
+
+  test('is nothing new once the work has returned', async () => {
+    const { world, elections } = await three();
+    let seen: AbortSignal | undefined;
+    const ran = elections[0].run((signal, lock) => {
+      seen = signal;
+      return lock;
+    });
+    await (await world.run(ran)).release();
+    expect(seen?.aborted).toBe(false);
+  });
+
+  test('of a singleton that runs always has it run again after a pause', async () => {
+    const { world, peer } = await onePeer();
+    const warnings = warningsOf(peer);
+    const starts: number[] = [];
+    const running = peer.singleton(
+      'poller',
+      async (_signal, lock) => {
+        starts.push(world.now);
+        await lock.release();
+      },
+      { per: 'always' },
+    );
+    await world.advance(1_000);
+    expect(starts.length).toBeGreaterThan(1);
+    expect((starts[1] ?? 0) - (starts[0] ?? 0)).toBeGreaterThanOrEqual(50);
+    expect(starts.length).toBeLessThan(10);
+    expect(warnings).toEqual([]);
+    await running.stop();
+    expect(peer.status()).toMatchObject({ held: 0, pending: 0 });
+  });
+});
+
+describe('downgrade() of the lock of a leader', () => {
+  test('is refused, and it leads on', async () => {
+    const { world, elections, peers } = await three();
+    const [a] = elections;
+    const { opened, open } = gate();
+    let why: unknown;
+    const ran = a.run(async (signal, lock) => {
+      why = await errorOf(lock.downgrade());
+      await opened;
+      return [signal.aborted, lock.mode, lock.held];
+    });
+    await world.settle();
+    const message = 'Cannot downgrade "chief": the lock of a leader is always exclusive';
+    expect(why).toMatchObject({ name: 'InvalidStateError', message });
+    const reading = peers[1]?.acquire({ name: 'chief', mode: 'shared' });
+    expect(await isSettled(world, reading ?? Promise.resolve())).toBe(false);
+    open();
+    expect(await world.run(ran)).toEqual([false, 'exclusive', true]);
+    expect((await reading)?.held).toBe(true);
+  });
+
+  test('does nothing once it has resigned', async () => {
+    const { world, elections } = await three();
+    let runs = 0;
+    const ran = elections[0].run(async (_signal, lock) => {
+      runs += 1;
+      if (runs === 2) return 'again';
+      await lock.release();
+      await lock.downgrade();
+      return lock.mode;
+    });
+    expect(await world.run(ran)).toBe('again');
+  });
+});
+
+describe('work that outlasts a steal', () => {
+  /** A second election object of the peer has campaigned since before the steal. */
+  async function stolen(kind: 'election' | 'singleton' = 'election') {
+    const { world, peer } = await onePeer({ allowSteal: true });
+    const { opened, open } = gate();
+    const log: string[] = [];
+    const first =
+      kind === 'election'
+        ? peer.elect('chief')
+        : peer.singleton('chief', () => opened, { per: 'always' });
+    if ('run' in first) void first.run(() => opened);
+    await world.settle();
+    const second = peer.elect('chief');
+    const ran = second.run(() => log.push('second'));
+    await world.run(peer.locks.request('chief', { steal: true }, () => {}));
+    void first[Symbol.asyncDispose]();
+    await world.settle();
+    return { world, peer, open, log, second, ran };
+  }
+
+  test.each(['election', 'singleton'] as const)('of one %s delays all others', async (kind) => {
+    const { world, peer, open, log, ran } = await stolen(kind);
+    const third = peer.elect('chief').run(() => log.push('third'));
+    await world.advance(5_000);
+    expect(log).toEqual([]);
+    // Another peer can lead meanwhile.
+    expect(peer.status()).toMatchObject({ held: 0, pending: 0 });
+    expect(await world.run(peer.elect('other').run(() => 'done'))).toBe('done');
+    open();
+    await world.run(Promise.all([ran, third]));
+    expect(log).toEqual(['second', 'third']);
+  });
+
+  test('does not delay resign() and close() of another object', async () => {
+    const { world, second, ran } = await stolen();
+    await world.run(second.resign());
+    await world.run(second.close());
+    expect(await errorOf(ran)).toMatchObject({ name: 'AbortError' });
+  });
+
+  test('does not delay the end of another run when the peer closes', async () => {
+    const { world, peer, ran } = await stolen();
+    await world.run(peer.close());
+    expect(await world.run(ran)).toBeUndefined();
+  });
+
+  test('may await a run of its own', async () => {
+    const { world, peer } = await onePeer({ allowSteal: true });
+    let inner: string | undefined;
+    const ran = peer.elect('chief').run(async (signal) => {
+      if (inner === undefined) await untilAborted(signal);
+      inner ??= await peer.elect('chief').run(() => 'done');
+      return inner;
+    });
+    await world.settle();
+    await world.run(peer.locks.request('chief', { steal: true }, () => {}));
+    expect(await world.run(ran)).toBe('done');
+  });
+});
+
+test('work that has released its lock may wait for the next work on its peer', async () => {
+  const { world, peer } = await onePeer();
+  void peer.elect('chief').run(async (_, lock) => {
+    await lock.release();
+    await gate().opened;
+  });
+  expect(await world.run(peer.elect('chief').run(() => 'next'))).toBe('next');
+});

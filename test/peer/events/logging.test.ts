@@ -1,0 +1,113 @@
+/**
+ * The log: whom it speaks to, and what keeps it short.
+ */
+
+import { Writable } from 'node:stream';
+import { inspect } from 'node:util';
+import pino from 'pino';
+import { describe, expect, test, vi } from 'vitest';
+import { createLogger, transports } from 'winston';
+import type { PeerOptions } from '../../../src/peer/api/options.ts';
+import { Log } from '../../../src/peer/events/log.ts';
+import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
+import { RateLimit } from '../../../src/peer/runtime/rate-limit.ts';
+import { errorOf, warningsOf } from '../../support/waiting.ts';
+import { onePeer } from '../../support/world.ts';
+
+describe('Log', () => {
+  test('adds who speaks to what is said', () => {
+    const warn = vi.fn();
+    const logger = { debug() {}, info() {}, warn, error() {} };
+    new Log(logger, { peer: 'a' }).write('warn', 'Careful', { other: 'b' });
+    expect(warn.mock.calls).toEqual([[{ peer: 'a', other: 'b' }, 'Careful']]);
+  });
+
+  test('escapes hidden characters for any logger, and leaves the error as it is', () => {
+    const [raw, shown] = ['a\u202e\x9b\nb', 'a\\u202e\\x9b\\x0ab'];
+    const cause = new AggregateError([new DOMException(raw, 'AbortError')]);
+    const err = Object.assign(new TypeError(raw, { cause }), { names: [raw], self: {} });
+    err.self = err;
+    const lines: string[] = [];
+    const warn = (...line: unknown[]) => lines.push(inspect(line, { depth: null }));
+    const plain = { debug() {}, info() {}, warn, error() {} };
+    for (const logger of [pino({}, { write: (line) => lines.push(line) }), plain]) {
+      new Log(logger, {}).write('warn', raw, { from: [{ [raw]: raw }], err });
+    }
+    expect(JSON.parse(lines[0] ?? '')).toMatchObject({
+      msg: shown,
+      from: [{ [shown]: shown }],
+      err: { type: 'TypeError', names: [shown], stack: expect.stringContaining(`${shown}\n `) },
+    });
+    expect(lines.map((line) => /^[ -~\n]+$/.test(line))).toEqual([true, true]);
+    expect([err.message, err.names]).toEqual([raw, [raw]]);
+  });
+
+  test('passes on the same error if it has no hidden characters', () => {
+    const [error, err] = [vi.fn(), new Error('plain', { cause: new Error('too') })];
+    new Log({ debug() {}, info() {}, warn() {}, error }, {}).write('error', 'Failed', { err });
+    expect(error.mock.calls[0]?.[0].err).toBe(err);
+  });
+
+  test('goes on when the logger throws', () => {
+    const fail = (): never => {
+      throw new Error('full');
+    };
+    const log = new Log({ debug: fail, info: fail, warn: fail, error: fail }, {});
+    expect(() => log.write('error', 'Careful')).not.toThrow();
+  });
+
+  test('speaks to a logger of winston', () => {
+    const lines: string[] = [];
+    const stream = new Writable({ write: (line, _, done) => done(void lines.push(String(line))) });
+    const logger = createLogger({ transports: [new transports.Stream({ stream })] });
+    const options: PeerOptions = { logger };
+    const option = resolveOptions(options).logger;
+    new Log(option, { peer: 'a' }).write('warn', 'Careful', { other: 'b' });
+    expect(lines.map((line) => JSON.parse(line))).toEqual([
+      { level: 'warn', message: 'Careful', peer: 'a', other: 'b' },
+    ]);
+  });
+
+  test('of false says nothing', () => {
+    expect(() => new Log(false, {}).write('error', 'Careful')).not.toThrow();
+  });
+});
+
+test('errors and warnings escape a name in their message, but not in their fields', async () => {
+  const { world, peer } = await onePeer();
+  const [name, warnings] = ['a\u202e\x9b', warningsOf(peer)];
+  const message = expect.stringContaining('a\\u202e\\x9b');
+  await world.run(peer.acquire(name));
+  await world.run(peer.semaphore(name, 1).acquire());
+  const permit = () => errorOf(peer.semaphore(name, 1).acquire({ timeout: 10 }));
+  const calls = [
+    errorOf(peer.acquire(name, { timeout: 10 })),
+    errorOf(peer.locks.request(`-${name}`, () => {})),
+    ...Array.from({ length: 6 }, permit),
+  ];
+  const errors = await world.run(Promise.all(calls), 100);
+  expect(errors).toMatchObject(calls.map(() => ({ message })));
+  expect(errors[0]).toMatchObject({ names: [name] });
+  void errorOf(peer.locks.request(`b${name}`, () => peer.acquire(`b${name}`, { timeout: 9_000 })));
+  await world.advance(9_000);
+  expect(warnings).toMatchObject([{ message }]);
+});
+
+describe('RateLimit', () => {
+  test('lets one of a kind through in each interval, and counts the others', () => {
+    const limit = new RateLimit(1_000);
+    expect(limit.pass('x', 0)).toBe(0);
+    expect(limit.pass('x', 10)).toBeNull();
+    expect(limit.pass('y', 10)).toBe(0);
+    expect(limit.pass('x', 999)).toBeNull();
+    expect(limit.pass('x', 1_000)).toBe(2);
+    expect(limit.pass('x', 2_500)).toBe(0);
+  });
+
+  test('remembers no more than a thousand kinds', () => {
+    const limit = new RateLimit(1_000);
+    for (let kind = 0; kind <= 1_000; kind++) limit.pass(`${kind}`, 0);
+    expect(limit.pass('0', 1)).toBe(0);
+    expect(limit.pass('1000', 1)).toBeNull();
+  });
+});

@@ -1,0 +1,99 @@
+/** Options that are valid, but unsafe in most deployments, give a warning at the start. */
+
+import { EventEmitter, once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { expect, test, vi } from 'vitest';
+import type { PeerOptions } from '../../../src/peer/api/options.ts';
+import { createPeer } from '../../../src/peer/create-peer.ts';
+import { warnOfOptions } from '../../../src/peer/events/option-warnings.ts';
+import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
+import { optionsFromEnv } from '../../../src/tools/env/index.ts';
+
+const secret = '5be1f0c2a7d94e38b6015c9f7a2d8e43';
+const discover = 'billing:7400';
+const pem = '-----BEGIN ';
+
+/** The list grows with later warnings. */
+function typesFor(options: object): string[] {
+  const types: string[] = [];
+  warnOfOptions(options, resolveOptions(options), ({ type }) => types.push(type));
+  return types;
+}
+
+test.each<[PeerOptions, string[]]>([
+  [{}, []],
+  [{ discover: undefined }, ['no-voters']],
+  [{ discover: undefined, secret, listen: { port: 7400 } }, ['no-voters']],
+  [{ secret }, ['no-voters']],
+  [{ secret, listen: { port: 7400 } }, []],
+  [{ discover: undefined, secret, id: 'local', voters: { local: '' } }, []],
+  [optionsFromEnv({ secret }, { LOCKMESH_VOTERS: 'alone' }), []],
+  [{ id: 'c', members: true, voters: { local: 'ws://a', b: 'ws://b' } }, ['mesh-options']],
+  [{ voters: undefined }, []],
+  [{ voters: undefined, secret }, ['no-voters']],
+  [{ voters: undefined, secret, listen: { port: 7400 } }, ['no-voters']],
+  [{ discover, secret }, []],
+  [{ discover, secret: `${secret},${secret}` }, ['secret-format']],
+  [{ discover, secret: `${secret}\n` }, ['secret-format']],
+  [{ discover, secret: `${secret}\n${secret}` }, ['secret-format']],
+  [{ discover, secret: [secret, ` ${secret}`] }, ['secret-format']],
+  [{ discover, secret: 'sunshine\n' }, ['secret-format', 'weak-secret']],
+  [{ discover, secret: `a,${secret}` }, []],
+  [{ discover, secret: 'sunshine' }, ['weak-secret']],
+  [{ discover, secret: 'P4ssw0rd!' }, ['weak-secret']],
+  [{ discover, secret: [secret, 'billing-production-secret'] }, ['weak-secret']],
+  [{ discover, secret: 'sunshine', tls: { cert: pem, key: pem } }, ['weak-secret']],
+  [{ discover, secret: 'sunshine', tls: { ca: pem, cert: pem, key: pem } }, []],
+  [{ secret: 'sunshine', listen: { host: '127.0.0.1', port: 7400 } }, []],
+  [{ secret: 'sunshine', discover: '~/locks' }, []],
+])('%o warns of %j', (options, types) => {
+  expect(typesFor(options)).toEqual(types);
+});
+
+test.each([
+  ['::', ['weak-secret']],
+  ['127.0.0.1', []],
+])('a word as the secret of a server that later listens on %s warns of %j', (address, expected) => {
+  const server = Object.assign(new EventEmitter(), { address: (): object | null => null });
+  const types = typesFor({ listen: { server }, secret: 'sunshine' });
+  server.address = () => ({ address });
+  server.emit('listening');
+  expect(types).toEqual(expected);
+});
+
+test('the program can listen for such a warning', async () => {
+  await using peer = await createPeer({ discover: undefined, secret, logger: false });
+  const message = expect.stringContaining('discover is undefined');
+  expect(await once(peer, 'warning')).toEqual([{ type: 'no-voters', message }]);
+});
+
+test('a copy of the options from LOCKMESH_VOTERS=alone gives no warning', () => {
+  vi.stubEnv('LOCKMESH_VOTERS', 'alone');
+  expect(typesFor({ ...optionsFromEnv(), secret })).toEqual([]);
+});
+
+test('the error for a missing secret says how to make one', () => {
+  expect(() => resolveOptions({ discover })).toThrow('npx lockmesh keygen');
+});
+
+const cert = readFileSync('test/support/certificates/cert.pem', 'utf8');
+const key = readFileSync('test/support/certificates/key.pem', 'utf8');
+const escaped = cert.replaceAll('\n', '\\n');
+
+test.each([
+  ['escaped line breaks', 1, escaped],
+  ['indentation', 1, cert.replaceAll(/^/gm, '  ')],
+  ['only a key', 1, key],
+  ['a damaged second entry', 1, [cert, Buffer.from(escaped)]],
+  ['a bundle that is cut off', 1, cert + cert.slice(0, 200)],
+  ['no line break between two certificates', 1, cert.trim() + cert],
+  ['comments, a key and CRLF', 0, `# a\n${key}${cert}# b\n${cert}`.replaceAll('\n', '\r\n')],
+])('tls.ca with %s gives %d warnings, at the start and at a renewal', async (_, count, ca) => {
+  const messages: string[] = [];
+  const warn = (_: object, message: string) => message.includes('tls.ca') && messages.push(message);
+  const tls = { ca, cert, key };
+  await using peer = await createPeer({ tls, logger: { debug() {}, info() {}, warn, error() {} } });
+  expect(messages).toHaveLength(count);
+  peer.setSecureContext(tls);
+  expect(messages).toHaveLength(2 * count);
+});

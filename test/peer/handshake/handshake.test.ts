@@ -1,0 +1,174 @@
+/**
+ * The handshake of two honest peers, and of two that differ: who is told what.
+ */
+
+import { describe, expect, test } from 'vitest';
+import { encode } from '../../../src/peer/codec/codec.ts';
+import { type Objection, parseProveBody } from '../../../src/peer/handshake/handshake-messages.ts';
+import { findOptionsMismatch } from '../../../src/peer/handshake/handshake-refusals.ts';
+import type { MeshFingerprint } from '../../../src/peer/options/resolve-mesh.ts';
+import { incarnation, peerId } from '../../../src/protocol/model/ids.ts';
+import { a, b, meet, mesh } from '../../support/handshake-meeting.ts';
+
+describe('a handshake', () => {
+  test('links two peers that share a secret and a mesh', () => {
+    const { dialler, listener, fromDialler, fromListener } = meet();
+    expect(dialler).toMatchObject({
+      state: 'linked',
+      peer: { id: 'b', incarnation: 2_000, version: 1 },
+    });
+    expect(listener).toMatchObject({
+      state: 'linked',
+      peer: { id: 'a', incarnation: 1_000, version: 1 },
+    });
+    expect([fromDialler.length, fromListener.length]).toEqual([2, 2]);
+  });
+
+  test('links peers of an open mesh, which has no secret', () => {
+    const { dialler, listener } = meet({ secrets: [] }, { secrets: [] });
+    expect([dialler?.state, listener?.state]).toEqual(['linked', 'linked']);
+  });
+
+  test('links peers in the middle of a change of secrets, either way', () => {
+    const both = { secrets: ['new secret', 'old secret'] };
+    for (const one of [{ secrets: ['old secret'] }, { secrets: ['new secret'] }]) {
+      expect(meet(both, one).listener?.state).toBe('linked');
+      expect(meet(one, both).dialler?.state).toBe('linked');
+    }
+  });
+
+  test('takes the highest version that both speak', () => {
+    const { dialler, listener } = meet(
+      { versions: { min: 1, max: 3 } },
+      { versions: { min: 2, max: 5 } },
+    );
+    expect(dialler).toMatchObject({ peer: { version: 3 } });
+    expect(listener).toMatchObject({ peer: { version: 3 } });
+  });
+
+  test('fails without a common version, and both sides can say why', () => {
+    const { dialler, listener } = meet({}, { versions: { min: 2, max: 3 } });
+    const reason = { state: 'refused', objection: { code: 'version' } };
+    expect(listener).toMatchObject({
+      ...reason,
+      byUs: true,
+      objection: {
+        detail:
+          'b speaks protocol versions 2 to 3, a speaks protocol versions 1 to 1: ' +
+          'upgrade the older one',
+      },
+    });
+    expect(dialler).toMatchObject({ ...reason, byUs: false, authenticated: false });
+  });
+
+  test.each<[string, readonly string[], readonly string[]]>([
+    ['differ', ['one secret'], ['other secret']],
+    ['are missing here', [], ['other secret']],
+    ['are missing there', ['one secret'], []],
+  ])('fails when the secrets %s, and tells no more than that', (_, ours, theirs) => {
+    const { dialler, listener, fromDialler } = meet({ secrets: ours }, { secrets: theirs });
+    const reason = { state: 'refused', objection: { code: 'secret' }, authenticated: false };
+    expect(dialler).toMatchObject({ ...reason, byUs: true });
+    expect(listener).toMatchObject({ ...reason, byUs: false });
+    expect(Buffer.concat(fromDialler).includes('10_000')).toBe(false);
+    expect(Buffer.concat(fromDialler).includes('the proof')).toBe(false);
+  });
+
+  test.each<[string, Partial<MeshFingerprint>, string]>([
+    ['mesh', { name: 'other' }, 'mesh is other on b and lockmesh on a'],
+    ['voters', { voters: [a, b, peerId('c')] }, 'voters is a b c on b and a b on a'],
+    ['replicas', { replicas: 1 }, 'replicas is 1 on b and 2 on a'],
+    ['quorum', { quorum: 1 }, 'quorum is 1 on b and 2 on a'],
+    ['lease', { leaseMs: 5_000 }, 'lease is 5000 on b and 10000 on a'],
+    ['maxClockDrift', { maxClockDrift: 0.02 }, 'maxClockDrift is 0.02 on b and 0.01 on a'],
+    ['members', { members: true }, 'members is true on b and false on a'],
+    ['allowSteal', { allowSteal: true }, 'allowSteal is true on b and false on a'],
+  ])('fails when %s differs, naming it and both values on both sides', (_, change, values) => {
+    const { dialler, listener } = meet({}, { mesh: { ...mesh, ...change } });
+    const detail = `the option ${values}, but must be equal on all peers`;
+    const reason = { state: 'refused', authenticated: true, objection: { code: 'mesh', detail } };
+    expect(listener).toMatchObject({ ...reason, byUs: true });
+    expect(dialler).toMatchObject({ ...reason, byUs: false });
+  });
+
+  test('tells each side whether the other votes by its other options', () => {
+    const { dialler, listener } = meet(
+      { precedence: () => 'starting' },
+      { mesh: { ...mesh, leaseMs: 5_000 } },
+    );
+    const [ofA, ofB] = [
+      { peer: 'a', incarnation: 1_000, leaseMs: 10_000, precedence: 'starting' },
+      { peer: 'b', incarnation: 2_000, leaseMs: 5_000, precedence: 'voting' },
+    ];
+    expect(listener).toMatchObject({ mismatch: ofA });
+    expect(dialler).toMatchObject({ mismatch: ofB });
+  });
+
+  test('tells no side of a mesh with another name', () => {
+    const { dialler, listener } = meet({}, { mesh: { ...mesh, name: 'other', leaseMs: 5_000 } });
+    expect(dialler).not.toMatchObject({ mismatch: expect.anything() });
+    expect(listener).not.toMatchObject({ mismatch: expect.anything() });
+  });
+
+  test('takes a peer of an earlier version with other options for one that votes', () => {
+    const peer = { id: b, incarnation: incarnation(2_000) };
+    const told = (detail: string) => findOptionsMismatch(mesh, peer, { code: 'mesh', detail });
+    expect(told('lease must be equal, and is 5 at b, 6 at a')).toMatchObject({
+      precedence: 'voting',
+    });
+    expect(told('mesh must be equal, and is one at b, other at a')).toBeUndefined();
+    const { name, voters, quorum, leaseMs, maxClockDrift, members, replicas, allowSteal } = mesh;
+    const numbers = [quorum, leaseMs, maxClockDrift];
+    const shown = [[name, voters, ...numbers, members, replicas, allowSteal], null];
+    expect(parseProveBody(encode(shown))).toMatchObject({ mesh, precedence: 'voting' });
+  });
+
+  test('carries the objection of either side to the other', () => {
+    const objection: Objection = {
+      code: 'stale-incarnation',
+      detail: 'Too old',
+      newest: incarnation(3_000),
+    };
+    const refused = { state: 'refused', authenticated: true, objection };
+    const byListener = meet({}, { admit: () => objection });
+    expect(byListener.listener).toMatchObject({ ...refused, byUs: true });
+    expect(byListener.dialler).toMatchObject({ ...refused, byUs: false });
+    const byDialler = meet({ admit: () => objection });
+    expect(byDialler.dialler).toMatchObject({ ...refused, byUs: true });
+    expect(byDialler.listener).toMatchObject({ ...refused, byUs: false, send: null });
+  });
+
+  test('carries a very long objection, cut', () => {
+    const objection: Objection = { code: 'mesh', detail: '😀'.repeat(5_000), newest: null };
+    const { dialler } = meet({}, { admit: () => objection });
+    expect(dialler).toMatchObject({ state: 'refused', objection: { code: 'mesh' } });
+  });
+
+  test('fails when another peer answers than was dialled', () => {
+    const { dialler, listener } = meet({}, { id: peerId('c') });
+    expect(dialler).toMatchObject({
+      byUs: true,
+      objection: { code: 'wrong-peer', detail: 'Dialled b, and c answered: check its url' },
+    });
+    expect(listener).toMatchObject({ byUs: false, objection: { code: 'wrong-peer' } });
+  });
+
+  test('fails when a peer has dialled itself', () => {
+    const { dialler, listener } = meet({}, { id: a });
+    expect(listener).toMatchObject({ byUs: true, objection: { code: 'wrong-peer' } });
+    const detail = expect.stringContaining('has the id of this peer');
+    expect(dialler).toMatchObject({ byUs: false, objection: { code: 'wrong-peer', detail } });
+  });
+
+  test('asks for admission only once the other side is authenticated', () => {
+    let asked = 0;
+    const admit = () => {
+      asked++;
+      return null;
+    };
+    meet({ secrets: ['wrong secret'], admit }, { admit });
+    expect(asked).toBe(0);
+    meet({ admit }, { admit });
+    expect(asked).toBe(2);
+  });
+});

@@ -1,0 +1,184 @@
+/** Which connections are sealed, and what a third party on the path can do to them. */
+
+import { describe, expect, test } from 'vitest';
+import { encode } from '../../../src/peer/codec/codec.ts';
+import {
+  DiallerHandshake,
+  type HandshakeOptions,
+  type HandshakeStep,
+  ListenerHandshake,
+} from '../../../src/peer/handshake/handshake.ts';
+import {
+  encodeEnvelope,
+  encodeGreeting,
+  type Greeting,
+  parseEnvelope,
+  parseGreeting,
+} from '../../../src/peer/handshake/handshake-messages.ts';
+import { messagesPerKey, type Seal } from '../../../src/peer/handshake/seal.ts';
+import { b, meet, options, replay } from '../../support/handshake-meeting.ts';
+
+const exposed = { isExposed: true, versions: { min: 2, max: 3 } };
+const hidden = { ...exposed, isExposed: false };
+const version2 = { versions: { min: 2, max: 2 } };
+const text = Buffer.from('invoice:42');
+
+function sealOf(step: HandshakeStep | undefined): Seal | null {
+  return step?.state === 'linked' ? step.seal : expect.unreachable('The peers did not link');
+}
+
+function sealed(ours: Partial<HandshakeOptions> = {}, theirs = ours): readonly [Seal, Seal] {
+  const { dialler, listener } = meet({ ...exposed, ...ours }, { ...exposed, ...theirs });
+  return [sealOf(dialler) ?? expect.unreachable(), sealOf(listener) ?? expect.unreachable()];
+}
+
+describe('a connection', () => {
+  test.each([
+    ['is sealed if both sides are exposed', exposed, exposed, true],
+    [
+      'is sealed if a proxy on its machine hides the network from the listener',
+      exposed,
+      hidden,
+      true,
+    ],
+    ['is sealed if a tunnel hides the network from the dialler', hidden, exposed, true],
+    ['needs no seal over TLS or loopback', hidden, hidden, false],
+    ['has no seal with a listener of version 2', exposed, version2, false],
+    ['has no seal with a dialler of version 2', version2, exposed, false],
+    [
+      'has no seal without a secret',
+      { ...exposed, secrets: [] },
+      { ...exposed, secrets: [] },
+      false,
+    ],
+  ])('%s', (_, ours, theirs, isSealed) => {
+    const { dialler, listener } = meet(ours, theirs);
+    expect([sealOf(dialler) !== null, sealOf(listener) !== null]).toEqual([isSealed, isSealed]);
+  });
+
+  test.each([
+    [['new secret', 'old secret'], ['old secret']],
+    [['new secret'], ['old secret', 'new secret']],
+    [
+      ['new secret', 'old secret'],
+      ['old secret', 'third secret', 'new secret'],
+    ],
+  ])('is sealed during a rotation, between %j and %j', (ours, theirs) => {
+    const [near, far] = sealed({ secrets: ours }, { secrets: theirs });
+    expect(far.open(near.seal(text))).toEqual(text);
+    expect(near.open(far.seal(text))).toEqual(text);
+  });
+});
+
+describe('a sealed message', () => {
+  test('does not show its text, and differs from the same text sent again', () => {
+    const [near] = sealed();
+    const [first, second] = [near.seal(text), near.seal(text)];
+    expect(Buffer.from(first).includes('invoice')).toBe(false);
+    expect(first.subarray(0, text.length)).not.toEqual(second.subarray(0, text.length));
+  });
+
+  test('does not open with a changed bit, or cut short', () => {
+    for (let at = 0; at < text.length + 16; at++) {
+      const [near, far] = sealed();
+      const bytes = near.seal(text);
+      expect(far.open(bytes.with(at, (bytes[at] ?? 0) ^ 1))).toBeUndefined();
+      const [one, other] = sealed();
+      expect(other.open(one.seal(text).subarray(0, at))).toBeUndefined();
+    }
+  });
+
+  test('does not open twice', () => {
+    const [near, far] = sealed();
+    const bytes = near.seal(text);
+    expect([far.open(bytes), far.open(bytes)]).toEqual([text, undefined]);
+  });
+
+  test('does not open ahead of an earlier message', () => {
+    const [near, far] = sealed();
+    near.seal(text);
+    expect(far.open(near.seal(text))).toBeUndefined();
+  });
+
+  test('does not open at its sender', () => {
+    const [near] = sealed();
+    // The listener has sent its welcome, so the second message has the number that is due.
+    near.seal(text);
+    expect(near.open(near.seal(text))).toBeUndefined();
+  });
+
+  test('does not open on another connection, even if only one nonce is new', () => {
+    const fixed = { nonce: new Uint8Array(32) };
+    expect(sealed(fixed)[1].open(sealed(fixed)[0].seal(text))).toEqual(text);
+    expect(sealed(fixed, {})[1].open(sealed(fixed, {})[0].seal(text))).toBeUndefined();
+    expect(sealed({}, fixed)[1].open(sealed({}, fixed)[0].seal(text))).toBeUndefined();
+  });
+
+  test('opens after the change of keys, and the first message does not open again', () => {
+    const [near, far] = sealed();
+    const first = near.seal(text);
+    far.open(first);
+    for (let count = 1; count < messagesPerKey; count++) far.open(near.seal(text));
+    expect(near.seal(text)).not.toEqual(first);
+    expect(far.open(first)).toBeUndefined();
+    expect(far.open(near.seal(text))).toEqual(text);
+  });
+
+  test('has the bytes of wire version 3', () => {
+    const [near, far] = sealed({ nonce: new Uint8Array(32) });
+    const hex = [near.seal(text), far.seal(text)].map((bytes) =>
+      Buffer.from(bytes).toString('hex'),
+    );
+    expect(hex).toMatchInlineSnapshot(`
+      [
+        "aa4d760d2b5a352904ab0a6c5cf1af4e6cc49f32719b9cd84f41",
+        "1c5fe02bf70be87708d5bdd944363b72bfdbd917540bcd0ebfbc",
+      ]
+    `);
+  });
+});
+
+describe('a third party', () => {
+  const changes: [string, Partial<Greeting>][] = [
+    ['version 2', { ...version2, isExposed: undefined }],
+    ['a connection that needs no seal', { isExposed: false }],
+  ];
+
+  function change(bytes: Uint8Array | null, fields: Partial<Greeting>): Uint8Array {
+    const envelope = parseEnvelope(bytes ?? text) ?? expect.unreachable();
+    const greeting = parseGreeting(envelope.body) ?? expect.unreachable();
+    return encodeEnvelope({ ...envelope, body: encodeGreeting({ ...greeting, ...fields }) });
+  }
+
+  test.each(changes)('cannot talk the peers down to %s', (_, fields) => {
+    for (const [there, back] of [
+      [fields, {}],
+      [{}, fields],
+      [fields, fields],
+    ] as const) {
+      const near = new DiallerHandshake(options('a', exposed), b);
+      const far = new ListenerHandshake(options('b', exposed));
+      const step = near.receive(change(far.receive(change(near.greeting, there)).send, back));
+      expect(step).toMatchObject({ state: 'refused', objection: { code: 'secret' } });
+    }
+  });
+
+  test.each([
+    ['a welcome', encode(['lockmesh', 'welcome', new Uint8Array(0), []])],
+    ['a refusal', encode(['lockmesh', 'refuse', encode(['duplicate', 'Trust me', null]), []])],
+  ])('cannot end the handshake with %s of its own', (_, forged) => {
+    const dialler = options('a', exposed);
+    const { fromListener } = meet(dialler, exposed);
+    expect(replay(new DiallerHandshake(dialler, b), fromListener.with(1, forged))).toMatchObject({
+      state: 'refused',
+      authenticated: false,
+      objection: { code: 'malformed' },
+    });
+  });
+});
+
+test('the refusal of a sealed listener arrives with its reason', () => {
+  const objection = { code: 'duplicate', detail: 'Two processes run as a', newest: null } as const;
+  const { dialler } = meet(exposed, { ...exposed, admit: () => objection });
+  expect(dialler).toMatchObject({ state: 'refused', authenticated: true, objection });
+});

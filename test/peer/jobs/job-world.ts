@@ -1,0 +1,84 @@
+/** Meshes on the manual clock in which all peers have one job. */
+
+import type { PeerWarning } from '../../../src/peer/api/events.ts';
+import type { PeerOptions } from '../../../src/peer/api/options.ts';
+import type { Peer } from '../../../src/peer/api/peer.ts';
+import type { Fire, SingletonOptions } from '../../../src/peer/api/singleton.ts';
+import type { MeshPeer } from '../../../src/peer/mesh-peer.ts';
+import { type Mesh, meshOfThree, openPeer, voterOptions, type World } from '../../support/world.ts';
+
+export const lease = 10_000;
+
+/** The whole second at which the world begins. */
+export const due: number = Date.UTC(2026, 0, 1);
+
+export class JobWorld {
+  readonly world: World;
+  /** The peer of each run, in order. */
+  readonly runs: string[] = [];
+  readonly warnings: PeerWarning[] = [];
+  options: Omit<SingletonOptions, 'per'> = {};
+  work: () => unknown = () => {};
+  readonly #heard = new Set<Peer>();
+
+  constructor(world: World) {
+    this.world = world;
+  }
+
+  get wall(): number {
+    return Math.floor(this.world.wallAtZero + this.world.now);
+  }
+
+  /** Makes the singleton anew, as a scheduled method does. @returns whether the peer ran it */
+  async call(peer: Peer, fire?: Fire): Promise<boolean> {
+    if (!this.#heard.has(peer)) peer.on('warning', (warning) => this.warnings.push(warning));
+    this.#heard.add(peer);
+    const work = async (): Promise<true> => {
+      this.runs.push(peer.id);
+      await this.work();
+      return true;
+    };
+    return (await peer.singleton('job', work, { per: 'fire', ...this.options })(fire)) === true;
+  }
+
+  /** Calls on each peer in turn. @returns how many runs began */
+  async fire(peers: readonly Peer[], fire?: Fire): Promise<number> {
+    const before = this.runs.length;
+    for (const peer of peers) await this.world.run(this.call(peer, fire));
+    return this.runs.length - before;
+  }
+
+  /** The next runs work until the returned function is called. */
+  holdWork(): () => void {
+    let finish = (): void => {};
+    const finished = new Promise<void>((resolve) => {
+      finish = resolve;
+    });
+    this.work = () => finished;
+    return () => {
+      this.work = () => {};
+      finish();
+    };
+  }
+
+  /** Replaces one of the voters a, b and c, and waits until it is ready. */
+  async restart(peer: Peer, waitMs = 2_000): Promise<MeshPeer> {
+    await this.world.run(peer.close());
+    const next = await openPeer(this.world, voterOptions(peer.id, [...'abc']));
+    next.on('warning', (warning) => this.warnings.push(warning));
+    this.#heard.add(next);
+    await this.world.run(next.ready(), waitMs);
+    return next;
+  }
+
+  warningsOf(type: PeerWarning['type']): string[] {
+    return this.warnings.filter((it) => it.type === type).map(({ message }) => message);
+  }
+}
+
+export async function threeWithJob(
+  options: PeerOptions = {},
+): Promise<Mesh<readonly ['a', 'b', 'c']> & { readonly job: JobWorld }> {
+  const mesh = await meshOfThree(options);
+  return { ...mesh, job: new JobWorld(mesh.world) };
+}

@@ -1,0 +1,293 @@
+/** `peer.schedule` on the manual clock. The campaign adds deploys, pauses and foundings. */
+
+import { describe, expect, test } from 'vitest';
+import type { Peer } from '../../../src/peer/api/peer.ts';
+import type { ScheduledRun, ScheduleOptions } from '../../../src/peer/api/schedule.ts';
+import { gate, untilAborted, warningsOf } from '../../support/waiting.ts';
+import { isSettled, meshOf, meshOfThree, onePeer, type World } from '../../support/world.ts';
+import { due as zero } from './job-world.ts';
+
+const hour = 3_600_000;
+
+type Work = (run: ScheduledRun, peer: Peer) => unknown;
+
+/** Schedules one job on all peers. A start reads `DUE#ATTEMPT at TIME`, in seconds. */
+function scheduleOn(
+  mesh: { world: World; peers?: readonly Peer[]; peer?: Peer },
+  when: string | number,
+  { work = () => {}, ...options }: ScheduleOptions & { work?: Work } = {},
+) {
+  const { world, peers = mesh.peer ? [mesh.peer] : [] } = mesh;
+  const starts: string[] = [];
+  const heard = peers.map(warningsOf);
+  const seconds = (time: number): number => Math.round((time - zero) / 1_000);
+  const jobs = peers.map((peer) => {
+    const noted = (run: ScheduledRun): unknown => {
+      starts.push(
+        `${seconds(+run.due)}#${run.attempt} at ${seconds(world.wallAtZero + world.now)}`,
+      );
+      return work(run, peer);
+    };
+    return peer.schedule('job', when, noted, options);
+  });
+  const warnings = () => heard.flat().filter(({ type }) => type.startsWith('job-'));
+  const stop = () => Promise.all(jobs.map((job) => job.stop()));
+  return { jobs, starts, stop, warnings };
+}
+
+const error = new Error('The database is away');
+const fail = () => Promise.reject(error);
+
+describe('a due time', () => {
+  test('runs on one of three instances, and warns of nothing', async () => {
+    const mesh = await meshOfThree();
+    const { jobs, starts, warnings } = scheduleOn(mesh, '*/5 * * * * *', { retries: 2 });
+    await mesh.world.advance(10_000);
+    expect(starts).toEqual(['5#1 at 5', '10#1 at 10']);
+    expect(jobs[0]?.next).toEqual(new Date(zero + 15_000));
+    expect(warnings()).toEqual([]);
+  });
+
+  test('is the latest one after a long run, and the others give a warning', async () => {
+    const mesh = await meshOfThree();
+    const { opened, open } = gate();
+    const { starts, warnings } = scheduleOn(mesh, 5_000, { work: () => opened });
+    await mesh.world.advance(21_000);
+    open();
+    await mesh.world.advance(4_000);
+    expect(starts).toEqual(['5#1 at 5', '20#1 at 22', '25#1 at 25']);
+    const message = expect.stringMatching(/from \S+00:00:10.* with \S+00:00:20/);
+    expect(warnings()).toEqual([{ type: 'job-skipped', message }]);
+  });
+
+  test('lets the event loop turn first, if the last run has blocked it until then', async () => {
+    const mesh = await onePeer();
+    const { endOfTurn } = mesh.world.runtime('other');
+    const events: string[] = [];
+    const work = (): void => {
+      if (events.push('run') === 1) mesh.world.stall(2_000);
+      endOfTurn(() => events.push('turn'));
+    };
+    scheduleOn(mesh, 2_000, { work });
+    await mesh.world.advance(3_500);
+    expect(events).toEqual(['run', 'turn', 'run', 'turn']);
+  });
+
+  test('waits for a run by hand, and warns that it is late', async () => {
+    const mesh = await onePeer();
+    const lock = await mesh.peer.acquire('job');
+    const { starts, warnings } = scheduleOn(mesh, 60_000);
+    await mesh.world.advance(79_000);
+    await mesh.world.run(lock.release());
+    expect(starts).toEqual(['60#1 at 80']);
+    expect(warnings()).toMatchObject([{ type: 'job-late' }]);
+  });
+
+  test('waits for a quorum', async () => {
+    const { world, a } = await meshOfThree();
+    const { starts } = scheduleOn({ world, peer: a }, 30_000);
+    world.network.cut('a', 'b', 'c');
+    await world.advance(45_000);
+    expect(starts).toEqual([]);
+    world.network.mend('a', 'b', 'c');
+    await world.advance(10_000);
+    expect(starts).toEqual([expect.stringMatching(/^30#1/)]);
+  });
+});
+
+describe('a failed attempt', () => {
+  test('is repeated after growing pauses, until no attempt is left', async () => {
+    const mesh = await onePeer();
+    const { starts, warnings } = scheduleOn(mesh, 300_000, { retries: 5, work: fail });
+    await mesh.world.advance(590_000);
+    expect(starts).toEqual([300, 301, 305, 321, 381, 441].map((at, n) => `300#${n + 1} at ${at}`));
+    expect(warnings()).toMatchObject(Array(6).fill({ type: 'job-failed', cause: error }));
+    expect(warnings().at(-1)?.message).toMatch(/^Attempt 6 of 6 .* is away\. No attempt is left/);
+  });
+
+  test.each<[string, unknown]>([
+    ['The database is away', new AggregateError([error])],
+    ['No such table', { message: 'No such table' }],
+    ['RangeError', new RangeError()],
+    ['busy', 'busy'],
+    ['the work threw undefined', undefined],
+    ['the work threw an object', Object.create(null)],
+  ])('is described as: %s', async (text, cause) => {
+    const mesh = await onePeer();
+    const { warnings } = scheduleOn(mesh, 5_000, { work: () => Promise.reject(cause) });
+    await mesh.world.advance(7_000);
+    const message = expect.stringContaining(`has failed: ${text}. No attempt`);
+    expect(warnings()).toEqual([{ type: 'job-failed', message, cause }]);
+  });
+
+  test('gives way to the next due time', async () => {
+    const mesh = await onePeer();
+    const { starts } = scheduleOn(mesh, 4_000, { retries: 9, work: fail });
+    await mesh.world.advance(7_500);
+    expect(starts).toEqual(['4#1 at 4', '4#2 at 5', '8#1 at 8']);
+  });
+
+  test('may have hung until maxHold, and warns once on its instance', async () => {
+    const mesh = await onePeer();
+    const work: Work = ({ attempt }) => attempt === 1 && gate().opened;
+    const { starts, warnings } = scheduleOn(mesh, 20_000, { maxHold: 3_000, retries: 2, work });
+    await mesh.world.advance(35_000);
+    expect(starts).toEqual(['20#1 at 20', '20#2 at 24']);
+    expect(warnings()).toMatchObject([{ cause: { reason: 'max-hold' } }]);
+  });
+
+  test.each([0, 1])('may have been cut by a close, with %d retries', async (retries) => {
+    const mesh = await meshOfThree();
+    const work: Work = ({ attempt, signal }, peer) => {
+      return attempt === 1 && Promise.race([untilAborted(signal), peer.close({ drain: 2_000 })]);
+    };
+    const { starts, warnings } = scheduleOn(mesh, 10_000, { retries, work });
+    await mesh.world.advance(18_000);
+    expect(starts).toEqual(['10#1 at 10', '10#2 at 13'].slice(0, retries + 1));
+    expect(warnings()).toContainEqual(expect.objectContaining({ type: 'job-failed' }));
+  });
+
+  test.each([
+    [1, 1, ['60#2 at 61']],
+    [0, 3, []],
+    [3, 0, []],
+  ])('with %d retries, and %d after a deploy, goes on with %j', async (before, retries, later) => {
+    const mesh = await onePeer();
+    const old = scheduleOn(mesh, 60_000, { retries: before, work: fail });
+    await mesh.world.advance(59_500);
+    await old.stop();
+    const { starts } = scheduleOn(mesh, 60_000, { catchUp: hour, retries });
+    await mesh.world.advance(50_000);
+    expect([old.starts, starts]).toEqual([['60#1 at 60'], later]);
+  });
+});
+
+describe('catchUp', () => {
+  test.each([
+    [2_000, ['0#1 at 1']],
+    [1_000, []],
+  ])('of %d ms starts %j', async (catchUp, expected) => {
+    const mesh = await meshOfThree();
+    const { starts } = scheduleOn(mesh, hour, { catchUp, retries: 1 });
+    await mesh.world.advance(1_000);
+    expect(starts).toEqual(expected);
+  });
+
+  test('runs nothing and warns of nothing after a deploy has moved the job', async () => {
+    const mesh = await onePeer();
+    const old = scheduleOn(mesh, '3 * * * * *');
+    await mesh.world.advance(4_000);
+    await old.stop();
+    const { starts, warnings } = scheduleOn(mesh, '4 * * * * *', { catchUp: hour });
+    await mesh.world.advance(60_000);
+    expect([old.starts, starts, warnings()]).toEqual([['3#1 at 3'], ['64#1 at 64'], []]);
+  });
+
+  test.each([zero, undefined])("takes a singleton's fire at %s for finished", async (fire) => {
+    const mesh = await onePeer();
+    const singleton = mesh.peer.singleton('job', fail, { per: 'fire' });
+    await expect(mesh.world.run(singleton(fire))).rejects.toBe(error);
+    const { starts } = scheduleOn(mesh, 60_000, { catchUp: hour, retries: 1 });
+    await mesh.world.advance(60_000);
+    expect(starts).toEqual(['60#1 at 60']);
+  });
+});
+
+describe('a wall clock that steps', () => {
+  test.each([
+    [hour, ['3660#1 at 3670', '3720#1 at 3720']],
+    [-30_000, []],
+    [-2 * hour, ['-7080#1 at -7080']],
+  ])('by %d ms is followed by %j', async (ms, expected) => {
+    const mesh = await onePeer();
+    const { starts } = scheduleOn(mesh, 60_000);
+    await mesh.world.advance(60_000);
+    mesh.world.wallAtZero += ms;
+    await mesh.world.advance(60_000);
+    expect(starts).toEqual(['60#1 at 60', ...expected]);
+  });
+});
+
+describe('a stop', () => {
+  test('waits for the attempt, does not abort it, and leaves no timer', async () => {
+    const mesh = await onePeer();
+    const { opened, open } = gate();
+    const work: Work = ({ signal }) => opened.then(() => signal.throwIfAborted());
+    const { jobs, starts, stop, warnings } = scheduleOn(mesh, 2_000, { work });
+    await mesh.world.advance(1_000);
+    const stopped = stop();
+    expect(await isSettled(mesh.world, stopped)).toBe(false);
+    open();
+    await mesh.world.run(stopped, 5_000);
+    expect([starts, warnings(), jobs[0]?.next]).toEqual([['2#1 at 2'], [], null]);
+    expect(mesh.world.timers.size).toBe(0);
+  });
+
+  test('does not wait for a read that gets no answer', async () => {
+    const { world, a } = await meshOfThree();
+    const { stop } = scheduleOn({ world, peer: a }, hour, { retries: 1 });
+    while (a.status().held === 0) await world.step();
+    world.network.silence('a', 'b', 'c');
+    await world.settle();
+    expect(a.status().held).toBe(1);
+    await world.run(stop());
+    expect(a.status().held).toBe(0);
+  });
+
+  test('returns at once within the attempt', async () => {
+    const mesh = await onePeer();
+    const { stop } = scheduleOn(mesh, 2_000, { work: (): unknown => stop() });
+    await mesh.world.advance(1_000);
+    await mesh.world.run(stop());
+    expect(mesh.peer.status().held).toBe(0);
+  });
+
+  test.each(['stop', 'close', 'drain'])('by %s at any step uses up no attempt', async (how) => {
+    const runners = new Set<string>();
+    for (let steps = 0, isMore = true; isMore; steps++) {
+      const mesh = await meshOf(['a', 'b', 'c'], { lease: 600_000 }); // few heartbeats
+      const work: Work = (_, peer) => runners.add(peer.closing.aborted ? 'closing' : peer.id);
+      const { jobs, starts, warnings } = scheduleOn({ ...mesh, peers: [mesh.a, mesh.b] }, hour, {
+        catchUp: hour,
+        retries: 1,
+        work,
+      });
+      for (let left = steps; left > 0; left--)
+        isMore = (await mesh.world.step()) || starts.length === 0;
+      const drain = how === 'drain' ? 500 : 0;
+      await mesh.world.run(how === 'stop' ? jobs[0]?.stop() : mesh.a.close({ drain }), 2_000);
+      expect([starts, warnings()], `${steps} steps`).toEqual([['0#1 at 1'], []]);
+    }
+    expect([...runners]).toEqual(['b', 'a']);
+  });
+});
+
+test.each<[unknown, object, string]>([
+  ['0 3 * *', {}, 'five or six fields'],
+  ['0 0 3 * * * 2030', {}, 'five or six fields'],
+  ['2099-01-01T00:00:00', {}, 'five or six fields'],
+  ['60000', {}, 'or a number of ms, received "60000"'],
+  ['0 25 * * *', {}, 'hour'],
+  ['0 0 30 2 *', {}, 'never due'],
+  [60, {}, 'from 100'],
+  [zero, {}, 'to 10^12'],
+  [hour, { timezone: 'UTC' }, 'only a cron text'],
+  ['0 3 * * *', { timezone: 'Berlin' }, "such as 'Europe/Berlin'"],
+  [hour, { timeZone: 'UTC' }, 'perhaps timezone'],
+  [hour, { retries: 0.5 }, 'retries must'],
+  [hour, { maxHold: 0 }, 'Cannot schedule: maxHold'],
+  [hour, { catchUp: true }, 'catchUp must'],
+  [hour, {}, 'has a schedule of that name'],
+])('%j with %j is refused: %s', async (when, options, words) => {
+  const { peer } = await onePeer();
+  peer.schedule('job', hour, fail);
+  const call = () => peer.schedule('job', when as string, fail, options);
+  expect(call).toThrow(TypeError);
+  expect(call).toThrow(words);
+});
+
+test('a closed peer takes no schedule', async () => {
+  const { peer, world } = await onePeer();
+  await world.run(peer.close());
+  expect(() => peer.schedule('job', hour, fail)).toThrow('the peer was closed');
+});

@@ -1,0 +1,237 @@
+/**
+ * Work that all instances begin, and one does.
+ */
+
+import { describe, expect, test } from 'vitest';
+import type { Lock } from '../../../src/peer/api/lock.ts';
+import { errorOf } from '../../support/waiting.ts';
+import { isSettled, meshOfThree, onePeer, voterOptions } from '../../support/world.ts';
+
+const at = new Date('2025-12-31T03:00:00Z');
+
+/** Three peers, each with the same singleton, and the peers that did its work, in order. */
+async function three({ remember }: { remember?: number } = {}) {
+  const { world, peers } = await meshOfThree();
+  const done: string[] = [];
+  const jobs = peers.map((peer) => {
+    const work = async (lock: Lock): Promise<string> => {
+      expect(lock.held).toBe(true);
+      done.push(peer.id);
+      return `by ${peer.id}`;
+    };
+    return peer.singleton('nightly', work, { per: 'fire', remember });
+  });
+  return { world, peers, done, jobs };
+}
+
+describe('a singleton', () => {
+  test('is run once for a fire, by one of those that begin it', async () => {
+    const { world, done, jobs } = await three();
+    const all = await world.run(Promise.all(jobs.map((job) => job(at))));
+    expect(all.filter((result) => result !== undefined)).toEqual([`by ${done[0]}`]);
+    expect(done).toHaveLength(1);
+  });
+
+  test('is not run again by one whose clock is slow, and is for the next fire', async () => {
+    const { world, done, jobs } = await three({ remember: 5_000 });
+    for (const [index, job] of jobs.entries()) {
+      expect(await world.run(job({ date: at }))).toBe(index === 0 ? 'by a' : undefined);
+      await world.advance(2_000);
+    }
+    expect(await world.run(jobs[2]?.(new Date(at.getTime() + 60_000)))).toBe('by c');
+    expect(done).toEqual(['a', 'c']);
+  });
+
+  test('without a time is one fire for as long as it is remembered', async () => {
+    const { world, peers, done, jobs } = await three({ remember: 3_000 });
+    for (const job of jobs) {
+      void job();
+      await world.settle();
+    }
+    expect(done).toEqual(['a']);
+    await world.advance(3_001);
+    expect(peers[0].status().held).toBe(0);
+    expect(await world.run(jobs[1]?.())).toBe('by b');
+  });
+
+  test.each([
+    ['no time, as setInterval does', undefined],
+    ['its own object, as croner does', { currentRun: () => new Date() }],
+    ['a function, as cron does', () => {}],
+  ])('runs each fire once if the scheduler gives %s', async (_, fire) => {
+    const { world, done, jobs } = await three();
+    for (let fires = 1; fires <= 5; fires += 1) {
+      // The instances begin in another order each time.
+      for (const at of [0, 1, 2]) {
+        void jobs[(at + fires) % 3]?.(fire);
+        await world.advance(20);
+      }
+      expect(done).toHaveLength(fires);
+      await world.advance(2_000);
+    }
+  });
+
+  test('runs fires without a time at once, and rejects both if their lock is lost', async () => {
+    const { world, a, b } = await meshOfThree();
+    let runs = 0;
+    const job = a.singleton('long', () => new Promise(() => (runs += 1)), { per: 'fire' });
+    const both = [job(), job()].map((ran) => errorOf(ran));
+    await world.settle();
+    expect(runs).toBe(2);
+    void a.close();
+    expect(await Promise.all(both)).toMatchObject([
+      { code: 'ERR_PEER_CLOSED' },
+      { code: 'ERR_PEER_CLOSED' },
+    ]);
+    // The work never ends, so its lock must expire.
+    await world.advance(12_000);
+    expect(await world.run(b.singleton('long', () => 'b', { per: 'fire' })())).toBe('b');
+  });
+
+  test('holds its lock at each fire without a time, whenever the last one ends', async () => {
+    const { world, peers } = await meshOfThree();
+    for (let turns = 0; turns < 20; turns += 1) {
+      let finish = (): void => {};
+      const held: boolean[] = [];
+      const work = (lock: Lock): Promise<void> => {
+        held.push(lock.held);
+        return new Promise((resolve) => (finish = resolve));
+      };
+      const job = peers[0].singleton('short', work, { per: 'fire', remember: 0 });
+      const first = job();
+      await world.settle();
+      finish();
+      for (let turn = 0; turn < turns; turn += 1) await Promise.resolve();
+      const second = job();
+      await world.settle();
+      finish();
+      await Promise.all([first, second]);
+      expect(held).toEqual([true, true]);
+    }
+  });
+
+  test('without a time is refused while its peer drains', async () => {
+    const { world, peers, done, jobs } = await three();
+    const [a] = peers;
+    const lock = a.acquire('busy');
+    expect(await world.run(jobs[0]?.())).toBe('by a');
+    void a.close({ drain: 60_000 });
+    const late = await world.run(jobs[0]?.().catch((error: unknown) => error));
+    expect(late).toMatchObject({ code: 'ERR_PEER_CLOSED' });
+    expect(done).toEqual(['a']);
+    await (await lock).release();
+  });
+
+  test('without a time is run by another instance once the last one is forgotten', async () => {
+    const { world, done, jobs } = await three({ remember: 3_000 });
+    for (const second of [0, 2, 4]) {
+      void jobs[0]?.();
+      await world.advance(2_000);
+      expect(done).toHaveLength(second / 2 + 1);
+    }
+    void jobs[1]?.();
+    await world.advance(1_001);
+    expect(done).toEqual(['a', 'a', 'a']);
+    void jobs[1]?.();
+    await world.settle();
+    expect(done).toEqual(['a', 'a', 'a', 'b']);
+  });
+
+  test('that fails rejects only on the instance that ran it, and is not run again', async () => {
+    const { world, peers } = await meshOfThree();
+    const runs: string[] = [];
+    const jobs = peers.map((peer) =>
+      peer.singleton(
+        'failing',
+        () => {
+          runs.push(peer.id);
+          throw new Error('no disk');
+        },
+        { per: 'fire' },
+      ),
+    );
+    const all = await world.run(Promise.allSettled(jobs.map((job) => job(at))));
+    const rejected = all.filter(({ status }) => status === 'rejected');
+    expect(rejected).toMatchObject([{ reason: { message: 'no disk' } }]);
+    expect(runs).toHaveLength(1);
+  });
+
+  test('holds its lock for as long as it runs, though it is remembered for less', async () => {
+    const { world, a, b } = await meshOfThree();
+    let finish = (): void => {};
+    const work = (): Promise<void> => new Promise((resolve) => (finish = resolve));
+    const ran = a.singleton('long', work, { per: 'fire', remember: 10 })('text');
+    await world.advance(4_000);
+    const other = b.singleton('long', () => 'b', { per: 'fire', remember: 10 });
+    expect(await world.run(other('text'))).toBe(undefined);
+    finish();
+    await ran;
+    await world.advance(11);
+    expect(await world.run(other('text'))).toBe('b');
+  });
+
+  test('rejects where no quorum votes: nothing is run that another may run, too', async () => {
+    const { world, peer } = await onePeer(voterOptions('a', ['a', 'b', 'c']));
+    let runs = 0;
+    const job = peer.singleton('x', () => (runs += 1), { per: 'fire' });
+    expect(await world.run(errorOf(job(at)), 60_000)).toMatchObject({ code: 'ERR_NO_QUORUM' });
+    expect(runs).toBe(0);
+  });
+});
+
+describe('a peer that closes', () => {
+  test('waits for the work that runs, and not for what is remembered', async () => {
+    const { world, a, b, c } = await meshOfThree();
+    let finish = (): void => {};
+    const work = () => new Promise<void>((resolve) => (finish = resolve));
+    const ran = a.singleton('nightly', work, { per: 'fire' })(at);
+    const cron = a.runCoordinator();
+    expect(await world.run(cron.shouldRun('job', 60_000))).toBe(true);
+    const closed = a.close({ drain: 60_000 });
+    await world.advance(1_000);
+    cron.onComplete('job');
+    expect(await isSettled(world, closed)).toBe(false);
+    finish();
+    await ran;
+    expect(await isSettled(world, closed)).toBe(true);
+    const others = [
+      b.singleton('nightly', () => 'b', { per: 'fire' })(at),
+      c.runCoordinator().shouldRun('job', 60_000),
+    ];
+    expect(await world.run(Promise.all(others))).toEqual([undefined, false]);
+    await world.advance(57_000);
+    expect(await world.run(c.runCoordinator().shouldRun('job', 60_000))).toBe(false);
+    await world.advance(3_000);
+    expect(await world.run(c.runCoordinator().shouldRun('job', 60_000))).toBe(true);
+  });
+
+  test('without a drain waits for the end of a run, which no other instance repeats', async () => {
+    const { world, a, b } = await meshOfThree();
+    const cron = a.runCoordinator();
+    expect(await world.run(cron.shouldRun('job', 60_000))).toBe(true);
+    const closed = a.close();
+    expect(await world.run(b.runCoordinator().shouldRun('job', 60_000))).toBe(false);
+    cron.onComplete('job');
+    await world.run(closed);
+    expect(await world.run(b.runCoordinator().shouldRun('job', 60_000))).toBe(false);
+  });
+});
+
+describe('a run coordinator', () => {
+  test('says yes to one for each key, for as long as it is asked to remember', async () => {
+    const { world, peers } = await meshOfThree();
+    const coordinators = peers.map((peer) => peer.runCoordinator());
+    const ask = async (index: number, key: string): Promise<boolean | undefined> => {
+      const answer = coordinators[index]?.shouldRun(key, 1_000);
+      await world.settle();
+      return answer;
+    };
+    expect(await ask(0, 'job:1')).toBe(true);
+    coordinators[0]?.onComplete('job:1');
+    expect(await ask(0, 'job:1')).toBe(false);
+    expect(await ask(1, 'job:1')).toBe(false);
+    expect(await ask(1, 'job:2')).toBe(true);
+    await world.advance(1_001);
+    expect(await ask(2, 'job:1')).toBe(true);
+  });
+});

@@ -1,0 +1,111 @@
+/** Peers of the release without pages share a job's record with today's peers (rule 15.3). */
+
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { beforeAll, expect, test } from 'vitest';
+import type { Peer } from '../../../src/peer/api/peer.ts';
+import { Stream } from '../../../src/sim/world/random.ts';
+import { projectRoot } from '../../support/project-root.ts';
+import { run } from '../../support/released.ts';
+import { openPeer, voterOptions, World } from '../../support/world.ts';
+import { due, JobWorld } from './job-world.ts';
+import { dayMs } from './recorded-job.ts';
+
+const ids = [...'abc'];
+let openOld: typeof openPeer;
+
+beforeAll(async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'lockmesh-without-pages-'));
+  const archive = join(folder, 'released.tar');
+  await run('git', ['archive', '--output', archive, '4c293409'], projectRoot());
+  await run('tar', ['-xf', archive], folder);
+  symlinkSync(join(projectRoot(), 'node_modules'), join(folder, 'node_modules'));
+  openOld = (await import(join(folder, 'test/harness/world.ts'))).openPeer;
+  return () => rmSync(folder, { recursive: true });
+});
+
+async function meshOf(...opens: [typeof openPeer, typeof openPeer, typeof openPeer]) {
+  const world = new World();
+  const peers = await Promise.all(
+    opens.map((open, at) => open(world, voterOptions(ids[at] ?? '', ids))),
+  );
+  await world.run(Promise.all(peers.map((peer) => peer.ready())));
+  return { world, job: new JobWorld(world), peers: peers as Peer[] };
+}
+
+test.each([1, 2])('no fire runs twice in an upgrade and a rollback, seed %i', async (seed) => {
+  const first = seed === 1 ? openOld : openPeer;
+  const second = seed === 1 ? openPeer : openOld;
+  const { world, job, peers } = await meshOf(first, first, first);
+  const [random, ran] = [new Stream(seed), new Set<number>()];
+  for (const open of [second, first]) {
+    for (const [at, id] of ids.entries()) {
+      for (let left = 30; left > 0; left--) {
+        await world.advance(50 * random.between(1, 100));
+        const [live, past] = [job.wall, due - random.between(1, 5_000) * dayMs];
+        expect(await job.fire(random.shuffled(peers), live)).toBe(1);
+        ran.add(live);
+        const runs = await job.fire(random.shuffled(peers), past);
+        expect(runs).toBeLessThanOrEqual(ran.has(past) ? 0 : 1);
+        if (runs > 0) ran.add(past);
+        expect(await job.fire(peers, random.pick([...ran]))).toBe(0);
+      }
+      await world.run(peers[at]?.close());
+      peers[at] = await open(world, voterOptions(id, ids));
+      await world.run(peers[at].ready(), 10_000);
+    }
+  }
+  for (const time of ran) expect(await job.fire(peers, time)).toBe(0);
+});
+
+test('times that an old peer drops below its horizon are skipped, for a day', async () => {
+  const { world, job, peers } = await meshOf(openOld, openPeer, openPeer);
+  const [old, others] = [peers.slice(0, 1), peers.slice(1)];
+  const days = Array.from({ length: 96 }, (_, at) => due - (at + 1) * dayMs);
+  for (const day of days) expect(await job.fire(others, day)).toBe(1);
+  for (let at = 20; at > 0; at--) expect(await job.fire(old, due - 50 * at ** 3)).toBe(1);
+  for (const day of days) expect(await job.fire(others, day)).toBe(0);
+  expect(job.warningsOf('job-skipped')[0]).toContain('an older lockmesh');
+  for (const runs of [0, 1]) {
+    world.stall(0.6 * dayMs);
+    await world.advance(30_000);
+    expect(await job.fire(others, job.wall)).toBe(1);
+    expect(await job.fire(others, due - 1_000 * dayMs)).toBe(runs);
+  }
+});
+
+test('a backfill runs on new peers while an old peer runs the regular schedule', async () => {
+  const { world, job, peers } = await meshOf(openOld, openPeer, openPeer);
+  for (let at = 1; at <= 100; at++) {
+    await world.advance(1_000);
+    expect([
+      await job.fire(peers, job.wall),
+      await job.fire(peers.toReversed(), due - at * dayMs),
+    ]).toEqual([1, 1]);
+  }
+});
+
+test('the horizon of an old peer whose clock was a year ahead stops no fire', async () => {
+  const { world, job, peers } = await meshOf(openOld, openPeer, openPeer);
+  world.wallAtZero += 365 * dayMs;
+  await world.advance(30_000);
+  for (let at = 70; at > 0; at--) await job.fire(peers, job.wall - 50 * at ** 3);
+  world.wallAtZero = due;
+  expect(await job.fire(peers.slice(1), due)).toBe(1);
+});
+
+test('a text runs once, whether an old or a new peer calls first', async () => {
+  const { job, peers } = await meshOf(openOld, openPeer, openPeer);
+  for (const text of ['x', 'x@y']) {
+    expect(await job.fire(peers, `${text} 1`)).toBe(1);
+    expect(await job.fire(peers.toReversed(), `${text} 2`)).toBe(1);
+  }
+});
+
+test('a fire runs once if the upgrade also adds the due time', async () => {
+  const { world, job, peers } = await meshOf(openOld, openPeer, openPeer);
+  await world.advance(due + 60_002 - job.wall);
+  expect(await job.fire(peers.slice(0, 1))).toBe(1);
+  expect(await job.fire(peers.slice(1), due + 60_000)).toBe(0);
+});

@@ -1,0 +1,44 @@
+/**
+ * The calls of a peer, for tests that play the core themselves.
+ */
+
+import { Life } from '../../../src/peer/driver/core-context.ts';
+import type { Driver } from '../../../src/peer/driver/driver.ts';
+import { Emitter } from '../../../src/peer/events/emitter.ts';
+import { Log } from '../../../src/peer/events/log.ts';
+import { Warner } from '../../../src/peer/events/warnings.ts';
+import { Calls } from '../../../src/peer/locks/calls.ts';
+import { CurrentMesh } from '../../../src/peer/options/current-mesh.ts';
+import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
+import { timeMs, wallMs } from '../../../src/protocol/model/ids.ts';
+import { World } from '../../support/world.ts';
+
+/** @param tell receives the inputs for the core */
+export function callsOn(tell: Driver['tell']): Calls {
+  const log = new Log(false, {});
+  const emitter = new Emitter({ emit: () => false }, log);
+  const driver = {
+    tell,
+    time: { now: timeMs(1), wall: wallMs(1) },
+    interruption: null,
+    announced: null,
+    sent: () => Promise.resolve(),
+    holds: () => true,
+    validForMs: () => 1,
+    isBlocked: () => false,
+    standingOf: () => undefined,
+  };
+  return new Calls(
+    {
+      options: resolveOptions({}),
+      mesh: new CurrentMesh(resolveOptions({})),
+      runtime: new World().runtime('local'),
+      log,
+      warner: new Warner(log, emitter, () => 1),
+      life: new Life(),
+      core: { driver },
+      emitter,
+    } as never,
+    () => ({ voters: [], whyNoMesh: null }),
+  );
+}

@@ -1,0 +1,158 @@
+/** Work that goes on after its signal has aborted: the peer waits for it, and says so. */
+
+import { describe, expect, test } from 'vitest';
+import type { LeaderWork } from '../../../src/peer/api/election.ts';
+import type { Peer } from '../../../src/peer/api/peer.ts';
+import type { Collector } from '../../../src/peer/runtime/runtime.ts';
+import { errorOf, gate, untilAborted, warningsOf } from '../../support/waiting.ts';
+import { isSettled, meshOfThree, onePeer } from '../../support/world.ts';
+
+const forEver = (): Promise<never> => new Promise(() => {});
+
+/** Each starts the work, and returns the call that stops it. */
+const starts = {
+  election: (peer: Peer, work: LeaderWork<unknown>) => {
+    const election = peer.elect('x');
+    void election.run(work);
+    return () => election.close();
+  },
+  singleton: (peer: Peer, work: LeaderWork<unknown>) => {
+    const singleton = peer.singleton('x', work, { per: 'always' });
+    return () => singleton.stop();
+  },
+};
+
+function ignoredBy(peer: Peer): () => string[] {
+  const all = warningsOf(peer);
+  return () => all.filter(({ type }) => type === 'ignored-signal').map(({ message }) => message);
+}
+
+describe.each(['election', 'singleton'] as const)('the work of the %s', (kind) => {
+  const start = starts[kind];
+
+  test('that ignores a lost lock is reported, after the loss', async () => {
+    const lines: string[] = [];
+    const warn = (_: object, line: string): void => void lines.push(line);
+    const logger = { debug() {}, info() {}, warn, error() {} };
+    const { world, a } = await meshOfThree({ lease: 1_000, logger });
+    start(a, forEver);
+    await world.settle();
+    world.network.cut('a', 'b', 'c');
+    await world.advance(2_500);
+    expect(lines.filter((line) => line.includes('"x"'))).toEqual([
+      expect.stringMatching(`^This peer no longer leads the ${kind} "x". .*too few voters`),
+      expect.stringMatching(`^The work of the ${kind} "x" .* 1 s .*too few voters.*not campaign`),
+    ]);
+  });
+
+  test('that blocks its stop is reported seldom, until it settles', async () => {
+    const { world, peer } = await onePeer();
+    const ignored = ignoredBy(peer);
+    const { opened, open } = gate();
+    const stop = start(peer, () => opened);
+    await world.settle();
+    const stopped = stop();
+    await world.advance(999);
+    expect(ignored()).toEqual([]);
+    await world.advance(1);
+    expect(ignored()).toEqual([expect.stringContaining('no other peer can lead')]);
+    await world.advance(600_000);
+    expect([ignored().length, await isSettled(world, stopped)]).toEqual([2, false]);
+    open();
+    await world.run(stopped, 100_000);
+    expect(ignored()).toHaveLength(2);
+  });
+
+  test('that obeys its signal is not reported', async () => {
+    const { world, peer } = await onePeer();
+    const ignored = ignoredBy(peer);
+    const stop = start(peer, untilAborted);
+    await world.settle();
+    await world.run(stop(), 5_000);
+    expect(ignored()).toEqual([]);
+  });
+
+  test('that blocks a drain is reported', async () => {
+    const { world, peer } = await onePeer();
+    const ignored = ignoredBy(peer);
+    const { opened, open } = gate();
+    start(peer, (_, lock) => opened.then(() => lock.release()).then(forEver));
+    await world.settle();
+    const closed = peer.close({ drain: Infinity });
+    await world.advance(1_000);
+    expect(ignored()).toEqual([expect.stringContaining('the peer was closed')]);
+    open();
+    await world.run(closed);
+    expect(world.timers.size).toBe(0);
+  });
+
+  test.each([
+    ['holds', 0],
+    ['holds', 2_000],
+    ['has released', 0],
+    ['has released', 2_000],
+  ])('that %s its lock leaves no timer after a close with drain %i', async (has, drain) => {
+    const { world, peer } = await onePeer();
+    const stop = start(peer, (_, lock) => {
+      if (has === 'has released') void lock.release();
+      return forEver();
+    });
+    await world.settle();
+    void stop();
+    await world.run(peer.close({ drain }), 4_000);
+    await world.settle();
+    expect(world.timers.size).toBe(0);
+  });
+});
+
+test('work that blocks resign() is reported with the reason and the cure', async () => {
+  const { world, peer } = await onePeer();
+  const ignored = ignoredBy(peer);
+  const election = peer.elect('x');
+  void election.run(forEver);
+  await world.settle();
+  void election.resign();
+  await world.advance(1_000);
+  expect(ignored()).toEqual([
+    'The work of the election "x" still runs 1 s after its signal aborted (Resigned from "x"). ' +
+      'Until the work settles, this peer does not campaign again, and calls that stop the work ' +
+      'wait. This peer keeps the lock, so no other peer can lead. Make the work return when its ' +
+      'signal aborts: pass the signal to each call that waits. To recover now, restart this ' +
+      'process.',
+  ]);
+});
+
+test('the repeats of the warning do not keep the process of an open peer alive', async () => {
+  const repeats: (() => void)[] = [];
+  const collector: Collector = {
+    watch: (target) => () => target,
+    repeat(_, callback) {
+      repeats.push(callback);
+      return { cancel() {} };
+    },
+  };
+  const { world, peer } = await onePeer({}, { collector });
+  const ignored = ignoredBy(peer);
+  const stop = starts.election(peer, forEver);
+  await world.settle();
+  void stop();
+  await world.advance(100_000);
+  expect([ignored().length, world.timers.size]).toEqual([1, 0]);
+  repeats.at(-1)?.();
+  expect(ignored()).toHaveLength(2);
+});
+
+test.each([
+  ['a fire', (peer: Peer, work: () => unknown) => peer.singleton('x', work, { per: 'fire' })()],
+  ['runOnce', (peer: Peer, work: () => unknown) => peer.runOnce('x', work)],
+])('no call waits for %s that ignores a lost lock', async (_, call) => {
+  const { world, a } = await meshOfThree({ lease: 1_000 });
+  const first = errorOf(call(a, forEver));
+  await world.settle();
+  world.network.cut('a', 'b', 'c');
+  expect(await world.run(first, 1_500)).toMatchObject({ code: 'ERR_LOCK_LOST' });
+  world.network.mend('a', 'b', 'c');
+  await world.run(a.ready(), 5_000);
+  const second = call(a, () => 'ran');
+  expect(await world.run(second, 2_000)).toBe('ran');
+});

@@ -1,0 +1,43 @@
+/** Workers of node:cluster without `discover` learn the line that helps. */
+
+import { expect, test } from 'vitest';
+import { freePorts } from '../../support/free-ports.ts';
+import { RealWorker } from '../discovery/real-workers.ts';
+
+const line = "createPeer({ discover: '~/.my-app-locks' }) in each worker";
+const host = '127.0.0.1';
+
+test('a worker without voters warns that it excludes nothing', async () => {
+  const warning = await new RealWorker('cluster', {}).next('warn');
+  expect(warning).toContain(`all workers can hold the same lock at once. Use ${line}`);
+});
+
+test('a worker that is its own mesh on purpose does not warn', async () => {
+  const worker = new RealWorker('cluster', { id: 'local', voters: { local: '' } });
+  await worker.next('open');
+  expect(await worker.ask('lock')).toBe('local');
+  expect(worker.lines).toEqual([]);
+});
+
+test('the error for voters with one url names the line', async () => {
+  const voters = { a: `ws://${host}:1`, b: `ws://${host}:1` };
+  const error = await new RealWorker('cluster', { id: 'a', voters }).next('error');
+  expect(error).toContain('voters.b must be different from the url of a');
+  expect(error).toContain(line);
+});
+
+test('a worker that waits for the port of another worker names the line, twice', async () => {
+  const [port = 0] = await freePorts(1);
+  const setup = { id: 'a', voters: { a: `ws://${host}:${port}` }, listen: { host, port } };
+  await new RealWorker('cluster', setup).next('open');
+  const second = new RealWorker('cluster', setup);
+  expect(await second.next('warn Waiting up to 40 s')).toContain(line);
+  expect(await second.next('error Cannot listen')).toContain(line);
+});
+
+test('a worker that listens on the HTTP server of the application names the line', async () => {
+  const [serverPort = 0] = await freePorts(1);
+  const voters = { a: `ws://${host}:${serverPort}` };
+  const worker = new RealWorker('cluster', { id: 'a', voters, serverPort, insecure: true });
+  expect(await worker.next('warn If other workers share the port')).toContain(line);
+});

@@ -1,0 +1,19 @@
+/** A slip in a path names another folder, and so gives a second mesh. */
+
+import { expect, test, vi } from 'vitest';
+import { folderOf } from '../../../src/peer/options/folder-path.ts';
+
+function folderOn(system: NodeJS.Platform, text: string): string {
+  const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue(system);
+  try {
+    return folderOf(text);
+  } finally {
+    platform.mockRestore();
+  }
+}
+
+test('a space before a backslash ends a name only on Windows', () => {
+  expect(() => folderOn('win32', 'C:\\billing \\locks')).toThrow('a space at the end of a name');
+  expect(() => folderOn('win32', 'C:\\my billing\\locks')).not.toThrow();
+  expect(() => folderOn('linux', '/billing \\locks')).not.toThrow();
+});

@@ -1,0 +1,59 @@
+/** The built package in a process that a host has changed. test/system/hosts runs real hosts. */
+
+import { execFileSync } from 'node:child_process';
+import { expect, test } from 'vitest';
+import { projectRoot } from '../../support/project-root.ts';
+
+function run(program: string): string {
+  const main = `(async () => { ${program}; process.exit(); })()`;
+  const options = { cwd: projectRoot(), encoding: 'utf8', timeout: 30_000 } as const;
+  return execFileSync(process.execPath, ['-e', main], options).trim();
+}
+
+test('promises have no hook while no callback runs, and a callback keeps its scope', () => {
+  const printed = run(`
+    const { setTimeout: sleep } = require('node:timers/promises');
+    const isHooked = () => Object.getOwnPropertySymbols(Promise.resolve()).length > 0;
+    const peer = await require('lockmesh').createPeer({ logger: false });
+    for (let turn = 0; turn < 2; turn++) {
+      await peer.locks.request('short', () => {});
+      await peer.locks.request('long', async () => {
+        await sleep(100);
+        console.log(await peer.elect('long').run(() => {}).catch((error) => error.code));
+      });
+      while (isHooked()) await sleep(10);
+    }`);
+  expect(printed).toBe('ERR_REENTRANT\nERR_REENTRANT');
+});
+
+/** Each of two copies of the package dials the other. `replace` acts on the second copy. */
+const twoCopies = (replace: string): string => `
+  const { mkdtempSync, rmSync } = require('node:fs');
+  const Module = require('node:module');
+  const copies = [require('lockmesh')];
+  for (const path in require.cache) delete require.cache[path];
+  const load = Module._load;
+  const stub = (name, value) => {
+    Module._load = (asked, ...rest) => (asked === name ? value : load(asked, ...rest));
+  };
+  ${replace};
+  copies.push(require('lockmesh'));
+  for (const order of [copies, copies.toReversed()]) {
+    const discover = mkdtempSync(require('node:os').tmpdir() + '/guest-');
+    const peers = [];
+    for (const { createPeer } of order) {
+      const peer = await createPeer({ discover });
+      const size = peers.push(peer) * 5_000;
+      console.log((await peer.runOnce('x', () => 'x'.repeat(size), { keep: 60_000 })).length);
+    }
+    for (const peer of peers.toReversed()) await peer.close();
+    rmSync(discover, { recursive: true });
+  }`;
+
+test.each([
+  ['an empty bufferutil', "stub('bufferutil', {})"],
+  ['the stub of ws for browsers', "stub('ws', () => {})"],
+  ['foreign arrays of bytes', "Uint8Array = require('node:vm').runInNewContext('Uint8Array')"],
+])('a peer with %s links with an ordinary peer', (_, replace) => {
+  expect(run(twoCopies(replace)).split('\n')).toEqual(['5000', '5000', '5000', '5000']);
+});

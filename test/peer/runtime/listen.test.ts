@@ -1,0 +1,50 @@
+/**
+ * An application may give one signal to all that it does: Node warns of a leak when a signal has
+ * more than ten listeners, unless it was made for many.
+ */
+
+import { getEventListeners } from 'node:events';
+import { setImmediate as turn } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import type { MeshPeer } from '../../../src/peer/mesh-peer.ts';
+import { onePeer, openPeer, voterOptions, World } from '../../support/world.ts';
+
+type Call = (peer: MeshPeer, signal: AbortSignal, at: number) => Promise<unknown>;
+
+const calls: readonly (readonly [string, Call])[] = [
+  ['acquire()', (peer, signal) => peer.acquire('x', { signal })],
+  ['acquireAny()', (peer, signal) => peer.acquireAny(['x', 'y', 'z'], { signal })],
+  ['locks.request()', (peer, signal) => peer.locks.request('x', { signal }, () => {})],
+  ['elect().run()', (peer, signal, at) => peer.elect(`${at}`).run(() => {}, { signal })],
+  ['ready()', (peer, signal) => peer.ready({ signal })],
+];
+
+test.each(calls)('30 calls of %s that wait with one signal have one listener', async (_, call) => {
+  // No other voter is up: all calls wait.
+  const peer = await openPeer(new World(), voterOptions('a', ['a', 'b', 'c']));
+  const controller = new AbortController();
+  const { signal } = controller;
+  const waiting = Array.from({ length: 30 }, (_each, at) => call(peer, signal, at));
+  expect(getEventListeners(signal, 'abort')).toHaveLength(1);
+  controller.abort('the service stops');
+  const outcomes = await Promise.allSettled(waiting);
+  expect(new Set(outcomes)).toEqual(
+    new Set(outcomes.map(() => ({ status: 'rejected', reason: 'the service stops' }))),
+  );
+  expect(getEventListeners(signal, 'abort')).toHaveLength(0);
+});
+
+test('the signals of a lock may have any number of listeners', async () => {
+  const warnings: Error[] = [];
+  const onWarning = (warning: Error): void => void warnings.push(warning);
+  process.on('warning', onWarning);
+  const { peer } = await onePeer();
+  const { contended, signal } = await peer.acquire('x');
+  const ofLeader = await peer.elect('leader').run((end) => end);
+  for (const each of [contended, signal, ofLeader]) {
+    for (let at = 0; at < 30; at++) each.addEventListener('abort', () => {});
+  }
+  await turn();
+  process.off('warning', onWarning);
+  expect(warnings).toEqual([]);
+});

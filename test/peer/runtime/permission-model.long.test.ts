@@ -1,0 +1,61 @@
+/** Under Node's permission model, a peer needs only its own files, and names a missing flag. */
+
+import { execFile } from 'node:child_process';
+import { realpathSync } from 'node:fs';
+import { promisify } from 'node:util';
+import { expect, test } from 'vitest';
+import { projectRoot } from '../../support/project-root.ts';
+import { temporaryFolder } from '../sources/real-sources.ts';
+
+const root = projectRoot();
+const known = (flag: string): boolean => process.allowedNodeEnvironmentFlags.has(flag);
+
+/** Returns the value of `code`, or the message of its error. */
+async function runRestricted(code: string, allowed?: string): Promise<string> {
+  const program = `
+    const { createPeer } = require('${root}/dist/package/index.cjs');
+    const { optionsFromEnv } = require('${root}/dist/package/env.cjs');
+    const lock = async (options) => (await createPeer(options)).locks.request('a', () => 'locks');
+    (async () => ${code})().catch((error) => error.message).then(console.log).then(process.exit);`;
+  const flags = [
+    known('--permission') ? '--permission' : '--experimental-permission',
+    ...['--allow-net'].filter(known),
+    ...[root, realpathSync(`${root}/node_modules`)].map((it) => `--allow-fs-read=${it}/*`),
+    ...(allowed ? [`--allow-fs-read=${allowed}/*`, `--allow-fs-write=${allowed}/*`] : []),
+  ];
+  const env = { ...process.env, UV_THREADPOOL_SIZE: '1' };
+  const run = promisify(execFile)(process.execPath, [...flags, '-e', program], { env });
+  return (await run).stdout.trim();
+}
+
+test.each(['discover', 'stateFile', 'trace'])('%s works with the advised flags', async (option) => {
+  const folder = temporaryFolder();
+  const code = `lock({ ${option}: '${folder}/new' })`;
+  const message = await runRestricted(code);
+  expect(message).toMatch(/permission model.*--allow-fs-read and --allow-fs-write/);
+  expect(message).not.toMatch('disk');
+  expect(await runRestricted(code, folder)).toBe('locks');
+});
+
+test('a peer creates its folder, although it may not read the folder above', async () => {
+  const folder = `${temporaryFolder()}/locks`;
+  expect(await runRestricted(`lock({ discover: '${folder}' })`, folder)).toBe('locks');
+});
+
+test.each(['SECRET', 'TLS_KEY'])('a denied %s_FILE names the flag, and no path', async (name) => {
+  const env = `{ LOCKMESH_${name}_FILE: '${temporaryFolder()}/hush' }`;
+  const message = await runRestricted(`optionsFromEnv({}, ${env})`);
+  expect(message).toMatch(/permission model.*--allow-fs-read for/);
+  expect(message).not.toMatch('hush');
+});
+
+test('the probe of the thread pool waits behind other tasks', async () => {
+  const code = `{
+    const pool = await import('${root}/dist/src/peer/runtime/thread-pool.js');
+    let isDone = false;
+    require('node:crypto').pbkdf2('', '', 200_000, 32, 'sha512', () => (isDone = true));
+    await pool.probePool();
+    return String(isDone || pool.isPoolFull());
+  }`;
+  expect(await runRestricted(code)).toBe('true');
+});

@@ -1,0 +1,76 @@
+/** On Windows, a virus scanner that has a state file open makes other calls on it fail. */
+
+import {
+  closeSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { readFile, rename, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { beforeEach, expect, test, vi } from 'vitest';
+import { StateFile } from '../../../src/peer/runtime/state-file.ts';
+
+const { onPause } = vi.hoisted(() => ({ onPause: vi.fn() }));
+vi.mock('node:fs/promises', { spy: true });
+vi.mock('../../../src/peer/runtime/node-timers.ts', () => ({
+  nodeTimers: { setTimeout: (resume: (value: unknown) => void) => resume(onPause()) },
+}));
+
+const isWindows = process.platform === 'win32';
+const errorOf = (code: string): Error => Object.assign(new Error(code), { code });
+let folder: string;
+let path: string;
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'lockmesh-'));
+  path = join(folder, 'state');
+  writeFileSync(path, 'old');
+  vi.resetAllMocks();
+  vi.spyOn(process, 'platform', 'get').mockReturnValue('win32');
+  return () => rmSync(folder, { recursive: true });
+});
+
+test.each(['EPERM', 'EACCES', 'EBUSY'])('a state file outlasts a short %s', async (code) => {
+  writeFileSync(`${path}.new`, 'of an earlier process');
+  for (const call of [readFile, rename, rm]) {
+    vi.mocked(call).mockRejectedValueOnce(errorOf(code)).mockRejectedValueOnce(errorOf(code));
+  }
+  const file = new StateFile(path);
+  expect(String(await file.load())).toBe('old');
+  await file.save(Buffer.from('new'));
+  expect([readFileSync(path, 'utf8'), readdirSync(folder)]).toEqual(['new', ['state']]);
+});
+
+test('a file that stays open is refused with the cure, and keeps its state', async () => {
+  vi.mocked(readFile).mockRejectedValue(errorOf('EBUSY'));
+  vi.mocked(rename).mockRejectedValue(errorOf('EPERM'));
+  const file = new StateFile(path);
+  await expect(file.load()).rejects.toThrow('virus scanner');
+  await expect(file.save(Buffer.from('new'))).rejects.toThrow('virus scanner');
+  expect([readFileSync(path, 'utf8'), readdirSync(folder)]).toEqual(['old', ['state']]);
+});
+
+test('a full disk is reported at once', async () => {
+  vi.mocked(rename).mockRejectedValueOnce(errorOf('ENOSPC'));
+  await expect(new StateFile(path).save(Buffer.from('new'))).rejects.toThrow('the disk is full');
+});
+
+test.runIf(isWindows)(
+  'Windows reads and replaces the file once the scanner closes it',
+  async () => {
+    const unshared = 0x1000_0000;
+    const file = new StateFile(path);
+    for (const call of [() => file.load(), () => file.save(Buffer.from('new'))]) {
+      const scanned = openSync(path, unshared);
+      onPause.mockClear().mockImplementationOnce(() => closeSync(scanned));
+      await call();
+      expect(onPause).toHaveBeenCalled();
+    }
+    expect(readFileSync(path, 'utf8')).toBe('new');
+  },
+);

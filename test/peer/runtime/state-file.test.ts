@@ -1,0 +1,243 @@
+/**
+ * The state file: whole, durable, and clear about what is wrong.
+ */
+
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import fs, { type FileHandle, open } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { StateFile } from '../../../src/peer/runtime/state-file.ts';
+import { skipOnWindows } from '../../support/systems.ts';
+
+const needsLinks = 'needs symbolic links, which a plain user of Windows cannot make';
+
+/** Stands in for the system call that makes a file or folder durable. */
+async function replaceSync(sync: (inode: number, isFolder: boolean) => void): Promise<void> {
+  const handle = await open(tmpdir(), 'r');
+  const handles: FileHandle = Object.getPrototypeOf(handle);
+  await handle.close();
+  vi.spyOn(handles, 'sync').mockImplementation(async function (this: FileHandle) {
+    const stats = await this.stat();
+    sync(stats.ino, stats.isDirectory());
+  });
+}
+
+describe('StateFile', () => {
+  let folder: string;
+  let path: string;
+
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'lockmesh-state-'));
+    path = join(folder, 'state');
+  });
+
+  afterEach(() => {
+    vi.restoreAllMocks();
+    syncBuiltinESMExports();
+    rmSync(folder, { recursive: true });
+  });
+
+  test('has nothing before the first save', async () => {
+    expect(await new StateFile(path).load()).toBeUndefined();
+  });
+
+  test('gives back what was saved last, in another run too', async () => {
+    const file = new StateFile(path);
+    await file.save(new Uint8Array([1, 2, 3]));
+    await file.save(new Uint8Array([4]));
+    expect([...((await file.load()) ?? [])]).toEqual([4]);
+    file.close();
+    expect([...((await new StateFile(path).load()) ?? [])]).toEqual([4]);
+  });
+
+  test('leaves no other file behind', async () => {
+    await new StateFile(path).save(new Uint8Array([1]));
+    expect(readdirSync(folder)).toEqual(['state']);
+  });
+
+  test('keeps other users out', async (context) => {
+    skipOnWindows(context, 'needs the modes of POSIX');
+    await new StateFile(path).save(new Uint8Array([1]));
+    expect(statSync(path).mode & 0o077).toBe(0);
+  });
+
+  test('makes the folders on the way', async () => {
+    const path = join(folder, 'some', 'where', 'state');
+    await new StateFile(path).save(new Uint8Array([1]));
+    expect(existsSync(path)).toBe(true);
+  });
+
+  test('makes the file durable, its name, and the names of new folders', async () => {
+    const synced: number[] = [];
+    await replaceSync((inode) => synced.push(inode));
+    await new StateFile(join(folder, 'some', 'where', 'state')).save(new Uint8Array([1]));
+    const wanted = ['', 'some', 'some/where', 'some/where/state'];
+    const inodes = wanted.map((path) => statSync(join(folder, path)).ino);
+    expect(synced.toSorted()).toEqual(inodes.toSorted());
+    // The name is durable only if the folder is synced after the rename.
+    expect(synced.at(-1)).toBe(inodes[2]);
+  });
+
+  test.each(['EPERM', 'EINVAL'])('saves where a folder cannot be synced: %s', async (code) => {
+    await replaceSync((_, isFolder) => {
+      if (isFolder) throw Object.assign(new Error(`${code}: fsync`), { code });
+    });
+    const path = join(folder, 'new', 'state');
+    await new StateFile(path).save(new Uint8Array([1]));
+    expect(existsSync(path)).toBe(true);
+  });
+
+  test('fails where the file itself cannot be synced', async () => {
+    await replaceSync((_, isFolder) => {
+      if (!isFolder) throw Object.assign(new Error('EIO: fsync'), { code: 'EIO' });
+    });
+    const saved = new StateFile(path).save(new Uint8Array([1]));
+    await expect(saved).rejects.toThrow('EIO: fsync');
+    expect(readdirSync(folder)).not.toContain('state');
+  });
+
+  test('has taken the bytes once save returns', async () => {
+    const file = new StateFile(path);
+    const bytes = new Uint8Array([1]);
+    const saved = file.save(bytes);
+    bytes.fill(9);
+    await saved;
+    expect([...((await file.load()) ?? [])]).toEqual([1]);
+  });
+
+  test('ignores and removes what a crash left half written', async () => {
+    writeFileSync(path, 'old');
+    const left = ['state.new', 'state.0b6a0d9c-6f0e-4d6b-9d55-1f2d3c4b5a69.new'];
+    const others = ['state.other.new', 'other.new'];
+    for (const name of [...left, ...others]) writeFileSync(join(folder, name), 'ha');
+    const file = new StateFile(path);
+    expect(Buffer.from((await file.load()) ?? []).toString()).toBe('old');
+    await file.save(Buffer.from('new'));
+    expect(readFileSync(path, 'utf8')).toBe('new');
+    expect(readdirSync(folder).toSorted()).toEqual([...others, 'state'].toSorted());
+  });
+
+  test('is used by one peer of a process at a time, whatever links lead to it', async (context) => {
+    skipOnWindows(context, needsLinks);
+    symlinkSync('state', join(folder, 'link'));
+    const first = new StateFile(path);
+    await first.load();
+    const second = new StateFile(join(folder, 'link'));
+    const why =
+      `Cannot read state file ${join(folder, 'link')}: another peer of this process uses it. ` +
+      'Give each peer its own file, or await close() of the other peer first';
+    await expect(second.load()).rejects.toThrow(why);
+    // What is refused frees nothing.
+    second.close();
+    await expect(new StateFile(path).load()).rejects.toThrow('another peer');
+    first.close();
+    expect(await new StateFile(path).load()).toBeUndefined();
+  });
+
+  test('has the last state of a closed peer, and none that comes later', async () => {
+    const first = new StateFile(path);
+    await first.load();
+    const saved = first.save(new Uint8Array([1]));
+    first.close();
+    const next = new StateFile(path);
+    expect([...((await next.load()) ?? [])]).toEqual([1]);
+    await saved;
+    await first.save(new Uint8Array([2]));
+    expect([...((await next.load()) ?? [])]).toEqual([1]);
+  });
+
+  test('is whole if the process before still writes it', async () => {
+    const files = Array.from({ length: 8 }, () => new StateFile(path));
+    const saves = files.map((file, index) => file.save(new Uint8Array(50_000).fill(index)));
+    await Promise.all(saves);
+    const bytes = readFileSync(path);
+    expect(bytes).toEqual(Buffer.alloc(50_000, bytes[0]));
+    expect(readdirSync(folder)).toEqual(['state']);
+  });
+
+  test.for<[string, string, string | undefined]>([
+    ['a file', 'volume/state', 'old'],
+    ['a file that is not there yet', 'volume/state', undefined],
+    ['a file in a folder that is not there yet', 'volume/new/state', undefined],
+  ])('follows a link to %s, and keeps the link', async ([, target, old], context) => {
+    skipOnWindows(context, needsLinks);
+    const path = join(folder, 'app', 'state');
+    for (const name of ['app', 'volume']) mkdirSync(join(folder, name));
+    // The first link leads to the second, whose target is relative to its own folder.
+    symlinkSync(join(folder, 'link'), path);
+    symlinkSync(target, join(folder, 'link'));
+    if (old !== undefined) writeFileSync(join(folder, target), old);
+    const file = new StateFile(path);
+    expect(Buffer.from((await file.load()) ?? []).toString()).toBe(old ?? '');
+    await file.save(Buffer.from('new'));
+    expect(readFileSync(join(folder, target), 'utf8')).toBe('new');
+    expect(readlinkSync(path)).toBe(join(folder, 'link'));
+    expect(readlinkSync(join(folder, 'link'))).toBe(target);
+    expect(readdirSync(join(folder, 'app'))).toEqual(['state']);
+  });
+
+  test('follows a link out of a linked folder as the system does', async (context) => {
+    skipOnWindows(context, needsLinks);
+    mkdirSync(join(folder, 'disk', 'app'), { recursive: true });
+    symlinkSync(join('disk', 'app'), join(folder, 'app'));
+    symlinkSync(join('..', 'state'), join(folder, 'app', 'state'));
+    await new StateFile(join(folder, 'app', 'state')).save(Buffer.from('new'));
+    expect(readFileSync(join(folder, 'disk', 'state'), 'utf8')).toBe('new');
+  });
+
+  test('refuses links that lead nowhere', async (context) => {
+    skipOnWindows(context, needsLinks);
+    symlinkSync('state', path);
+    symlinkSync('missing/../odd', join(folder, 'odd'));
+    for (const name of ['state', 'odd']) {
+      const saved = new StateFile(join(folder, name)).save(Buffer.from('new'));
+      await expect(saved).rejects.toThrow(`Cannot write state file ${join(folder, name)}: `);
+    }
+  });
+
+  test('names the path when it cannot be written, and saves again once it can', async () => {
+    const path = join(folder, 'file', 'state');
+    writeFileSync(join(folder, 'file'), '');
+    const file = new StateFile(path);
+    await expect(file.save(new Uint8Array([1]))).rejects.toThrow(
+      `Cannot write state file ${path}: a part of its path is a file, and should be a folder`,
+    );
+    rmSync(join(folder, 'file'));
+    await file.save(new Uint8Array([1]));
+    expect(existsSync(path)).toBe(true);
+  });
+
+  test('says what to mount instead of a single file, and leaves no other file', async () => {
+    // A file that is mounted by itself is a mount point, which no rename replaces.
+    const busy = Object.assign(new Error('EBUSY: rename'), { code: 'EBUSY' });
+    vi.spyOn(fs, 'rename').mockRejectedValue(busy);
+    syncBuiltinESMExports();
+    await expect(new StateFile(path).save(new Uint8Array([1]))).rejects.toThrow(
+      process.platform === 'win32'
+        ? 'virus scanner'
+        : `Cannot write state file ${path}: it cannot be replaced. ` +
+            'If it is mounted by itself, mount its folder instead',
+    );
+    expect(readdirSync(folder)).toEqual([]);
+  });
+
+  test('names the path when it cannot be read', async () => {
+    mkdirSync(path);
+    await expect(new StateFile(path).load()).rejects.toThrow(
+      `Cannot read state file ${path}: it is a folder, and should be a file`,
+    );
+  });
+});

@@ -1,0 +1,256 @@
+/**
+ * The WebSocket transport against sockets that do not behave, in the clear and with TLS.
+ */
+
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { connect, type Socket } from 'node:net';
+import { setImmediate } from 'node:timers/promises';
+import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
+import { WebSocket } from 'ws';
+import { ConfigError } from '../../../src/peer/api/errors.ts';
+import { createPeer } from '../../../src/peer/create-peer.ts';
+import { isForServersOnly } from '../../../src/peer/sockets/secure-options.ts';
+import { WebSocketTransport } from '../../../src/peer/sockets/websocket-transport.ts';
+import { Cleanups, failureOf, loopback, until, upgraded } from '../../support/sockets.ts';
+import { Recorder } from '../../support/transport-suite.ts';
+
+const cleanups = new Cleanups();
+afterEach(() => cleanups.run());
+
+function listen(options: ConstructorParameters<typeof WebSocketTransport>[0] = {}) {
+  return cleanups.listen(new WebSocketTransport({ listen: loopback, ...options }));
+}
+
+function socketTo(listener: { readonly url: string }): Socket {
+  return connect(Number(new URL(listener.url).port), loopback.host);
+}
+
+describe('WebSocketTransport', () => {
+  test('refuses text, and names the culprit', async () => {
+    const { listener, accepted } = await listen();
+    const socket = new WebSocket(listener.url);
+    await once(socket, 'open');
+    socket.send('hello');
+    await once(socket, 'close');
+    await accepted[0]?.events.until('close');
+    expect(accepted[0]?.events).toMatchObject({
+      events: ['close'],
+      misused: true,
+      reason: 'The other end sent text',
+    });
+  });
+
+  test.each([
+    ['an unmasked frame', [0x82, 0x01, 0x00]],
+    ['a reserved opcode', [0x83, 0x80, 0, 0, 0, 0]],
+    ['a length beyond the limit, with nothing behind it', [0x82, 0xff, 0, 0, 0, 9, 0, 0, 0, 0]],
+    ['a compressed frame', [0xc2, 0x81, 0, 0, 0, 0, 1]],
+  ])('refuses %s', async (_, bytes) => {
+    const { listener, accepted } = await listen();
+    const socket = await upgraded(listener.url);
+    socket.write(Buffer.from(bytes));
+    await until(() => accepted.length > 0);
+    await accepted[0]?.events.until('close');
+    expect(accepted[0]?.events).toMatchObject({ events: ['close'], misused: true });
+    socket.destroy();
+  });
+
+  test('refuses a message in very many fragments', async () => {
+    const { listener, accepted } = await listen();
+    const socket = await upgraded(listener.url);
+    socket.write(Buffer.from([0x02, 0x80, 0, 0, 0, 0]));
+    for (let count = 0; count < 200; count++) socket.write(Buffer.from([0x00, 0x80, 0, 0, 0, 0]));
+    await until(() => accepted.length > 0);
+    await accepted[0]?.events.until('close');
+    expect(accepted[0]?.events).toMatchObject({ misused: true });
+    socket.destroy();
+  });
+
+  test('survives a connection that is cut in the middle of a frame', async () => {
+    const { listener, accepted } = await listen();
+    const socket = await upgraded(listener.url);
+    socket.write(Buffer.from([0x82, 0x8a, 0, 0, 0, 0, 1, 2]));
+    await until(() => accepted.length > 0);
+    socket.resetAndDestroy();
+    await accepted[0]?.events.until('close');
+    expect(accepted[0]?.events.misused).toBe(false);
+  });
+
+  test('survives handlers that throw', async () => {
+    const { listener } = await listen();
+    const connection = new WebSocketTransport({}).dial(listener.url);
+    const reason = await new Promise((resolve) => {
+      connection.attach({
+        onOpen() {
+          throw new Error('Oh');
+        },
+        onMessage() {},
+        onClose(reason) {
+          resolve(reason);
+          throw new Error('No');
+        },
+      });
+    });
+    expect(reason).toBe('Oh');
+  });
+
+  test('answers plain requests and garbage without taking harm', async () => {
+    const { listener, accepted } = await listen();
+    expect((await fetch(listener.url.replace('ws:', 'http:'))).status).toBe(426);
+    const socket = socketTo(listener);
+    socket.write('garbage\r\n\r\n');
+    await once(socket.resume(), 'close');
+    expect(accepted).toEqual([]);
+  });
+
+  test('cuts the oldest of too many sockets that say nothing', async () => {
+    const { listener } = await listen({ limits: { strangersMax: 3 } });
+    const sockets: Socket[] = [];
+    for (let count = 0; count < 3; count++) {
+      const socket = socketTo(listener);
+      sockets.push(socket);
+      await once(socket, 'connect');
+    }
+    const first = once(sockets[0]?.resume() ?? expect.unreachable(), 'close');
+    sockets.push(socketTo(listener));
+    await first;
+    const connection = new WebSocketTransport({}).dial(listener.url);
+    const events = new Recorder();
+    connection.attach(events);
+    await events.until('open');
+    connection.destroy('Test over');
+    for (const socket of sockets) socket.destroy();
+  });
+
+  test('of a fixed voter keeps as many silent sockets as strangersMax allows', async () => {
+    const peer = await createPeer({ listen: loopback, limits: { strangersMax: 400 } });
+    onTestFinished(() => peer.close());
+    const url = peer.url ?? expect.unreachable();
+    const sockets = Array.from({ length: 300 }, () => socketTo({ url }).resume());
+    await Promise.all(sockets.map((socket) => once(socket, 'connect')));
+    // This answer comes after the peer has accepted all sockets.
+    await fetch(url.replace('ws:', 'http:'));
+    expect(sockets.filter((socket) => !socket.readable).length).toBe(0);
+    for (const socket of sockets) socket.destroy();
+  });
+
+  test('cuts sockets that say nothing for too long', async () => {
+    const limits = { handshakeTimeoutMs: 100 };
+    const { listener } = await listen({ limits });
+    await once(socketTo(listener).resume(), 'close');
+  });
+
+  test('cuts sockets that have not asked for an upgrade when it stops listening', async () => {
+    const { listener } = await listen();
+    const socket = socketTo(listener);
+    await once(socket, 'connect');
+    const closed = once(socket.resume(), 'close');
+    // The server may not have seen it yet: then it is refused when it does.
+    await setImmediate();
+    await listener.close();
+    await closed.catch(() => {});
+  });
+});
+
+describe('WebSocketTransport with TLS', () => {
+  const tls = readCertificate();
+  const forServers = readCertificate('server-');
+
+  test('links peers that show certificates of the same authority', async () => {
+    const { listener, accepted } = await listen({ tls });
+    expect(listener.url).toMatch(/^wss:\/\/127\.0\.0\.1:/);
+    const events = new Recorder();
+    const connection = new WebSocketTransport({ tls }).dial(listener.url);
+    connection.attach(events);
+    await events.until('open');
+    await until(() => accepted.length > 0);
+    connection.send(new Uint8Array([1]));
+    await accepted[0]?.events.until('message');
+    connection.destroy('Test over');
+  });
+
+  test('refuses a client without a certificate, and a listener with an untrusted one', async () => {
+    const { listener, accepted } = await listen({ tls });
+    const bare = new Recorder();
+    new WebSocketTransport({}).dial(listener.url).attach(bare);
+    await bare.until('close');
+    expect(bare.reason).toMatch(/self-signed certificate/);
+
+    const lenient = new WebSocket(listener.url, { rejectUnauthorized: false });
+    await once(lenient, 'error');
+    expect(accepted).toEqual([]);
+  });
+
+  test('uses renewed certificates for new connections, unless they are bad', async () => {
+    const { cert, key } = tls;
+    const listening = new WebSocketTransport({ listen: loopback, tls: { cert, key } });
+    const { listener } = await cleanups.listen(listening);
+    const dialling = new WebSocketTransport({ tls });
+    const outcome = async (): Promise<string | undefined> => {
+      const events = new Recorder();
+      const connection = dialling.dial(listener.url);
+      connection.attach(events);
+      await Promise.race([events.until('open'), events.until('close')]);
+      connection.destroy('Test over');
+      return events.reason;
+    };
+    expect(await outcome()).toBeUndefined();
+    listening.setSecureContext({ cert: forServers.cert, key: forServers.key });
+    expect(await outcome()).toMatch(/self-signed certificate/);
+    dialling.setSecureContext(forServers);
+    expect(await outcome()).toBeUndefined();
+    expect(() => dialling.setSecureContext({ cert, key: forServers.key })).toThrow(ConfigError);
+    expect(await outcome()).toBeUndefined();
+  });
+
+  test.each([
+    ['drops ca', tls, { ...tls, ca: undefined }, /has no ca, but .* started with one/],
+    ['adds ca', { ...tls, ca: undefined }, tls, /has a ca, but .* started without one/],
+    ['has no certificate', tls, { ca: tls.ca }, /cert and key are needed, received no cert/],
+    ['has an empty key', tls, { ...tls, key: '' }, /cert and key are needed, received no key/],
+    ['is missing', tls, undefined, /received no cert/],
+  ])('refuses a renewal that %s, and still links', async (_, first, renewal, message) => {
+    const listening = new WebSocketTransport({ listen: loopback, tls: first });
+    const { listener } = await cleanups.listen(listening);
+    const renew = () => listening.setSecureContext(renewal as never);
+    expect(renew).toThrow(ConfigError);
+    expect(renew).toThrow(message);
+    const events = new Recorder();
+    const connection = new WebSocketTransport({ tls }).dial(listener.url);
+    connection.attach(events);
+    await events.until('open');
+    connection.destroy('Test over');
+  });
+
+  test('knows a certificate that other listeners refuse', () => {
+    const { cert, key } = forServers;
+    expect([forServers, { cert, key }, tls].map(isForServersOnly)).toEqual([true, false, false]);
+  });
+
+  test('survives a socket that says nothing, and garbage', async () => {
+    const { listener } = await listen({ tls });
+    const garbage = socketTo(listener);
+    garbage.write('garbage\r\n\r\n');
+    await once(garbage.resume(), 'close');
+    const mute = socketTo(listener);
+    await once(mute, 'connect');
+    const closed = once(mute.resume(), 'close');
+    await setImmediate();
+    await listener.close();
+    await closed;
+  });
+
+  test('says that a certificate is none', async () => {
+    const bad = { cert: 'nonsense', key: 'nonsense' };
+    const error = await failureOf(listen({ tls: bad }));
+    expect(error).toMatchObject({ code: 'ERR_CONFIG', field: 'tls' });
+  });
+});
+
+/** A certificate that signs itself, for 127.0.0.1; of no use but in tests. */
+function readCertificate(kind = ''): { ca: Buffer; cert: Buffer; key: Buffer } {
+  const cert = readFileSync(new URL(`../../support/certificates/${kind}cert.pem`, import.meta.url));
+  const key = readFileSync(new URL(`../../support/certificates/${kind}key.pem`, import.meta.url));
+  return { ca: cert, cert, key };
+}

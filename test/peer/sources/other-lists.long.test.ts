@@ -1,0 +1,137 @@
+/** A source notices that other instances may see another list. Namespaces: `--suite set-ups`. */
+
+import fs, { chmodSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
+import { join } from 'node:path';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { sourceOf } from '../../../src/peer/options/resolve-discovery.ts';
+import { openSource } from '../../../src/peer/sources/open-source.ts';
+import { privateScopeOf } from '../../../src/peer/sources/private-folder.ts';
+import { eventually, expectOneMesh, foundedAt, start } from '../discovery/started-peers.ts';
+import { answerLookUps, temporaryFolder } from './real-sources.ts';
+
+afterEach(() => {
+  vi.restoreAllMocks();
+  syncBuiltinESMExports();
+});
+
+/** What a peer on a machine with these interfaces learns. No socket is opened. */
+function answerOf(discover: unknown, { host = 'localhost', hosts = '' } = {}) {
+  const ips = {
+    lo: '127.0.0.1 10.0.0.9',
+    eth0: '10.0.0.2 fd00::2',
+    docker0: '172.17.0.1',
+    eth1: '169.254.172.2',
+  };
+  const interfaces = Object.entries(ips).map(([name, all]) => {
+    return [name, all.split(' ').map((address) => ({ address, internal: name === 'lo' }))];
+  });
+  vi.spyOn(os, 'networkInterfaces').mockReturnValue(Object.fromEntries(interfaces));
+  vi.spyOn(fs, 'readFileSync').mockReturnValue(hosts);
+  syncBuiltinESMExports();
+  const { discovery } = openSource(sourceOf(discover));
+  discovery.addressesOf(`ws://${host}:7400`);
+  return discovery.list();
+}
+
+const words = (text: string) => expect.stringContaining(text);
+
+test.each([
+  ['10.0.0.2 10.0.0.3 10.0.0.3', 'localhost', {}],
+  ['10.0.0.2 172.17.0.1', 'localhost', {}],
+  ['10.0.0.2 10.0.0.2', 'localhost', { obstacle: words('(10.0.0.2:7400) more than once') }],
+  ['127.0.0.1 127.0.0.1', '127.0.0.1', { obstacle: words('more than once') }],
+  ['172.17.0.1', 'localhost', { obstacle: words('set listen.host to 172.17.0.1') }],
+  ['169.254.172.2', 'localhost', { obstacle: words('on the interface eth1') }],
+  ['10.0.0.9', 'localhost', { obstacle: words('set listen.host to 10.0.0.9') }],
+  ['10.0.0.9', '10.0.0.9', {}],
+  ['127.0.0.1', 'localhost', { doubt: words('set listen.host to 127.0.0.1') }],
+  ['127.0.0.1', '127.0.0.1', {}],
+])('a function lists %s for a listener on %s', async (ips, host, faults) => {
+  const list = ips.split(' ').map((ip) => `${ip}:7400`);
+  expect(await answerOf(() => list, { host })).toEqual({ list: [...new Set(list)], ...faults });
+});
+
+test.each([
+  ['localhost', undefined, words('cannot read its network interfaces')],
+  ['10.0.0.2', undefined, undefined],
+  ['localhost', '10.0.0.2:7400', undefined],
+])('unreadable interfaces, a listener on %s, advertise %s', async (host, advertise, obstacle) => {
+  vi.spyOn(os, 'networkInterfaces').mockImplementation(() => {
+    throw new Error('EAFNOSUPPORT');
+  });
+  syncBuiltinESMExports();
+  const list = ['10.0.0.2:7400'];
+  const { discovery } = openSource({ kind: 'function', list: () => list }, {}, advertise);
+  discovery.addressesOf(`ws://${host}:7400`);
+  expect(await discovery.list()).toEqual({ list, obstacle });
+});
+
+test('IPv6 records beside an IPv4 record are extra addresses', async () => {
+  answerLookUps(() => ['fd00::2', '10.0.0.3']);
+  expect(await answerOf('peers.test:7400')).toEqual({
+    list: ['10.0.0.3:7400'],
+    extra: ['[fd00::2]:7400'],
+    obstacle: words('only an IPv6 record for this peer'),
+  });
+});
+
+test.each([
+  ['10.0.0.2 peers.test', ['10.0.0.2'], true],
+  ['::1 localhost\r\n10.0.0.2\tweb\tPeers.Test\r\n', ['10.0.0.2'], true],
+  ['10.0.0.2 web # peers.test\n10.0.0.2 a.peers.test peers.test.org', ['10.0.0.2'], false],
+  ['10.0.0.2 peers.test\n10.0.0.3 peers.test', ['10.0.0.2', '10.0.0.3'], false],
+])('the hosts file %j with the answer %j is an obstacle: %s', async (hosts, ips, isObstacle) => {
+  answerLookUps(() => ips);
+  const { obstacle } = await answerOf('peers.test:7400', { hosts });
+  expect(obstacle).toEqual(isObstacle ? words('maps peers.test to this machine') : undefined);
+});
+
+test.each([
+  ['/tmp/systemd-private-1-a.service-2/tmp /tmp rw master:1 - ext4', '/tmp/locks', true],
+  ['/tmp/systemd-private-1-a.service-2/tmp /tmp rw master:1 - ext4', '/tmpfiles/locks', false],
+  ['/ /var/tmp rw shared:7 - tmpfs', '/var/tmp/locks', true],
+  ['/ /tmp rw shared:7 master:2 - tmpfs', '/tmp/locks', false],
+  ['/ /tmp rw - tmpfs x\n3 2 8:1 /srv/locks /tmp/locks rw - ext4', '/tmp/locks', false],
+])('with the mount %j, %s is private: %s', (mount, path, expected) => {
+  expect(privateScopeOf(path, `1 0 8:1 / / rw master:1 - ext4 x\n2 1 8:1 ${mount} x\n`, {})).toBe(
+    expected ? 'service' : null,
+  );
+});
+
+test.runIf(os.platform() === 'linux')('a listener without its file is an obstacle', async () => {
+  const base = temporaryFolder();
+  symlinkSync(base, join(base, 'link'));
+  const [path, samePath] = [join(base, 'locks'), join(base, 'link', 'locks')];
+  const [paused, founder] = [openSource(sourceOf(path)), openSource(sourceOf(samePath))];
+  onTestFinished((await paused.transport.listen(() => {})).close);
+  rmSync(path, { recursive: true });
+  onTestFinished((await founder.transport.listen(() => {})).close);
+  expect((await founder.discovery.list()).obstacle).toContain('has no file in this folder');
+  await paused.discovery.list();
+  expect((await founder.discovery.list()).obstacle).toBeUndefined();
+});
+
+test.runIf(process.geteuid?.() === 0)('a peer that gives up root keeps its file', async () => {
+  const { discovery, transport } = openSource(sourceOf(temporaryFolder()));
+  onTestFinished((await transport.listen(() => {})).close);
+  process.seteuid?.(65_534);
+  const listing = discovery.list().finally(() => process.seteuid?.(0));
+  await expect(listing).rejects.toThrow('is not accessible');
+  expect(discovery.isHidden).toBe(false);
+});
+
+test('peers that cannot restore their files lose their locks, and later return', async () => {
+  const discover = temporaryFolder();
+  const all = [await start({ discover }), await start({ discover })];
+  const locks = await Promise.all(all.map(({ peer }) => peer.acquire(peer.id)));
+  chmodSync(discover, 0o777);
+  for (const file of readdirSync(discover)) rmSync(join(discover, file));
+  await eventually(() => expect(all.map(foundedAt)).toEqual([null, null]));
+  expect(locks.map(({ signal }) => signal.reason?.reason)).toEqual(['restarted', 'restarted']);
+  const message = words('cannot restore its socket file');
+  expect(all[0]?.warnings).toContainEqual({ type: 'restarted', message });
+  chmodSync(discover, 0o700);
+  await expectOneMesh(all);
+});

@@ -1,0 +1,161 @@
+/** Each code of `status().rollout` names a cure, and an operator who follows it gets through. */
+
+import { describe, expect, test } from 'vitest';
+import { describeRollout } from '../../../src/peer/api/rollout-text.ts';
+import type { RolloutCode } from '../../../src/peer/api/status.ts';
+import { voterOptions } from '../../support/world.ts';
+import { openOld } from '../old-peer.ts';
+import { leaseMs, Operator } from '../operator.ts';
+
+/** The peer waits for these peers, and its message ends with this cure. */
+function expectWait(mesh: Operator, id: string, wait: [RolloutCode, string, string]): void {
+  const [code, waitingFor, cure] = wait;
+  const { rollout } = mesh.peer(id).status();
+  expect(rollout).toMatchObject({ code, waitingFor: [...waitingFor] });
+  expect(rollout?.message.slice(-cure.length)).toBe(cure);
+}
+
+describe('old-voters', () => {
+  test('restarts only the voters that stay, if they are enough', async () => {
+    const mesh = await Operator.of('abc');
+    await mesh.roll('d', 'abd');
+    const cure =
+      'To change the mesh, restart a and b with them, one at a time. Stop c after the change. ' +
+      'To give up the change, stop d.';
+    expectWait(mesh, 'd', ['old-voters', 'abc', cure]);
+    await mesh.roll('ab', 'abd');
+    expect(await mesh.outcome()).toMatchObject({ voters: 'abd' });
+  });
+
+  test('restarts the leaving voters as members, if half of the voters leave', async () => {
+    const mesh = await Operator.of('abc');
+    await mesh.roll('d', 'cde');
+    const cure =
+      'To change the mesh, make sure that e runs with them. Then restart c, a and b with them, ' +
+      'one at a time. Set members: true on a and b. Stop a and b after the change. To give up ' +
+      'the change, stop d.';
+    expectWait(mesh, 'd', ['old-voters', 'abc', cure]);
+    await mesh.roll('ecab', 'cde');
+    expect(await mesh.outcome()).toMatchObject({ voters: 'cde' });
+  });
+
+  test('is not what a leaving voter reports once only a new voter is missing', async () => {
+    const mesh = await Operator.of('abc');
+    await mesh.roll('dab', 'ade');
+    expect(mesh.peer('a').status().rollout).toMatchObject({ code: 'absent', waitingFor: ['e'] });
+    expect(mesh.peer('b').status().rollout).toMatchObject({ code: 'absent', waitingFor: ['e'] });
+  });
+
+  test('gives an added voter no options that it cannot start with', () => {
+    const { mend } = describeRollout({
+      ...{ code: 'old-voters', blocking: false, differences: [], peers: ['a', 'd'] },
+      ...{ inForce: [...'abc'], voters: [...'abd'], waitingFor: [...'bc'] },
+    });
+    expect(mend).toContain('restart a with the options in force, then stop d.');
+  });
+});
+
+test('new-voters starts the added voters, and restarts those that run', async () => {
+  const mesh = await Operator.of('abc');
+  await mesh.roll('ab', 'abcde');
+  const cure =
+    '2 of 5 new voters have these options, 3 are needed. To change the mesh, start d and e with ' +
+    'them. Then restart c with them. To give up the change, restart a with the options in force.';
+  expectWait(mesh, 'a', ['new-voters', 'cde', cure]);
+  await mesh.roll('dec', 'abcde');
+  expect(await mesh.outcome()).toMatchObject({ voters: 'abcde' });
+});
+
+test('recovering ends by itself', async () => {
+  const mesh = await Operator.of('abc');
+  await mesh.roll('ab', 'abd');
+  await mesh.start('d', 'abd');
+  await mesh.world.advance(100);
+  expectWait(mesh, 'a', ['recovering', 'd', 'longer than two leases, read the log of d.']);
+  expect(await mesh.outcome()).toMatchObject({ voters: 'abd' });
+});
+
+test('pending stays while a voter cannot write its state file', async () => {
+  const mesh = await Operator.of('abc', {}, true);
+  const disk = mesh.disks?.get('c') ?? expect.unreachable();
+  await mesh.roll('a', 'abc', { lease: 1_000 });
+  disk.fault = new Error('ENOSPC');
+  await mesh.roll('b', 'abc', { lease: 1_000 });
+  await mesh.world.advance(3 * leaseMs);
+  const cure = 'check the state files, and that all voters reach the new voters.';
+  expectWait(mesh, 'a', ['pending', '', cure]);
+  disk.fault = undefined;
+  expect(await mesh.outcome()).toMatchObject({ leaseMs: 1_000 });
+});
+
+test('old-version ends with the upgrade of that peer', async () => {
+  const mesh = await Operator.of('abc', { members: true });
+  const options = { ...voterOptions('o', [...'abc']), lease: leaseMs };
+  mesh.peers.set('o', await openOld(mesh.world, 'o', options));
+  await mesh.roll('ab', 'abc', { members: true, lease: 1_000 });
+  const cure = 'Upgrade lockmesh on o first, with the options in force.';
+  expectWait(mesh, 'a', ['old-version', 'o', cure]);
+  await mesh.roll('o', 'abc');
+  expect(await mesh.outcome()).toMatchObject({ leaseMs: 1_000 });
+});
+
+test('two-steps is the answer to more than 32 voters in both lists', async () => {
+  const mesh = await Operator.of('abc', { members: true });
+  const added = Array.from({ length: 30 }, (_, at) => `v${at}`);
+  await mesh.roll('m', 'abc', voterOptions('m', ['a', 'b', ...added]));
+  const cure = 'by way of a list in between. First restart m with the options in force.';
+  expectWait(mesh, 'm', ['two-steps', '', cure]);
+  await mesh.roll('m', 'abc');
+  expect(mesh.peer('m').status().rollout).toBeNull();
+});
+
+describe('not-admitted', () => {
+  test('offers no restart if the missing voter is in the new list', async () => {
+    const mesh = await Operator.of('abc');
+    await mesh.stop('b');
+    await mesh.start('d', 'abd');
+    await mesh.world.advance(leaseMs);
+    expectWait(mesh, 'd', ['not-admitted', 'b', 'only if all voters run. Start b.']);
+    await mesh.start('b', 'abc');
+    await mesh.untilReady('d');
+  });
+
+  test('restarts a leaving voter as a member', async () => {
+    const mesh = await Operator.of('abc');
+    await mesh.stop('c');
+    await mesh.start('d', 'ad');
+    await mesh.world.advance(leaseMs);
+    const cure =
+      'Start c. Or restart a and b with the new list, one at a time. Set members: true on b.';
+    expectWait(mesh, 'd', ['not-admitted', 'c', cure]);
+    await mesh.roll('ab', 'ad');
+    expect(await mesh.outcome()).toMatchObject({ voters: 'ad' });
+  });
+});
+
+describe('running-voters', () => {
+  async function withoutQuorum(voters: string): Promise<Operator> {
+    const mesh = await Operator.of('abcde');
+    await mesh.stop('cde');
+    await mesh.start('a', voters);
+    await mesh.world.advance(leaseMs);
+    await mesh.start('f', voters);
+    await mesh.world.advance(2 * leaseMs);
+    return mesh;
+  }
+
+  test('restarts a voter that stays', async () => {
+    const mesh = await withoutQuorum('abf');
+    const cure = 'If they are gone, restart b with these options.';
+    expectWait(mesh, 'a', ['running-voters', 'b', cure]);
+    await mesh.roll('b', 'abf');
+    expect(await mesh.outcome()).toMatchObject({ voters: 'abf' });
+  });
+
+  test('stops a voter that leaves', async () => {
+    const mesh = await withoutQuorum('af');
+    expectWait(mesh, 'a', ['running-voters', 'b', 'If they are gone, stop b.']);
+    await mesh.stop('b');
+    expect(await mesh.outcome()).toMatchObject({ voters: 'af' });
+  });
+});

@@ -1,0 +1,54 @@
+/** How a claim fails that has not begun (rules 5.1, 10.3). */
+
+import { expect, test } from 'vitest';
+import { Node, peerId } from '../../../src/protocol/index.ts';
+import { Groups } from '../../../src/protocol/model/groups.ts';
+import { nodeOptions } from '../../support/node-options.ts';
+import { acquire, at } from '../../support/samples.ts';
+
+const voters = ['a', 'b', 'c'].map((id) => peerId(id));
+
+/** A name on which the voter at `index` decides alone. */
+function nameOf(index: number): string {
+  const groups = new Groups({ voters, replicas: 1, quorum: 1 });
+  const names = Array.from({ length: 100 }, (_, index) => `n${index}`);
+  return names.find((name) => groups.groupOf(name).indexes.includes(index)) ?? '';
+}
+
+test('a try waits for no older claim without a quorum, and fails where it has none', () => {
+  const node = new Node(nodeOptions({ quorum: 1, replicas: 1, voters }), at(0));
+  node.step({ type: 'wake' }, at(1_000));
+  node.step(acquire(1, nameOf(0), nameOf(1)), at(1_000));
+  expect(node.step({ ...acquire(2, nameOf(0)), patience: 'try' }, at(1_000))).toMatchObject([
+    { type: 'granted' },
+  ]);
+  node.step({ ...acquire(3, nameOf(1)), patience: 'try' }, at(1_000));
+  const outputs = node.step({ type: 'wake' }, at(1_200));
+  expect(outputs).toMatchObject([
+    { claim: 3, failure: { reason: 'no-quorum', standing: { groups: [{ seen: false }] } } },
+  ]);
+});
+
+test('the first quorum costs each claim the same few looks, however many wait for one name', () => {
+  const looksPerClaim = (count: number): number => {
+    let looks = 0;
+    const name = nameOf(0);
+    const resource = {
+      mode: 'exclusive' as const,
+      get name() {
+        looks += 1;
+        return name;
+      },
+    };
+    const node = new Node(nodeOptions({ quorum: 1, replicas: 1, voters }), at(0));
+    for (let claim = 1; claim <= count; claim += 1) {
+      node.step({ ...acquire(claim), resources: [resource] }, at(0));
+    }
+    looks = 0;
+    expect(node.step({ type: 'wake' }, at(1_000))).toContainEqual(
+      expect.objectContaining({ type: 'granted', claim: 1 }),
+    );
+    return looks / count;
+  };
+  expect(looksPerClaim(3_000)).toBeLessThan(2 * looksPerClaim(300));
+});

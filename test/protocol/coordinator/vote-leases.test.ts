@@ -1,0 +1,149 @@
+/** Until when votes count (rules 6.4 and 6.5). */
+
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import type { CastVote } from '../../../src/protocol/coordinator/round.ts';
+import { type SessionId, VoteLeases } from '../../../src/protocol/coordinator/vote-leases.ts';
+import { firstState } from '../../../src/protocol/model/configuration.ts';
+import {
+  generation,
+  incarnation,
+  leaseTimeMs,
+  sessionNumber,
+  stamp,
+} from '../../../src/protocol/model/ids.ts';
+import { leadSlackMs } from '../../../src/protocol/model/lease-clock.ts';
+import { countMs, freshMs, staleMs } from '../../../src/protocol/model/lease-times.ts';
+import { VoterSet } from '../../../src/protocol/model/voter-set.ts';
+import { nodeOptions } from '../../support/node-options.ts';
+
+const options = nodeOptions({ leaseMs: 10_000 });
+const counted = countMs(options);
+const b = 1;
+const at = leaseTimeMs;
+
+function leasesOf(of: typeof options): VoteLeases {
+  return new VoteLeases({ options: of, voters: new VoterSet(firstState(of)) });
+}
+
+function session(of: number, number: number): SessionId {
+  return { incarnation: incarnation(of), session: sessionNumber(number) };
+}
+
+function voteOf(of: SessionId): CastVote {
+  const token = stamp(5);
+  return { ...of, generation: generation(1), token, pending: [], floor: stamp(0) };
+}
+
+describe('countMs()', () => {
+  test('is shorter than a lease by drift and slack, at any lease', () => {
+    for (const leaseMs of [200, 1_000, 10_000, 60_000]) {
+      const ms = countMs(nodeOptions({ leaseMs, maxClockDrift: 0.01 }));
+      expect(ms).toBeLessThanOrEqual(leaseMs * 0.99 - leadSlackMs);
+      expect(ms).toBeGreaterThan(leaseMs / 2);
+    }
+  });
+});
+
+describe('staleMs()', () => {
+  test('outlasts a fresh vote on the slowest clock, after a suspension that went unnoticed', () => {
+    const anyLease = fc.record({
+      leaseMs: fc.integer({ min: 100, max: 3_600_000 }),
+      maxClockDrift: fc.double({ min: 0, max: 0.2, noNaN: true }),
+    });
+    fc.assert(
+      fc.property(anyLease, (lease) => {
+        const slowestMs = (staleMs(lease) - 1) * (1 - lease.maxClockDrift) - leadSlackMs;
+        expect(slowestMs).toBeGreaterThanOrEqual(freshMs(lease));
+      }),
+    );
+  });
+
+  test.each([1_000, 10_000, 60_000])('ends well before a new grant does: lease %d', (leaseMs) => {
+    const lease = { leaseMs, maxClockDrift: 0.01 };
+    expect(countMs(lease) - freshMs(lease) - staleMs(lease)).toBeGreaterThan(0.15 * leaseMs);
+  });
+});
+
+describe('VoteLeases', () => {
+  test('counts a vote for as long after the newest stamp that was echoed', () => {
+    const leases = leasesOf(options);
+    const first = session(1, 1);
+    leases.enter(b, first, at(0));
+    expect(leases.limitOf(b, voteOf(first))).toBe(Number.NEGATIVE_INFINITY);
+    leases.renew(b, at(1_000), at(1_100));
+    expect(leases.limitOf(b, voteOf(first))).toBe(1_000 + counted);
+    leases.renew(b, at(500), at(1_200));
+    expect(leases.limitOf(b, voteOf(first))).toBe(1_000 + counted);
+  });
+
+  test('counts its own vote without end', () => {
+    const leases = leasesOf(options);
+    const own = session(1, 1);
+    leases.enter(0, own, at(0));
+    expect(leases.limitOf(0, voteOf(own))).toBe(Number.POSITIVE_INFINITY);
+  });
+
+  test.each([
+    ['session', session(1, 2)],
+    ['incarnation', session(2, 1)],
+  ])('lets no newer %s move the limit of an older vote', (_, newer) => {
+    const leases = leasesOf(options);
+    const first = session(1, 1);
+    leases.enter(b, first, at(0));
+    leases.renew(b, at(1_000), at(1_000));
+    expect(leases.enter(b, newer, at(2_000))).toBe(true);
+    leases.renew(b, at(2_000), at(2_000));
+    expect(leases.limitOf(b, voteOf(first))).toBe(1_000 + counted);
+    expect(leases.limitOf(b, voteOf(newer))).toBe(2_000 + counted);
+  });
+
+  test('revives no vote whose session ended after its limit', () => {
+    const leases = leasesOf(options);
+    const first = session(1, 1);
+    const late = at(1_000 + counted);
+    leases.enter(b, first, at(0));
+    leases.renew(b, at(1_000), at(1_000));
+    leases.enter(b, session(1, 2), late);
+    leases.renew(b, late, late);
+    expect(leases.limitOf(b, voteOf(first))).toBeLessThanOrEqual(late);
+  });
+
+  test('says when stale votes are fresh again', () => {
+    const leases = leasesOf(options);
+    leases.enter(b, session(1, 1), at(0));
+    expect(leases.renew(b, at(1_000), at(1_000))).toBe(true);
+    expect(leases.renew(b, at(2_000), at(2_000))).toBe(false);
+    const staleAt = at(2_000 + freshMs(options));
+    expect(leases.isFresh(b, session(1, 1), staleAt - 1)).toBe(true);
+    expect(leases.isFresh(b, session(1, 1), staleAt)).toBe(false);
+    expect(leases.renew(b, staleAt, staleAt)).toBe(true);
+  });
+
+  test('is the same after a snapshot, at another time', () => {
+    const anyStep = fc.record({ of: fc.integer({ min: 1, max: 3 }), echo: fc.nat(20_000) });
+    fc.assert(
+      fc.property(fc.array(anyStep, { maxLength: 10 }), fc.nat(1_000_000), (steps, shift) => {
+        const leases = leasesOf(options);
+        let now = 0;
+        for (const { of, echo } of steps) {
+          now = Math.max(now, echo);
+          leases.enter(b, session(of, of), at(now));
+          leases.renew(b, at(echo), at(now));
+        }
+        const restored = leasesOf(options);
+        restored.restore(leases.snapshot(at(now)), at(now + shift));
+        expect(restored.currentOf(b)).toEqual(movedBy(leases.currentOf(b), shift));
+        for (const of of [1, 2, 3]) {
+          const vote = voteOf(session(of, of));
+          expect(restored.limitOf(b, vote)).toBe(leases.limitOf(b, vote) + shift);
+        }
+      }),
+    );
+  });
+});
+
+/** A session's limit is a moment, too. */
+function movedBy(of: (SessionId & { limit?: number }) | undefined, ms: number): unknown {
+  return of?.limit === undefined ? of : { ...of, limit: of.limit + ms };
+}

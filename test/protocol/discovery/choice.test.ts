@@ -1,0 +1,149 @@
+/** The choice of voters (rules 13.10, 13.14), and the wait of a closing peer (13.12). */
+
+import { describe, expect, test } from 'vitest';
+import {
+  chooseTarget,
+  dependsOnOneZone,
+  isSettled,
+} from '../../../src/protocol/discovery/choice.ts';
+import { leavesAt } from '../../../src/protocol/discovery/hand-over.ts';
+import type { Note } from '../../../src/protocol/discovery/report.ts';
+import { peerId } from '../../../src/protocol/model/ids.ts';
+
+const leaseMs = 10_000;
+
+/** `a:zone=x:draining` is peer a. Earlier letters are older, and each peer has its own zone. */
+function peerOf(text: string) {
+  const [name = '', ...marks] = text.split(':');
+  const mark = (key: string) => marks.find((it) => it.startsWith(`${key}=`))?.split('=')[1];
+  const id = peerId(name);
+  const note: Note = {
+    ...{ id, startedAt: name.charCodeAt(0), zone: mark('zone') ?? name },
+    machine: mark('on'),
+    address: marks.includes('portless') ? null : name,
+    wish: { allowSteal: false, leaseMs: Number(mark('lease') ?? leaseMs), maxClockDrift: 0 },
+    phase: (['draining', 'leaving'] as const).find((it) => marks.includes(it)) ?? 'open',
+    isCommand: marks.includes('run'),
+    dismisses: marks.includes('dismisses'),
+  };
+  const link = (['down', 'gone'] as const).find((it) => marks.includes(it)) ?? ('up' as const);
+  const [hasMoved, isUnreachable] = [marks.includes('moved'), marks.includes('busy')];
+  return { id, note, link, hasMoved, isUnreachable, isProven: !marks.includes('new') };
+}
+
+function peersOf(text: string) {
+  return text.split(' ').filter(Boolean).map(peerOf);
+}
+
+function configurationOf(ids: string) {
+  const voters = peersOf(ids).map(({ id }) => id);
+  const counts = { replicas: voters.length, quorum: Math.floor(voters.length / 2) + 1 };
+  return { ...peerOf('a').note.wish, ...counts, voters, addresses: voters, members: true };
+}
+
+function electorateOf(voters: string, members: string, self = 'a') {
+  const configuration = configurationOf(voters);
+  return { self: peerId(self), configuration, voters: peersOf(voters), members: peersOf(members) };
+}
+
+describe('the first linked voter proposes', () => {
+  test.each([
+    ['nothing for two peers', 'a', 'b', null],
+    ['three voters for three peers', 'a', 'b c d', 'a b c'],
+    ['nothing while both other peers are new', 'a', 'b:new c:new', null],
+    ['three voters once one other peer is proven', 'a', 'b:new c:new d', 'a b d'],
+    ['nothing for a new command', 'a', 'b c:run:new', null],
+    ['three voters with commands that have run for a lease', 'a', 'b:run c:run', 'a b c'],
+    ['a new command if no other successor exists', 'a:leaving', 'b:run:new', 'b'],
+    ['no peer whose address fails the test', 'a:leaving', 'b:busy c', 'c'],
+    ['the same voters if one has another address', 'a b:moved c', 'd', 'a b c'],
+    ['nothing for a peer without a port', 'a', 'b c:portless', null],
+    ['peers of unused zones first', 'a', 'b:zone=a c d:zone=c e', 'a c e'],
+    ['a new peer as its own successor', 'a:leaving', 'b:new', 'b'],
+    ['no closing peer', 'a:leaving', 'b:draining c', 'c'],
+    ['one draining peer if all close', 'a:leaving', 'b:draining c:draining d:draining', 'b'],
+    ['nothing while the only voter drains too', 'a:draining', 'b:draining', null],
+    ['nothing if all work has ended', 'a:leaving', 'b:leaving', null],
+    ['a proven successor before an older new one', 'a b c:gone', 'd:new e', 'a b e'],
+    ['nothing for a voter whose link has just broken', 'a b c:down', 'd', null],
+    ['one voter if no successor exists', 'a b c:gone', '', 'a'],
+    ['no silent voter as the only voter', 'a:leaving b:busy c', '', 'c'],
+    ['a silent voter if no other stays', 'a:leaving b:busy c:leaving', '', 'b'],
+    ['no unlinked peer as the only voter', 'a:leaving b:leaving c:down', 'd', 'd'],
+    ['a move to an unused zone', 'a b:zone=a c', 'd:zone=c e', 'a c e'],
+    ['unused machines within one zone', 'a:zone=x:on=1', 'b:zone=x:on=1 c:zone=x:on=2 d', 'a c d'],
+    ['a move to an unused machine', 'a:zone=x:on=1 b:zone=x:on=1 c', 'd:zone=x:on=2', 'a c d'],
+    ['no move between unused machines', 'a:zone=x:on=1 b:zone=x:on=2 c', 'd:zone=x:on=3', null],
+    ['unused zones on one kernel', 'a:on=1', 'b:zone=a:on=1 c:on=1 d:on=1', 'a c d'],
+    ['no peer on the machine of an older release', 'a', 'b:on=a c d', 'a c d'],
+    ['no move to a new peer, or within a zone', 'a b:zone=a c', 'd:zone=c e:new', null],
+  ])('%s', (_what, voters, members, expected) => {
+    expect(chooseTarget(electorateOf(voters, members))?.voters.join(' ') ?? null).toBe(expected);
+  });
+
+  test('and no other voter does', () => {
+    expect(chooseTarget(electorateOf('a b c:gone', 'd', 'b'))).toBeNull();
+    expect(chooseTarget(electorateOf('a:gone b c', 'd', 'b'))?.voters).toEqual([...'bcd']);
+  });
+
+  test.each([
+    ['a b c:lease=500', 'd:lease=500', undefined],
+    ['a b:lease=500 c:lease=500', '', 500],
+    ['a b:lease=500 c:lease=600', '', undefined],
+    ['a:leaving', 'b:lease=500', 500],
+  ])('the lease of most voters: %s, with the members %j', (voters, members, expected) => {
+    expect(chooseTarget(electorateOf(voters, members))?.leaseMs).toBe(expected);
+  });
+});
+
+test.each([
+  ['a b:zone=a c', 'd:zone=c', true],
+  ['a b:zone=a c', 'd:new', false],
+  ['a b c', '', false],
+  ['a', 'b:zone=a', false],
+])('the voters %s with the members %j depend on one zone: %s', (voters, members, expected) => {
+  expect(dependsOnOneZone(electorateOf(voters, members))).toBe(expected);
+});
+
+test.each([
+  ['a', 'b', true],
+  ['a', 'b c:portless d:draining', true],
+  ['a', 'b:new c:new', false],
+  ['a', 'b c:run:new', true],
+  ['a', 'b:busy c', false],
+  ['a:draining', 'b', false],
+  ['a b c', 'd:busy', true],
+  ['a b c:down', 'd', false],
+  ['a b:zone=a c', 'd', false],
+])('the voters %s with the members %j are settled: %s', (voters, members, expected) => {
+  expect(isSettled(electorateOf(voters, members))).toBe(expected);
+});
+
+test.each([
+  ['a member that was dismissed', 'b', 'b:dismisses', 0, 0],
+  ['a member that was not', 'b', 'b', 0, 1_000],
+  ['one of three voters', 'a b c', 'b c', 0, 11_000],
+  ['one of two closing voters', 'a b c', 'b:leaving c', 0, 11_000],
+  ['the only voter', 'a', 'b', 0, 11_000],
+  ['the only voter, after a new epoch', 'a', 'b', 5_000, 16_000],
+  ['the only voter, after a late epoch', 'a', 'b', 15_000, 22_000],
+  ['the only voter, while a member drains', 'a', 'b:draining', 0, 11_000],
+  ['the last voters', 'a b c', 'b:leaving c:leaving d:portless', 0, 0],
+])('%s leaves in time', (_who, voters, others, epochAt, expected) => {
+  const state = {
+    origin: 1,
+    epoch: 1,
+    configuration: configurationOf(voters),
+    ballot: 0,
+    target: null,
+  };
+  const linked = new Map(peersOf(others).map(({ id, note }) => [id, note]));
+  const own = {
+    self: peerId('a'),
+    hasQuorum: true,
+    endedAt: 0,
+    voteAt: -Infinity,
+    successor: 'none',
+  } as const;
+  expect(leavesAt({ ...own, state, linked, epochAt })).toBe(expected);
+});

@@ -1,0 +1,102 @@
+/** What a founder learns from answers that come late, or that differ from the last (rule 13.5). */
+
+import { expect, test } from 'vitest';
+import { Discovery } from '../../../src/protocol/discovery/discovery.ts';
+import { network } from '../../../src/protocol/discovery/platform.ts';
+import type { Report, Result } from '../../../src/protocol/discovery/report.ts';
+import type { DiscoveryInput, Standing } from '../../../src/protocol/discovery/standing.ts';
+import { noStamp } from '../../../src/protocol/model/clock.ts';
+import { peerId, stamp } from '../../../src/protocol/model/ids.ts';
+
+const wish = { allowSteal: false, leaseMs: 10_000, maxClockDrift: 0 };
+const voters = { voters: [peerId('x')], addresses: ['x'], quorum: 1, replicas: 1, members: true };
+const state = {
+  origin: 1,
+  epoch: 1,
+  configuration: { ...wish, ...voters },
+  ballot: 0,
+  target: null,
+};
+
+function standingAt(now: number): Standing {
+  const flags = { hasQuorum: false, holdsLocks: false, isHidden: false, gathered: [] };
+  const links = { linked: new Set<string>(), linkedIds: new Set<string>() };
+  return {
+    now,
+    wall: now,
+    addresses: ['a'],
+    mesh: null,
+    clock: noStamp,
+    phase: 'open',
+    ...flags,
+    ...links,
+  };
+}
+
+/** b has lost its quorum just before the wait of a. Its answer of second 20 takes 4.5 s. */
+function secondOfAnnouncement(
+  endOfB: number,
+  more = (_now: number): Partial<Report> => ({}),
+): number {
+  const options = { id: peerId('a'), startedAt: 0, delayMs: 30_000, leaseMs: 10_000 };
+  const a = new Discovery({ ...options, platform: network }, 0);
+  const late: DiscoveryInput[] = [];
+  for (let now = 0; now < 100_000; now += 100) {
+    const own = standingAt(now);
+    const question = a.report(own);
+    if (question.isFounding) return Math.floor(now / 1_000);
+    const past = { mesh: { foundedAt: 0, state }, lastQuorum: { at: 7, agoMs: now + 1 } };
+    const report: Report = {
+      ...question,
+      ...past,
+      id: peerId('b'),
+      address: 'b',
+      list: [],
+      ...more(now),
+    };
+    const runs = now < endOfB;
+    const result: Result = runs ? { kind: 'answers', question, report } : { kind: 'refuses' };
+    const inputs: DiscoveryInput[] = now === 24_500 ? late : [{ type: 'wake' }];
+    for (const input of inputs) {
+      for (const { type } of a.step(input, own)) {
+        if (type === 'list') inputs.push({ type: 'listed', list: runs ? ['a', 'b'] : ['a'] });
+        else (now === 20_000 ? late : inputs).push({ type: 'result', address: 'b', result });
+      }
+    }
+  }
+  return Infinity;
+}
+
+test('a late answer does not make an old quorum seem new', () => {
+  expect(secondOfAnnouncement(Infinity)).toBe(30);
+});
+
+test('a late answer does not hide that a peer of the old mesh has ended', () => {
+  expect(secondOfAnnouncement(20_500)).toBe(54);
+});
+
+test('the wait begins again if another process answers for a peer of the old mesh', () => {
+  const restarted = { id: peerId('c'), mesh: null, lastQuorum: null };
+  expect(secondOfAnnouncement(Infinity, (now) => (now < 10_000 ? {} : restarted))).toBe(41);
+});
+
+test('the wait begins again if an older peer shows a new epoch', () => {
+  const older = (now: number) => {
+    const mesh = { foundedAt: 0, state: { ...state, epoch: now < 10_000 ? 1 : 2 } };
+    return { mesh, clock: stamp(7), lastQuorum: undefined };
+  };
+  expect(secondOfAnnouncement(Infinity, older)).toBe(41);
+});
+
+test('the wait begins again if an address leaves the list before its question', () => {
+  const options = { id: peerId('a'), startedAt: 0, delayMs: 30_000, leaseMs: 10_000 };
+  const a = new Discovery({ ...options, platform: network }, 0);
+  // One address takes the only dial, and a is paused before it can dial the other.
+  for (const [second, list] of [['a'], ['a', 'b', 'c']].entries()) {
+    a.step({ type: 'wake' }, standingAt(second * 1_000));
+    a.step({ type: 'listed', list }, standingAt(second * 1_000));
+  }
+  a.step({ type: 'listed', list: ['a'] }, standingAt(1_100));
+  a.step({ type: 'wake' }, standingAt(5_000));
+  expect(a.wait).toEqual({ code: 'discovery-delay', leftMs: 30_000 });
+});

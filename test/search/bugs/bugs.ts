@@ -1,0 +1,58 @@
+/**
+ * Reads the planted bugs from `planted/*.txt`. Each paragraph there is one bug:
+ *
+ *     name-of-the-bug: check leases, rules 6.4 6.5
+ *     One sentence that says what the mistake is.
+ *     @ src/protocol/coordinator/vote-leases.ts
+ *     - the code to find, which may be a part of a line
+ *     + the code to put in its place, if any
+ *
+ * Each further `@` line begins another edit.
+ */
+
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { projectRoot } from '../../support/project-root.ts';
+import type { Edit } from './edit.ts';
+
+export interface Bug {
+  readonly name: string;
+  /** What finds the bug: a check of the campaign, `traces`, `explorer`, or an unproven end. */
+  readonly check: string;
+  /** The rules or sections of protocol.md that the bug breaks. */
+  readonly rules: readonly string[];
+  readonly story: string;
+  readonly edits: readonly Edit[];
+}
+
+/** Begins a check that is a story of test/system/windows. */
+export const onWindows = 'on Windows, ';
+
+const folder = join(projectRoot(), 'test/search/bugs/planted');
+
+export const bugs: readonly Bug[] = readdirSync(folder)
+  .flatMap((file) => readFileSync(join(folder, file), 'utf8').trim().split(/\n\n+/))
+  .map(parseBug);
+
+export function bugNamed(name: string): Bug {
+  const bug = bugs.find((each) => each.name === name);
+  if (bug === undefined) throw new Error(`No planted bug is named ${name}`);
+  return bug;
+}
+
+export function parseBug(text: string): Bug {
+  const shape = /^([a-z-]+): check (.+), rules (.+)\n(.+)((?:\n@ .+(?:\n- .+)+(?:\n\+ .+)*)+)$/;
+  const [, name, check, rules, story, edits] = shape.exec(text) ?? [];
+  if (!name || !check || !rules || !story || !edits) {
+    throw new Error(`Cannot read this bug. See test/search/bugs/bugs.ts for the format.\n${text}`);
+  }
+  const [, ...parts] = edits.split('\n@ ');
+  return { name, check, rules: rules.split(' '), story, edits: parts.map(parseEdit) };
+}
+
+function parseEdit(text: string): Edit {
+  const [file = '', ...lines] = text.split('\n');
+  const marked = (sign: string): string =>
+    lines.flatMap((line) => (line.startsWith(sign) ? [line.slice(2)] : [])).join('\n');
+  return { file, find: marked('-'), replace: marked('+') };
+}

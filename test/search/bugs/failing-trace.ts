@@ -1,0 +1,28 @@
+/** Plays the traces of the protocol and of discovery, for a bug with `check traces`. */
+
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { playTrace as playDiscovery } from '../../support/discovery-trace.ts';
+import { projectRoot } from '../../support/project-root.ts';
+import { playTrace } from '../../support/trace.ts';
+import type { Failure } from './search.ts';
+
+const players = {
+  'test/protocol/traces': playTrace,
+  'test/protocol/discovery/traces': playDiscovery,
+};
+
+/** The first trace that throws, or prints something else than its file has. */
+export function failureOf(): Failure | null {
+  for (const [folder, play] of Object.entries(players)) {
+    for (const name of readdirSync(join(projectRoot(), folder))) {
+      const text = readFileSync(join(projectRoot(), folder, name), 'utf8');
+      try {
+        if (play(text) !== text) return { check: 'traces', message: name };
+      } catch (error) {
+        return { check: 'traces', message: `${name}: ${error}` };
+      }
+    }
+  }
+  return null;
+}

@@ -1,0 +1,50 @@
+/** Plays a story of unproven-ends.ts, for a bug that only the kernel can show. */
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { join, relative, sep } from 'node:path';
+import { build } from 'rolldown';
+import { keepsLock } from '../../support/machine/unproven-ends.ts';
+import { projectRoot } from '../../support/project-root.ts';
+import type { Changes } from './plant.ts';
+import type { Failure } from './search.ts';
+
+export async function playStory(check: string, build?: string): Promise<Failure | null> {
+  return (await keepsLock(check, build)) ? null : { check, message: 'The lock was granted again' };
+}
+
+/** @param use receives a folder with the changed library and command */
+export async function withBuild<Result>(
+  changes: Changes,
+  use: (build: string) => Promise<Result>,
+): Promise<Result> {
+  const cwd = projectRoot();
+  // Within the project, Node finds the dependencies.
+  const dir = mkdtempSync(join(cwd, 'dist/planted-'));
+  try {
+    const guard = await build({
+      cwd,
+      input: './src/tools/cli/run/guard.ts',
+      platform: 'node',
+      write: false,
+      output: { format: 'cjs' },
+    });
+    await build({
+      cwd,
+      input: { index: './src/peer/index.ts', cli: './src/tools/cli/main.ts' },
+      platform: 'node',
+      external: ['commander', 'pino', 'ws'],
+      plugins: [
+        { name: 'plant', load: (id) => changes.get(relative(cwd, id).replaceAll(sep, '/')) },
+      ],
+      logLevel: 'silent',
+      transform: {
+        target: 'node20.19',
+        define: { GUARD_SCRIPT: JSON.stringify(guard.output[0].code) },
+      },
+      output: { dir, format: 'cjs', entryFileNames: '[name].cjs', chunkFileNames: '[name].cjs' },
+    });
+    return await use(dir);
+  } finally {
+    rmSync(dir, { recursive: true });
+  }
+}

@@ -1,0 +1,87 @@
+/** The campaign, and the calls of `Sim` with which it ends each run. */
+
+import { expect, test } from 'vitest';
+import { runSim, type Scenario, swarm } from '../../../src/sim/index.ts';
+import { failureOf } from './failure-of.ts';
+import { gather, ofDiscovery, ofFixedVoters, parseRun, runsOf } from './stories.ts';
+
+test('the first round plays each story', () => {
+  const names = [...runsOf(ofFixedVoters, ''), ...runsOf(ofDiscovery, '')];
+  const titles = new Set(names.map((name) => parseRun(name).title));
+  expect([...titles]).toEqual([...ofFixedVoters.keys(), ...ofDiscovery.keys()]);
+});
+
+test('a new story changes no other run', () => {
+  const before = runsOf(gather([[1, { old: {} }]]), '', 4);
+  const after = runsOf(gather([[1, { added: { share: 1 / 2 }, old: {} }]]), '', 6);
+  expect(after.filter((name) => name.startsWith('old'))).toEqual(before);
+});
+
+test.each([
+  [
+    'a full link may send an empty frame before its answers',
+    'busy processes take many locks that are mostly free/430',
+  ],
+  [
+    'a query may omit a claim that the voter refuses in the same turn',
+    'processes make bursts of calls in one turn/1602',
+  ],
+  [
+    'a late branch of a probe does not make a deadlock a false one',
+    'callers wait for each other across groups of voters/3163',
+  ],
+  [
+    'a vote that has waited on a full link may have an older floor',
+    'jobs run while all voters are replaced/4947',
+  ],
+])('%s', async (_, name) => {
+  expect(await failureOf(name)).toBe(null);
+});
+
+test('healOnly() ends the faults of some nodes, and the others last until heal()', async () => {
+  await runSim({}, async (sim) => {
+    for (const node of sim.nodes) node.pause(1_000);
+    sim.healOnly(['a', 'b']);
+    await sim.sleep(5_000);
+    expect(sim.nodes.map(({ isPaused }) => isPaused)).toEqual([false, false, true]);
+    expect(() => sim.node('a').pause(100)).toThrow('Call heal() first');
+    sim.heal();
+    expect(sim.node('c').isPaused).toBe(false);
+  });
+});
+
+test('checkAtRest() fails a run that has not released its lock', async () => {
+  const forgetful: Scenario = async (sim) => {
+    await sim.node('a').peer.acquire('x');
+    sim.checkAtRest();
+  };
+  await expect(runSim({}, forgetful)).rejects.toMatchObject({ source: 'rest' });
+});
+
+test('a node that starts while its disk fails starts again later', async () => {
+  const nodes = ['a', 'b', 'c'].map((id) => ({ id, disk: true }));
+  const faults = swarm({ kinds: ['crash', 'disk'], for: 10_000 });
+  const { effects } = await runSim({ nodes, faults, seeds: 20 }, async (sim) => {
+    await sim.sleep(10_000);
+    await sim.converge(30_000);
+  });
+  expect(effects['processes restarted']).toBeGreaterThan(0);
+});
+
+test('a rare slow message does not count as a deadlock that ends too late', async () => {
+  const network = { kind: 'bimodal', usualUs: 1_000, rareUs: 500_000 } as const;
+  await runSim({ network, peer: { deadlockProbeAfter: 50 } }, async (sim) => {
+    const nest = async (id: string, first: string, second: string): Promise<void> => {
+      await using lock = await sim.node(id).peer.acquire(first);
+      await sim.sleep(10);
+      await using _second = await sim.node(id).peer.acquire(second, { holding: [lock] });
+    };
+    let longestMs = 0;
+    for (let count = 0; count < 400; count += 1) {
+      const startedMs = sim.now;
+      await Promise.allSettled([nest('a', 'x', 'y'), nest('b', 'y', 'x')]);
+      longestMs = Math.max(longestMs, sim.now - startedMs);
+    }
+    expect(longestMs).toBeGreaterThan(500);
+  });
+});

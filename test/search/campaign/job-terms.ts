@@ -1,0 +1,61 @@
+/** What a story tells the checks of jobs and of `runOnce`, and what they share. */
+
+import { LockmeshError } from '../../../src/peer/index.ts';
+import type { Sim, SimProcess } from '../../../src/sim/index.ts';
+
+export type JobGoal =
+  | 'a fire was known after its winner had failed'
+  | 'a fire was known to a process that began after it'
+  | 'a fire was known after all its callers had ended'
+  | 'a fire was known after all voters had changed'
+  | 'a fire was known in another mesh'
+  | 'a fire was skipped for an overlap'
+  | 'a scheduler made up for a fire without a time'
+  | 'a voter had no room for a fire'
+  | 'a waiter ran the work after a crash'
+  | 'a waiter ran the work after a throw'
+  | 'a late run followed skipped due times'
+  | 'a new instance caught up'
+  | 'a new instance continued a due time'
+  | 'a record from a wrong clock was ignored'
+  | 'a stop took an attempt back'
+  | 'an attempt began beside paused work'
+  | 'an attempt followed a crash'
+  | 'an attempt followed an error of the mesh'
+  | 'instances called half a period apart';
+
+export interface Terms {
+  readonly sim: Sim;
+  /** The time between two fires. A whole number of seconds, and about a lease. */
+  readonly periodMs: number;
+  /**
+   * - `steady`: each running process has a quorum, and is never paused. No call may fail.
+   * - `rough`: calls may fail. No fire may run twice.
+   * - `harsh`: a fire may run twice if the check `records` has excused a loss.
+   */
+  readonly weather: 'steady' | 'rough' | 'harsh';
+  check(check: string, isTrue: boolean, message: string): void;
+}
+
+const expectedCodes = ['ERR_LOCK_LOST', 'ERR_NO_QUORUM', 'ERR_OVERLOADED', 'ERR_PEER_CLOSED'];
+
+export function mayFail({ weather }: Terms, { signal }: SimProcess, error: unknown): boolean {
+  const isExpected = error instanceof LockmeshError && expectedCodes.includes(error.code);
+  return isExpected && (weather !== 'steady' || signal.aborted);
+}
+
+export function hasLostRecords({ effects }: Sim): boolean {
+  return Object.keys(effects).some((effect) => effect.startsWith('records lost'));
+}
+
+export function mayRepeat({ sim, weather }: Terms): boolean {
+  return weather === 'harsh' && hasLostRecords(sim);
+}
+
+export function isAlive(sim: Sim, { id, peer }: Pick<SimProcess, 'id' | 'peer'>): boolean {
+  return sim.node(id).isUp && sim.node(id).peer === peer;
+}
+
+export function reach(sim: Sim, goal: JobGoal, isReached: boolean): void {
+  if (isReached) sim.sometimes(goal);
+}

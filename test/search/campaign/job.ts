@@ -1,0 +1,184 @@
+/** One job that all instances call, and the check `jobs` of its runs (protocol.md, section 15). */
+
+import { type Lock, OverloadedError } from '../../../src/peer/index.ts';
+import type { SimProcess } from '../../../src/sim/index.ts';
+import { isAlive, mayFail, mayRepeat, reach, type Terms } from './job-terms.ts';
+
+/**
+ * What the scheduler passes. `interval` passes nothing, and each process has its own phase. With
+ * `due or nothing`, every second node passes the due time, as in a deploy that adds it.
+ */
+export type JobKind =
+  | 'due'
+  | 'text'
+  | 'coordinator'
+  | 'nothing'
+  | 'new Date()'
+  | 'interval'
+  | 'due or nothing';
+
+export interface JobPlan {
+  readonly name?: string;
+  readonly kind: JobKind;
+  readonly rememberMs: number;
+  readonly workMs: number;
+  readonly overlap: boolean;
+}
+
+/** Times are true times. */
+interface Call {
+  readonly process: SimProcess;
+  readonly due: number;
+  readonly atMs: number;
+  end: { readonly atMs: number; readonly hasFailed: boolean } | null;
+  work: { readonly atMs: number; endedMs: number; holds(): boolean } | null;
+}
+
+export class Job {
+  readonly name: string;
+  readonly plan: JobPlan;
+  readonly #terms: Terms;
+  readonly #calls: Call[] = [];
+
+  constructor(terms: Terms, plan: JobPlan) {
+    this.name = plan.name ?? `job with ${plan.kind}`;
+    this.plan = plan;
+    this.#terms = terms;
+  }
+
+  /** Whether a call says which fire it is for. */
+  get isNamed(): boolean {
+    return ['due', 'text', 'coordinator'].includes(this.plan.kind);
+  }
+
+  get fires(): readonly number[] {
+    return [...new Set(this.#calls.map(({ due }) => due))];
+  }
+
+  get runs(): number {
+    return this.#calls.filter(({ work }) => work !== null).length;
+  }
+
+  get isBusy(): boolean {
+    const isOpen = ({ end, work }: Call): boolean => end === null || work?.endedMs === Infinity;
+    return this.#calls.some((call) => isOpen(call) && isAlive(this.#terms.sim, call.process));
+  }
+
+  async call(process: SimProcess, due: number): Promise<void> {
+    const terms = this.#terms;
+    const call: Call = { process, due, atMs: terms.sim.now, end: null, work: null };
+    this.#calls.push(call);
+    try {
+      await this.#fire(call);
+      // The coordinator of a closing peer answers false, and does not throw.
+      call.end = { atMs: terms.sim.now, hasFailed: process.signal.aborted };
+    } catch (error) {
+      call.end = { atMs: terms.sim.now, hasFailed: true };
+      // Only a text needs a new record for each fire.
+      const isFull = error instanceof OverloadedError && this.plan.kind === 'text';
+      reach(terms.sim, 'a voter had no room for a fire', isFull);
+      const isExcused = isFull || mayFail(terms, process, error);
+      this.#check(isExcused, `fails on ${process.id} with ${error}`);
+    }
+  }
+
+  /** @param spared how many fires without a time the story's deploys may cost */
+  judge(spared: number): void {
+    this.#check(!this.isBusy, 'has a call that does not end');
+    const fires = this.fires.map((due) => this.#calls.filter((call) => call.due === due));
+    const { sim, periodMs } = this.#terms;
+    for (const [first, next] of fires) {
+      const apartMs = first && next ? next.atMs - first.atMs : 0;
+      reach(sim, 'instances called half a period apart', apartMs > periodMs / 2);
+    }
+    if (this.isNamed) for (const calls of fires) this.#judgeFire(calls);
+    else this.#judgeCount(fires, spared);
+  }
+
+  async #fire(call: Call): Promise<void> {
+    const { due, process } = call;
+    const { kind, overlap, rememberMs: remember } = this.plan;
+    if (kind === 'coordinator') {
+      const coordinator = process.peer.runCoordinator({ overlap });
+      const key = `${this.name}:${new Date(due).toISOString()}`;
+      if (!(await coordinator.shouldRun(key, remember))) return;
+      await this.#work(call, () => this.#terms.weather === 'steady' && !process.signal.aborted);
+      return coordinator.onComplete(key);
+    }
+    const work = (lock: Lock): Promise<void> => this.#work(call, () => lock.held);
+    const fire = process.peer.singleton(this.name, work, { per: 'fire', overlap, remember });
+    // A late call that reads a round time looks like a call for another due time (rule 15.5).
+    const now = Math.floor(process.wall());
+    const isEven = this.#terms.sim.nodes.findIndex(({ id }) => id === process.id) % 2 === 0;
+    const isDue = kind === 'due' || (kind === 'due or nothing' && isEven);
+    if (kind === 'new Date()') await fire(new Date(now !== due && now % 50 === 0 ? now + 1 : now));
+    else await fire(isDue ? due : kind === 'text' ? `fire ${due}` : undefined);
+  }
+
+  async #work(call: Call, holds: () => boolean): Promise<void> {
+    const { sim } = this.#terms;
+    const { id, random, sleep } = call.process;
+    const { kind, overlap } = this.plan;
+    const rival = this.#calls.find(({ process, work }) => {
+      // Runs without a time may overlap only on one peer (rule 15.10).
+      const isBarred = !overlap || (['nothing', 'interval'].includes(kind) && process.id !== id);
+      return isBarred && work?.endedMs === Infinity && isAlive(sim, process) && work.holds();
+    });
+    const isAlone = rival === undefined || !holds();
+    this.#check(isAlone, `runs on ${id} while it runs on ${rival?.process.id}`);
+    call.work = { atMs: sim.now, endedMs: Infinity, holds };
+    await sleep(this.plan.workMs * random());
+    call.work.endedMs = sim.now;
+  }
+
+  #judgeFire(calls: readonly Call[]): void {
+    const { sim } = this.#terms;
+    const [first, ...others] = calls.filter(({ work }) => work !== null);
+    const skipped = calls.filter(({ end, work }) => work === null && end?.hasFailed === false);
+    const keptMs = this.plan.kind === 'text' ? 0.98 * this.plan.rememberMs : Infinity;
+    const again = others.find(({ atMs }) => first && atMs - first.atMs < keptMs);
+    const twice = `runs the fire ${again?.due} on ${first?.process.id} and ${again?.process.id}`;
+    this.#check(again === undefined || mayRepeat(this.#terms), twice);
+    if (first !== undefined || skipped.length === 0) return;
+    const isOverlap = calls.some((call) => this.#meetsRun(call));
+    // A peer that closes in order takes its run back.
+    const isSteady = this.#terms.weather === 'steady';
+    const hasFailed = calls.some((call) => isCutShort(call) && !(isSteady && call.end));
+    reach(sim, 'a fire was skipped for an overlap', isOverlap && !hasFailed);
+    reach(sim, 'a fire was known after its winner had failed', hasFailed && !isOverlap);
+    this.#check(isOverlap || hasFailed, `skips the fire ${skipped[0]?.due} on all instances`);
+  }
+
+  /** Intervals have no common fires, so their first and their last may count or not. */
+  #judgeCount(fires: readonly (readonly Call[])[], spared: number): void {
+    const { runs } = this;
+    const edge = this.plan.kind === 'interval' ? 1 : 0;
+    const counts = `has ${runs} runs for ${fires.length} fires`;
+    this.#check(runs <= fires.length + edge || mayRepeat(this.#terms), counts);
+    const isOwed = (call: Call): boolean => !isCutShort(call) && !this.#meetsRun(call);
+    const owed = fires.filter((calls) => calls.every(isOwed)).length;
+    this.#check(runs >= owed - edge - spared, `${counts}, of which ${owed} had no fault`);
+  }
+
+  /** Whether an earlier run may have held the job's lock during a call (rule 15.6). */
+  #meetsRun(call: Call): boolean {
+    const { periodMs, weather } = this.#terms;
+    if (this.plan.overlap) return false;
+    // A release takes time to arrive, and a lock outlasts a process that has failed.
+    return this.#calls.some((other) => {
+      if (other.due === call.due || (other.work === null && !isCutShort(other))) return false;
+      const isOrderly = weather === 'steady' && other.end?.hasFailed === false;
+      const freeMs = isOrderly ? (other.work?.endedMs ?? 0) + periodMs / 10 : Infinity;
+      return other.atMs <= (call.end?.atMs ?? Infinity) && call.atMs <= freeMs;
+    });
+  }
+
+  #check(isTrue: boolean, what: string): void {
+    this.#terms.check('jobs', isTrue, `The ${this.name} ${what}`);
+  }
+}
+
+/** Whether a call may have recorded its fire, and has failed before its work. */
+function isCutShort({ end, work }: Call): boolean {
+  return work === null && end?.hasFailed !== false;
+}

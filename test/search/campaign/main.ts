@@ -1,0 +1,141 @@
+/** `npm run sim`: runs many seeds of the campaign, or explains one. */
+
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { parseArgs } from 'node:util';
+import { Worker } from 'node:worker_threads';
+import { goalNames } from '../../../src/sim/checks/goals.ts';
+import {
+  formatTrace,
+  SimFailure,
+  type SimReport,
+  type Trace,
+  traceToHtml,
+} from '../../../src/sim/index.ts';
+import { rolloutGoals } from './operator.ts';
+import { permitGoals } from './permits.ts';
+import { readerGoal } from './readers.ts';
+import { playRun, type SeedReport } from './scenario.ts';
+import { ofDiscovery, ofFixedVoters, parseRun, runsOf } from './stories.ts';
+import type { Outcome } from './worker.ts';
+
+const usage = `Usage: npm run sim -- [--seeds N] [--from N] [--discovery] [--story TEXT] [--twice]
+       npm run sim -- --seed STORY/SEED [--twice] [--trace FILE] [--html FILE]`;
+
+/** From so many seeds on, the campaign must reach every goal, and grant enough under faults. */
+const goalSeeds = 2_000;
+const underFaultMin = 0.2;
+const goals = [...goalNames, ...permitGoals, ...rolloutGoals, readerGoal];
+
+const flags = readFlags();
+const problems = flags.seed === undefined ? await campaign() : await explain(flags.seed);
+for (const problem of problems) console.log(problem);
+process.exitCode = problems.length > 0 ? 1 : 0;
+
+/** Runs one seed. A failure shows the fewest random faults that cause it. */
+async function explain(name: string): Promise<readonly string[]> {
+  if (flags.discovery || flags.from || flags.seeds || flags.story)
+    refuse('--seed runs one seed: remove --discovery, --from, --seeds and --story');
+  const trace = (events: Trace): void => {
+    if (flags.trace) writeFileSync(flags.trace, formatTrace(events));
+    if (flags.html) writeFileSync(flags.html, traceToHtml(events, { title: name }));
+  };
+  try {
+    return summarize([await playRun(name, { trace, twice: flags.twice })]);
+  } catch (error) {
+    if (!(error instanceof SimFailure)) return [String(error)];
+    return [error.message.replace(error.repeat, `npm run sim -- --seed "${name}"`)];
+  }
+}
+
+async function campaign(): Promise<readonly string[]> {
+  if (flags.trace || flags.html) refuse('--trace and --html record one run: add --seed');
+  const skipped = flags.from === undefined ? 0 : countOf('from') - 1;
+  const count = flags.seeds === undefined ? undefined : skipped + countOf('seeds');
+  const stories = flags.discovery ? ofDiscovery : ofFixedVoters;
+  const chosen = runsOf(stories, flags.story, count);
+  if (chosen.length === 0) refuse(`No story has "${flags.story}" in its title`);
+  if (chosen.length <= skipped) refuse(`One round has only ${chosen.length} runs: add --seeds`);
+  const names = chosen.slice(skipped).values();
+  const reports: SeedReport[] = [];
+  const failed: string[] = [];
+  const gaps = new Map<string, number>();
+  const work = async (): Promise<void> => {
+    const worker = new Worker(new URL('./worker.js', import.meta.url), { workerData: flags });
+    for (const name of names) {
+      worker.postMessage(name);
+      const outcome: Outcome = (await once(worker, 'message'))[0];
+      if ('check' in outcome) {
+        failed.push(name);
+        console.log(`${name} fails ${outcome.check}: ${outcome.message}`);
+        continue;
+      }
+      reports.push(outcome);
+      const [{ title }, { gapMs }] = [parseRun(name), outcome];
+      if (gapMs !== undefined) gaps.set(title, Math.max(gaps.get(title) ?? 0, gapMs));
+    }
+    await worker.terminate();
+  };
+  await Promise.all(Array.from({ length: availableParallelism() }, work));
+  for (const [title, ms] of [...gaps].sort()) {
+    console.log(`  ${title}: at most ${(ms / 1_000).toFixed(1)} s without a grant`);
+  }
+  const small = reports.filter(({ instancesMax = Infinity }) => instancesMax <= 3);
+  if (flags.discovery) console.log(`${small.length} runs passed with 1 to 3 instances`);
+  const needsGoals = flags.story === '' && !flags.discovery;
+  const missed = summarize(reports, needsGoals);
+  console.log(`seeds: ${reports.length} passed, ${failed.length} failed`);
+  return failed.length === 0 ? missed : [`To see why: npm run sim -- --seed "${failed[0]}"`];
+}
+
+/** Prints what happened. @returns what so many seeds should have reached, and have not */
+function summarize(reports: readonly SimReport[], needsGoals = false): readonly string[] {
+  const sum = (of: (report: SimReport) => number | undefined): number => {
+    return reports.reduce((total, report) => total + (of(report) ?? 0), 0);
+  };
+  for (const effect of new Set(reports.flatMap(({ effects }) => Object.keys(effects)).sort())) {
+    console.log(`  ${effect}: ${sum(({ effects }) => effects[effect])}`);
+  }
+  const grants = sum((report) => report.grants);
+  const underFault = sum((report) => report.grantsUnderFault);
+  const reached = new Set(reports.flatMap(({ witnessed }) => witnessed));
+  console.log(`${Math.round(sum(({ simulatedMs }) => simulatedMs) / 1_000)} s simulated`);
+  console.log(`${grants} grants, ${underFault} of them under a fault`);
+  console.log(
+    `${goals.filter((goal) => reached.has(goal)).length} of ${goals.length} goals reached`,
+  );
+  if (reports.length < goalSeeds || !needsGoals) return [];
+  const missed = goals.filter((goal) => !reached.has(goal)).map((goal) => `Not reached: ${goal}`);
+  return underFault < underFaultMin * grants ? [...missed, 'Too few grants under a fault'] : missed;
+}
+
+function readFlags() {
+  try {
+    return parseArgs({
+      options: {
+        discovery: { type: 'boolean', default: false },
+        from: { type: 'string' },
+        html: { type: 'string' },
+        seed: { type: 'string' },
+        seeds: { type: 'string' },
+        story: { type: 'string', default: '' },
+        trace: { type: 'string' },
+        twice: { type: 'boolean', default: false },
+      },
+    }).values;
+  } catch (error) {
+    return refuse(error instanceof Error ? error.message : String(error));
+  }
+}
+
+function countOf(flag: 'from' | 'seeds'): number {
+  const text = flags[flag] ?? '';
+  if (/^[1-9]\d{0,7}$/.test(text)) return Number(text);
+  return refuse(`--${flag} must be a whole number from 1 to 99999999, received ${text}`);
+}
+
+function refuse(why: string): never {
+  console.error(`${why}\n${usage}`);
+  process.exit(2);
+}

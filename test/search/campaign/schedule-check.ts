@@ -1,0 +1,295 @@
+/**
+ * The promises of one schedule. The check sees the work, and the record at the cores.
+ *
+ * - `schedule-lock`: each run has the job's lock, and no other run goes on under it.
+ * - `schedule-once`: no attempt starts twice, too early, or without being due.
+ * - `schedule-done`: a due time is tried until it succeeds, has no attempt left, or the next comes.
+ */
+
+import type { ScheduledRun } from '../../../src/peer/api/schedule.ts';
+import type { Attempt } from '../../../src/peer/jobs/next-step.ts';
+import { recordName } from '../../../src/peer/jobs/record-names.ts';
+import type { SimProcess } from '../../../src/sim/index.ts';
+import type { Claim, CoreView } from '../../../src/sim/model/core-view.ts';
+import { runStateOfSim } from '../../../src/sim/scenario/sim.ts';
+import { isAlive, reach } from './job-terms.ts';
+import type { JudgedRun } from './judged-run.ts';
+
+export const periodMs = 60_000;
+
+const hourMs = 3_600_000;
+
+/** An instance reads its wall clock so often (rule 15.18). */
+const sleepMs = 10_000;
+
+/** A second after an error (rule 15.19), and one for the messages. */
+const promptMs = 2_000;
+
+export interface Settings {
+  /** The job is due at this second of each minute. */
+  readonly second: number;
+  readonly retries: number;
+  readonly catchUp: number;
+  readonly maxHold: number | undefined;
+}
+
+/** One call of `peer.schedule`. */
+interface Caller extends Settings {
+  readonly process: SimProcess;
+  /** By its wall clock: it may begin the due times after this, and must after `owesAfter`. */
+  calledAt: number;
+  owesAfter: number;
+  /** It need not return to the due times up to this one, because their record was lost. */
+  lostUpTo: number;
+  /** The due time in the record that it has last seen; `null` before its first read. */
+  seen: number | null;
+  claim: Claim | null;
+  /** In true time: until when it has had a reason to do nothing. */
+  excusedAt: number;
+}
+
+export interface Start extends ScheduledRun {
+  readonly caller: Caller;
+  readonly atMs: number;
+  state: 'working' | 'succeeded' | 'failed';
+}
+
+export class ScheduleCheck {
+  /** Whether the faults of the story may cost the record, so that an attempt starts again. */
+  mayLoseRecord = true;
+  readonly #run: JudgedRun;
+  readonly #name: string;
+  readonly #callers = new Map<string, Caller>();
+  readonly #starts: Start[] = [];
+  /** So many of the starts came before the record was last lost. */
+  #forgotten = 0;
+  /** What a quorum has last had. */
+  #record: Attempt | null = null;
+  /** When each text of the record was first written, in true time. */
+  readonly #writtenAt = new Map<string, number>();
+  #harmedUntil = 0;
+  /** A closing peer does not release the lock of work that hangs, so that lock must expire. */
+  #keptUntil = 0;
+
+  constructor(run: JudgedRun, name: string, onAttempt: (process: SimProcess) => void) {
+    this.#run = run;
+    this.#name = name;
+    const model = runStateOfSim.get(run.sim)?.judge?.model;
+    if (model === undefined) throw new Error('A story of schedules needs the checks');
+    const callerOf = ({ host }: CoreView): Caller | undefined => this.#callers.get(host.name);
+    model.asked.push((claim) => {
+      const caller = callerOf(claim.core);
+      if (caller && claim.asked.resources[0]?.name === name) caller.claim = claim;
+    });
+    const calls = new WeakMap<CoreView, number>();
+    model.recording.push((core, call) => {
+      const caller = callerOf(core);
+      if (caller === undefined || call.name !== recordName('last', name)) return;
+      calls.set(core, call.claim);
+      if (call.type === 'read' || this.#writtenAt.has(call.value)) return;
+      this.#writtenAt.set(call.value, run.sim.now);
+      const written: Attempt | null = JSON.parse(call.value);
+      if (written?.end) this.#onEnd(written);
+      else if (written) {
+        this.#onAttempt(caller, written);
+        onAttempt(caller.process);
+      }
+    });
+    let losses = 0;
+    model.emitted.push((core, output) => {
+      if (output.type !== 'recorded' || output.outcome !== 'ok') return;
+      // The check `records` has just judged this answer.
+      const { effects } = model.world;
+      const before = losses;
+      losses = effects.of('records lost in a founding') + effects.of('records lost with a quorum');
+      const caller = callerOf(core);
+      if (caller === undefined || calls.get(core) !== output.claim) return;
+      if (losses > before && this.mayLoseRecord) this.#onLoss();
+      this.#onRecord(caller, output.record && JSON.parse(output.record.value));
+    });
+  }
+
+  onCall(process: SimProcess, settings: Settings): void {
+    const calledAt = process.wall();
+    this.#callers.set(process.id, {
+      ...settings,
+      process,
+      calledAt,
+      owesAfter: calledAt,
+      lostUpTo: 0,
+      seen: null,
+      claim: null,
+      excusedAt: this.#run.sim.now,
+    });
+  }
+
+  /** A fault lasts for `ms`. Then a voter needs a lease to recover, and one to copy (rule 14.5). */
+  onHarm(ms: number): void {
+    const { mesh, now } = this.#run.sim;
+    this.#harmedUntil = Math.max(this.#harmedUntil, now + ms + 2 * mesh.lease);
+  }
+
+  /** The wall clock of a node has moved by `ms` against its timers. */
+  onJump(id: string, ms: number): void {
+    const { sim } = this.#run;
+    const caller = this.#callers.get(id);
+    if (caller === undefined) return;
+    const { wall } = sim.node(id).clock;
+    caller.excusedAt = sim.now + sleepMs;
+    caller.calledAt = Math.min(caller.calledAt, wall);
+    if (ms < -hourMs || wall + sleepMs < caller.owesAfter) caller.owesAfter = wall + sleepMs;
+  }
+
+  /** @returns the work sets its `state` at its end */
+  onStart({ id, peer }: SimProcess, given: ScheduledRun): Start {
+    const { sim } = this.#run;
+    const caller = this.#callers.get(id);
+    if (caller === undefined) throw new Error(`${id} has no schedule`);
+    const { attempt, token } = given;
+    const due = given.due.getTime();
+    const what = `${id} starts attempt ${attempt} of ${due}`;
+    this.#check('lock', caller.claim?.grant?.token === token, `${what} without the job's lock`);
+    this.#check('lock', !this.#starts.some((it) => this.#works(it)), `${what} beside another run`);
+    const isWritten = this.#record?.fire === due && this.#record.attempt === attempt;
+    this.#check('once', isWritten, `${what} before a quorum has it`);
+    const earlier = this.#starts.slice(this.#forgotten).findLast((it) => +it.due === due);
+    this.#check('once', attempt > (earlier?.attempt ?? 0), `${what} again`);
+    this.#check('once', !peer.status().state.startsWith('clos'), `${what} after close()`);
+    const isOrphan = earlier !== undefined && !isAlive(sim, earlier.caller.process);
+    const isLate = due <= caller.calledAt;
+    reach(sim, 'an attempt followed a crash', isOrphan && earlier.state === 'working');
+    reach(sim, 'an attempt began beside paused work', !!earlier && this.#isPaused(earlier.caller));
+    reach(sim, 'a new instance continued a due time', isOrphan && isLate);
+    reach(sim, 'a new instance caught up', attempt === 1 && isLate);
+    const start: Start = { ...given, caller, atMs: sim.now, state: 'working' };
+    this.#starts.push(start);
+    return start;
+  }
+
+  /** Fails the run if an instance is idle for too long beside an open due time. Call it often. */
+  look(): void {
+    const { sim } = this.#run;
+    const isBusy = this.#starts.some((start) => {
+      const { maxHold = Infinity, process } = start.caller;
+      const hangs = start.state === 'working' && start.signal.aborted;
+      if (hangs && process.signal.aborted && isAlive(sim, process))
+        this.#keptUntil = sim.now + sim.mesh.lease;
+      return this.#works(start) && sim.now - start.atMs < maxHold;
+    });
+    for (const caller of this.#callers.values()) {
+      const { claim, process } = caller;
+      if (!isAlive(sim, process) || process.signal.aborted) continue;
+      const due = dueOf(caller);
+      const allowedMs = this.#allowedMs(caller, due);
+      const asks = claim !== null && [...claim.core.claims.values()].includes(claim);
+      const mayWait = asks && sim.now < Math.max(this.#harmedUntil, this.#keptUntil);
+      const isHindered = mayWait || this.#isPaused(caller);
+      if (allowedMs === Infinity || isBusy || isHindered || !process.peer.health().ready)
+        caller.excusedAt = Math.max(caller.excusedAt, sim.now);
+      const idleMs = Math.round(Math.min(sim.now - caller.excusedAt, process.wall() - due));
+      if (idleMs <= allowedMs + promptMs) continue;
+      const what = `${process.id} leaves ${due} open for ${idleMs} ms`;
+      this.#check('done', false, `${what}. The record is ${JSON.stringify(this.#record)}`);
+    }
+  }
+
+  /** For how long an instance may do nothing about its latest due time. */
+  #allowedMs(caller: Caller, due: number): number {
+    const last = this.#recordFor(caller);
+    if (due <= caller.lostUpTo || (last !== null && last.fire > due)) return Infinity;
+    if (last === null || last.fire < due) {
+      return due > caller.owesAfter || this.#catchesUp(caller, due) ? 0 : Infinity;
+    }
+    const hasRetry = last.attempt <= Math.min(last.retries, caller.retries);
+    if (last.end === null && due > caller.owesAfter) return 0;
+    if (!hasRetry || last.end?.outcome === 'succeeded') return Infinity;
+    // A new instance looks at doubling intervals whether an older one has begun (rule 15.16).
+    if (due <= caller.owesAfter && caller.seen !== null && caller.seen < due)
+      return Math.max(sleepMs, (caller.process.wall() - caller.calledAt) / 2);
+    return last.end === null ? 0 : pauseAfter(last);
+  }
+
+  #onAttempt(caller: Caller, { attempt, fire, retries }: Attempt): void {
+    const { sim } = this.#run;
+    const last = this.#recordFor(caller);
+    const what = `${caller.process.id} writes attempt ${attempt} of ${fire}`;
+    this.#check('once', fire === dueOf(caller), `${what}, which is not the latest due time`);
+    const allowed = Math.min(caller.retries, last?.fire === fire ? last.retries : Infinity);
+    this.#check('once', attempt <= allowed + 1, `${what}, with ${allowed} retries`);
+    this.#check('done', retries >= allowed, `${what}, with ${retries} of ${allowed} retries`);
+    reach(sim, 'a record from a wrong clock was ignored', last !== this.#record);
+    if (last === null || last.fire < fire) {
+      const isOpen = fire > caller.calledAt || this.#catchesUp(caller, fire);
+      this.#check('once', isOpen, `${what}, which was due before its call`);
+      this.#check('done', attempt === 1, `${what} as the first`);
+      reach(sim, 'a late run followed skipped due times', last !== null && last.next < fire);
+      return;
+    }
+    const follows = last.fire === fire && last.attempt === attempt - 1;
+    const text = JSON.stringify(last);
+    this.#check('once', follows && last.end?.outcome === 'failed', `${what} after ${text}`);
+    const ms = sim.now - (this.#writtenAt.get(text) ?? sim.now);
+    // Clocks drift by up to 1 %, and ages are rounded.
+    this.#check('once', ms > 0.98 * pauseAfter(last), `${what} only ${ms} ms after a failure`);
+  }
+
+  /** Only a fault may use up an attempt that has not started, or hide a success. */
+  #onEnd(run: Attempt): void {
+    const { attempt, end, fire, peer } = run;
+    const start = this.#starts.findLast((it) => {
+      return +it.due === fire && it.attempt === attempt && it.caller.process.peer.id === peer;
+    });
+    const state = start?.state ?? 'not started';
+    const begunAt = this.#writtenAt.get(JSON.stringify({ ...run, end: null })) ?? Infinity;
+    const mayFail = state === 'working' || begunAt < this.#harmedUntil;
+    const isTrue = end?.outcome === state || (end?.outcome === 'failed' && mayFail);
+    this.#check('done', isTrue, `attempt ${attempt} of ${fire} is ${end?.outcome}, but ${state}`);
+  }
+
+  #onRecord(caller: Caller, record: Attempt | null): void {
+    const { sim } = this.#run;
+    const before = this.#record;
+    this.#record = record;
+    caller.seen = record?.fire ?? 0;
+    if (JSON.stringify(before) === JSON.stringify(record)) return;
+    const isBack = before?.peer === caller.process.peer.id && caller.seen < before.fire;
+    reach(sim, 'a stop took an attempt back', isBack && caller.process.signal.aborted);
+    for (const each of this.#callers.values()) each.excusedAt = Math.max(each.excusedAt, sim.now);
+  }
+
+  #onLoss(): void {
+    this.#forgotten = this.#starts.length;
+    for (const caller of this.#callers.values()) caller.lostUpTo = caller.seen ?? 0;
+  }
+
+  #catchesUp(caller: Caller, due: number): boolean {
+    const agoMs = caller.calledAt - due;
+    return agoMs >= 0 && agoMs < caller.catchUp && (this.#recordFor(caller)?.next ?? due) <= due;
+  }
+
+  #recordFor({ process }: Caller): Attempt | null {
+    return (this.#record?.fire ?? 0) > process.wall() + hourMs ? null : this.#record;
+  }
+
+  #works({ caller, signal, state }: Start): boolean {
+    if (state !== 'working' || signal.aborted) return false;
+    return isAlive(this.#run.sim, caller.process) && !this.#isPaused(caller);
+  }
+
+  #isPaused({ process }: Caller): boolean {
+    return this.#run.sim.node(process.id).isPaused;
+  }
+
+  #check(promise: 'lock' | 'once' | 'done', isTrue: boolean, message: string): void {
+    this.#run.check(`schedule-${promise}`, isTrue, `Job ${this.#name}: ${message}`);
+  }
+}
+
+function dueOf({ process, second }: Caller): number {
+  const offsetMs = second * 1_000;
+  return Math.floor((process.wall() - offsetMs) / periodMs) * periodMs + offsetMs;
+}
+
+function pauseAfter({ attempt }: Attempt): number {
+  return Math.min(1_000 * 4 ** (attempt - 1), 60_000);
+}

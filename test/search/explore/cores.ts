@@ -1,0 +1,158 @@
+/**
+ * Runs the real protocol core, and remembers what it did. Millions of states of a mesh are made of
+ * far fewer states of single cores, so nearly every step of a search is a look-up.
+ */
+
+import {
+  type Input,
+  Node,
+  type NodeOptions,
+  type NodeSnapshot,
+  type Output,
+  protocolVersions,
+  type Time,
+  type TimeMs,
+  timeMs,
+  wallMs,
+} from '../../../src/protocol/index.ts';
+import { canonicalFrame, canonicalSnapshot, keyOf } from './canonical.ts';
+import { Numbering } from './numbering.ts';
+import { peerOf } from './scope.ts';
+
+/** What happens to a core: its clocks move, and then it takes an input, unless it is paused. */
+export interface Event {
+  readonly input?: Input;
+  readonly monotonicMs?: number;
+  readonly wallClockMs?: number;
+}
+
+/** One start of a peer. */
+interface Process {
+  readonly options: NodeOptions;
+  /** The events in which another peer sees a connection to this process begin, and end. */
+  readonly up: number;
+  /** In place of `up`, for a connection with version 2 of the wire. */
+  readonly oldUp: number;
+  readonly down: number;
+}
+
+/** One state of one core. */
+export interface Core extends Process {
+  readonly process: number;
+  readonly wall: number;
+  readonly snapshot: NodeSnapshot;
+  /** A bit for each claim that is valid by this core's clock. */
+  readonly valid: number;
+  /** How many rounds and entries the core keeps. */
+  readonly kept: number;
+  /** The steps taken from here so far, by event. */
+  readonly steps: Map<number, Step>;
+}
+
+/** An output of a core. A frame has become the event in which it arrives. */
+export type Effect =
+  | Output
+  | { readonly type: 'send'; readonly to: number; readonly event: number };
+
+export interface Step {
+  readonly next: number;
+  readonly effects: readonly Effect[];
+  readonly changesValidity: boolean;
+}
+
+/** The times in a snapshot are relative, so every core can be restored at the same moment. */
+export const now: TimeMs = timeMs(1_000);
+
+export class Cores {
+  readonly #cores = new Numbering<Core>();
+  readonly #events = new Numbering<Event>();
+  readonly #processes = new Numbering<Process>();
+
+  at(core: number | undefined): Core {
+    return this.#cores.at(core);
+  }
+
+  event(event: Event): number {
+    return this.#events.numberOf(JSON.stringify(event), () => event);
+  }
+
+  eventAt(event: number | undefined): Event {
+    return this.#events.at(event);
+  }
+
+  /** The state of a core that has just started. */
+  start(options: NodeOptions, wall: number): number {
+    const { id: peer, incarnation } = options;
+    const process = this.#processes.numberOf(JSON.stringify(options), () => ({
+      options,
+      up: this.event({
+        input: { type: 'link-up', peer, incarnation, version: protocolVersions.max },
+      }),
+      oldUp: this.event({ input: { type: 'link-up', peer, incarnation, version: 2 } }),
+      down: this.event({ input: { type: 'link-down', peer } }),
+    }));
+    const time = { now, wall: wallMs(wall) };
+    return this.#numberOf(new Node(options, time), process, time);
+  }
+
+  step(core: Core, event: number): Step {
+    let step = core.steps.get(event);
+    if (step === undefined) {
+      step = this.#run(core, this.#events.at(event));
+      core.steps.set(event, step);
+    }
+    return step;
+  }
+
+  #run(core: Core, event: Event): Step {
+    const start = { now, wall: wallMs(core.wall) };
+    const node = Node.restore(core.options, core.snapshot, start);
+    const { outputs, time } = play(node, event, start);
+    const effects = outputs.map((output): Effect => {
+      if (output.type !== 'frame') return output;
+      const frame = canonicalFrame(output.frame);
+      const arrival = this.event({ input: { type: 'frame', peer: core.options.id, frame } });
+      return { type: 'send', to: peerOf(output.to), event: arrival };
+    });
+    const next = this.#numberOf(node, core.process, time);
+    return { next, effects, changesValidity: this.at(next).valid !== core.valid };
+  }
+
+  #numberOf(node: Node, process: number, time: Time): number {
+    const { wall } = time;
+    const snapshot = canonicalSnapshot(node.snapshot(time));
+    return this.#cores.numberOf(`${process} ${wall} ${keyOf(snapshot)}`, () => {
+      let valid = 0;
+      for (const { claim } of node.claims()) if (node.holds(claim, time)) valid |= 1 << (claim - 1);
+      const kept = node.sizes.awaiting + node.sizes.entries + node.sizes.rounds;
+      const { options, up, oldUp, down } = this.#processes.at(process);
+      return { process, options, up, oldUp, down, wall, snapshot, valid, kept, steps: new Map() };
+    });
+  }
+}
+
+/** Lets an event happen to a real core. Returns the outputs, and the time after the event. */
+export function play(node: Node, event: Event, start: Time): { outputs: Output[]; time: Time } {
+  const { input, monotonicMs = 0, wallClockMs = 0 } = event;
+  const time = { now: timeMs(start.now + monotonicMs), wall: wallMs(start.wall + wallClockMs) };
+  const outputs = input ? [...fireTimers(node, start, time), ...turn(node, input, time)] : [];
+  return { outputs, time };
+}
+
+/** Every input is a turn of the event loop of its own: the frames leave at once. */
+function turn(node: Node, input: Input, time: Time): Output[] {
+  const outputs = [...node.step(input, time)];
+  if (node.unsent) outputs.push(...node.step({ type: 'flush' }, time));
+  return outputs;
+}
+
+/** Wakes the core at each moment before `end` that it asks for. An overdue timer fires at once. */
+function fireTimers(node: Node, start: Time, end: Time): Output[] {
+  const outputs: Output[] = [];
+  for (let at: number = start.now; ; at += 1) {
+    at = Math.max(at, node.nextWake() ?? end.now);
+    if (at >= end.now) return outputs;
+    const time = { now: timeMs(at), wall: wallMs(end.wall - end.now + at) };
+    outputs.push(...turn(node, { type: 'wake' }, time));
+  }
+}

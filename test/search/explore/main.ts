@@ -1,0 +1,84 @@
+/**
+ * Searches the named scopes, or all release scopes. Exits with 1 if a search fails.
+ *
+ *     node dist/test/search/explore/main.js [SCOPE...] [--workers 2] [--states 30000000]
+ */
+
+import { parseArgs } from 'node:util';
+import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
+import { Cores } from './cores.ts';
+import { optionsOf, type Scope } from './scope.ts';
+import { largeScopes, releaseScopes } from './scopes.ts';
+import { search } from './search.ts';
+
+interface Job {
+  readonly scopes: readonly Scope[];
+  readonly statesMax: number;
+  /** One word that all threads share: the index of the next scope. */
+  readonly next: Int32Array;
+}
+
+if (isMainThread) main();
+else work(workerData);
+
+function main(): void {
+  const { positionals, values } = parseArgs({
+    allowPositionals: true,
+    options: {
+      states: { type: 'string', default: '30000000' },
+      workers: { type: 'string', default: '2' },
+    },
+  });
+  for (const [flag, value] of Object.entries(values)) {
+    if (!/^[1-9]\d*$/.test(value)) refuse(`--${flag} must be a positive integer, not ${value}`);
+  }
+  const chosen = positionals.length > 0 ? positionals.map(findScope) : releaseScopes;
+  const families = [...new Set(chosen.map(familyOf))];
+  const job: Job = {
+    scopes: families.flatMap((family) => chosen.filter((scope) => familyOf(scope) === family)),
+    statesMax: Number(values.states),
+    next: new Int32Array(new SharedArrayBuffer(4)),
+  };
+  const resourceLimits = { maxOldGenerationSizeMb: 8_192 };
+  for (let count = 0; count < Number(values.workers); count += 1) {
+    new Worker(new URL(import.meta.url), { workerData: job, resourceLimits })
+      .on('message', (text) => console.log(text))
+      .on('exit', (code) => {
+        if (code !== 0) process.exitCode = 1;
+      });
+  }
+}
+
+function work({ scopes, statesMax, next }: Job): void {
+  let family = '';
+  let cores = new Cores();
+  for (;;) {
+    const scope = scopes[Atomics.add(next, 0, 1)];
+    if (scope === undefined) return;
+    if (familyOf(scope) !== family) cores = new Cores();
+    family = familyOf(scope);
+    const startedAt = performance.now();
+    const { states, failure, path } = search(scope, { cores, statesMax });
+    const seconds = ((performance.now() - startedAt) / 1_000).toFixed(1);
+    const verdict = failure === null ? 'complete' : `FAILED: ${failure}`;
+    const summary = `${scope.name.padEnd(28)} ${states} states, ${seconds} s, ${verdict}`;
+    parentPort?.postMessage([summary, ...path].join('\n  '));
+    if (failure !== null) process.exitCode = 1;
+  }
+}
+
+/** The scopes of a family differ only in their faults, so they share many states of cores. */
+function familyOf(scope: Scope): string {
+  return JSON.stringify([optionsOf(scope, 0), scope.claims]);
+}
+
+function findScope(name: string): Scope {
+  const scopes = [...releaseScopes, ...largeScopes];
+  const names = scopes.map((scope) => scope.name);
+  return scopes[names.indexOf(name)] ?? refuse(`Unknown scope ${name}. Use: ${names.join(', ')}`);
+}
+
+function refuse(message: string): never {
+  console.error(message);
+  process.exit(2);
+}

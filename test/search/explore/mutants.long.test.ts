@@ -1,0 +1,23 @@
+/**
+ * Each part of the rules for changes and records is needed, and the explorer notices its lack.
+ */
+
+import { expect, onTestFinished, test } from 'vitest';
+import { bugNamed, bugs } from '../bugs/bugs.ts';
+import { plant } from '../bugs/plant.ts';
+import { Thread } from '../bugs/thread.ts';
+import { mutants } from './mutants.ts';
+import { type Result, search } from './search.ts';
+
+test('each bug that is planted for the explorer has a scope', () => {
+  const planted = bugs.filter(({ check }) => check === 'explorer').map(({ name }) => name);
+  expect(mutants.map(({ scope }) => scope.name)).toEqual(planted);
+});
+
+test.each(mutants)('$scope.name fails only with its bug', async ({ scope, failure }) => {
+  expect(search(scope)).toMatchObject({ failure: null, path: [] });
+  const thread = new Thread('test/search/explore/search.ts', plant(bugNamed(scope.name)));
+  onTestFinished(() => thread.close());
+  const result = await thread.call<Result>('search', [scope]);
+  expect(result.failure).toContain(failure);
+});

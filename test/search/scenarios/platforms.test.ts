@@ -1,0 +1,67 @@
+/** What a peer gains from a folder and from Kubernetes (rules 13.16 to 13.20). */
+
+import { expect, test } from 'vitest';
+import { formatTrace, readTrace, type Trace } from '../../../src/sim/index.ts';
+import { linesOfEvent } from '../../../src/sim/trace/describe-event.ts';
+import { storyOf } from '../../../src/sim/trace/story.ts';
+import { checkTrace, runSim } from '../../support/rule-checks/with-rules.ts';
+import { failureOf } from '../campaign/failure-of.ts';
+
+test.each([
+  ['a waiter gets the lock of a killed member within 1 s', 'takeover-member-of-2'],
+  ['the survivor of two keeps locks of each kind', 'takeover-keeps-each-kind-with-steal'],
+  ['the survivor of two stays the leader', 'takeover-keeps-leadership'],
+  ['the jobs of a survivor run once', 'takeover-keeps-jobs'],
+  ['a pod gets a lock within 15 s beside crashed pods', 'kubernetes-beside-crashing-release'],
+  ['a pod gets a lock within 22 s after the crash of its voter', 'kubernetes-voter-of-2'],
+  ['a pod without a podIP gets no vote', 'kubernetes-young-voter-ends'],
+  ['the votes leave Terminating pods', 'kubernetes-terminating-without-close'],
+  ['a slow boot of the crashed voter delays no founding', 'kubernetes-status-boots-slowly'],
+  ['a silent pod blocks no founding once it is stopped', 'kubernetes-status-stopped-and-silent'],
+  ['the status of an earlier container gives no vote', 'kubernetes-status-end-is-late'],
+  ['a firewall before restarted voters gives no second mesh', 'kubernetes-firewall-after-restarts'],
+])('%s', async (_, story) => {
+  expect(await failureOf(`${story}/1`)).toBe(null);
+});
+
+test('a holder needs no notice of a loss if its own release ends a long pause', async () => {
+  await runSim({ nodes: 3, discovery: { source: 'kubernetes' } }, async (sim) => {
+    const node = sim.node(0);
+    const done = node.run(async ({ peer, sleep }) => {
+      const [first, second] = [await peer.acquire('x'), await peer.acquire('y')];
+      await sleep(100);
+      await first.release();
+      expect([first.signal.aborted, second.signal.aborted]).toEqual([false, true]);
+    });
+    await sim.sleep(99);
+    node.pause(40_000);
+    await done;
+  });
+});
+
+test('the trace of a carry and of a takeover is read, replayed and drawn', async () => {
+  let text = '';
+  const options = { nodes: 2, trace: (events: Trace) => (text = formatTrace(events)) };
+  await runSim({ ...options, discovery: { source: 'folder' } }, async (sim) => {
+    const { deployment } = sim;
+    const [voter = sim.node(0)] = deployment.voters;
+    const { peer } = sim.node(1 - voter.index);
+    const lock = await peer.acquire('kept');
+    await peer.acquire('bounded', { maxHold: 60_000 });
+    deployment.kill(voter.id);
+    const member = deployment.add({ boot: 1_000 });
+    await member.run((process) => process.peer.acquire('taken'));
+    await sim.sleep(10);
+    deployment.kill(member.id);
+    await peer.acquire('taken', { timeout: 1_000 });
+    await lock.release();
+  });
+  const trace = readTrace(text);
+  expect(checkTrace(trace)).toMatchObject({ findings: [], grants: 4, unjudged: [] });
+  const { holds } = storyOf(trace);
+  const [before, after] = holds.filter(({ resource }) => resource === 'kept');
+  expect(after).toMatchObject({ end: 'released', token: before?.token });
+  const lines = trace.flatMap(linesOfEvent).join('\n');
+  expect(lines).toMatch(/^carry claim=1 kept token=\d+; claim=2 bounded .* maxHoldUntil=\d+$/m);
+  expect(lines).toMatch(/^peer-ended peer=/m);
+});

@@ -1,0 +1,216 @@
+/** A service that reads the clock, logs and sets timeouts runs unchanged in a simulation. */
+
+import { once } from 'node:events';
+import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import pino from 'pino';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { runSim, type Sim, type SimNode } from '../../../src/sim/index.ts';
+
+const zero = Date.UTC(2026, 0, 1);
+const hour = 3_600_000;
+
+const read = () => [Date.now(), new Date().toISOString(), Date(), performance.now()];
+
+function shown({ wall, monotonic }: { wall: number; monotonic: number }) {
+  return [Math.floor(wall), new Date(wall).toISOString(), String(new Date(wall)), monotonic];
+}
+
+/** Notes for each place whether the code there has always read the clocks of its node. */
+function lookAt(node: SimNode, places: Record<string, boolean>) {
+  return (place: string) => () => {
+    places[place] = places[place] !== false && String(read()) === String(shown(node.clock));
+  };
+}
+
+describe('the clock', () => {
+  test('of a program is that of its node, wherever its code runs', async () => {
+    const places: Record<string, boolean> = {};
+    await runSim({ seeds: 1 }, async (sim) => {
+      for (const node of sim.nodes) {
+        const look = lookAt(node, places);
+        node.clock.jump((node.index + 1) * hour);
+        node.clock.drift(1_000 * node.index);
+        void node.run(async ({ id, peer, signal, request, listen, connect }) => {
+          look('start')();
+          peer.on('lost', look('lost')).on('close', look('close'));
+          signal.addEventListener('abort', look('stop'));
+          AbortSignal.timeout(5).addEventListener('abort', look('timeout'));
+          listen('service', look('channel'));
+          await request(() => {}).then(look('answer'));
+          connect('a', 'service');
+          await sim.sleep(10).then(look('sleep'));
+          await peer.locks.request('x', look('callback'));
+          await peer.runOnce(`job ${id}`, look('job'));
+          (await peer.acquire(id)).signal.addEventListener('abort', look('signal'));
+        });
+      }
+      await sim.sleep(1_000);
+      sim.node('a').pause(15_000);
+      await sim.sleep(16_000);
+      await sim.node('b').restart();
+      await sim.sleep(1_000);
+    });
+    const all = 'start lost close stop timeout channel answer sleep callback job signal';
+    expect(places).toEqual(Object.fromEntries(all.split(' ').map((place) => [place, true])));
+  });
+
+  test('has a timeOrigin that follows a jump only after a restart', async () => {
+    const real = performance.timeOrigin;
+    const lags: number[] = [];
+    const look = () => lags.push(Date.now() - performance.timeOrigin - performance.now());
+    await runSim({ seeds: 1, nodes: 1 }, async (sim) => {
+      look();
+      sim.node('a').clock.jump(hour);
+      await sim.node('a').run(look);
+      await sim.node('a').restart();
+      await sim.sleep(1);
+    });
+    expect(lags).toEqual([0, hour, 0].map((ms) => expect.closeTo(ms, -1)));
+    expect(performance.timeOrigin).toBe(real);
+  });
+
+  test('of a program agrees with the deadline of its lock', async () => {
+    await runSim({ seeds: 1, peer: { lease: 10_000 } }, async (sim) => {
+      sim.node('a').clock.jump(-hour);
+      await sim.node('a').run(async ({ peer, wall, now }) => {
+        const { deadline } = await peer.acquire('x');
+        expect(deadline - Date.now()).toBeGreaterThan(5_000);
+        expect(deadline - Date.now()).toBeLessThanOrEqual(10_000);
+        expect(read()).toEqual(shown({ wall: wall(), monotonic: now() }));
+      });
+    });
+  });
+
+  test('of the scenario and of a request is true time, also beside another run', async () => {
+    const scenario = (ms: number) => async (sim: Sim) => {
+      const look = () =>
+        expect(read()).toEqual(shown({ wall: zero + sim.now, monotonic: sim.now }));
+      sim.node('a').clock.jump(hour);
+      const before = sim.now;
+      await once(AbortSignal.timeout(ms), 'abort');
+      expect(sim.now - before).toBeCloseTo(ms);
+      await sim.node('a').run(({ request }) => request(look));
+      await sim.node('a').peer.acquire('x');
+      look();
+    };
+    await Promise.all([10, 5_000].map((ms) => runSim({ seeds: 1 }, scenario(ms))));
+  });
+});
+
+describe('AbortSignal.timeout', () => {
+  test('ends a wait for a lock, by the clock of the node', async () => {
+    await runSim({ seeds: 1 }, async (sim) => {
+      await sim.node('b').peer.acquire('x');
+      sim.node('a').clock.drift(4_000);
+      await sim.node('a').run(async ({ peer, now, signal: stop }) => {
+        const before = now();
+        const signal = AbortSignal.any([stop, AbortSignal.timeout(2_000)]);
+        const error = await peer.acquire('x', { signal }).catch((reason) => reason);
+        expect(error).toMatchObject({ name: 'TimeoutError', code: 23 });
+        expect(now() - before).toBeCloseTo(2_000);
+      });
+    });
+  });
+
+  test('fires late after a pause, and never after a crash', async () => {
+    await runSim({ seeds: 1 }, async (sim) => {
+      const made = sim.nodes.map((node) => node.run(() => AbortSignal.timeout(100)));
+      const signals = await Promise.all(made);
+      sim.node('a').pause(1_000);
+      sim.node('b').crash();
+      await sim.node('b').restart();
+      await sim.sleep(900);
+      expect(signals.map(({ aborted }) => aborted)).toEqual([false, false, true]);
+      await sim.sleep(200);
+      expect(signals.map(({ aborted }) => aborted)).toEqual([true, false, true]);
+    });
+  });
+
+  test('that has not fired leaves the run as it was', async () => {
+    const play = (program: () => unknown) =>
+      runSim({ seeds: 1 }, async (sim) => void (await sim.node('a').run(program)));
+    expect(await play(() => [read(), AbortSignal.timeout(hour)])).toEqual(await play(() => {}));
+  });
+
+  test.each([10, 100 * hour])('of %i ms hides no hang', async (ms) => {
+    const run = runSim({ seeds: 1, nodes: 1 }, (sim) => {
+      return sim.node('a').run(() => new Promise<void>(() => AbortSignal.timeout(ms)));
+    });
+    await expect(run).rejects.toMatchObject({ source: 'hang' });
+  });
+
+  test.each([-1, 0.5, Number.NaN, 2 ** 32, '5', undefined])('refuses %s', async (ms) => {
+    const run = runSim({ nodes: 1 }, () => void AbortSignal.timeout(ms as number));
+    await expect(run).rejects.toThrow(/"delay"/);
+  });
+});
+
+describe('pino', () => {
+  afterEach(() => void vi.restoreAllMocks());
+
+  /** Logs two lines at once, in two runs of one seed. Returns the time of each line. */
+  async function logTwice(logger: () => pino.Logger): Promise<number[]> {
+    const times: number[] = [];
+    await runSim({ seeds: 1, twice: true }, async (sim) => {
+      sim.node('a').clock.jump(hour);
+      await sim.node('a').run(async ({ peer, wall }) => {
+        const log = logger();
+        await peer.acquire('x');
+        for (const text of ['one', 'two']) {
+          log.info(text);
+          times.push(Math.floor(wall()));
+        }
+      });
+    });
+    expect(times).toEqual(Array(4).fill(times[0]));
+    return times;
+  }
+
+  test.each(['before', 'in'])(
+    'made %s the run writes to stdout, also if it is full',
+    async (when) => {
+      const times: number[] = [];
+      vi.spyOn(fs, 'writeSync')
+        .mockImplementation((_, line) => {
+          times.push(JSON.parse(line).time);
+          return line.length;
+        })
+        .mockImplementationOnce(() => {
+          throw Object.assign(new Error('The pipe is full'), { code: 'EAGAIN' });
+        });
+      const early = when === 'before' ? pino() : null;
+      expect(times).toEqual(await logTwice(() => early ?? pino()));
+    },
+  );
+
+  test('writes to a file that was opened before the run', async () => {
+    const folder = fs.mkdtempSync(`${tmpdir()}/lockmesh-`);
+    onTestFinished(() => fs.rmSync(folder, { recursive: true }));
+    const file = pino.destination(`${folder}/log`);
+    await once(file, 'ready');
+    const times = await logTwice(() => pino(file));
+    file.end();
+    await once(file, 'close');
+    const lines = fs.readFileSync(`${folder}/log`, 'utf8').trim().split('\n');
+    expect(lines.map((line) => JSON.parse(line).time)).toEqual(times);
+  });
+
+  test('writes isoTime to a stream', async () => {
+    const times: number[] = [];
+    const write = (line: string) => times.push(Date.parse(JSON.parse(line).time));
+    const log = pino({ timestamp: pino.stdTimeFunctions.isoTime }, { write });
+    expect(times).toEqual(await logTwice(() => log));
+  });
+
+  test('is the logger of a peer, with the time of its node', async () => {
+    const times: number[] = [];
+    const logger = pino({ level: 'debug' }, { write: (line) => times.push(JSON.parse(line).time) });
+    await runSim({ seeds: 1, peer: { logger } }, async (sim) => {
+      for (const { clock } of sim.nodes) clock.jump(hour);
+      times.length = 0;
+      await (await sim.node('a').restart()).ready();
+    });
+    expect(new Set(times.map((time) => Math.round((time - zero) / hour)))).toEqual(new Set([1]));
+  });
+});

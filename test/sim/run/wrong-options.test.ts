@@ -1,0 +1,48 @@
+/** No verdict rests on an option that was ignored. */
+
+import { expect, test } from 'vitest';
+import * as sim from '../../../src/sim/index.ts';
+
+const now = (): number => 0;
+const inRun = (scenario: sim.Scenario) => sim.runSim({ nodes: 1 }, scenario);
+const calls = {
+  checkHistory: (options: never) => sim.checkHistory([], options),
+  checkTrace: (options: never) => sim.checkTrace([], options),
+  HistoryRecorder: (options: object) => new sim.HistoryRecorder({ now, ...options }),
+  partition: (options: never) => inRun((run) => void run.partition('halves', options)),
+  recordPeer: (options: never) =>
+    inRun((run) => {
+      sim.recordPeer(run.node(0).peer, new sim.HistoryRecorder({ now }), options);
+    }),
+  sleep: (options: never) => inRun((run) => run.node(0).run(({ sleep }) => sleep(1, options))),
+  toJepsen: (options: never) => sim.toJepsen([], options),
+  traceToHtml: (options: never) => sim.traceToHtml([], options),
+  traceToMermaid: (options: never) => sim.traceToMermaid([], options),
+};
+
+test.each(Object.entries(calls))('%s refuses an unknown option', async (_, call) => {
+  await expect(async () => call({ stict: true } as never)).rejects.toThrow(/may have .*stict/);
+});
+
+test.each([
+  ['checkHistory', { strict: 'false' }, 'strict must be true or false'],
+  ['checkHistory', { searchesAll: 1 }, 'searchesAll must be true or false'],
+  ['checkHistory', { budget: Number.NaN }, 'budget must be a number'],
+  ['checkTrace', { clockSkew: '5' }, 'clockSkew must be 0 or more ms'],
+  ['checkTrace', { without: 'tokens' }, 'without must be a list'],
+  ['checkTrace', { without: ['exclusive'] }, 'must be one of exclusion, told-first'],
+  ['partition', { breaks: 'no' }, 'breaks must be true or false'],
+  ['toJepsen', { model: 'mutx' }, 'model must be one of mutex, cas-register'],
+  ['traceToMermaid', { last: 'all' }, 'last must be a number'],
+] as const)('%s refuses %o', async (name, options, message) => {
+  await expect(async () => calls[name](options as never)).rejects.toThrow(message);
+});
+
+test('a process serves as the options of a sleep, and as the clock of a recorder', async () => {
+  await inRun(async (run) => {
+    await run.node(0).run(async (process) => {
+      await expect(process.sleep(1, process)).resolves.toBeUndefined();
+      expect(new sim.HistoryRecorder(process).operations).toEqual([]);
+    });
+  });
+});

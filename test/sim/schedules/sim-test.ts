@@ -1,8 +1,0 @@
-/** `simTest`, with the checks of single rules of the protocol. */
-
-import { type DeclareSimTest, simTest as declareTest } from '../../../src/sim/vitest.ts';
-import { withRules } from '../../campaign/checks/with-rules.ts';
-
-export const simTest: DeclareSimTest = (name, options, scenario) => {
-  declareTest(name, withRules(options), scenario);
-};

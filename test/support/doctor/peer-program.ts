@@ -1,0 +1,34 @@
+/** A process with one peer of the built package. The test gives it a fault. */
+
+import { createRequire } from 'node:module';
+import type * as lockmesh from '../../../src/peer/index.ts';
+import { takeOrders } from '../parent.ts';
+
+export interface Patient {
+  readonly options: lockmesh.PeerOptions;
+  /** The entry of the package. */
+  readonly library: string;
+  readonly clockAheadMs: number;
+}
+
+export interface Orders {
+  started(): void;
+  ready(): Promise<void>;
+  acquire(): Promise<void>;
+  block(ms: number): void;
+  close(): Promise<void>;
+}
+
+const { options, library, clockAheadMs }: Patient = JSON.parse(process.argv[2] ?? '');
+const realNow = Date.now;
+Date.now = () => realNow() + clockAheadMs;
+const { createPeer }: typeof lockmesh = createRequire(import.meta.url)(library);
+
+const peer = await createPeer(options);
+takeOrders({
+  started: () => {},
+  ready: () => peer.ready(),
+  acquire: async () => void (await peer.acquire(peer.id)),
+  block: (ms) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
+  close: () => peer.close(),
+} satisfies Orders);

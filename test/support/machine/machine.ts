@@ -1,0 +1,157 @@
+/** Real processes that share a folder. The planted bugs and the upgrade test also use them. */
+
+import assert from 'node:assert/strict';
+import { type ChildProcess, fork, spawn } from 'node:child_process';
+import { on, once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Writable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Worker } from 'node:worker_threads';
+import type { PeerOptions } from '../../../src/peer/api/options.ts';
+import { projectRoot } from '../project-root.ts';
+import type { MacOs } from './as-macos.ts';
+import type { HolderCalls } from './holder-program.ts';
+
+interface HolderOptions extends Pick<PeerOptions, 'discover' | 'discoveryDelay' | 'lease'> {
+  /** The file that exports `createPeer`. */
+  readonly library?: string;
+  readonly system?: MacOs;
+}
+
+/** No story lasts for a lease. So no grant comes from an expiry, however slow the machine is. */
+const lease = 600_000;
+const patienceMs = 30_000;
+const program = join(projectRoot(), 'dist/test/support/machine/holder-program.js');
+
+export class Holder {
+  readonly #ended: Promise<unknown>;
+  readonly #host: ChildProcess | Worker;
+  #lastId = 0;
+  #printed = '';
+
+  constructor(host: ChildProcess | Worker) {
+    this.#host = host;
+    this.#ended = once(host, 'exit');
+    host.stderr?.on('data', (text) => {
+      this.#printed += text;
+    });
+  }
+
+  /** Does not wait for an answer. */
+  tell<Name extends keyof HolderCalls>(name: Name, ...args: Parameters<HolderCalls[Name]>): void {
+    const message = [++this.#lastId, name, ...args];
+    if (this.#host instanceof Worker) this.#host.postMessage(message);
+    else this.#host.send(message, () => {});
+  }
+
+  async ask<Name extends keyof HolderCalls>(
+    name: Name,
+    ...args: Parameters<HolderCalls[Name]>
+  ): Promise<Awaited<ReturnType<HolderCalls[Name]>>> {
+    this.tell(name, ...args);
+    const [asked, signal] = [this.#lastId, AbortSignal.timeout(patienceMs)];
+    try {
+      for await (const [{ id, result, error }] of on(this.#host, 'message', { signal })) {
+        if (id === asked) return error === undefined ? result : assert.fail(error);
+      }
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+    throw new Error(`${name}(${args}) got no answer. ${this.#printed}`);
+  }
+
+  /** Ends a pause on Windows, where the process waits for this byte. */
+  wake(): void {
+    assert(!(this.#host instanceof Worker) && this.#host.stdio[4] instanceof Writable);
+    this.#host.stdio[4].write('1');
+  }
+
+  async end(how: 'kill' | 'exit' | 'crash' | 'exitInRead' | 'crashInRead'): Promise<void> {
+    if (how !== 'kill') this.tell(how);
+    else if (this.#host instanceof Worker) await this.#host.terminate();
+    else this.#host.kill('SIGKILL');
+    await this.#ended;
+  }
+}
+
+export class Machine implements AsyncDisposable {
+  /** What the next processes imitate. */
+  system: MacOs | undefined;
+  /** More variables for the next processes. */
+  env: NodeJS.ProcessEnv = {};
+  /** In /tmp, because the path of a socket must be short. */
+  readonly folder: string = mkdtempSync(
+    join(process.platform === 'win32' ? tmpdir() : '/tmp', 'lockmesh-'),
+  );
+  readonly #build: string;
+  readonly #hosts = new Map<ChildProcess | Worker, Holder>();
+
+  /** @param build a folder with the library and the command */
+  constructor(build: string = join(projectRoot(), 'dist/package')) {
+    this.#build = build;
+  }
+
+  /** Resolves once the peer is in a mesh. So the first peer is the first voter. */
+  async start(
+    options: HolderOptions = {},
+    kind: 'process' | 'thread' = 'process',
+  ): Promise<Holder> {
+    const library = join(this.#build, 'index.cjs');
+    const argv = [
+      JSON.stringify({ library, lease, system: this.system, discover: this.folder, ...options }),
+    ];
+    const holder = this.#add(
+      kind === 'thread'
+        ? new Worker(program, { argv, execArgv: [] })
+        : fork(program, argv, {
+            env: { ...process.env, ...this.env },
+            execArgv: [],
+            stdio: ['ignore', 'ignore', 'pipe', 'ipc', 'pipe'],
+          }),
+    );
+    await until('a peer is in a mesh', async () => (await holder.ask('state')).voters.length > 0);
+    return holder;
+  }
+
+  /** Resolves once a command runs under `lockmesh run`. This holder answers no calls. */
+  async run(name: string): Promise<Holder> {
+    const args = ['run', name, '--discover', this.folder, '--', 'sh', '-c', 'echo; exec cat'];
+    const child = spawn(process.execPath, [join(this.#build, 'cli.cjs'), ...args]);
+    const holder = this.#add(child);
+    await once(child.stdout, 'data', { signal: AbortSignal.timeout(patienceMs) });
+    return holder;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const [host, holder] of this.#hosts) {
+      await holder.end('kill');
+      if (!(host instanceof Worker)) for (const pipe of host.stdio) pipe?.destroy();
+    }
+    rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 });
+  }
+
+  #add(host: ChildProcess | Worker): Holder {
+    const holder = new Holder(host);
+    this.#hosts.set(host, holder);
+    return holder;
+  }
+}
+
+/** Waits until all know the voters that so many peers must have. @returns the voters first */
+export async function settled(all: readonly Holder[]): Promise<Holder[]> {
+  let voters: Holder[] = [];
+  await until('the mesh has its voters', async () => {
+    const states = await Promise.all(all.map((holder) => holder.ask('state')));
+    voters = all.filter((_, at) => states.every((it) => it.voters.includes(states[at]?.id ?? '')));
+    return voters.length === (all.length < 3 ? 1 : 3);
+  });
+  return [...new Set([...voters, ...all])];
+}
+
+export async function until(what: string, isTrue: () => Promise<boolean>): Promise<void> {
+  for (const signal = AbortSignal.timeout(patienceMs); !(await isTrue()); await sleep(20)) {
+    assert(!signal.aborted, `Waited in vain until ${what}`);
+  }
+}

@@ -1,0 +1,11 @@
+/**
+ * The folder of the project, for code that runs both from its source and from `dist`.
+ */
+
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+export function projectRoot(): string {
+  const up = import.meta.url.endsWith('.ts') ? '../..' : '../../..';
+  return resolve(fileURLToPath(new URL(up, import.meta.url)));
+}

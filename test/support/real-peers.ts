@@ -1,0 +1,91 @@
+/** Real peers with `discover`, in a folder or on loopback, for one test. */
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, vi } from 'vitest';
+import { createPeer, type Peer, type PeerOptions } from '../../src/peer/index.ts';
+import { freePorts } from './free-ports.ts';
+
+export const secret = 'the secret of the instances';
+
+export function newFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'lockmesh-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  return folder;
+}
+
+/** A third voter, and a founding on ports, each wait for one lease. */
+const times = { lease: 4_000, prepareTimeout: 1_900 };
+
+export async function startPeer(options: PeerOptions): Promise<Peer> {
+  const peer = await createPeer({ ...times, logger: false, ...options });
+  onTestFinished(() => peer.close());
+  return peer;
+}
+
+export function until<Value>(check: () => Promise<Value> | Value): Promise<Value> {
+  return vi.waitFor(check, { timeout: 55_000, interval: 100 });
+}
+
+/** Waits until all peers are ready, and agree on the voters that their number asks for. */
+export function untilSettled(peers: readonly Peer[]): Promise<void> {
+  return until(() => {
+    for (const peer of peers) {
+      const { change, state, voters } = peer.status();
+      const voting = voters.filter((voter) => voter.state === 'voting').length;
+      const count = peers.length < 3 ? 1 : 3;
+      expect([state, change, voters.length, voting]).toEqual(['ready', null, count, count]);
+    }
+  });
+}
+
+/** Instances behind a function that lists ports of 127.0.0.1. */
+export class Service {
+  list: string[] = [];
+  readonly discover = (): readonly string[] => this.list;
+  readonly #shared: PeerOptions;
+
+  constructor(shared: PeerOptions = {}) {
+    this.#shared = { discover: this.discover, discoveryDelay: 0, secret, ...shared };
+  }
+
+  /** Lists a free port, which refuses connections. */
+  async addPort(): Promise<number> {
+    const [port = 0] = await freePorts(1);
+    this.list.push(`127.0.0.1:${port}`);
+    return port;
+  }
+
+  /** Lists a port that accepts connections, and never answers. */
+  async addSilent(): Promise<number> {
+    const port = await this.addPort();
+    const sockets: Socket[] = [];
+    const server = createServer((socket) => sockets.push(socket.on('error', () => {})));
+    await new Promise<void>((done) => server.listen(port, '127.0.0.1', done));
+    onTestFinished(() => {
+      server.close();
+      for (const socket of sockets) socket.destroy();
+    });
+    return port;
+  }
+
+  /** Each instance has a zone of its own. */
+  async start(options: PeerOptions = {}): Promise<Peer> {
+    const port = options.listen && 'port' in options.listen ? 0 : await this.addPort();
+    const own = { listen: { host: '127.0.0.1', port }, zone: `zone ${port}` };
+    return startPeer({ ...this.#shared, ...own, ...options });
+  }
+
+  async startSettled(count: number, options: PeerOptions = {}): Promise<readonly Peer[]> {
+    const peers: Peer[] = [];
+    while (peers.length < count) {
+      peers.push(await this.start(options));
+      // Many starts in a row would block the one event loop of all these peers.
+      await peers.at(-1)?.ready();
+    }
+    await untilSettled(peers);
+    return peers;
+  }
+}

@@ -1,0 +1,153 @@
+/**
+ * The releases, whose peers and programs must work with today's code. Each is built in a temporary
+ * folder, from the git history, with the dependencies of its own lock file.
+ */
+
+import { execFile } from 'node:child_process';
+import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { build as bundle } from 'rolldown';
+import { projectRoot } from './project-root.ts';
+
+export interface Release {
+  readonly commit: string;
+  /** Whether its peers answer observers. */
+  readonly canReport: boolean;
+  /** Whether it has `discover`, and records of jobs. */
+  readonly canDiscover: boolean;
+  /** Whether its peers in a folder take over the locks of an ended process (rule 13.16). */
+  readonly canTakeOver: boolean;
+  /** Whether its `discover` takes `kubernetes:`. */
+  readonly canAskKubernetes: boolean;
+  /** The folder of ids.ts, input.ts and output.ts. */
+  readonly model: string;
+  /** The folder of events.ts. */
+  readonly api: string;
+  /** The tests of its examples that main.ts leaves to promises.ts, as patterns. */
+  readonly skipped: readonly string[];
+}
+
+export interface BuiltRelease extends Release {
+  /** Has the sources, and their dependencies. */
+  readonly folder: string;
+  readonly entry: string;
+}
+
+export const releases: readonly Release[] = [
+  {
+    commit: '7da2199',
+    canReport: false,
+    canDiscover: false,
+    canTakeOver: false,
+    canAskKubernetes: false,
+    model: 'src/protocol',
+    api: 'src/peer',
+    // What examples/simulate.ts prints has the wording of messages, which may change. And leader.ts
+    // expects `election.run()` to reject when the program closes its peer: it resolves now.
+    skipped: ['simulate finds', 'leader is seen'],
+  },
+  {
+    commit: '40e1636',
+    canReport: true,
+    canDiscover: false,
+    canTakeOver: false,
+    canAskKubernetes: false,
+    model: 'src/protocol/model',
+    api: 'src/peer/api',
+    skipped: [],
+  },
+  {
+    commit: '4c293409',
+    canReport: true,
+    canDiscover: true,
+    canTakeOver: false,
+    canAskKubernetes: false,
+    model: 'src/protocol/model',
+    api: 'src/peer/api',
+    skipped: [],
+  },
+  {
+    commit: 'd64ef6bf',
+    canReport: true,
+    canDiscover: true,
+    canTakeOver: true,
+    canAskKubernetes: true,
+    model: 'src/protocol/model',
+    api: 'src/peer/api',
+    skipped: [],
+  },
+];
+
+/** How much of the output of a failed program is shown. */
+const linesMax = 40;
+
+/** A program that has not ended by then is killed. */
+const runMsMax = 100_000;
+
+export const compilerFile: string = join(projectRoot(), 'node_modules/typescript/bin/tsc');
+export const runnerFile: string = join(projectRoot(), 'node_modules/vitest/vitest.mjs');
+
+/** Runs a program to its end. @throws {Error} with what it printed, unless it ends with 0 */
+export async function run(
+  file: string,
+  args: readonly string[],
+  cwd: string,
+  timeout: number = runMsMax,
+): Promise<void> {
+  try {
+    await promisify(execFile)(file, args, { cwd, timeout });
+  } catch (error) {
+    const { stdout = '', stderr = '' } = error as { stdout?: string; stderr?: string };
+    const printed = `${stdout}${stderr}`.trim().split('\n').slice(0, linesMax).join('\n');
+    throw new Error(`"${[file, ...args].join(' ')}" failed in ${cwd}:\n${printed}`);
+  }
+}
+
+/** @returns a new folder, which is removed when this process ends */
+export function temporaryFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'lockmesh-released-'));
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  return folder;
+}
+
+/** @returns a new folder with the files of the release */
+export async function unpack({ commit }: Release): Promise<string> {
+  await requireHistory(projectRoot(), commit);
+  const folder = temporaryFolder();
+  const archive = join(folder, 'released.tar');
+  await run('git', ['archive', '--output', archive, commit], projectRoot());
+  await run('tar', ['-xf', archive], folder);
+  return folder;
+}
+
+export async function build(release: Release): Promise<BuiltRelease> {
+  const root = projectRoot();
+  const folder = await unpack(release);
+  const quietly = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'];
+  await run('npm', ['ci', '--omit=dev', ...quietly], folder);
+  // A release that bundles msgpackr has it among its development dependencies.
+  const codec = 'node_modules/msgpackr';
+  if (!existsSync(join(folder, codec))) symlinkSync(join(root, codec), join(folder, codec));
+  await bundle({
+    cwd: folder,
+    input: './src/peer/index.ts',
+    platform: 'node',
+    external: /^(?!@oxc-project)[@a-z]/,
+    transform: { target: 'node20.19' },
+    output: { dir: 'dist/peer' },
+  });
+  return { ...release, folder, entry: join(folder, 'dist/peer/index.js') };
+}
+
+async function requireHistory(root: string, commit: string): Promise<void> {
+  try {
+    await run('git', ['cat-file', '-e', `${commit}^{commit}`], root);
+  } catch {
+    throw new Error(
+      `Cannot build a release: commit ${commit} is not in the git history. ` +
+        'If this is a shallow clone, run "git fetch --unshallow" and try again.',
+    );
+  }
+}

@@ -1,0 +1,198 @@
+/**
+ * Callers within one instance, which append what they see to a file. A file outlives a killed
+ * process, and needs no channel to the parent, which PM2 would not give.
+ */
+
+import { openSync, readdirSync, writeSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Lock } from '../../../../src/peer/api/lock.ts';
+import type { Peer } from '../../../../src/peer/api/peer.ts';
+import type { PeerStatus } from '../../../../src/peer/api/status.ts';
+import type { HistoryOperation } from '../../../../src/sim/history/index.ts';
+import { now } from '../messages.ts';
+
+/** The part of `peer.status()` that changes rarely. */
+export interface View extends Pick<PeerStatus, 'id' | 'state' | 'epoch'> {
+  readonly voters: readonly string[];
+  /** Whether all voters vote, and no change is under way. */
+  readonly isCalm: boolean;
+  readonly foundedAt: number | null;
+  /** The code of what the peer waits for. */
+  readonly waiting: string | null;
+}
+
+/** An event that orderly scaling must not cause. */
+export interface Incident {
+  readonly type: 'warning' | 'loss' | 'acquire' | 'tryAcquire' | 'repeated fire';
+  readonly code: string;
+  readonly message: string;
+}
+
+export type News =
+  | Incident
+  | { readonly type: 'operation'; readonly operation: HistoryOperation }
+  | { readonly type: 'view'; readonly view: View }
+  /** `peer.ready()` has resolved. */
+  | { readonly type: 'ready' }
+  | { readonly type: 'run'; readonly job: string; readonly due: number | string }
+  /** A call of the job `once` has ended. */
+  | { readonly type: 'called' }
+  /** How long the home lock would last without a renewal. It shows the lease in force. */
+  | { readonly type: 'home'; readonly leftMs: number };
+
+export type Entry = News & { readonly at: number };
+
+/** The method of the probe that an instance calls. */
+export type Load = 'idle' | 'light' | 'work';
+
+export class Probe {
+  readonly #peer: Peer;
+  readonly #folder: string;
+  readonly #file: number;
+  #lastHold = 0;
+  #lastView = '';
+  #stoppedAt = Infinity;
+
+  constructor(peer: Peer, folder: string) {
+    this.#peer = peer;
+    this.#folder = folder;
+    this.#file = openSync(join(folder, `${process.pid}`), 'a');
+    peer.on('warning', ({ type, message }) => this.#note({ type: 'warning', code: type, message }));
+    peer.on('lost', (_, { reason, message }) =>
+      this.#note({ type: 'loss', code: reason, message }),
+    );
+    for (const event of ['ready', 'unready', 'close'] as const) peer.on(event, () => this.#look());
+    peer.ready().then(
+      () => this.#note({ type: 'ready' }),
+      () => {}, // it has closed
+    );
+    // Before the application closes its peer.
+    for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+      process.prependOnceListener(signal, () => {
+        this.#stoppedAt = now();
+      });
+    }
+  }
+
+  /** Takes one lock, and then only reports its view, so rarely that the processor time is small. */
+  async idle(): Promise<void> {
+    setInterval(() => this.#look(), 2_000).unref();
+    await this.#hold(await this.#peer.acquire(`home of ${process.pid}`), () => false);
+  }
+
+  /** Works until SIGINT or SIGTERM. Waiting calls begin before the peer is ready. */
+  async work(): Promise<void> {
+    const peer = this.#peer;
+    this.#keepHome(0);
+    this.#repeat('acquire', 200, async () => {
+      const lock = await peer.acquire('crowded');
+      const until = now() + 5;
+      await this.#hold(lock, () => now() < until, 5);
+    });
+    await peer.ready().catch(() => {}); // it has closed
+    this.#repeat('tryAcquire', 50, async () => {
+      const lock = await peer.tryAcquire(`only for ${process.pid}`);
+      if (lock === null) throw Object.assign(new Error('A free lock was busy'), { code: 'busy' });
+      await this.#hold(lock, () => false);
+    });
+    this.#tryHomes(200);
+  }
+
+  /**
+   * Waits only for free locks, so each wait is a fault of the mesh. Calls two jobs.
+   *
+   * @param drainMs how long it needs its home lock after the signal
+   */
+  light(drainMs = 0): void {
+    this.#keepHome(drainMs);
+    this.#tryHomes(1_000);
+    this.#repeat('acquire', 100, async () => {
+      await this.#hold(await this.#peer.acquire(`only for ${process.pid}`), () => false);
+    });
+    this.#schedule('once', () => 'the only fire');
+    this.#schedule('each second', () => Math.floor(Date.now() / 1_000) * 1_000);
+  }
+
+  #schedule(job: string, dueNow: () => number | string): void {
+    this.#repeat('tryAcquire', 1_000, async () => {
+      const due = dueNow();
+      const run = () => this.#note({ type: 'run', job, due });
+      await this.#peer.singleton(job, run, { per: 'fire', remember: 3_600_000 })(due);
+      if (job === 'once') this.#note({ type: 'called' });
+    });
+  }
+
+  #keepHome(drainMs: number): void {
+    setInterval(() => this.#look(), 100).unref();
+    this.#repeat('acquire', 200, async () => {
+      const lock = await this.#peer.acquire(`home of ${process.pid}`);
+      await this.#hold(lock, () => {
+        const leftMs = Math.min(lock.deadline - Date.now(), Number.MAX_SAFE_INTEGER);
+        if (lock.held) this.#note({ type: 'home', leftMs });
+        return now() < this.#stoppedAt + drainMs;
+      });
+    });
+  }
+
+  /** So each home lock has rivals, and a second mesh would grant it twice. */
+  #tryHomes(pauseMs: number): void {
+    let turn = 0;
+    this.#repeat('tryAcquire', pauseMs, async () => {
+      const pids = readdirSync(this.#folder);
+      const lock = await this.#peer.tryAcquire(`home of ${pids[turn++ % pids.length]}`);
+      if (lock !== null) await this.#hold(lock, () => false);
+    });
+  }
+
+  async #repeat(
+    type: 'acquire' | 'tryAcquire',
+    pauseMs: number,
+    call: () => Promise<void>,
+  ): Promise<void> {
+    for (; now() < this.#stoppedAt; await sleep(pauseMs)) {
+      await call().catch(({ code, message }) => this.#note({ type, code, message }));
+    }
+  }
+
+  /** Records moments at which the lock was certainly held, as ../holder.ts does. */
+  async #hold(lock: Lock, goesOn: () => boolean, stepMs = 100): Promise<void> {
+    const hold = `${process.pid}.${++this.#lastHold}`;
+    const record = (rest: Pick<HistoryOperation, 'op' | 'result' | 'token'>): boolean => {
+      const at = now();
+      if (!lock.held) return false;
+      const which = { client: this.#peer.id, hold, names: [lock.name] };
+      this.#note({ type: 'operation', operation: { ...which, call: at, return: at, ...rest } });
+      return true;
+    };
+    record({ op: 'acquire', result: 'ok', token: lock.token });
+    while (goesOn() && record({ op: 'look', result: 'held' })) await sleep(stepMs);
+    record({ op: 'release', result: 'ok' });
+    try {
+      lock.throwIfLost(); // a release would hide a loss that no timer has seen yet
+    } catch {
+      return; // the event 'lost' has noted it
+    }
+    await lock.release();
+  }
+
+  #look(): void {
+    const { id, state, epoch, voters, change, discovery } = this.#peer.status();
+    const view: View = {
+      id,
+      state,
+      epoch,
+      voters: voters.map((voter) => voter.id),
+      isCalm: change === null && voters.every((voter) => voter.state === 'voting'),
+      foundedAt: discovery?.foundedAt ?? null,
+      waiting: discovery?.waiting?.code ?? null,
+    };
+    const text = JSON.stringify(view);
+    if (text !== this.#lastView) this.#note({ type: 'view', view });
+    this.#lastView = text;
+  }
+
+  #note(news: News): void {
+    writeSync(this.#file, `${JSON.stringify({ ...news, at: now() })}\n`);
+  }
+}

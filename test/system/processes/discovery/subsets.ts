@@ -1,0 +1,27 @@
+/** Kills each subset of four holders in a folder, each time in a new mesh. */
+
+import assert from 'node:assert/strict';
+import {
+  type Cost,
+  describeCost,
+  holders,
+  killHolders,
+} from '../../../support/machine/killed-holders.ts';
+import { Machine } from '../../../support/machine/machine.ts';
+
+export async function killEachSubset(gapMsMax: number): Promise<string> {
+  const costs: Cost[] = [];
+  for (let bits = 1; bits < 2 ** holders.length; bits++) {
+    const killed = holders.filter((_, at) => bits & (1 << at));
+    await using machine = new Machine();
+    const cost = await killHolders(machine, killed);
+    console.log(`${describeCost(cost)}: a kill of ${killed.join(', ')}`);
+    costs.push(cost);
+  }
+  const gapMs = Math.max(...costs.map((cost) => cost.gapMs));
+  const lost = costs.flatMap((cost) => cost.lost);
+  const summary = `at most ${describeCost({ gapMs, lost })}`;
+  assert(lost.length === 0, `Every survivor must keep its lock: ${summary}`);
+  assert(gapMs < gapMsMax, `The next grant must come within ${gapMsMax} ms: ${summary}`);
+  return summary;
+}

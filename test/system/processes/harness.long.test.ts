@@ -1,0 +1,62 @@
+/** The harness fails when it should. */
+
+import { spawnSync } from 'node:child_process';
+import { expect, test } from 'vitest';
+import { now } from './messages.ts';
+import { RunRecord } from './run-record.ts';
+
+test.each([
+  ['--seconds 0', '--seconds must be a whole number from 1'],
+  ['--seed x', '--seed must be a whole number'],
+  ['--suite all', '--suite must be one of'],
+  ['--only nothing', 'matches no row'],
+  ['--fast', "Unknown option '--fast'"],
+  ['60', '"60" is not a Node program'],
+])('npm run faults refuses %s', (flags, message) => {
+  const args = ['dist/test/system/processes/main.js', ...flags.split(' ')];
+  const result = spawnSync(process.execPath, args, { encoding: 'utf8' });
+  expect(result).toMatchObject({ status: 2, stderr: expect.stringContaining(message) });
+});
+
+test.each(['recipes', 'upgrade'])('%s refuses a word that selects no check', (program) => {
+  const args = [`dist/test/system/${program}/main.js`, 'doctor', 'a typo'];
+  const result = spawnSync(process.execPath, args, { encoding: 'utf8' });
+  const stderr = expect.stringContaining('No check has "a typo"');
+  expect(result).toMatchObject({ status: 2, stdout: '', stderr });
+});
+
+test('a loss with a healthy quorum fails the run, unless a restarted voter was absent', () => {
+  const record = new RunRecord();
+  const mesh = { voters: ['a', 'b', 'c'], lease: 1_000 };
+  const startedAt = now();
+  const lose = (name: string, afterMs: number): void => {
+    record.losses.push({ holder: 'a', names: [name], heldMs: 900, at: startedAt + afterMs });
+  };
+  record.beginFault('SIGSTOP', ['c']);
+  record.beginFault('kill', ['b'])();
+  record.see('a', { voter: 'b', isVoting: false, at: startedAt });
+  record.see('a', { voter: 'b', isVoting: false, at: startedAt + 100_000 });
+  record.see('a', { voter: 'b', isVoting: true, at: startedAt + 200_000 });
+  lose('early', 200_500);
+  expect(record.judgeLosses(mesh)).toBe(0);
+  lose('late', 202_000);
+  expect(() => record.judgeLosses(mesh)).toThrow(/healthy:\na lost "late" .* SIGSTOP of c/);
+});
+
+test('a lock that is never released counts until its last look, and unknown is no pass', () => {
+  const record = new RunRecord();
+  const of = (hold: string, at: number) => ({
+    client: hold,
+    hold,
+    names: ['x'],
+    call: at,
+    return: at,
+  });
+  record.operations.push({ ...of('a', 1), op: 'acquire', result: 'ok', token: 1 });
+  record.operations.push({ ...of('b', 2), op: 'acquire', result: 'ok', token: 2 });
+  expect(record.judge()).toBe('2 grants in 4 recorded operations');
+  record.operations.push({ ...of('b', 2), op: 'downgrade', result: 'ok' }); // needs a search
+  expect(() => record.judge(0)).toThrow('is unknown');
+  record.operations.push({ ...of('a', 3), op: 'look', result: 'held' });
+  expect(() => record.judge()).toThrow('is illegal');
+});

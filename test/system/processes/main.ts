@@ -1,0 +1,133 @@
+/** `npm run faults`: real processes under faults. See docs/internals/faults.md. */
+
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
+import { parseArgs } from 'node:util';
+import { changes } from './changes.ts';
+import { stories } from './discovery/cases.ts';
+import { crowds } from './discovery/crowds.ts';
+import { times } from './discovery/fleet.ts';
+import { deployments } from './discovery/kubernetes.ts';
+import { ordinaryDay } from './discovery/ordinary-day.ts';
+import { setUps } from './discovery/set-ups.ts';
+import { manyJobs } from './many-jobs.ts';
+import { Mesh, type Row } from './mesh.ts';
+import { randomFaults } from './random-faults.ts';
+import { realScale } from './scale-real.ts';
+import { type Run, simulatedScale, sizes } from './scale-simulated.ts';
+import { crowd, scenarios } from './scenarios.ts';
+import { soak } from './soak/soak.ts';
+
+const usage = `\
+Usage: npm run faults -- [FLAG…] [NODE…]
+
+  --suite NAME    random: all kinds of lock under random faults (the default)
+                  kinds: all kinds of lock, without faults
+                  scenarios: single faults with a known outcome
+                  changes: all kinds of lock, while the voters change 100 times
+                  jobs: 5,000 jobs that are due at once, through a restart
+                  scale: large meshes, simulated and real
+                  discovery: instances that come and go, behind a real DNS server
+                  ordinary-day: deploys, pauses and NAT, which must not stop the mesh
+                  set-ups: mounts, addresses and names that could give a second mesh
+                  kubernetes: the Deployments of examples/deploy, with a real control plane
+                  crowd: 200 instances with discover, which start at once
+                  soak: instances come and go, and memory must stay flat
+  --seconds N     how long the callers work (random: 60, kinds: 4, soak: 1800)
+  --seed N        draws the faults and the calls (by chance)
+  --only TEXT     runs the rows whose name contains the text
+  --little        runs changes, scale and crowd in sizes that take seconds
+  --defaults      runs discovery with the default lease and discoveryDelay
+  --verbose       prints the log of each peer of discovery, ordinary-day and crowd
+  --trace FOLDER  where real peers without discover record their steps, for npm run trace
+  NODE            up to five Node programs, which the processes take in turn`;
+
+const options = {
+  defaults: { type: 'boolean' },
+  help: { type: 'boolean' },
+  little: { type: 'boolean' },
+  only: { type: 'string', default: '' },
+  seconds: { type: 'string' },
+  seed: { type: 'string', default: String(randomInt(1e6)) },
+  suite: { type: 'string', default: 'random' },
+  trace: { type: 'string' },
+  verbose: { type: 'boolean' },
+} as const;
+
+try {
+  const { runs, seed, suite } = readFlags();
+  console.log(`Suite ${suite}, seed ${seed}`);
+  // These suites mostly wait for leases, so several rows run at a time.
+  const length = { scenarios: 4, discovery: 4, 'ordinary-day': 5, 'set-ups': 4 }[suite] ?? 1;
+  const light = runs.filter(({ isHeavy }) => !isHeavy);
+  const lanes = Array.from({ length }, async () => {
+    for (let run = light.shift(); run !== undefined; run = light.shift()) await perform(run);
+  });
+  await Promise.all(lanes);
+  for (const run of runs) if (run.isHeavy) await perform(run);
+} catch (error) {
+  console.error(`${(error as Error).message}\n\n${usage}`);
+  process.exitCode = 2;
+}
+process.exit(); // a failed run leaves timers
+
+function readFlags(): { runs: Run[]; seed: number; suite: string } {
+  const { positionals: nodes, values } = parseArgs({ allowPositionals: true, options });
+  const { defaults, help, little, only, suite, trace, verbose } = values;
+  if (help) {
+    console.log(usage);
+    process.exit();
+  }
+  const seed = wholeNumber('--seed', values.seed, [0, 2 ** 32 - 1]);
+  const secondsText = values.seconds ?? { kinds: '4', soak: '1800' }[suite] ?? '60';
+  const seconds = wholeNumber('--seconds', secondsText, [1, suite === 'soak' ? 7_200 : 600]);
+  assert(nodes.length <= 5, `Give at most five Node programs, received ${nodes.length}`);
+  for (const node of nodes) {
+    const { stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' });
+    assert(/^v\d/.test(stdout), `"${node}" is not a Node program`);
+  }
+  const discovers = /^(discovery|ordinary-day|set-ups|kubernetes|crowd|soak)$/.test(suite);
+  assert(trace === undefined || !discovers, `The suite ${suite} records no trace. Remove --trace`);
+  const real = (row: Row): Run => {
+    return { name: row.name, run: () => Mesh.run({ ...row, nodes, seed, trace }, row.run) };
+  };
+  const size = little ? sizes.little : sizes.full;
+  const plan = { times: defaults ? times.defaults : times.short, nodes, isVerbose: verbose };
+  const suites = new Map([
+    ['random', [real(randomFaults(seconds, seed))]],
+    ['kinds', [real(crowd(seconds, Math.max(3, nodes.length)))]],
+    ['scenarios', scenarios.map(real)],
+    ['changes', [real(changes(little ? 10 : 100))]],
+    ['jobs', [real(manyJobs)]],
+    ['scale', [...simulatedScale(size), ...realScale(size).map(real)]],
+    ['discovery', stories(plan)],
+    ['ordinary-day', ordinaryDay(plan)],
+    ['set-ups', [...setUps]],
+    ['kubernetes', [...deployments]],
+    ['crowd', crowds({ ...plan, times: little ? times.short : times.defaults }, little ? 20 : 200)],
+    ['soak', [soak(seconds, seed)]],
+  ]);
+  const runs = suites.get(suite)?.filter(({ name }) => name.includes(only));
+  assert(runs, `--suite must be one of ${[...suites.keys()].join(', ')}, received "${suite}"`);
+  assert(runs.length > 0, `--only "${only}" matches no row of the suite ${suite}`);
+  return { runs, seed, suite };
+}
+
+function wholeNumber(flag: string, text: string, [min, max]: [number, number]): number {
+  const isValid = /^\d+$/.test(text) && Number(text) >= min && Number(text) <= max;
+  assert(isValid, `${flag} must be a whole number from ${min} to ${max}, received "${text}"`);
+  return Number(text);
+}
+
+async function perform({ name, run }: Run): Promise<void> {
+  const startedAt = performance.now();
+  try {
+    const summary = await run();
+    const seconds = Math.round((performance.now() - startedAt) / 1_000);
+    console.log(`ok      ${name} (${summary}, ${seconds} s)`);
+  } catch (error) {
+    console.error(`FAILED  ${name}\n${error instanceof Error ? error.stack : error}`);
+    process.exitCode = 1;
+  }
+}

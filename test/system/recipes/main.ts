@@ -1,0 +1,60 @@
+/**
+ * Peers behind nginx, under PM2, and beside a name server that does not
+ * answer. Needs nginx, and the npm registry for PM2. Network namespaces keep the look-ups on this
+ * machine, so it runs as root.
+ *
+ * The recipes of examples/deploy also need docker-compose (2 or newer), dnsmasq and
+ * systemd-analyze. The checks with a database need initdb, postgres, mariadb-install-db and
+ * mariadbd in PATH. Each argument selects the checks whose name contains it.
+ */
+
+import { runChecks } from '../../support/run-cases.ts';
+import { withCompose } from './compose.ts';
+import { fenceInMariaDb, fenceInPostgres, knexAfterCrash } from './fencing.ts';
+import { inExpress, inFastify } from './frameworks.ts';
+import { onKubernetes } from './kubernetes.ts';
+import { withLibraries } from './libraries/libraries.ts';
+import { withNameServer } from './name-server.ts';
+import { inNest } from './nest.ts';
+import { completeRuns } from './nest-job.ts';
+import { inNext } from './next.ts';
+import { behindNginx } from './nginx.ts';
+import { pageChecks } from './page.ts';
+import { pageBehindNginx } from './page-proxy.ts';
+import { underPm2 } from './pm2.ts';
+import { keepRunsInFolder, reloadInFolder, scaleInFolder } from './pm2-folder.ts';
+import { underPrometheus, withPromtool } from './prometheus.ts';
+import { withS3 } from './s3.ts';
+import { withSchedulers } from './schedulers.ts';
+import { underSystemd } from './systemd.ts';
+
+const checks = {
+  'a proxy that cuts idle connections never cuts a link': behindNginx,
+  'PM2 reloads its recipe with a folder': reloadInFolder,
+  'PM2 forgets no run in a reload of one instance, or of slow ones': keepRunsInFolder,
+  'PM2 scales that recipe, and restarts killed instances': scaleInFolder,
+  'PM2 reloads a cluster, runs the voters of its recipe, and gives them a new secret': underPm2,
+  'the manifests fit the schema of Kubernetes, and their pods start and update': onKubernetes,
+  'Compose reads its files, and the voters survive a new secret and a lost disk': withCompose,
+  'the recipe for Fastify takes locks, and finishes its requests at a stop': inFastify,
+  'the recipe for Express does the same': inExpress,
+  'the recipe for NestJS does the same, runs a job once, and ends its test': () => inNest('module'),
+  'NestJS as CommonJS does the same': () => inNest('commonjs'),
+  'a job of several steps completes through reloads, a kill, a pause and full stops': completeRuns,
+  'the recipe for Next.js does the same, and keeps one peer through a reload': inNext,
+  'the snippets for schedulers run each fire once, through an update and a crash': withSchedulers,
+  'the recipes for umzug, tokens, tus, verrou and a move from Redis work': withLibraries,
+  'the SQL for PostgreSQL refuses a stale holder, and outlasts a silent one': fenceInPostgres,
+  'the SQL for MySQL does the same on MariaDB': fenceInMariaDb,
+  'knex migrates after a crash only if its own lock is freed': knexAfterCrash,
+  'the recipe for S3 refuses a stale holder, and repeats a write after a conflict': withS3,
+  'promtool accepts the alert rules, and each rule passes its test': withPromtool,
+  'Prometheus scrapes three peers, and alerts while they have no quorum': underPrometheus,
+  ...pageChecks,
+  'the page asks for its password behind a proxy on loopback': pageBehindNginx,
+  'systemd accepts its units': underSystemd,
+  'dead names hold up no look-up, and a slow address is reached': () => withNameServer('look-ups'),
+  'doctor finds a name that does not resolve': () => withNameServer('dead-name'),
+} as const;
+
+await runChecks(checks, process.argv.slice(2));

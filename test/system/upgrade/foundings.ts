@@ -1,0 +1,84 @@
+/**
+ * Foundings in a folder that today's peers share with those of a release. They may cost a lease and
+ * the locks. `Rivals` checks exclusion, tokens, and that no lock is lost before its deadline.
+ */
+
+import assert from 'node:assert/strict';
+import { Machine, until } from '../../support/machine/machine.ts';
+import {
+  formMesh,
+  holdAndQueue,
+  holdOf,
+  kill,
+  type Rival,
+  Rivals,
+  recovered,
+} from '../../support/machine/rivals.ts';
+import type { BuiltRelease } from '../../support/released.ts';
+
+interface Founding {
+  /** They survive the kill of two voters. The first is the oldest, and founds. */
+  readonly peers: readonly `${'old' | 'new'} ${'holder' | 'waiter'}`[];
+  /** The founder is killed once the last peer has joined it. An old holder delays its opening. */
+  readonly killsFounder?: true;
+  readonly keepsLocks?: true;
+}
+
+const foundings: readonly Founding[] = [
+  { peers: ['new holder', 'old waiter', 'new holder'], keepsLocks: true },
+  { peers: ['new holder', 'old holder', 'new holder'] },
+  { peers: ['old holder', 'new holder'] },
+  { peers: ['old waiter', 'new holder', 'old holder'] },
+  { peers: ['new holder', 'old holder', 'new holder'], killsFounder: true },
+];
+
+export async function requireFoundings({ entry }: BuiltRelease): Promise<void> {
+  for (const founding of foundings) {
+    await using machine = new Machine();
+    await Rivals.run(machine, leaseOf(founding), (rivals) => play(rivals, founding, entry));
+  }
+}
+
+/** Only a founding that waits for a lease needs a short one. */
+function leaseOf({ keepsLocks }: Founding): number {
+  return keepsLocks ? 10_000 : 5_000;
+}
+
+async function play(rivals: Rivals, founding: Founding, library: string): Promise<void> {
+  const { keepsLocks, killsFounder, peers } = founding;
+  const roles = ['old holder', 'new holder', ...peers];
+  const all = await Promise.all(
+    roles.map((role) => rivals.start(role.startsWith('old') ? library : undefined)),
+  );
+  const holders = all.filter((_, at) => roles[at]?.endsWith('holder'));
+  await formMesh(all);
+  await holdAndQueue(holders, all);
+  const oldMesh = all[0]?.sight.foundedAt;
+  await kill(all.slice(0, 2));
+  if (killsFounder) await killFounder(all.slice(2), oldMesh);
+  const ended = all.slice(0, killsFounder ? 3 : 2);
+  const survivors = all.slice(ended.length);
+  await recovered(survivors, ended, leaseOf(founding));
+  const losers = survivors.filter((rival) => holdOf(rival, rival.home)?.lostAt);
+  await until('each lost lock has its next grant', async () => {
+    return losers.every(({ home }) => survivors.every((rival) => holdOf(rival, home)));
+  });
+  const title = `${peers.join(', ')}${killsFounder ? ', whose founder is killed' : ''}`;
+  console.log(`${losers.length} locks lost in a founding of ${title}`);
+  if (keepsLocks) assert.equal(losers.length, 0, 'An old peer without a lock must cost no lock');
+}
+
+async function killFounder(
+  [founder, old, joiner]: readonly Rival[],
+  oldMesh: unknown,
+): Promise<void> {
+  assert(founder && old && joiner);
+  await until('a holder has joined the announced mesh', async () => {
+    const { foundedAt } = founder.sight;
+    return foundedAt !== null && foundedAt !== oldMesh && joiner.sight.foundedAt === foundedAt;
+  });
+  await kill([founder]);
+  assert.equal(old.sight.foundedAt, oldMesh, 'The founder must end before it can open');
+  assert.equal(holdOf(joiner, joiner.home)?.lostAt, null, 'The holder must carry its lock');
+  await until('the old peer has founded', async () => joiner.sight.voters.includes(old.sight.id));
+}

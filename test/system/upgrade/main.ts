@@ -1,0 +1,134 @@
+/**
+ * The upgrade test. For each release, today's peers replace its peers one after the other, while
+ * all of them work. Then voters are rolled back, until the mesh has all versions. Then all are
+ * killed and start again. A second mesh runs scheduled jobs through the same upgrade. The programs
+ * of each release must also work with today's code. Last, options change in rolling updates.
+ * A release with `discover` makes round trips instead, and its small fleets need root and dnsmasq.
+ * promises.ts has the slower checks.
+ *
+ * Each argument selects the checks whose name contains it. With `--rollouts`, only the options
+ * change, in all variants.
+ */
+
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { parseArgs } from 'node:util';
+import { type BuiltRelease, build, type Release, releases } from '../../support/released.ts';
+import { type Checks, runChecks } from '../../support/run-cases.ts';
+import { newKinds } from '../processes/kinds.ts';
+import { Mesh } from '../processes/mesh.ts';
+import { requireDoctor } from './doctor.ts';
+import { requireFleets } from './fleets.ts';
+import { requireFoundings } from './foundings.ts';
+import { requireJobs } from './jobs.ts';
+import { requireKills } from './kills.ts';
+import { requirePrograms, requireTypes } from './programs.ts';
+import { requireReports } from './reports.ts';
+import { requireRollouts } from './rollout.ts';
+import { requireRoundTrip, ways } from './round-trip.ts';
+import { requireSemaphore } from './semaphore.ts';
+
+type Version = Pick<BuiltRelease, 'canReport' | 'commit' | 'entry'>;
+
+/** How long all work together between two restarts. */
+const workMs = 1_000;
+const callers = 6;
+const plan = {
+  members: ['member'],
+  options: { lease: 10_000 },
+  hasStateFiles: true,
+  isDirect: true,
+};
+const today: Version = {
+  commit: 'today',
+  canReport: true,
+  entry: fileURLToPath(new URL('../../../src/peer/index.js', import.meta.url)),
+};
+
+const options = { rollouts: { type: 'boolean', default: false } } as const;
+const { positionals: words, values } = parseArgs({ allowPositionals: true, options });
+const early = releases.filter(({ canDiscover }) => !canDiscover);
+const builds = new Map<Release, Promise<BuiltRelease>>();
+const checks: Checks = {};
+if (!values.rollouts) for (const release of releases) addChecks(release);
+checks['options change in rolling updates'] = async () => {
+  await requireRollouts(await Promise.all(early.map(built)), values.rollouts);
+};
+await runChecks(checks, words);
+
+function addChecks(release: Release): void {
+  const add = (name: string, check: (old: BuiltRelease) => Promise<unknown>): void => {
+    checks[`${release.commit}: ${name}`] = async () => void (await check(await built(release)));
+  };
+  if (release.canDiscover) {
+    for (const [title, way] of Object.entries(ways)) {
+      add(`a round trip with ${title}`, async (old) => requireRoundTrip(old, await way()));
+    }
+    // The short form, which runs for each change. A whole round trip passes through the same mix.
+    if (release === releases.at(-1)) {
+      add('half of its peers are upgraded and rolled back', async (old) => {
+        await requireRoundTrip(old, await ways['a folder'](), ['a', 'b']);
+      });
+    }
+    add('small fleets by DNS', (old) => requireFleets(old, false));
+    add('small fleets in a folder', (old) => requireFleets(old, true));
+    add('kills of either version in a folder', requireKills);
+    add('foundings of either version in a folder', requireFoundings);
+    add("its programs fit today's types", requireTypes);
+    return;
+  }
+  add('its peers are replaced while they work', async (old) => {
+    const start = () => startOf(old);
+    const others = await Promise.all(early.filter((other) => other !== release).map(built));
+    console.log(await Mesh.run({ ...plan, start }, (mesh) => upgrade(mesh, old, others)));
+  });
+  add('jobs run through an upgrade', async (old) => {
+    console.log(await requireJobs(startOf(old).lockmesh, startOf(today).lockmesh));
+  });
+  if (!release.canReport) add('doctor says it cannot report', ({ entry }) => requireDoctor(entry));
+  add("its programs work with today's code", requirePrograms);
+}
+
+function built(release: Release): Promise<BuiltRelease> {
+  const building = builds.get(release) ?? build(release);
+  builds.set(release, building);
+  return building;
+}
+
+function startOf({ entry }: Version): { lockmesh: string } {
+  return { lockmesh: pathToFileURL(entry).href };
+}
+
+async function upgrade(mesh: Mesh, release: Version, others: readonly Version[]): Promise<void> {
+  const running = new Map<string, Version>();
+  const replace = async (name: string, version: Version): Promise<void> => {
+    console.log(`${name} restarts as ${version.commit}`);
+    await mesh.close(name);
+    await mesh.start(name, startOf(version));
+    await mesh.converge();
+    await mesh.tell(name, 'work', callers, newKinds);
+    running.set(name, version);
+    await requireReports(mesh, (id) => (running.get(id) ?? release).canReport);
+    await sleep(workMs);
+  };
+  await mesh.tellAll('work', callers, newKinds);
+  await sleep(workMs);
+  for (const name of mesh.names) await replace(name, today);
+  // The release reads a state file of today. With the other release, three versions run at once.
+  await replace('b', release);
+  await requireSemaphore(mesh, 'b', 'a');
+  console.log(`ok: peers of ${release.commit} and of today share a semaphore`);
+  for (const other of others) await replace('c', other);
+
+  // Only the state files keep the tokens rising.
+  console.log('All are killed, and start as today with clocks set back by 10 minutes');
+  await Promise.all(mesh.names.map((name) => mesh.kill(name)));
+  const setBack = { ...startOf(today), clockOffsetMs: -600_000 };
+  await Promise.all(mesh.names.map((name) => mesh.start(name, setBack)));
+  await mesh.tellAll('work', callers);
+  await sleep(workMs);
+  await mesh.finishWork();
+  mesh.record.printCalls();
+  assert.deepEqual(mesh.record.incidents, []);
+}

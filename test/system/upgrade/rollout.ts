@@ -1,0 +1,241 @@
+/**
+ * Fixed voters change their options by restarts alone (section 16), while all peers work. Each mesh
+ * starts as a release, is upgraded, goes through the stages, and is rolled back.
+ */
+
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
+import { createObserver } from '../../../src/tools/observer/index.ts';
+import type { BuiltRelease } from '../../support/released.ts';
+import { longestGap } from '../processes/changes.ts';
+import { newKinds } from '../processes/kinds.ts';
+import type { Span } from '../processes/losses.ts';
+import { Mesh, type Start } from '../processes/mesh.ts';
+import { now } from '../processes/messages.ts';
+import { requireSingleFires } from '../processes/scenarios.ts';
+
+/** Longer than the pauses of a busy machine. */
+const lease = 5_000;
+const callers = 2;
+const pulseMs = 50;
+/** How long all work together between two restarts. */
+const workMs = 200;
+const failures = ['ERR_LOCK_LOST', 'ERR_NO_QUORUM'];
+/** The bundle loads in less than half the time of the modules. */
+const today: Start = { lockmesh: new URL('../../../package/index.cjs', import.meta.url).href };
+
+interface Wish {
+  /** One letter for each voter. */
+  readonly voters: string;
+  readonly lease: number;
+}
+
+interface Stage extends Wish {
+  readonly name: string;
+  /** The processes that start or restart with this wish, in order. Added voters come first. */
+  readonly starts: string;
+  /** The only voter restarts. So calls fail, and locks are lost. */
+  readonly hasOutage?: boolean;
+}
+
+const first: Wish = { voters: 'abc', lease };
+
+const stages: readonly Stage[] = [
+  // Most voters in force must have the wish (rule 16.3). So b restarts, although it is removed.
+  { name: '3 to 1', voters: 'a', lease, starts: 'ab' },
+  { name: '1 to 3', voters: 'abc', lease, starts: 'bca', hasOutage: true },
+  { name: '3 to 5', voters: 'abcde', lease, starts: 'deabc' },
+  { name: '5 to 3', voters: 'abc', lease, starts: 'abc' },
+  { name: 'a longer lease', voters: 'abc', lease: 1.5 * lease, starts: 'abc' },
+  { name: 'a shorter lease', ...first, starts: 'cba' },
+];
+
+interface Variant {
+  readonly release: BuiltRelease;
+  readonly hasStateFiles: boolean;
+  /** The member m restarts only for the upgrade and the rollback. It keeps the first options. */
+  readonly hasMember: boolean;
+}
+
+/**
+ * Runs one mesh for each release, and rolls it back to the last release.
+ *
+ * @param isFull runs each release with and without state files and a member, two meshes at a time
+ */
+export async function requireRollouts(
+  built: readonly BuiltRelease[],
+  isFull: boolean,
+): Promise<void> {
+  const last = built.at(-1) ?? assert.fail('There is no release');
+  for (let round = 0; round < (isFull ? 4 : 1); round++) {
+    const runs = built.map((release, at) => {
+      const hasStateFiles = (round + at) % 2 === 0;
+      return requireRollout(
+        { release, hasStateFiles, hasMember: hasStateFiles === round >= 2 },
+        last,
+      );
+    });
+    await Promise.all(runs);
+  }
+}
+
+export async function requireRollout(variant: Variant, back: BuiltRelease): Promise<void> {
+  const { hasMember, hasStateFiles, release } = variant;
+  const files = `${hasStateFiles ? 'with' : 'without'} state files`;
+  const title = `from ${release.commit}, ${files}, ${hasMember ? 'with a' : 'without'} member`;
+  const members = hasMember ? ['m'] : [];
+  const start = () => startOf(release);
+  const plan = { members, options: { lease }, hasStateFiles, isDirect: true, start };
+  const lines = ['  stage              duration   longest time without a grant'];
+  try {
+    const summary = await Mesh.run(plan, (mesh) => new Rollout(mesh, lines).run(startOf(back)));
+    console.log(`ok: options change ${title} (${summary})`);
+  } catch (cause) {
+    throw new Error(`The rollout ${title} has failed`, { cause });
+  } finally {
+    console.log(lines.join('\n'));
+  }
+}
+
+function startOf({ entry }: BuiltRelease): Start {
+  return { lockmesh: pathToFileURL(entry).href };
+}
+
+class Rollout {
+  readonly #mesh: Mesh;
+  readonly #lines: string[];
+  readonly #hasMember: boolean;
+  readonly #running: Set<string>;
+  readonly #urls: Map<string, string>;
+  #forbidden: readonly string[] = failures;
+
+  constructor(mesh: Mesh, lines: string[]) {
+    this.#mesh = mesh;
+    this.#lines = lines;
+    this.#hasMember = mesh.names.includes('m');
+    this.#running = new Set(mesh.names);
+    this.#urls = new Map(mesh.voters.map((id) => [id, mesh.accessTo(id).url]));
+  }
+
+  async run(back: Start): Promise<void> {
+    const mesh = this.#mesh;
+    for (const name of mesh.names) await this.#work(name);
+    await this.#measure('the upgrade', () => this.#replaceAll(today));
+    await this.#keep();
+    for (const stage of stages) {
+      await this.#measure(stage.name, () => {
+        return stage.hasOutage ? this.#rollWithOutage(stage) : this.#roll(stage);
+      });
+      if (this.#hasMember) assert.deepEqual(await mesh.tell('m', 'look'), { held: 1, aborted: 0 });
+    }
+    await mesh.tellAll('release');
+    // A release needs options that equal the configuration. Rule 16.10 has changed `members`.
+    for (const id of first.voters) await this.#untilOption(id, 'members', this.#hasMember);
+    await this.#measure('the rollback', () => this.#replaceAll(back));
+    await mesh.tellAll('rest');
+    for (const name of mesh.names) await mesh.tell(name, 'takeEverything');
+    requireSingleFires(mesh);
+  }
+
+  /** Gives each process another library, and the first options. */
+  async #replaceAll(start: Start): Promise<void> {
+    for (const name of this.#mesh.names) await this.#restart(name, start);
+    await this.#requireInForce(first);
+  }
+
+  async #roll(stage: Stage): Promise<void> {
+    const mesh = this.#mesh;
+    const voters: Record<string, string> = {};
+    for (const id of stage.voters) {
+      voters[id] = this.#urls.get(id) ?? (await mesh.add(id));
+      this.#urls.set(id, voters[id]);
+    }
+    for (const name of stage.starts) {
+      const members = this.#hasMember || !(name in voters);
+      await this.#restart(name, { ...today, options: { voters, lease: stage.lease, members } });
+    }
+    await this.#requireInForce(stage);
+    for (const name of this.#running) {
+      if (name === 'm' || name in voters) continue;
+      this.#running.delete(name);
+      await mesh.close(name);
+    }
+  }
+
+  async #rollWithOutage(stage: Stage): Promise<void> {
+    const mesh = this.#mesh;
+    this.#forbidden = [];
+    await Promise.all([...this.#running].map((name) => mesh.tell(name, 'allow', ...failures)));
+    await this.#roll(stage);
+    this.#forbidden = failures;
+    await Promise.all([...this.#running].map((name) => mesh.tell(name, 'forbid', ...failures)));
+    await mesh.tellAll('release');
+    await this.#keep();
+    mesh.record.losses.length = 0;
+    mesh.record.incidents.length = 0;
+  }
+
+  async #restart(name: string, start: Start): Promise<void> {
+    if (this.#running.has(name)) await this.#mesh.close(name);
+    this.#running.add(name);
+    await this.#mesh.start(name, start);
+    await this.#work(name);
+    await sleep(workMs);
+  }
+
+  /** Each process also holds its home lock until it closes. A loss is an incident. */
+  async #work(name: string): Promise<void> {
+    await this.#mesh.tell(name, 'forbid', ...this.#forbidden);
+    await this.#mesh.tell(name, 'work', callers, newKinds);
+    await this.#mesh.tell(name, 'pulse', `pulse ${name}`, pulseMs);
+  }
+
+  async #keep(): Promise<void> {
+    if (this.#hasMember) await this.#mesh.tell('m', 'take', 'kept');
+  }
+
+  /** Waits until each process sees the wished voters vote. `status()` does not show the lease. */
+  async #requireInForce(wish: Wish): Promise<void> {
+    const mesh = this.#mesh;
+    const wished = { voters: [...wish.voters].map((id) => `${id} voting`), change: null };
+    for (const name of this.#running) {
+      await mesh.until(`${name} has the voters ${wish.voters}`, async () => {
+        // The status of a release has no `change`.
+        const { change = null, voters } = await mesh.tell(name, 'status');
+        const seen = { voters: voters.map(({ id, state }) => `${id} ${state}`), change };
+        return isDeepStrictEqual(seen, wished);
+      });
+    }
+    for (const id of wish.voters) {
+      await this.#untilOption(id, 'lease', wish.lease);
+    }
+  }
+
+  async #untilOption(voter: string, option: 'lease' | 'members', value: unknown): Promise<void> {
+    const access = { ...this.#mesh.accessTo('a'), url: this.#urls.get(voter) ?? '' };
+    await using observer = await createObserver({ ...access, timeout: 40_000 });
+    await this.#mesh.until(`${voter} has the option ${option}: ${value}`, async () => {
+      return (await observer.report()).mesh[option] === value;
+    });
+  }
+
+  async #measure(name: string, stage: () => Promise<void>): Promise<void> {
+    const { incidents, losses, operations } = this.#mesh.record;
+    const from = now();
+    await stage();
+    await sleep(workMs);
+    const span: Span = { from, to: now() };
+    const grants = operations
+      .filter(({ client, names, op }) => {
+        return op === 'acquire' && isDeepStrictEqual(names, [{ name: `pulse ${client}` }]);
+      })
+      .map(({ call }) => call)
+      .sort((one, other) => one - other);
+    const figures = [span.to - from, longestGap([...grants, span.to], span)];
+    const columns = figures.map((ms) => `${ms.toFixed().padStart(8)} ms`);
+    this.#lines.push(`  ${name.padEnd(16)}${columns.join('')}`);
+    assert.deepEqual({ incidents, losses }, { incidents: [], losses: [] });
+  }
+}

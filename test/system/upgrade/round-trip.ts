@@ -1,0 +1,131 @@
+/**
+ * A rolling upgrade and its rollback, for a release that has `discover` and records of jobs. The
+ * processes stay one mesh, lose no lock, and remember each fire, although all are replaced twice.
+ */
+
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
+import { freePorts } from '../../support/free-ports.ts';
+import { type BuiltRelease, temporaryFolder } from '../../support/released.ts';
+import { Mesh, type Plan, type Start } from '../processes/mesh.ts';
+import { requireSingleFires } from '../processes/scenarios.ts';
+
+/** Three vote, and one is a member. */
+const names = ['a', 'b', 'c', 'd'];
+const lease = 10_000;
+const callers = 2;
+const jobs = 5;
+const today = new URL('../../../package/index.cjs', import.meta.url).href;
+
+/** How the processes find each other. */
+interface Way {
+  readonly plan: Partial<Plan>;
+  start(name: string, library: string): Start;
+}
+
+const allMembers = { voters: [], members: names };
+const unset = { id: undefined, members: undefined, voters: undefined };
+
+export const ways: Readonly<
+  Record<'fixed voters' | 'a folder' | 'a function', () => Promise<Way>>
+> = {
+  'fixed voters': async () => ({
+    plan: { members: ['d'], hasStateFiles: true, isDirect: true },
+    start: (_, lockmesh) => ({ lockmesh }),
+  }),
+  'a folder': async () => {
+    const options = { ...unset, discover: join(temporaryFolder(), 'locks'), secret: undefined };
+    return { plan: allMembers, start: (_, lockmesh) => ({ lockmesh, options }) };
+  },
+  'a function': async () => {
+    const list = join(temporaryFolder(), 'list.json');
+    const ports = await freePorts(names.length);
+    writeFileSync(list, JSON.stringify(ports.map((port) => `127.0.0.1:${port}`)));
+    return {
+      plan: allMembers,
+      start: (name, library) => {
+        const module = `./listed-peer.js?${new URLSearchParams({ library, list })}`;
+        const listen = { host: '127.0.0.1', port: ports[names.indexOf(name)] ?? 0 };
+        const options = { ...unset, discoveryDelay: 1_000, listen };
+        return { lockmesh: new URL(module, import.meta.url).href, options };
+      },
+    };
+  },
+};
+
+/** @param replaced the processes that are upgraded and rolled back */
+export async function requireRoundTrip(
+  release: BuiltRelease,
+  way: Way,
+  replaced: readonly string[] = names,
+): Promise<void> {
+  const old = pathToFileURL(release.entry).href;
+  const plan = { ...way.plan, options: { lease }, start: (name: string) => way.start(name, old) };
+  console.log(await Mesh.run(plan, (mesh) => roundTrip(mesh, way, old, replaced)));
+}
+
+async function roundTrip(
+  mesh: Mesh,
+  way: Way,
+  old: string,
+  replaced: readonly string[],
+): Promise<void> {
+  const foundedAt = await settle(mesh);
+  const dues: number[] = [];
+  for (const name of names) await work(mesh, name);
+  await requireRecords(mesh, dues);
+  for (const library of [today, old]) {
+    for (const name of replaced) {
+      await mesh.tell(name, 'release');
+      await mesh.tell(name, 'releasePermits');
+      await mesh.close(name, lease);
+      await mesh.start(name, way.start(name, library));
+      await work(mesh, name);
+      assert.equal(await settle(mesh), foundedAt, 'A new mesh was founded');
+      await requireRecords(mesh, dues);
+      await requireHeld(mesh);
+    }
+  }
+  await mesh.finishWork();
+  requireSingleFires(mesh);
+  assert.deepEqual(mesh.record.losses, []);
+}
+
+async function work(mesh: Mesh, name: string): Promise<void> {
+  await mesh.tell(name, 'forbid', 'ERR_LOCK_LOST', 'ERR_NO_QUORUM');
+  await mesh.tell(name, 'take', `kept by ${name}`);
+  await mesh.tell(name, 'takePermits', 1, names.length);
+  await mesh.tell(name, 'work', callers);
+}
+
+/** Waits until all processes see the same three voters vote. @returns when the mesh was founded */
+async function settle(mesh: Mesh): Promise<unknown> {
+  await mesh.until('all processes have the same three voters', async () => {
+    const views = (await mesh.tellAll('status')).map(({ change, voters }) => {
+      return voters.flatMap(({ id, state }) => (state === 'voting' && change === null ? id : []));
+    });
+    return views.every((view) => view.length === 3 && isDeepStrictEqual(view, views[0]));
+  });
+  return (await mesh.tell('a', 'status')).discovery?.foundedAt;
+}
+
+/** No process runs a fire of `dues` again. A new fire runs once, and is added to `dues`. */
+async function requireRecords(mesh: Mesh, dues: number[]): Promise<void> {
+  const fire = async (due: number) => (await mesh.tellAll('fireMany', jobs, due)).flat().sort();
+  for (const due of dues) assert.deepEqual(await fire(due), [], 'A fire ran again');
+  // The gaps are irregular, so a record needs more than a period.
+  const due = (dues.at(-1) ?? Date.now() - 600_000) + 1_000 * dues.length;
+  assert.deepEqual(await fire(due), [...Array(jobs).keys()], 'A new fire did not run once');
+  dues.push(due);
+}
+
+/** Each process has one lock, and one of as many permits as there are processes. */
+async function requireHeld(mesh: Mesh): Promise<void> {
+  for (const name of names) {
+    assert.deepEqual(await mesh.tell(name, 'look'), { held: 1, aborted: 0 });
+    assert(!(await mesh.tell(name, 'hasFreePermit', names.length)), `${name} gets a held permit`);
+  }
+}

@@ -1,0 +1,13 @@
+/** Every survivor carries its locks (rule 13.17). */
+
+import assert from 'node:assert/strict';
+import { describeCost, killHolders } from '../../support/machine/killed-holders.ts';
+import type { Stories } from './ends.ts';
+
+export const survivors: Stories = {
+  async 'two surviving holders keep their locks after the kill of two voters'(machine) {
+    const cost = await killHolders(machine, ['voter 1', 'voter 2']);
+    console.log(`      ${describeCost(cost)}`);
+    assert.deepEqual(cost.lost, []);
+  },
+};

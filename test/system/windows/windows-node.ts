@@ -1,0 +1,43 @@
+/** Runs Node for Windows: directly on Windows, and under Wine elsewhere. */
+
+import { spawnSync } from 'node:child_process';
+import { closeSync, existsSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { projectRoot } from '../../support/project-root.ts';
+
+/** The function returns the output of Node, or throws it if Node fails. */
+export function openWindowsNode(): (...args: string[]) => string {
+  if (process.platform === 'win32') return (...args) => run(process.execPath, args);
+  const node = resolve(process.env.NODE_EXE ?? 'node.exe');
+  if (!existsSync(node)) {
+    console.error(`${node} is missing. Install Wine and Node as .ci/run does, and set NODE_EXE.`);
+    process.exit(2);
+  }
+  Object.assign(process.env, {
+    LC_ALL: 'C.UTF-8',
+    WINEDEBUG: '-all',
+    // These would offer downloads, add menu entries, or wait after a crash.
+    WINEDLLOVERRIDES: 'mscoree=;mshtml=;winemenubuilder.exe=;winedbg.exe=',
+    WINEPREFIX: join(dirname(node), 'wine'),
+  });
+  // Node refuses Windows 7, which is the default of Wine 8.
+  run('wine', ['winecfg', '-v', 'win10']);
+  return (...args) => run('wine', [node, ...args]);
+}
+
+function run(program: string, args: readonly string[]): string {
+  const cwd = projectRoot();
+  // Under Wine, Node can write to a file of Linux, but not to its pipes.
+  const path = join(cwd, `dist/windows-${process.pid}.log`);
+  const file = openSync(path, 'a');
+  const { error, status } = spawnSync(program, args, {
+    cwd,
+    stdio: ['ignore', file, file],
+    timeout: 180_000,
+  });
+  closeSync(file);
+  const output = readFileSync(path, 'utf8');
+  rmSync(path);
+  if (status === 0) return output;
+  throw new Error(`${program} ended with ${error ?? status}\n${output}`);
+}

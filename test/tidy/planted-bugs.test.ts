@@ -1,0 +1,97 @@
+/**
+ * The planted bugs fit the sources, and their runner counts only true findings.
+ */
+
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { type Bug, bugs, parseBug } from '../search/bugs/bugs.ts';
+import { applyEdit } from '../search/bugs/edit.ts';
+import { plant } from '../search/bugs/plant.ts';
+import { type Run, search } from '../search/bugs/search.ts';
+import { Thread } from '../search/bugs/thread.ts';
+import { textOf } from '../support/sources.ts';
+import { inSections, rulesOf } from './rules.ts';
+
+describe('the planted bugs', () => {
+  test('have unique names', () => {
+    expect(new Set(bugs.map(({ name }) => name)).size).toBe(bugs.length);
+  });
+
+  test('cite rules that exist, and every row of section 11', () => {
+    const protocol = textOf('docs/internals/protocol.md');
+    const rules = rulesOf(protocol);
+    const known = [...rules, ...(protocol.match(/(?<=^## )\d+/gm) ?? [])];
+    const cited = bugs.flatMap((bug) => bug.rules);
+    expect(cited.filter((rule) => !known.includes(rule))).toEqual([]);
+    expect(inSections(rules, 11).filter((row) => !cited.includes(row))).toEqual([]);
+  });
+
+  test.each(bugs)('$name fits the sources', (bug) => {
+    for (const [file, text] of plant(bug)) expect(text).not.toBe(textOf(file));
+  });
+});
+
+describe('an edit', () => {
+  const edit = { file: 'a.ts', find: 'add(sum, true);', replace: 'add(-sum, true);' };
+
+  test.each([
+    ['formatting and comments', 'add(\n  sum, // why\n  true,\n);', 'add(-sum, true);'],
+    ['a rename', 'add(total, true);', 'add(-total, true);'],
+    ['a similar place', 'add(a, true); add(sum, true);', 'add(a, true); add(-sum, true);'],
+  ])('survives %s', (_, source, expected) => {
+    expect(applyEdit(source, edit)).toBe(expected);
+  });
+
+  test.each([
+    ['add(sum, true); add(sum, true);', '2 places in a.ts fit exactly'],
+    ['add(a, true); add(b, true);', '2 places in a.ts fit with a rename'],
+    ['put(total, true);', '0 places'],
+    ['add(sum, false);', '0 places'],
+    ['// add(sum, true);', '0 places'],
+  ])('refuses %s', (source, message) => {
+    expect(() => applyEdit(source, edit)).toThrow(message);
+  });
+});
+
+describe('planting', () => {
+  const file = 'src/protocol/model/assert.ts';
+  const bugWith = (code: string): Bug =>
+    parseBug(`sample: check crash, rules 1\nA story.\n@ ${file}\n- if (!condition)\n+ ${code}`);
+
+  test('changes only the thread that has the bug', async () => {
+    const [planted, sound] = [new Thread(file, plant(bugWith('if (condition)'))), new Thread(file)];
+    onTestFinished(() => sound.close());
+    await expect(planted.call('assert', [true, 'it'])).rejects.toThrow('Broken invariant');
+    await expect(sound.call('assert', [true, 'it'])).resolves.toBeUndefined();
+  });
+
+  test('stops a run that never ends', async () => {
+    const thread = new Thread(file, plant(bugWith('while (condition);')), 500);
+    await expect(thread.call('assert', [true, 'it'])).rejects.toThrow('did not end');
+  });
+});
+
+describe('a search', () => {
+  const passes: Run = async () => null;
+  function fails(check: string, message = ''): Run {
+    return async () => ({ check, message });
+  }
+
+  test('goes on until the declared check fails', async () => {
+    const withBug: Run = (seed) => fails(seed === 'a/1' ? 'tokens' : 'crash')(seed);
+    const finding = await search('crash', ['a/1', 'a/2', 'a/3'], { withBug, withoutBug: passes });
+    expect(finding).toMatchObject({ seed: 'a/2', others: [{ seed: 'a/1', check: 'tokens' }] });
+  });
+
+  test.each<[string, string, Run, Run]>([
+    ['leases', 'tokens', fails('tokens'), passes],
+    ['leases', 'crash', fails('crash'), passes],
+    ['leases', 'rest without the bug', fails('leases'), fails('rest')],
+    ['crash', 'stale code', fails('crash', 'TypeError: x'), passes],
+    ['crash', 'stale code', fails('crash', 'Closed this peer: x is not defined'), passes],
+    ['crash', 'no verdict', () => Promise.reject(new Error('did not end')), passes],
+  ])('for %s gives up after 20 failures of %s', async (check, other, withBug, withoutBug) => {
+    const { seed, others } = await search(check, Array(30).fill('a/1'), { withBug, withoutBug });
+    expect(seed).toBeNull();
+    expect(others.map((failure) => failure.check)).toEqual(Array(20).fill(other));
+  });
+});

@@ -1,0 +1,63 @@
+/** One command answers each question of an operator. */
+
+import { expect, test } from 'vitest';
+import { packageVersion } from '../../../src/tools/observer/own-report.ts';
+import { eventually, run } from '../../support/command.ts';
+import { startMesh, waitFor } from './mesh.ts';
+
+test('status says whether locks are granted, as voters stop', async () => {
+  const { b, c, env } = await startMesh();
+  expect(await run(['status'], env)).toEqual({
+    code: 0,
+    stdout: expect.stringMatching(/^Locks are granted\. 3 of 3 voters vote, and 2 are needed\./),
+    stderr: '',
+  });
+  await c.close();
+  const degraded = await run(['status'], env);
+  expect(degraded.stdout).toMatch(/^Locks are granted, with no voter to spare\./);
+  expect(degraded.stdout).toMatch(/^c +unreachable/m);
+  expect(degraded.code).toBe(0);
+  await b.close();
+  const down = await run(['status', '--json'], env);
+  expect(JSON.parse(down.stdout)).toMatchObject({ from: 'a', grants: 'none', spare: 0 });
+  expect(down.code).toBe(1);
+});
+
+test('locks names the holder and the waiter, and steal hands the lock over', async () => {
+  const { b, c, env } = await startMesh({ allowSteal: true });
+  await b.acquire('calm');
+  const lock = await b.acquire('stuck');
+  waitFor(c, 'stuck');
+  expect((await run(['locks'], env)).stdout).toMatch(/^stuck +b .* 1, up to .*\ncalm +b /m);
+  const { stdout } = await run(['locks', 'stuck'], env);
+  expect(stdout).toMatch(/^b has held stuck for .*, since \d\d:\d\d:\d\d\. 1 call waits\./);
+  expect(stdout).toContain(`${lock.token}`);
+  expect(stdout).toMatch(/npx lockmesh steal stuck\n$/);
+
+  const stolen = await run(['steal', 'stuck', '--yes', '--json'], env);
+  expect(JSON.parse(stolen.stdout)).toMatchObject({ name: 'stuck', from: ['b'], next: 'c' });
+  expect(stolen.code).toBe(0);
+  expect(lock.held).toBe(false);
+  await eventually(() => expect(c.status().held).toBe(1));
+});
+
+test('keygen prints only a new secret to stdout, and peers accept that secret', async () => {
+  const [one, other] = await Promise.all([run(['keygen']), run(['keygen', '--json'])]);
+  expect(one.stdout).toMatch(/^[0-9a-f]{64}\n$/);
+  expect(one.stderr).toBe(''); // `keygen > file 2>&1` must leave no prose in the file
+  expect(one.stdout).not.toContain(JSON.parse(other.stdout).secret);
+  const { a } = await startMesh({ secret: one.stdout.trim() });
+  expect(a.status().state).toBe('ready');
+});
+
+test('--version prints the version of the package', async () => {
+  expect(await run(['--version'])).toEqual({ code: 0, stdout: `${packageVersion}\n`, stderr: '' });
+});
+
+test('the flags of a command may stand before it, even with the name of a command', async () => {
+  const { b, env } = await startMesh();
+  const { LOCKMESH_URL: url = '', ...others } = env;
+  await b.acquire('status');
+  const args = ['--url', url, '--json', '--timeout=9s', '--search', 'status', 'locks'];
+  expect(JSON.parse((await run(args, others)).stdout).locks).toMatchObject([{ name: 'status' }]);
+});

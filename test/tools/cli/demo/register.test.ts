@@ -1,0 +1,43 @@
+/** The referee of the demo reports each breach of exclusion, and excuses only a pause or a kill. */
+
+import { expect, test } from 'vitest';
+import { Register } from '../../../../src/tools/cli/demo/register.ts';
+
+/** A register that a has entered with token 1. */
+function entered() {
+  const troubles: string[] = [];
+  const register = new Register((what) => troubles.push(what));
+  const [a, b] = [register.greet('a', 100), register.greet('b', 101)];
+  register.answer(a, { type: 'enter', token: 1 });
+  return { register, troubles, a, b };
+}
+
+test('reports two workers inside, even if one was paused in an earlier visit', () => {
+  const { register, troubles, a, b } = entered();
+  register.pause(a);
+  register.answer(a, { type: 'leave', token: 1, held: true });
+  register.answer(a, { type: 'enter', token: 2 });
+  register.answer(b, { type: 'enter', token: 3 });
+  expect(troubles).toEqual(['b entered while a was inside']);
+  expect(register.troubleCount).toBe(1);
+});
+
+test('lets a worker follow a killed holder, but only with a greater token', () => {
+  const { register, troubles, a, b } = entered();
+  register.vanish(a);
+  expect(register.answer(b, { type: 'enter', token: 1 })).toBe(false);
+  expect(register.answer(b, { type: 'enter', token: 2 })).toBe(true);
+  expect(troubles).toEqual(['b brought token 1 after 1']);
+});
+
+test.each([
+  [false, []],
+  [true, ['a was passed and took itself for the holder']],
+])('fences a paused holder, and if it wakes with held %s, reports %j', (held, expected) => {
+  const { register, troubles, a, b } = entered();
+  register.pause(a);
+  register.answer(b, { type: 'enter', token: 2 });
+  expect(register.answer(a, { type: 'write', token: 1 })).toBe(false);
+  register.answer(a, { type: 'leave', token: 1, held });
+  expect(troubles).toEqual(expected);
+});

@@ -1,0 +1,179 @@
+/** `doctor --discover` examines real peers. It finds each fault, and none in a healthy mesh. */
+
+import { describe, expect, test } from 'vitest';
+import type { PeerOptions } from '../../../../src/peer/index.ts';
+import { doctorOfAll } from '../../../../src/tools/cli/doctor-discover.ts';
+import { setupOf } from '../../../../src/tools/observer/create-observer.ts';
+import type { Fault } from '../../../../src/tools/report/faults.ts';
+import {
+  newFolder,
+  Service,
+  secret,
+  startPeer,
+  until,
+  untilSettled,
+} from '../../../support/real-peers.ts';
+
+async function examine(discover: PeerOptions['discover'], options: object = { secret }) {
+  const setup = setupOf({ discover, timeout: 2_000, ...options });
+  if (!('source' in setup)) throw new Error('no source');
+  const { exitCode, json, lines } = await doctorOfAll(setup);
+  const text = lines.map((line) => (typeof line === 'string' ? line : line.text)).join('\n');
+  const { faults } = json as { faults: readonly Fault[] };
+  return {
+    exitCode,
+    text,
+    codes: faults.map(({ urgent, code }) => `${urgent ? '✕' : '!'} ${code}`),
+  };
+}
+
+/** Waits until one report has exactly these faults, and these words. */
+function finds(discover: PeerOptions['discover'], wanted: string[], words: string | RegExp = '') {
+  return until(async () => {
+    const { codes, exitCode, text } = await examine(discover);
+    expect(codes, text).toEqual(wanted);
+    expect(exitCode).toBe(wanted.length === 0 ? 0 : 1);
+    expect(text).not.toMatch(/state ?file|stop all peers|in voters|its voters|its own id/i);
+    expect(text).toMatch(words);
+  });
+}
+
+describe('a healthy mesh', { timeout: 120_000 }, () => {
+  test.each([1, 2, 3, 30])('of %i peers has no fault and no doubt', async (count) => {
+    const service = new Service();
+    await service.startSettled(count, count > 3 ? { lease: 10_000 } : {});
+    const { codes, text } = await examine(service.discover, { secret, timeout: 40_000 });
+    expect(codes, text).toEqual([]);
+    expect(text).toMatch(new RegExp(`^Nothing to mend. ${count} of ${count} peers? answered`));
+    expect(text).not.toMatch(/^\?|state ?file|its voters/im);
+  });
+
+  test('in a folder has no fault, although it has one zone', async () => {
+    const discover = newFolder();
+    await untilSettled(await Promise.all([1, 2, 3].map(() => startPeer({ discover }))));
+    expect(await examine(discover, { timeout: 40_000 })).toMatchObject({ codes: [], exitCode: 0 });
+  });
+
+  test('has no fault after a scale-down, while the list still has an ended instance', async () => {
+    const service = new Service();
+    const [first, ...others] = await service.startSettled(4);
+    await first?.close();
+    await untilSettled(others);
+    const words = '? Nothing listens here, as while an instance starts or ends';
+    await finds(service.discover, [], words);
+  });
+});
+
+describe('without a mesh, doctor reports', () => {
+  test('what a forming mesh waits for', async () => {
+    const service = new Service();
+    await service.start({ discoveryDelay: 60_000 });
+    await service.start({ discoveryDelay: 60_000 });
+    const words = /2 of 2 peers answered.*\(discoveryDelay\).*Wait, and run this/s;
+    await finds(service.discover, ['✕ no-quorum'], words);
+  });
+
+  test('a list without the instance', async () => {
+    const service = new Service();
+    await service.start({ discover: () => [] });
+    await finds(service.discover, ['✕ no-quorum', '✕ not-listed'], 'List every instance');
+  });
+
+  test('a silent address', async () => {
+    const service = new Service();
+    const port = await service.addSilent();
+    await service.start();
+    const words = `No peer answers at 127.0.0.1:${port}`;
+    await finds(service.discover, ['✕ no-quorum', '✕ silent-address'], words);
+  });
+
+  test('addresses that refuse', async () => {
+    const service = new Service();
+    await service.addPort();
+    await service.addPort();
+    expect(await examine(service.discover)).toMatchObject({
+      codes: ['✕ refusing-addresses'],
+      exitCode: 3,
+    });
+    await service.start();
+    const words = '2 of 3 listed addresses';
+    await finds(service.discover, ['✕ no-quorum', '✕ refusing-addresses'], words);
+  });
+
+  test('a source that fails, for the peers or for the command', async () => {
+    const service = new Service();
+    const discover = () => Promise.reject(new Error('the registry is down'));
+    await service.start({ discover });
+    await finds(service.discover, ['✕ no-quorum', '✕ no-list'], 'registry is down');
+    expect(await examine(discover)).toMatchObject({ codes: ['✕ no-list'], exitCode: 3 });
+  });
+
+  test('a peer with fixed voters, and does not call it silent', async () => {
+    const service = new Service();
+    const listen = { host: '127.0.0.1', port: await service.addPort() };
+    await startPeer({ id: 'old', voters: { old: `ws://${service.list[0]}` }, listen, secret });
+    const peer = await service.start();
+    await until(() => expect(peer.status().discovery?.waiting?.code).toBe('silent-address'));
+    const words = `old at ${service.list[0]} has fixed voters`;
+    await finds(service.discover, ['✕ no-quorum', '✕ fixed-voters'], words);
+  });
+});
+
+describe('beside a running mesh, doctor reports', () => {
+  test('a wrong secret on one instance, but fails if its own secret is wrong', async () => {
+    const service = new Service();
+    await service.startSettled(2);
+    const { id } = await service.start({ secret: 'a wrong secret' });
+    await finds(service.discover, ['✕ secret'], `${id} at ${service.list[2]} has`);
+    const beside = await examine(service.discover, { secret, timeout: 40_000 });
+    expect(beside.text).toMatch(/2 of 3 peers answered.* and \S+ grant locks without it/s);
+    const { text } = await examine(service.discover, { secret: 'a wrong secret', timeout: 40_000 });
+    expect(text).toMatch('1 of 3 peers answered');
+    expect(text).toMatch(
+      `${id} accepts this command, but grants no locks, and may be the wrong one`,
+    );
+    expect(text).not.toMatch(/restart|other side/i);
+    const asking = examine(service.discover, { secret: 'a third secret', timeout: 40_000 });
+    await expect(asking).rejects.toMatchObject({ code: 'secret' });
+  });
+
+  test('an instance of another service', async () => {
+    const service = new Service();
+    await service.startSettled(2);
+    await service.start({ mesh: 'shop' });
+    await finds(service.discover, ['✕ options'], 'mesh shop');
+  });
+
+  test('a silent address as a later harm', async () => {
+    const service = new Service();
+    await service.startSettled(1);
+    await service.addSilent();
+    await finds(service.discover, ['! silent-address']);
+  });
+
+  test('voters in one zone', async () => {
+    const service = new Service();
+    await service.startSettled(3, { zone: 'rack 1' });
+    await finds(service.discover, ['! one-zone'], '3 of 3 voters');
+  });
+
+  test('an instance whose port is in use', async () => {
+    const service = new Service();
+    const [first] = await service.startSettled(1);
+    const listen = { host: '127.0.0.1', port: Number(new URL(first?.url ?? '').port) };
+    const second = await service.start({ listen });
+    await second.ready();
+    await finds(service.discover, ['! port-in-use'], second.id);
+  });
+
+  test('two meshes while they run, and after they have met', async () => {
+    const [one, other] = [new Service(), new Service()];
+    const peers = [...(await one.startSettled(1)), ...(await other.startSettled(1))];
+    const all = [...one.list, ...other.list];
+    await finds(() => all, ['✕ two-meshes'], '2 meshes grant locks');
+    one.list = all;
+    other.list = all;
+    await untilSettled(peers);
+    await finds(() => all, ['! two-meshes'], 'Two meshes ran at once');
+  });
+});

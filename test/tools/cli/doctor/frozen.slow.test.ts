@@ -1,0 +1,61 @@
+/** The mesh goes on without a frozen process. The page and the commands must still show it. */
+
+import { resolve } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { doctor } from '../../../../src/tools/cli/doctor.ts';
+import { status } from '../../../../src/tools/cli/status.ts';
+import { type MeshView, observePeer } from '../../../../src/tools/observer/index.ts';
+import { History } from '../../../../src/tools/page/history.ts';
+import { describeMesh } from '../../../../src/tools/page/overview.ts';
+import { Running, run } from '../../../support/command.ts';
+import { newFolder, startPeer, until, untilSettled } from '../../../support/real-peers.ts';
+
+const lease = 4_000;
+
+async function pageOf(view: MeshView) {
+  const [report, locks] = await Promise.all([view.report(), view.locks()]);
+  return describeMesh(report, locks, new History());
+}
+
+test('a frozen instance of three shows on each peer, until it resumes', async () => {
+  const discover = newFolder();
+  const peers = [await startPeer({ discover, lease }), await startPeer({ discover, lease })];
+  const views = peers.map((peer) => observePeer(peer));
+  const code = `require(process.argv[1]).createPeer(${JSON.stringify({ discover, lease })})`;
+  const { child } = new Running(
+    process.execPath,
+    ['-e', code, resolve('dist/package/index.cjs')],
+    {},
+  );
+  onTestFinished(() => void child.kill('SIGKILL'));
+  const untilHealthy = () => {
+    const healthy = { health: 'good', votes: expect.stringContaining('3 of 3') };
+    return until(async () => {
+      expect(await Promise.all(views.map(pageOf))).toMatchObject([healthy, healthy]);
+    });
+  };
+  await untilHealthy();
+
+  child.kill('SIGSTOP');
+  await untilSettled(peers);
+  const votes = '1 listed instance takes no part.';
+  for (const view of views) expect(await pageOf(view)).toMatchObject({ health: 'warning', votes });
+  for (const view of views) {
+    await until(async () => {
+      const { discovery, faults } = await pageOf(view);
+      expect(faults).toContainEqual(expect.objectContaining({ code: 'silent-address' }));
+      expect(discovery?.addresses[0]?.result).toBe('silent');
+    });
+    const { exitCode, lines } = await status(view);
+    expect([exitCode, lines[0]]).toMatchObject([0, { text: expect.stringContaining(votes) }]);
+    expect(JSON.stringify((await doctor(view)).lines)).toContain('2 of 3 peers answered');
+  }
+  const { stdout } = await run(['doctor', '--discover', discover]);
+  expect(stdout).toContain('2 of 3 peers answered');
+  expect(stdout).toContain(`pid ${child.pid}`);
+  expect(stdout.match(/No peer answers/g)).toHaveLength(1);
+  expect(stdout).not.toMatch(/✓ (Secrets|No peer noticed a pause)/);
+
+  child.kill('SIGCONT');
+  await untilHealthy();
+}, 180_000);

@@ -1,0 +1,256 @@
+/** `lockmesh run` takes its call, joins a mesh, and runs a command under a lock. */
+
+import { once } from 'node:events';
+import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { joinMesh } from '../../../../src/tools/cli/run/join-mesh.ts';
+import { takeLock } from '../../../../src/tools/cli/run/take-lock.ts';
+import { Running, run } from '../../../support/command.ts';
+import { freePorts } from '../../../support/free-ports.ts';
+import { newFolder, Service, secret, startPeer, until } from '../../../support/real-peers.ts';
+import { snippetsOf } from '../../../tidy/snippets.ts';
+import { startMesh } from '../mesh.ts';
+import { startJob } from './run-jobs.ts';
+
+const inFolder = () => ({ LOCKMESH_DISCOVER: newFolder() });
+
+test('the lines of the manual run', async () => {
+  const snippets = snippetsOf('operating.md', readFileSync('docs/operating.md', 'utf8'));
+  const snippet = snippets.find(({ code }) => code.startsWith('npx lockmesh run'));
+  const npx = `npx() { shift; "$NODE" dist/package/cli.cjs "$@"; }`;
+  const env = { HOME: newFolder(), NODE: process.execPath };
+  expect(await new Running('sh', ['-ec', `${npx}\n${snippet?.code}`], env).ended).toEqual({
+    code: 0,
+    stdout: expect.stringMatching(/^token \d+\nno other backup runs\n$/),
+    stderr: '',
+  });
+});
+
+test('the command runs if a script loads lockmesh, and no new process can read it', async () => {
+  const folder = newFolder();
+  cpSync('dist/package', join(folder, 'package'), { recursive: true });
+  symlinkSync(resolve('node_modules'), join(folder, 'node_modules'));
+  const script = `require('./package/cli.cjs');
+    require('node:diagnostics_channel').subscribe('child_process', () => {
+      require('node:fs').rmSync(__dirname + '/package', { recursive: true });
+    });`;
+  writeFileSync(join(folder, 'manager.cjs'), script);
+  const args = [join(folder, 'manager.cjs'), 'run', 'job', '--', 'echo', 'ran'];
+  const { ended } = new Running(process.execPath, args, inFolder());
+  expect(await ended).toEqual({ code: 0, stdout: 'ran\n', stderr: '' });
+});
+
+test('calls that start at once in an empty folder take turns, with rising tokens', async () => {
+  const env = { ...inFolder(), OUT: join(newFolder(), 'out') };
+  const line = 'echo $LOCK_TOKEN >> $OUT; sleep 0.1; echo $LOCK_TOKEN >> $OUT';
+  const results = await Promise.all([1, 2, 3, 4, 5].map(() => startJob(line, env).ended));
+  expect(results).toEqual(Array(5).fill({ code: 0, stdout: '', stderr: '' }));
+  const tokens = readFileSync(env.OUT, 'utf8').trim().split('\n').map(Number);
+  const rising = [...new Set(tokens)].sort((one, other) => one - other);
+  expect(rising).toHaveLength(5);
+  expect(tokens).toEqual(rising.flatMap((token) => [token, token]));
+});
+
+test('of calls with --if-available that start at once, one runs', async () => {
+  const env = inFolder();
+  const jobs = [1, 2, 3].map(() => startJob('read line', env, ['--if-available']));
+  const codes = () => jobs.map(({ child }) => child.exitCode).sort();
+  await until(() => expect(codes()).toEqual([75, 75, null]));
+  jobs.find(({ child }) => child.exitCode === null)?.type('\n');
+  await until(() => expect(codes()).toEqual([0, 75, 75]));
+});
+
+test('the command gets its words and its streams unchanged, and gives its exit code', async () => {
+  const words = ['--help', '--json', '--', '$HOME; *', ''];
+  const line = 'printf "[%s]" "$@" >&2; cat; head -c 3000000 /dev/zero; exit 7';
+  const args = ['dist/package/cli.cjs', 'run', 'job', '--', 'sh', '-c', line, 'sh', ...words];
+  const job = new Running(process.execPath, args, inFolder());
+  job.child.stdin.end('input');
+  const { code, stdout, stderr } = await job.ended;
+  expect([code, stderr]).toEqual([7, '[--help][--json][--][$HOME; *][]']);
+  expect([stdout.slice(0, 5), stdout.length]).toEqual(['input', 3_000_005]);
+});
+
+test('a command that starts a session gives its own exit code', async () => {
+  expect((await startJob('exec setsid sh -c "exit 5"', inFolder()).ended).code).toBe(5);
+});
+
+test('a command that cannot start has the exit code of a shell, and frees the lock', async () => {
+  const env = inFolder();
+  const peer = await startPeer({ discover: env.LOCKMESH_DISCOVER, lease: 10_000 });
+  const text = join(newFolder(), 'text');
+  writeFileSync(text, '');
+  const files = ['echo hello', text, join(text, 'below')];
+  const results = await Promise.all(files.map((file) => run(['run', 'job', '--', file], env)));
+  expect(results.map(({ code }) => code)).toEqual([127, 126, 126]);
+  expect(results[0]?.stderr).toMatch(/^Cannot start echo hello: ENOENT.*sh -c/);
+  expect(await peer.tryAcquire('job')).not.toBeNull();
+});
+
+test('beside a reader, only a call with --shared runs', async () => {
+  const env = inFolder();
+  const peer = await startPeer({ discover: env.LOCKMESH_DISCOVER, lease: 10_000 });
+  await peer.acquire('job', { mode: 'shared' });
+  expect(await startJob('echo ran', env, ['--shared']).ended).toMatchObject({ stdout: 'ran\n' });
+  expect(await startJob('echo ran', env, ['--timeout', '5s']).ended).toEqual({
+    code: 75,
+    stdout: '',
+    stderr: 'The command did not run, because job is held. See: npx lockmesh locks job\n',
+  });
+});
+
+test('a nested call takes another lock, and is refused the same one', async () => {
+  const env = { ...inFolder(), NODE: process.execPath, CLI: resolve('dist/package/cli.cjs') };
+  const line = '"$NODE" "$CLI" run other -- "$NODE" "$CLI" run job -- echo ran';
+  expect(await startJob(line, env).ended).toEqual({
+    code: 2,
+    stdout: '',
+    stderr: expect.stringContaining('around this one holds job already'),
+  });
+});
+
+test('a nested call is refused the same lock through a link to a new folder', async () => {
+  const [parent, link] = [newFolder(), join(newFolder(), 'link')];
+  symlinkSync(parent, link);
+  const call = (path: string) => ['run', 'job', '--discover', `${path}/new`, '--timeout=20s', '--'];
+  const inner = [process.execPath, 'dist/package/cli.cjs', ...call(parent), 'echo', 'ran'];
+  expect(await run([...call(link), ...inner])).toEqual({
+    code: 2,
+    stdout: '',
+    stderr: expect.stringContaining('around this one holds job already'),
+  });
+});
+
+test('a nested call is refused the same lock if only one call writes ~/', async () => {
+  const home = newFolder();
+  const call = (path: string) => ['run', 'job', '--discover', `${path}/new`, '--timeout=20s', '--'];
+  const inner = [process.execPath, 'dist/package/cli.cjs', ...call(home), 'echo', 'ran'];
+  const { stderr } = await run([...call('~'), ...inner], { HOME: home });
+  expect(stderr).toContain('around this one holds job already');
+});
+
+test('with the variables of a fixed voter, it is a member without its id and files', async () => {
+  const { a, urls, env } = await startMesh({ members: true, lease: 5_000, mesh: 'billing' });
+  const file = join(newFolder(), 'of-a');
+  const job = startJob('echo "ran as $LOCKMESH_ID"; read line', {
+    ...env,
+    LOCKMESH_VOTERS: `a=${urls.a},b=${urls.b},c=${urls.c}`,
+    LOCKMESH_MESH: 'billing',
+    LOCKMESH_ID: 'a',
+    LOCKMESH_LISTEN_PORT: new URL(urls.a).port,
+    LOCKMESH_STATE_FILE: file,
+    LOCKMESH_TRACE: file,
+  });
+  await job.until('ran as a');
+  // The votes of b and c can grant the lock before a is linked.
+  await until(() => expect(a.status().members).not.toEqual([]));
+  expect(a.status()).toMatchObject({ members: [expect.stringMatching(/^run-/)], epoch: 0 });
+  expect(await a.tryAcquire('job')).toBeNull();
+  job.type('\n');
+  expect(await job.ended).toMatchObject({ code: 0, stderr: '' });
+  expect(existsSync(file)).toBe(false);
+});
+
+test('voters without members end the wait, and the message says what to set', async () => {
+  const { urls, env } = await startMesh();
+  const job = startJob('echo ran', env, ['--voters', `a=${urls.a},b=${urls.b},c=${urls.c}`]);
+  const stderr = expect.stringMatching(/^The command did not run.*members: true.*\n$/);
+  expect(await job.ended).toEqual({ code: 69, stdout: '', stderr });
+});
+
+test('without --timeout, it waits two minutes for a mesh, and longer for a holder', async () => {
+  const discover = newFolder();
+  const member = await startPeer({ discover, lease: 10_000 });
+  const lock = await member.acquire('job');
+  const service = new Service();
+  await service.addPort();
+  const stranger = await service.start();
+  await until(() => expect(stranger.status().discovery?.waiting?.code).toBe('refusing-addresses'));
+  const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  vi.useFakeTimers(); // peers keep the real timers
+  onTestFinished(() => void vi.useRealTimers().restoreAllMocks());
+  const wanted = { name: 'job', signal: new AbortController().signal };
+  const [waiting, lonely] = [takeLock(member, wanted), takeLock(stranger, wanted)];
+  vi.advanceTimersByTime(120_000);
+  const why = /1 of 2 addresses refuse/;
+  await expect(lonely).rejects.toThrow(why);
+  expect(stderr.mock.calls).toEqual([[expect.stringMatching(why)]]);
+  await lock.release();
+  expect((await waiting).held).toBe(true);
+});
+
+test.each([
+  [1, ['--secret', 'another secret of some length'], /Compare the secret/],
+  [2, ['--mesh', 'shop'], /belongs to mesh lockmesh.*Compare the options mesh/],
+])('%i calls with %j end, because they would block a founding', async (count, flags, why) => {
+  const env = inFolder();
+  await (await startPeer({ discover: env.LOCKMESH_DISCOVER })).ready();
+  const jobs = Array.from({ length: count }, () => startJob('echo ran', env, flags));
+  await until(() => expect(jobs.map(({ child }) => child.exitCode)).not.toContain(null));
+  for (const { ended } of jobs) {
+    expect(await ended).toEqual({ code: 69, stdout: '', stderr: expect.stringMatching(why) });
+  }
+});
+
+test('a call that an instance accepts outlasts a wrong process', async () => {
+  const env = inFolder();
+  const wrong = await startPeer({ discover: env.LOCKMESH_DISCOVER, mesh: 'shop' });
+  await startPeer({ discover: env.LOCKMESH_DISCOVER });
+  const job = startJob('echo ran', env);
+  await once(job.child.stderr, 'data');
+  await wrong.close();
+  const stderr = expect.stringMatching(/^Waiting for the mesh/);
+  expect(await job.ended).toEqual({ code: 0, stdout: 'ran\n', stderr });
+});
+
+test('its peer, if unlisted, does not blame its port', async () => {
+  const own = { listen: { host: '127.0.0.1', port: 0 }, logger: false } as const;
+  const peer = await joinMesh({ discover: () => [], discoveryDelay: 0, ...own });
+  onTestFinished(() => peer.close());
+  await until(() => expect(peer.status().discovery?.waiting?.message).toMatch('can only join'));
+});
+
+test('its peer gets a vote only at a listed address', async () => {
+  const service = new Service();
+  const [first] = await service.startSettled(1);
+  async function joinAt(port: number) {
+    const own = { listen: { host: '127.0.0.1', port }, lease: 4_000, logger: false } as const;
+    const peer = await joinMesh({ discover: service.discover, secret, ...own });
+    onTestFinished(() => peer.close());
+    await peer.ready();
+    return peer;
+  }
+  // The oldest member would get the first vote.
+  const unlisted = await joinAt((await freePorts(1))[0] ?? 0);
+  const listed = [await joinAt(await service.addPort()), await joinAt(await service.addPort())];
+  const voters = () => unlisted.status().voters.map(({ id }) => id);
+  await until(() => expect(voters()).toEqual([first, ...listed].map((it) => it?.id).sort()));
+  expect((await unlisted.acquire('job')).held).toBe(true);
+});
+
+test.each([
+  ['job echo --help', 'The -- is missing'],
+  ['-- echo', 'The name of the lock is missing'],
+  ['job echo -- ran', 'Only one name'],
+  ['job --', 'The command is missing'],
+  ['job --timeout soon -- echo', 'Give a time'],
+  ['job --timeout 1s --if-available -- echo', 'cannot be used with'],
+  ['job --voters a=ws://127.0.0.1:1 --discover /locks -- echo', 'cannot be used with'],
+  ['job -- echo', 'The mesh is missing'],
+  ['job --voters alone -- echo', 'The mesh is missing'],
+  ['job --discover locks -- echo', 'Check --discover'],
+])('run %s is invalid', async (line, why) => {
+  const result = await run(['run', ...line.split(' ')]);
+  expect(result).toEqual({ code: 2, stdout: '', stderr: expect.stringContaining(why) });
+});
+
+test.each([
+  ['run job --timeout 600 -- echo', /^--timeout 600 means 600 ms. Write 600s .*\nThe mesh is/],
+  ['run job --lease 300 --timeout 5ms -- echo', /^--lease 300 means 300 ms.*\nThe mesh is/],
+  ['trace --skew 2', /^--skew 2 means 2 ms/],
+  ['status --timeout 5', /^--timeout 5 means 5 ms.*\nThe mesh is/],
+  ['run job --timeout 1000 -- echo --timeout 5', /^The mesh is/],
+])('only a small time without a unit gets a warning: %s', async (line, stderr) => {
+  expect((await run(line.split(' '))).stderr).toMatch(stderr);
+});

@@ -1,0 +1,325 @@
+/** Options from the environment are complete, strict, and keep secrets out of errors. */
+
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { inspect } from 'node:util';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { ConfigError, createPeer } from '../../../src/peer/index.ts';
+import { type Environment, optionsFromEnv } from '../../../src/tools/env/index.ts';
+import { variables } from '../../../src/tools/env/variables.ts';
+import { freePorts } from '../../support/free-ports.ts';
+import { errorOf } from '../../support/waiting.ts';
+
+const locks = resolve('/run/pay');
+const folder = mkdtempSync(join(tmpdir(), 'lockmesh-env-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function file(name: string, text: string): string {
+  writeFileSync(join(folder, name), text);
+  return join(folder, name);
+}
+
+function prefixed(env: Environment): Environment {
+  return Object.fromEntries(Object.entries(env).map(([name, text]) => [`LOCKMESH_${name}`, text]));
+}
+
+const SECRET = 'hush and hush';
+const voter = { ID: 'a', LISTEN_PORT: '1', SECRET, VOTERS: 'a=ws://a, b=ws://b?x=1,\n c=ws://c' };
+const set = {
+  SECRET,
+  STATEFULSET_NAME: 'pay',
+  STATEFULSET_SERVICE: 'peers.shop',
+  STATEFULSET_SIZE: '3',
+  VOTERS: undefined,
+};
+const tls = {
+  TLS_CA_FILE: 'test/support/certificates/cert.pem',
+  TLS_CERT_FILE: 'test/support/certificates/cert.pem',
+  TLS_KEY_FILE: 'test/support/certificates/key.pem',
+};
+
+test.each<[Environment, object]>([
+  [{}, { id: 'a', secret: SECRET, voters: { a: 'ws://a', b: 'ws://b?x=1', c: 'ws://c' } }],
+  [{ ALLOW_STEAL: 'true' }, { allowSteal: true }],
+  [{ DEADLOCK_PROBE_AFTER: 'Infinity' }, { deadlockProbeAfter: Infinity }],
+  [{ INSECURE: 'false' }, { insecure: false }],
+  [{ LEASE: '5000\n' }, { lease: 5_000 }],
+  [{ LIMITS_CLAIMS_MAX: '7' }, { limits: { claimsMax: 7 } }],
+  [{ LINGER: '0' }, { linger: 0 }],
+  [{ LISTEN_HOST: '::1' }, { listen: { host: '::1', port: 1 } }],
+  [{ MAX_CLOCK_AHEAD: '2000' }, { maxClockAhead: 2_000 }],
+  [{ MAX_CLOCK_DRIFT: '0.05' }, { maxClockDrift: 0.05 }],
+  [{ MEMBERS: 'true' }, { members: true }],
+  [{ MESH: '007' }, { mesh: '007' }],
+  [{ PREPARE_TIMEOUT: '100' }, { prepareTimeout: 100 }],
+  [{ QUERY_SCOPE: 'mesh' }, { queryScope: 'mesh' }],
+  [{ QUORUM: '3' }, { quorum: 3 }],
+  [{ QUORUM: 'unanimous' }, { quorum: 'unanimous' }],
+  [{ REPLICAS: '1' }, { replicas: 1 }],
+  [{ SECRET: 'old secret, new secret' }, { secret: ['old secret', 'new secret'] }],
+  [{ STATE_FILE: 'state' }, { stateFile: 'state' }],
+  [{ TRACE: 'trace' }, { trace: 'trace' }],
+  [{ VOTERS: 'alone' }, { voters: undefined }],
+  [{ VOTERS: 'Alone' }, { voters: undefined }],
+  [
+    { LEASE: '10s', PREPARE_TIMEOUT: '500ms' },
+    { lease: 10_000, prepareTimeout: 500 },
+  ],
+  [
+    { LEASE: '2 min', MAX_CLOCK_AHEAD: '1.1h' },
+    { lease: 120_000, maxClockAhead: 3_960_000 },
+  ],
+  [
+    { LEASE: '5_000', MAX_CLOCK_AHEAD: '3.6e+06' },
+    { lease: 5_000, maxClockAhead: 3_600_000 },
+  ],
+  [{ MAX_CLOCK_DRIFT: '0.010' }, { maxClockDrift: 0.01 }],
+  [
+    { ALLOW_STEAL: 'True', MEMBERS: '1' },
+    { allowSteal: true, members: true },
+  ],
+  [
+    { ALLOW_STEAL: 'OFF', MEMBERS: '0' },
+    { allowSteal: false, members: false },
+  ],
+  [
+    { QUERY_SCOPE: 'Mesh', QUORUM: 'MAJORITY' },
+    { queryScope: 'mesh', quorum: 'majority' },
+  ],
+  [{ LISTEN_HOST: '[::1]' }, { listen: { host: '::1' } }],
+  [{ STATE_FILE: './~/false' }, { stateFile: './~/false' }],
+  [{ STATE_FILE: 'C:\\Program Files\\a~1' }, { stateFile: 'C:\\Program Files\\a~1' }],
+  [{ TRACE: 'false' }, { trace: undefined }],
+])('reads %j', (env, options) => {
+  expect(optionsFromEnv({}, prefixed({ ...voter, ...env }))).toMatchObject(options);
+});
+
+const noSecret = { SECRET: undefined };
+
+// The last variable of a row is the wrong one.
+test.each<[Environment, string]>([
+  [{ LEASE: '5' }, 'whole number from 100 to 3,600,000, received 5'],
+  [{ LEASE: '5 days' }, 'a time such as 5000, 500ms, 10s'],
+  [{ LEASE: '1.500s' }, 'ambiguous'],
+  [{ LINGER: '1.000' }, 'ambiguous'],
+  [{ LIMITS_CLAIMS_MAX: '100.000' }, 'the number "100.000" is ambiguous'],
+  [{ LIMITS_CLAIMS_MAX: '100,000' }, 'no separator of thousands'],
+  [{ MAX_CLOCK_DRIFT: '0,05' }, 'a point for a fraction'],
+  [{ LISTEN_HOST: '0.0.0.0:7400' }, 'without a scheme, a port or brackets'],
+  [{ MESH: 'undefined' }, 'placeholder'],
+  [{ STATE_FILE: '~/state' }, 'Write the full path'],
+  [{ STATE_FILE: '$HOME/state' }, 'Write the full path'],
+  [{ STATE_FILE: '/var/lib/$POD/state' }, 'Write the full path'],
+  [{ STATE_FILE: '%APPDATA%\\state' }, 'Write the full path'],
+  [{ STATE_FILE: 'undefined/state' }, 'Write the full path'],
+  [{ STATE_FILE: '/var/lib/$(POD)/state' }, 'placeholder'],
+  [{ STATE_FILE: '/var/lib/<no value>/state' }, 'placeholder'],
+  [{ STATE_FILE: 'C:\new\\state' }, 'line break'],
+  [{ STATE_FILE: 'false' }, 'the path of a file, received "false"'],
+  [{ TRACE: 'true' }, 'the path of a file, received "true"'],
+  [{ VOTERS: 'a=ws://a,' }, 'ends with a comma'],
+  [{ VOTERS: 'a=ws://a,,c=ws://c' }, 'an empty entry'],
+  [{ VOTERS: 'a=ws://a:1\\nb=ws://me:hush@b:1' }, 'entry 1 has a wrong separator'],
+  [{ VOTERS: 'a=ws://a:1/;b=ws://b:1/' }, 'entry 1 has a wrong separator'],
+  [{ VOTERS: 'a=ws://a?x=1|b=ws://b' }, 'entry 1 has a wrong separator'],
+  [{ VOTERS: 'a=ws://a/b=ws://b/' }, 'entry 1 has a wrong separator'],
+  [{ VOTERS: 'a=ws://a,b=ws://b c=ws://c' }, 'entry 2 has a wrong separator'],
+  [{ VOTERS: 'a=ws://$HOST:1' }, 'voters.a must be a url'],
+  [{ LEASE: '0x1000' }, 'received "0x1000"'],
+  [{ PREPARE_TIMEOUT: '6000' }, 'more than twice prepareTimeout'],
+  [{ MEMBERS: 'maybe' }, 'true or false'],
+  [{ QUORUM: '1' }, 'with 3 voters, 2 to 3'],
+  [{ LIMITS_CLAIMS_MAX: '0' }, 'from 1 to'],
+  [{ ID: undefined }, 'set together with voters'],
+  [{ ID: 'd' }, 'one of the voters'],
+  [{ LISTEN_PORT: undefined }, 'other peers can reach'],
+  [{ VOTERS: undefined }, 'not set'],
+  [{ VOTERS: '' }, 'empty'],
+  [{ VOTERS: 'a=ws://a,ws://me:hush@b?x=1' }, 'entry 2 must be id=url'],
+  [{ VOTERS: 'a=http://me:hush@a' }, 'voters.a must be a url'],
+  [{ VOTERS: 'a=ws://a,a=ws://b' }, 'a is listed twice'],
+  [{ STATEFULSET_SIZE: '3', VOTERS: 'alone' }, 'LOCKMESH_STATEFULSET_SIZE is set, too'],
+  [noSecret, 'accepts any client'],
+  [{ SECRET: 'hush' }, 'a string of length 4'],
+  [{ SECRET_FILE: 'x', SECRET }, 'LOCKMESH_SECRET_FILE is set, too'],
+  [{ ...noSecret, SECRET_FILE: SECRET }, 'ENOENT'],
+  [{ ...noSecret, SECRET_FILE: file('short', 'hush') }, 'a string of length 4'],
+  [{ TLS_CA_FILE: file('empty', '') }, 'the file is empty'],
+  [{ ...tls, TLS_KEY_FILE: file('key', 'hush') }, 'not PEM'],
+  [{ ...tls, TLS_KEY_FILE: undefined }, 'tls.key must be'],
+  [{ SECERT: SECRET }, 'Perhaps LOCKMESH_SECRET was'],
+  [{ lease: '5000' }, 'Perhaps LOCKMESH_LEASE was'],
+  [{ LEASE_MS: '5000' }, 'Perhaps LOCKMESH_LEASE was'],
+  [{ PORT: '7400' }, 'Perhaps LOCKMESH_LISTEN_PORT was'],
+  [{ TLS_KEY: SECRET }, 'Perhaps LOCKMESH_TLS_KEY_FILE was'],
+  [{ PASSWORD: SECRET }, 'docs/options.md'],
+])('refuses %j, names the variable and shows no secret', async (env, text) => {
+  const read = async () => optionsFromEnv({}, prefixed({ ...voter, ...env }));
+  const error = await errorOf(read());
+  const field = Object.keys(prefixed(env)).at(-1);
+  expect(error).toBeInstanceOf(ConfigError);
+  expect(error).toMatchObject({ field, message: expect.stringContaining(text) });
+  expect(String(error)).toContain(`Check ${field}: `);
+  expect(inspect(error)).not.toContain('hush');
+});
+
+test.each([
+  ['\uFEFFLOCKMESH_LEASE', 'byte-order mark'],
+  ['\uFEFFexport LOCKMESH_LEASE', 'byte-order mark'],
+  ['\nLOCKMESH_LEASE', 'the line before it'],
+  ['hush\r\nLOCKMESH_LEASE', 'the line before it'],
+  ['LOCKMESH_LEASE: hush\nOTHER', 'LOCKMESH_LEASE=value'],
+  ['$env:LOCKMESH_LEASE', 'LOCKMESH_LEASE=value'],
+  ['- LOCKMESH_LEASE', 'LOCKMESH_LEASE=value'],
+])('refuses the damaged name %j', (name, cause) => {
+  const read = () => optionsFromEnv({}, { ...prefixed(voter), [name]: '5000' });
+  expect(read).toThrow(new RegExp(`^Check LOCKMESH_LEASE: (?!.*hush).*${cause}`));
+});
+
+test('ignores a comment in a name, and the names of other programs', () => {
+  const env = { '\uFEFF# LOCKMESH_LEASE': '1', OLD_LOCKMESH_LEASE: '1', LOCKMESH_VOTERS: 'alone' };
+  expect(optionsFromEnv({}, env)).toEqual({});
+});
+
+// A search in quadratic time would take minutes.
+test.each([' ', '1', ', ', '" ', '_SERVICE_PORT'])('ends on a long run of %j', (part) => {
+  const long = `1${part.repeat(200_000 / part.length)}!`;
+  for (const name of ['LEASE', 'QUORUM', 'SECRET', 'VOTERS', long]) {
+    expect(() => optionsFromEnv({}, prefixed({ ...voter, [name]: long }))).toThrow(ConfigError);
+  }
+});
+
+test('ignores the variables of Kubernetes, the commands and the simulator', () => {
+  const others = {
+    PEERS_PORT: 'udp://10.0.0.2:53',
+    PEERS_SERVICE_HOST: '10.0.0.2',
+    PORT: 'tcp://10.0.0.1:7400',
+    PORT_7400_TCP: 'tcp://10.0.0.1:7400',
+    PORT_7400_TCP_ADDR: '10.0.0.1',
+    PORT_7400_TCP_PORT: '7400',
+    PORT_7400_TCP_PROTO: 'tcp',
+    SERVICE_HOST: '10.0.0.1',
+    SERVICE_PORT: '7400',
+    SERVICE_PORT_PEERS: '7400',
+    SIM_REPLAY: '1',
+    URL: 'ws://a',
+  };
+  expect(optionsFromEnv({}, prefixed({ ...others, VOTERS: 'alone' }))).toEqual({});
+});
+
+test('a variable overrides only its own default', () => {
+  const defaults = { id: 'a', lease: 200, limits: { lookAhead: 1 }, voters: { a: '' } };
+  const options = optionsFromEnv(defaults, prefixed({ LEASE: '300', LIMITS_CLAIMS_MAX: '2' }));
+  expect(options).toEqual({ ...defaults, lease: 300, limits: { claimsMax: 2, lookAhead: 1 } });
+});
+
+test('refuses variables in place of the defaults', () => {
+  expect(() => optionsFromEnv(prefixed(voter))).toThrow('optionsFromEnv({}, process.env)');
+});
+
+test.each<[Environment, string, object | undefined]>([
+  [{}, 'ws://pay-2.peers.shop:7400', { port: 7400 }],
+  [tls, 'wss://pay-2.peers.shop:7400', { port: 7400 }],
+  [{ LISTEN_PORT: '81' }, 'ws://pay-2.peers.shop:81', { port: 81 }],
+  [{ STATEFULSET_PORT: '82' }, 'ws://pay-2.peers.shop:82', { port: 82 }],
+  [{ ID: 'web-x7', MEMBERS: 'true' }, 'ws://pay-2.peers.shop:7400', undefined],
+])('the pods of a StatefulSet are the voters, with %j', (env, url, listen) => {
+  const options = optionsFromEnv({}, { HOSTNAME: 'pay-1', ...prefixed({ ...set, ...env }) });
+  expect(Object.keys(options.voters ?? {})).toEqual(['pay-0', 'pay-1', 'pay-2']);
+  expect(options).toMatchObject({ id: env.ID ?? 'pay-1', voters: { 'pay-2': url } });
+  expect(options.listen).toEqual(listen);
+});
+
+test('a StatefulSet on a shared server needs the port, and takes the path', () => {
+  const defaults = { id: 'pay-0', listen: { server: createServer(), path: '/locks' } };
+  expect(() => optionsFromEnv(defaults, prefixed(set))).toThrow('LOCKMESH_STATEFULSET_PORT');
+  const { voters } = optionsFromEnv(defaults, prefixed({ ...set, STATEFULSET_PORT: '3000' }));
+  expect(voters?.['pay-1']).toBe('ws://pay-1.peers.shop:3000/locks');
+});
+
+test.each([
+  ['ID', 'pay-3'],
+  ['LISTEN_PORT', 'http'],
+  ['STATEFULSET_NAME', 'p'.repeat(64)],
+  ['STATEFULSET_SERVICE', 'ws://peers'],
+  ['STATEFULSET_SERVICE', undefined],
+  ['STATEFULSET_SIZE', '0'],
+  ['STATEFULSET_SIZE', '9999999999'],
+])('a StatefulSet refuses %s=%s', (name, text) => {
+  const env = prefixed({ ...set, ID: 'pay-0', [name]: text });
+  expect(() => optionsFromEnv({}, env)).toThrow(`Check LOCKMESH_${name}: `);
+});
+
+const named = { DISCOVER: 'pay-peers:7400', SECRET };
+
+test.each<[Environment, object]>([
+  [named, { discover: 'pay-peers:7400', secret: SECRET }],
+  [{ DISCOVER: locks }, { discover: locks }],
+  [
+    { ...named, DISCOVERY_DELAY: '5s', ZONE: 'eu-1a', LISTEN_HOST: '::' },
+    {
+      discover: 'pay-peers:7400',
+      discoveryDelay: 5_000,
+      listen: { host: '::', port: 7400 },
+      secret: SECRET,
+      zone: 'eu-1a',
+    },
+  ],
+])('%j gives no id and no voters', (env, options) => {
+  expect(optionsFromEnv({}, { ...prefixed(env), HOSTNAME: 'pay-0' })).toEqual(options);
+});
+
+test.each<[Environment, string]>([
+  [{ VOTERS: 'alone' }, 'VOTERS: LOCKMESH_DISCOVER is set, too'],
+  [{ STATEFULSET_SIZE: '3' }, 'STATEFULSET_SIZE: LOCKMESH_DISCOVER is set, too'],
+  [{ ID: 'a' }, 'ID: LOCKMESH_DISCOVER is set, too'],
+  [{ STATE_FILE: '/var/a' }, 'STATE_FILE: LOCKMESH_DISCOVER is set, too'],
+  [{ DISCOVER: locks, LISTEN_PORT: '1' }, 'LISTEN_PORT: LOCKMESH_DISCOVER is set, too'],
+  [{ DISCOVER: locks, ...tls }, 'TLS_CA_FILE: LOCKMESH_DISCOVER is set, too'],
+  [{ DISCOVER: 'pay-peers' }, 'DISCOVER: discover must be a DNS name with a port'],
+  [{ DISCOVER: '/run/$APP' }, 'DISCOVER: the path has a ~ or a variable'],
+  [{ LISTEN_PORT: '81' }, 'LISTEN_PORT: listen.port must be 7400'],
+  [{ SECRET: undefined }, 'SECRET: the listener on all addresses accepts any client'],
+  [{ DISCOVER: undefined, VOTERS: 'alone', ZONE: 'a' }, 'ZONE: zone must be set together with'],
+])('discovery refuses %j', (env, message) => {
+  const read = () => optionsFromEnv({}, prefixed({ ...named, ...env }));
+  expect(read).toThrow(`Check LOCKMESH_${message}`);
+});
+
+test('a conflict between a variable and an option of the code names both', () => {
+  expect(() => optionsFromEnv({ id: 'a' }, prefixed(named))).toThrow(
+    'Check LOCKMESH_DISCOVER: the option id is set, too',
+  );
+  expect(() => optionsFromEnv({ discover: locks }, prefixed(voter))).toThrow(
+    'Check LOCKMESH_VOTERS: the option discover is set, too',
+  );
+});
+
+test('real peers link with certificates and secrets from files', async () => {
+  const ports = await freePorts(2);
+  const VOTERS = ports.map((port, at) => `${at}=wss://127.0.0.1:${port}`).join();
+  const secrets = [{ SECRET }, { SECRET_FILE: file('secret', `old secret,${SECRET}\r\n`) }];
+  const [a, b] = await Promise.all(
+    secrets.map(async (secret, at) => {
+      const own = { ID: `${at}`, LISTEN_HOST: '127.0.0.1', LISTEN_PORT: `${ports[at]}` };
+      const env = prefixed({ ...own, ...secret, ...tls, VOTERS });
+      const peer = await createPeer(optionsFromEnv({ logger: false }, env));
+      onTestFinished(() => peer.close());
+      return peer;
+    }),
+  );
+  await a?.acquire('x');
+  expect(await b?.tryAcquire('x')).toBeNull();
+});
+
+test('docs/options.md has every variable, or a page that it links to', () => {
+  const names = ['options', 'fixed-voters', 'api/lockmesh.env'];
+  const page = names.map((name) => readFileSync(`docs/${name}.md`, 'utf8')).join('');
+  expect(variables.filter((variable) => !page.includes(`\`${variable}\``))).toEqual([]);
+});
+
+test('without any variable, the first advice is discover', () => {
+  expect(() => optionsFromEnv({}, {})).toThrow(/^Set LOCKMESH_DISCOVER/);
+});

@@ -1,0 +1,60 @@
+/** What the page says about a real mesh through an observer, and how often it asks. */
+
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { createObserver } from '../../../src/tools/observer/index.ts';
+import { Feed } from '../../../src/tools/page/feed.ts';
+import { SharedAnswers } from '../../../src/tools/page/shared-answers.ts';
+import { refreshMs } from '../../../src/tools/page/snapshot.ts';
+import { Site, secret } from '../../support/site.ts';
+
+const site = new Site();
+afterEach(() => site.close());
+
+async function startFeed() {
+  const peers = await site.startVoters();
+  const observer = await createObserver({ url: peers[0].url ?? '', secret });
+  onTestFinished(() => observer.close());
+  return { peers, observer, feed: new Feed(observer) };
+}
+
+test('100 tabs with different questions ask a small mesh once', async () => {
+  const { feed, observer, peers } = await startFeed();
+  await peers[1].acquire('Invoice:7');
+  const calls = [vi.spyOn(observer, 'report'), vi.spyOn(observer, 'locks')];
+  const tabs = await Promise.all(
+    Array.from({ length: 100 }, (_, n) => feed.snapshot({ search: `inVoice:${n}`, lock: `${n}` })),
+  );
+  for (const call of calls) expect(call).toHaveBeenCalledTimes(1);
+  expect(tabs.flatMap(({ rows }) => rows)).toMatchObject([{ holder: 'orders-2' }]);
+  expect(tabs[0]?.chosen?.why).toBe('This lock is free.');
+});
+
+test('no lock is called free while a voter is missing', async () => {
+  const { feed, peers } = await startFeed();
+  await peers[2].close();
+  const { chosen, note } = await feed.snapshot({ search: '', lock: 'x' });
+  expect(chosen?.why).toMatch(/^This lock may be free. orders-3/);
+  expect(note).toMatch(/^No lock is known here. orders-3/);
+});
+
+test('without a quorum, the page gives no advice to restart the holder', async () => {
+  const { feed, peers } = await startFeed();
+  await peers[0].acquire('x');
+  await Promise.all([peers[1].close(), peers[2].close()]);
+  const { chosen } = await feed.snapshot({ search: '', lock: '' });
+  expect(chosen).toMatchObject({ why: expect.stringMatching(/^Too few voters/), steps: [] });
+});
+
+test('an answer is shared for a second, and at most 8 questions are asked in it', async () => {
+  const now = vi.spyOn(performance, 'now').mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  const answers = new SharedAnswers<number>();
+  let asked = 0;
+  const get = (question: number) => answers.get(`${question}`, async () => ++asked);
+  for (let tab = 0; tab < 80; tab++) await get(tab % 8);
+  await expect(get(8)).rejects.toThrow('Too many different searches');
+  now.mockReturnValue(refreshMs - 1);
+  expect(await get(0)).toBe(1);
+  now.mockReturnValue(refreshMs);
+  expect([await get(0), await get(8)]).toEqual([9, 10]);
+});

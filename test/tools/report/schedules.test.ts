@@ -1,0 +1,138 @@
+/** What the observer, the commands, the page and the metrics say about schedules. */
+
+import { Registry } from 'prom-client';
+import { expect, onTestFinished, test } from 'vitest';
+import { observerMark } from '../../../src/peer/connections/observer-gate.ts';
+import type { PeerOptions } from '../../../src/peer/index.ts';
+import { listJobs, showJob } from '../../../src/tools/cli/jobs.ts';
+import type { Answer } from '../../../src/tools/cli/output.ts';
+import { registerMetrics } from '../../../src/tools/metrics/index.ts';
+import { observePeer } from '../../../src/tools/observer/index.ts';
+import { JobsFeed } from '../../../src/tools/page/jobs-feed.ts';
+import { describeRow } from '../../../src/tools/page/locks.ts';
+import { explainLock } from '../../../src/tools/report/explain-lock.ts';
+import { lockRows } from '../../../src/tools/report/lock-rows.ts';
+import { describeLongestWait } from '../../../src/tools/report/summary.ts';
+import { observedMesh } from '../../support/observed-mesh.ts';
+import { errorOf } from '../../support/waiting.ts';
+
+const hour = 3_600_000;
+const atOnce = { catchUp: hour };
+const never = () => new Promise<void>(() => {});
+const fail = () => Promise.reject(new Error('disk\x1b[2J\nfull'));
+
+function textOf({ lines }: Answer): string {
+  return lines.map((line) => (typeof line === 'string' ? line : line.text)).join('\n');
+}
+
+/** The next full hour is 100 s away. */
+async function setUp(options: PeerOptions = {}) {
+  const mesh = await observedMesh(['a', 'b', 'c', 'm'], options);
+  const { world, a } = mesh;
+  const now = world.runtime('a').wall();
+  const next = (Math.floor(now / hour) + 2) * hour;
+  world.wallAtZero += next - 100_000 - now;
+  const view = observePeer(a);
+  const registry = new Registry();
+  registerMetrics(a, registry);
+  onTestFinished(() => world.run(a.close({ drain: 0 }), 5_000));
+  const jobs = async () => (await world.run(view.jobs())).jobs;
+  const gauge = async (name: string) => {
+    const text = await world.run(registry.getSingleMetricAsString(`lockmesh_${name}`));
+    return Number(text.split(' ').at(-1));
+  };
+  return { ...mesh, next, view, jobs, gauge };
+}
+
+test('a job has failed only after its last attempt, and its error stays text', async () => {
+  const { world, b, next, view, jobs, gauge } = await setUp();
+  b.schedule('mail', hour, fail, { ...atOnce, retries: 1 });
+  await world.advance(500);
+  expect(await jobs()).toMatchObject([{ outcome: 'failed', attempt: 1, retrying: true, next }]);
+  expect(await gauge('job_failed')).toBe(0);
+  expect((await world.run(showJob(view, 'mail'))).exitCode).toBe(0);
+  await world.advance(1_000);
+  expect(await gauge('job_failed')).toBe(1);
+  expect(await gauge('job_last_attempt')).toBe(2);
+  expect(await gauge('job_next_timestamp_seconds')).toBe(next / 1_000);
+  const error = String.raw`disk\x1b[2J\x0afull`;
+  const one = await world.run(showJob(view, 'mail'));
+  expect(one.exitCode).toBe(1);
+  expect(textOf(one)).toContain(`Error: ${error}\nNo further attempt is expected`);
+  expect(textOf(await world.run(listJobs(view, {})))).toMatch(/NEXT\n.*failed \(attempt 2\) +\w/);
+  const feed = new JobsFeed(view);
+  await world.run(feed.refresh());
+  expect(await feed.card('')).toMatchObject({ rows: [{ error, health: 'bad' }] });
+});
+
+test('a job has failed if the next due time comes before its retry', async () => {
+  const { world, b, jobs } = await setUp();
+  b.schedule('mail', hour, fail, { ...atOnce, retries: 9 });
+  await world.advance(90_000);
+  expect(await jobs()).toMatchObject([{ attempt: 5, retrying: false }]);
+});
+
+test('a retry and a due time are missed after a minute, also after a late run', async () => {
+  const { world, b, jobs } = await setUp();
+  const job = b.schedule('mail', hour, fail, { ...atOnce, retries: 2 });
+  await world.advance(2_000);
+  await world.run(job.stop(), 157_000);
+  expect(await jobs()).toMatchObject([{ attempt: 2, retrying: false, overdue: false }]);
+  await world.advance(2_000);
+  expect(await jobs()).toMatchObject([{ overdue: true }]);
+  b.schedule('mail', hour, () => {}, atOnce);
+  await world.advance(100);
+  expect(await jobs()).toMatchObject([{ outcome: 'succeeded', attempt: 1, overdue: false }]);
+});
+
+test.each([3, 1])('a later holder hides no crash, with %i replicas', async (replicas) => {
+  const { world, b, m, jobs, gauge } = await setUp({ replicas });
+  const names = ['one', 'two', 'three', 'four'];
+  for (const name of names) m.schedule(name, hour, never, atOnce);
+  await world.advance(100);
+  for (const name of names) void errorOf(b.locks.request(name, never));
+  expect(await jobs()).toMatchObject(names.map(() => ({ outcome: 'running' })));
+  world.network.cut('m', 'a', 'b', 'c');
+  await world.advance(15_000);
+  expect(await jobs()).toMatchObject(names.map(() => ({ outcome: 'unreported' })));
+  if (replicas === 3) expect(await gauge('job_failed')).toBe(1);
+});
+
+test('long runs are neither stuck nor a deadlock, but a call behind them waits', async () => {
+  const { world, a, b, view, gauge } = await setUp();
+  a.schedule('one', hour, never, atOnce);
+  b.schedule('two', hour, never, atOnce);
+  await world.advance(100);
+  a.schedule('two', hour, never, atOnce);
+  b.schedule('one', hour, never, atOnce);
+  await world.advance(30_000);
+  const [report, locks] = await world.run(Promise.all([view.report(), view.locks()]));
+  expect(describeLongestWait(locks)).toBeNull();
+  expect(await gauge('longest_wait_seconds')).toBe(0);
+  expect(locks.total).toBe(2);
+  for (const row of lockRows(locks)) {
+    expect(describeRow(row, report, locks)).toMatchObject({
+      isStuck: false,
+      waiting: '1 candidate',
+    });
+    expect(explainLock(row, report, locks).why).not.toContain('deadlock');
+  }
+  for (const name of ['one', 'two']) {
+    void errorOf(a.acquire(name));
+    await world.advance(1_000);
+  }
+  expect(describeLongestWait(await world.run(view.locks()))).toContain('is 2.0 s, for one');
+});
+
+test('the answer of an older voter counts, and hides no field of a schedule', async () => {
+  const { world, b, next } = await setUp();
+  b.schedule('mail', hour, fail, atOnce);
+  await world.advance(100);
+  world.network.onSend = ({ from, bytes }) => {
+    if (from !== 'a' || bytes[0] !== observerMark) return bytes;
+    const text = Buffer.from(bytes).toString('latin1');
+    return Buffer.from(text.replace(/"(attempt|next|error|retrying)":/g, '"x$1":'), 'latin1');
+  };
+  const report = await world.run(observePeer(b).jobs());
+  expect(report).toMatchObject({ jobs: [{ attempt: 1, next }], unanswered: [] });
+});

@@ -1,0 +1,37 @@
+/** What the commands and the page say about a mesh that waits on purpose. */
+
+import { expect, test } from 'vitest';
+import { status } from '../../../src/tools/cli/status.ts';
+import { observePeer } from '../../../src/tools/observer/index.ts';
+import { explainLock } from '../../../src/tools/report/explain-lock.ts';
+import { lockCells, lockRows } from '../../../src/tools/report/lock-rows.ts';
+import { answered, observable, observedMesh } from '../../support/observed-mesh.ts';
+import { untilAborted } from '../../support/waiting.ts';
+import { openPeer, voterOptions, World } from '../../support/world.ts';
+
+test('the candidates of an election are called candidates', async () => {
+  const { world, observer, a, b } = await observedMesh(['a', 'b', 'c']);
+  for (const peer of [a, b]) {
+    void peer.elect('boss').run(untilAborted);
+    await world.settle();
+  }
+  const [report, locks] = await world.run(Promise.all([observer.report(), observer.locks()]));
+  expect(report.peers.map((peer) => peer.report?.counts.waiting)).toEqual([0, 0, 0]);
+  const said = lockRows(locks).map((row) => {
+    return [lockCells(row, locks.at)[3], explainLock(row, report, locks).who];
+  });
+  expect(said).toEqual([['1 candidate', expect.stringMatching(/ 1 candidate waits\.$/)]]);
+});
+
+test('in the first lease, status says that the voters wait', async () => {
+  const [world, ids] = [new World(), ['a', 'b', 'c']];
+  const open = (id: string) => {
+    return openPeer(world, { ...voterOptions(id, ids), members: true }, observable);
+  };
+  const [a] = await Promise.all([open('a'), open('b'), open('c')]);
+  await world.advance(1_000);
+  const { exitCode, lines } = await answered(world, status(observePeer(a)));
+  const text = expect.stringMatching(/a, b and c wait after a start, normally for up to 10 s.$/);
+  expect([exitCode, lines[0]]).toMatchObject([1, { text }]);
+  expect(JSON.stringify(lines)).not.toContain('Ask one of them');
+});
