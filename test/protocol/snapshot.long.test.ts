@@ -1,6 +1,6 @@
 /**
  * A snapshot has the whole state. Each trace is played with cores that are replaced by their own
- * snapshots after each step, so a field that `restore` forgets changes the story.
+ * snapshots after each step, so a field that `restore` forgets changes the output.
  */
 
 import { readdirSync, readFileSync } from 'node:fs';

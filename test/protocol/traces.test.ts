@@ -1,6 +1,6 @@
 /**
- * Every trace tells its story still. `npx vitest run test/protocol/traces.test.ts -u` rewrites what
- * stands below `----`; the difference is read before it is committed.
+ * Each trace still gives its output. `npx vitest run test/protocol/traces.test.ts --update` writes
+ * the outputs anew: read the difference before you commit it.
  */
 
 import { readdirSync, readFileSync } from 'node:fs';

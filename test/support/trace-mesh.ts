@@ -198,7 +198,7 @@ export class TraceMesh {
         const value = output.record === null ? '' : ` "${output.record.value}"`;
         return this.print(`${member.id} ${describeOutput(output)}${value}`);
       }
-      // What each peer sees of the others is the driver's news, and would drown the story.
+      // What each peer sees of the others is the driver's news, and would drown the trace.
       case 'voter':
       case 'quorum':
         return;

@@ -1,6 +1,6 @@
 /**
  * Plays a trace: a few cores joined by bare queues, moved by commands one at a time, so that a
- * conversation can be read as a story. The text is input and expectation at once: below `----`
+ * conversation can be read in order. The text is input and expectation at once: below `----`
  * stands what the commands above it brought about.
  *
  *     mesh a b c [quorum=2 lease=10000 members=d,e durable lookAhead=8 c.version=2 …]
@@ -264,7 +264,7 @@ class Player {
     }
   }
 
-  /** Their meeting is no part of the story, unless they start apart. */
+  /** Their meeting is no part of the trace, unless they start apart. */
   #start(words: readonly string[]): void {
     const { plain, named } = readWords(words);
     this.#mesh.start({

@@ -55,7 +55,7 @@ describe('an edit', () => {
 describe('planting', () => {
   const file = 'src/protocol/model/assert.ts';
   const bugWith = (code: string): Bug =>
-    parseBug(`sample: check crash, rules 1\nA story.\n@ ${file}\n- if (!condition)\n+ ${code}`);
+    parseBug(`sample: check crash, rules 1\nA bug.\n@ ${file}\n- if (!condition)\n+ ${code}`);
 
   test('changes only the thread that has the bug', async () => {
     const [planted, sound] = [new Thread(file, plant(bugWith('if (condition)'))), new Thread(file)];

@@ -1,5 +1,5 @@
 /**
- * The content of a state file: read as the first release wrote it, and refused if it is not whole
+ * The content of a state file: read as 0.1.0 (`7da2199`) wrote it, and refused if it is not whole
  * or not this peer's.
  */
 

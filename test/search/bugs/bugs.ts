@@ -21,11 +21,11 @@ export interface Bug {
   readonly check: string;
   /** The rules or sections of protocol.md that the bug breaks. */
   readonly rules: readonly string[];
-  readonly story: string;
+  readonly description: string;
   readonly edits: readonly Edit[];
 }
 
-/** Begins a check that is a story of test/system/windows. */
+/** Begins a check that is a case of test/system/windows. */
 export const onWindows = 'on Windows, ';
 
 const folder = join(projectRoot(), 'test/search/bugs/planted');
@@ -42,12 +42,12 @@ export function bugNamed(name: string): Bug {
 
 export function parseBug(text: string): Bug {
   const shape = /^([a-z-]+): check (.+), rules (.+)\n(.+)((?:\n@ .+(?:\n- .+)+(?:\n\+ .+)*)+)$/;
-  const [, name, check, rules, story, edits] = shape.exec(text) ?? [];
-  if (!name || !check || !rules || !story || !edits) {
+  const [, name, check, rules, description, edits] = shape.exec(text) ?? [];
+  if (!name || !check || !rules || !description || !edits) {
     throw new Error(`Cannot read this bug. See test/search/bugs/bugs.ts for the format.\n${text}`);
   }
   const [, ...parts] = edits.split('\n@ ');
-  return { name, check, rules: rules.split(' '), story, edits: parts.map(parseEdit) };
+  return { name, check, rules: rules.split(' '), description, edits: parts.map(parseEdit) };
 }
 
 function parseEdit(text: string): Edit {

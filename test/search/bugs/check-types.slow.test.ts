@@ -12,7 +12,7 @@ test.each([...bugs, ...ofProtocol, ...ofDiscovery])('$name has no type error', (
 
 test('a bug with a type error is refused', () => {
   const bug = parseBug(`sample: check crash, rules 1
-A story.
+A bug.
 @ src/protocol/model/assert.ts
 - if (!condition)
 + if (gone)`);

@@ -8,7 +8,7 @@ import { projectRoot } from '../../support/project-root.ts';
 import { ofDiscovery, ofFixedVoters, runsOf } from '../campaign/stories.ts';
 import { type Bug, bugNamed, bugs, onWindows } from './bugs.ts';
 import { plant } from './plant.ts';
-import { playStory, withBuild } from './real-processes.ts';
+import { playCase, withBuild } from './real-processes.ts';
 import { type Finding, type Run, search } from './search.ts';
 import { Thread } from './thread.ts';
 
@@ -65,8 +65,8 @@ async function tryBug(bug: Bug, withoutBug: Run): Promise<string> {
   // The compiler is slow, so it checks only a new bug. check-types.slow.test.ts checks them all.
   if (flags.search) (await import('./check-types.ts')).checkTypes(changes);
   if (bug.check in unprovenEnds) {
-    const withBug: Run = (story) => withBuild(changes, (build) => playStory(story, build));
-    const finding = await search(bug.check, [bug.check], { withBug, withoutBug: playStory });
+    const withBug: Run = (name) => withBuild(changes, (build) => playCase(name, build));
+    const finding = await search(bug.check, [bug.check], { withBug, withoutBug: playCase });
     if (finding.seed === null) return describe(finding);
     found.push(bug);
     return 'with real processes';

@@ -1,4 +1,4 @@
-/** Plays a story of unproven-ends.ts, for a bug that only the kernel can show. */
+/** Plays a case of unproven-ends.ts, for a bug that only the kernel can show. */
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
@@ -8,7 +8,7 @@ import { projectRoot } from '../../support/project-root.ts';
 import type { Changes } from './plant.ts';
 import type { Failure } from './search.ts';
 
-export async function playStory(check: string, build?: string): Promise<Failure | null> {
+export async function playCase(check: string, build?: string): Promise<Failure | null> {
   return (await keepsLock(check, build)) ? null : { check, message: 'The lock was granted again' };
 }
 

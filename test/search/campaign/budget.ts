@@ -5,7 +5,7 @@
 
 import type { Host } from '../../../src/sim/world/host.ts';
 import type { DeployedRun } from './deployed-run.ts';
-import { isStalled, type Life, type Surroundings } from './platform-effects.ts';
+import { isStalled, type Life, type PlatformEffects } from './platform-effects.ts';
 
 /** The time between two looks at the faults. */
 export const lookMs = 250;
@@ -35,7 +35,7 @@ export class Budget {
   /** The fault that has last moved `dueAtMs`. */
   reason = 'no fault';
   readonly #run: DeployedRun;
-  readonly #around: Surroundings;
+  readonly #effects: PlatformEffects;
   /** The pauses so far and the longest lease. A founding takes longer if either grows. */
   #extraMs = 0;
   /** When the wait for `discoveryDelay` may last have begun; `null` while the mesh lives. */
@@ -51,14 +51,14 @@ export class Budget {
 
   constructor(run: DeployedRun) {
     this.#run = run;
-    this.#around = run.surroundings;
+    this.#effects = run.platformEffects;
     this.sinceMs = run.sim.now;
     this.dueAtMs = run.sim.now + promptMs;
   }
 
   /** Adds what the present faults may cost. Call it every `lookMs`. */
   look(): void {
-    const { leaseMs, lives, pausedMs } = this.#around;
+    const { leaseMs, lives, pausedMs } = this.#effects;
     const views = lives.flatMap(viewOf);
     if (this.#waitAtMs !== null) this.dueAtMs += pausedMs + leaseMs - this.#extraMs;
     this.#extraMs = pausedMs + leaseMs;
@@ -69,12 +69,12 @@ export class Budget {
 
   /** A proven end costs no lease, whatever the survivors hold (rules 13.16, 13.17). */
   #lookAtEnds(): void {
-    this.#allow(this.#around.endedAt + promptMs, 'a process has ended');
+    this.#allow(this.#effects.endedAt + promptMs, 'a process has ended');
   }
 
   /** Enough voters run. Only a fault that keeps each caller from them costs time. */
   #lookAtMesh(views: readonly View[]): void {
-    const [around, { now }] = [this.#around, this.#run.sim];
+    const [around, { now }] = [this.#effects, this.#run.sim];
     const isServed = views.some(({ life: { host } }) => {
       const isReached = (voter: Host): boolean => !isStalled(voter) && !around.isCut(host, voter);
       return !host.isStopping && !isStalled(host) && hasQuorum(views, isReached);
@@ -91,7 +91,7 @@ export class Budget {
   }
 
   #lookAtFounding(views: readonly View[]): void {
-    const [around, { sim, story }] = [this.#around, this.#run];
+    const [around, { sim, story }] = [this.#effects, this.#run];
     const { leaseMs, listed, lives } = around;
     if (this.#waitAtMs === null) {
       // A survivor gives a new voter a second to link, and then asks all again (rule 13.5).
@@ -126,7 +126,7 @@ export class Budget {
     }
     if (founder !== undefined) this.#founders.add(founder);
     if (founder !== before || founder === undefined) this.#hold(promptMs, 'no founder was listed');
-    for (const { answeredAt, failedAt, startedAt } of founder ? [founder] : this.#around.lives) {
+    for (const { answeredAt, failedAt, startedAt } of founder ? [founder] : this.#effects.lives) {
       this.#restart(startedAt - now, 'the founder has started');
       if (failedAt > answeredAt) this.#hold(retryMs, 'discovery fails');
       if (now + lookMs - answeredAt > blindMs) this.#restart(0, 'the founder has no list');
@@ -135,7 +135,7 @@ export class Budget {
 
   /** A silent address restarts the wait, unless it is clear (rules 13.5, 13.6). */
   #lookAtAddress(host: Host): void {
-    const [around, { now }] = [this.#around, this.#run.sim];
+    const [around, { now }] = [this.#effects, this.#run.sim];
     if (around.lives.some((life) => around.isCut(life.host, host)))
       this.#restart(askAgainMs, `${host.name} is cut off`);
     else if (around.isSilent(host)) {
@@ -169,7 +169,7 @@ export class Budget {
   /** The founder may announce itself only `afterMs` from now. */
   #hold(afterMs: number, reason: string): void {
     const { isFolder, sim } = this.#run;
-    const openingMs = isFolder ? promptMs / 2 : this.#around.leaseMs + promptMs + lookMs;
+    const openingMs = isFolder ? promptMs / 2 : this.#effects.leaseMs + promptMs + lookMs;
     this.#allow(sim.now + afterMs + openingMs, reason);
   }
 

@@ -47,8 +47,8 @@ export const jobsAfterPause: DeployedStory = refounding(async (run, jobs) => {
   await run.pass(46);
 });
 
-function schedulers(run: DeployedRun, weather: Terms['weather']): Schedulers {
-  return new Schedulers({ sim: run.sim, periodMs: 10_000, weather, check: run.check.bind(run) });
+function schedulers(run: DeployedRun, faultLevel: Terms['faultLevel']): Schedulers {
+  return new Schedulers({ sim: run.sim, periodMs: 10_000, faultLevel, check: run.check.bind(run) });
 }
 
 /** Two instances lose their mesh. One of them survives, so no fire may run twice. */

@@ -17,7 +17,7 @@ import { Stream } from '../../../src/sim/world/random.ts';
 import { Budget, lookMs, promptMs } from './budget.ts';
 import type { JobGoal } from './job-terms.ts';
 import { JudgedRun } from './judged-run.ts';
-import { Surroundings } from './platform-effects.ts';
+import { PlatformEffects } from './platform-effects.ts';
 import { Service } from './service.ts';
 
 /**
@@ -85,7 +85,7 @@ export class DeployedRun extends JudgedRun {
   readonly isFolder: boolean;
   readonly delayMs: number;
   readonly service: Service = new Service(this);
-  readonly surroundings: Surroundings;
+  readonly platformEffects: PlatformEffects;
   severity: Severity;
   hasOneMesh = true;
   readonly #measures: Measures = { gapMs: 0, instancesMax: 0 };
@@ -103,7 +103,7 @@ export class DeployedRun extends JudgedRun {
     const isKubernetes = story.discovery?.source === 'kubernetes';
     const usualMs = isKubernetes ? 2_000 : 30_000;
     this.delayMs = story.peer?.discoveryDelay ?? (this.isFolder ? 250 : usualMs);
-    this.surroundings = new Surroundings(sim, isKubernetes ? 6_000 : 3_000);
+    this.platformEffects = new PlatformEffects(sim, isKubernetes ? 6_000 : 3_000);
     this.severity = story.severity ?? 'any';
   }
 
@@ -117,7 +117,7 @@ export class DeployedRun extends JudgedRun {
 
   /** In a folder: no fault but ends of processes, for as long as a session can remember one. */
   get hasOnlyProvenEnds(): boolean {
-    const { leaseMs, troubledAt } = this.surroundings;
+    const { leaseMs, troubledAt } = this.platformEffects;
     return this.isFolder && this.sim.now - troubledAt > leaseMs + promptMs;
   }
 
@@ -213,7 +213,7 @@ export class DeployedRun extends JudgedRun {
     const watch = async (): Promise<void> => {
       for (let ms = promptMs; ms >= 1 && !isDone; ) {
         await this.sim.sleep(ms);
-        ms = this.surroundings.endedAt + promptMs - this.sim.now;
+        ms = this.platformEffects.endedAt + promptMs - this.sim.now;
       }
       if (!isDone) this.check('gap', false, `A call waits 1 s after an end. ${this.#describe()}`);
     };
@@ -281,15 +281,15 @@ export class DeployedRun extends JudgedRun {
   }
 
   async #watch(): Promise<void> {
-    const { deployment, service, sim, surroundings } = this;
+    const { deployment, service, sim, platformEffects } = this;
     while (!service.hasEnded) {
       const { length } = deployment.instances;
       this.#measures.instancesMax = Math.max(this.#measures.instancesMax, length);
       // The try that has begun the gap may have ended with its process.
       if (this.isMild && this.#serves && !service.isWaiting) this.#budget = null;
-      if (surroundings.lives.some(({ host }) => !host.isStopping)) this.onDemand(false);
+      if (platformEffects.lives.some(({ host }) => !host.isStopping)) this.onDemand(false);
       else this.#budget = null;
-      if (this.isFolder) surroundings.look();
+      if (this.isFolder) platformEffects.look();
       this.#budget?.look();
       if (this.#budget !== null && sim.now > this.#budget.dueAtMs) {
         const { reason, sinceMs } = this.#budget;

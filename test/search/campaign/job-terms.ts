@@ -33,23 +33,23 @@ export interface Terms {
    * - `rough`: calls may fail. No fire may run twice.
    * - `harsh`: a fire may run twice if the check `records` has excused a loss.
    */
-  readonly weather: 'steady' | 'rough' | 'harsh';
+  readonly faultLevel: 'steady' | 'rough' | 'harsh';
   check(check: string, isTrue: boolean, message: string): void;
 }
 
 const expectedCodes = ['ERR_LOCK_LOST', 'ERR_NO_QUORUM', 'ERR_OVERLOADED', 'ERR_PEER_CLOSED'];
 
-export function mayFail({ weather }: Terms, { signal }: SimProcess, error: unknown): boolean {
+export function mayFail({ faultLevel }: Terms, { signal }: SimProcess, error: unknown): boolean {
   const isExpected = error instanceof LockmeshError && expectedCodes.includes(error.code);
-  return isExpected && (weather !== 'steady' || signal.aborted);
+  return isExpected && (faultLevel !== 'steady' || signal.aborted);
 }
 
 export function hasLostRecords({ effects }: Sim): boolean {
   return Object.keys(effects).some((effect) => effect.startsWith('records lost'));
 }
 
-export function mayRepeat({ sim, weather }: Terms): boolean {
-  return weather === 'harsh' && hasLostRecords(sim);
+export function mayRepeat({ sim, faultLevel }: Terms): boolean {
+  return faultLevel === 'harsh' && hasLostRecords(sim);
 }
 
 export function isAlive(sim: Sim, { id, peer }: Pick<SimProcess, 'id' | 'peer'>): boolean {

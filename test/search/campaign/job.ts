@@ -102,7 +102,7 @@ export class Job {
       const coordinator = process.peer.runCoordinator({ overlap });
       const key = `${this.name}:${new Date(due).toISOString()}`;
       if (!(await coordinator.shouldRun(key, remember))) return;
-      await this.#work(call, () => this.#terms.weather === 'steady' && !process.signal.aborted);
+      await this.#work(call, () => this.#terms.faultLevel === 'steady' && !process.signal.aborted);
       return coordinator.onComplete(key);
     }
     const work = (lock: Lock): Promise<void> => this.#work(call, () => lock.held);
@@ -142,7 +142,7 @@ export class Job {
     if (first !== undefined || skipped.length === 0) return;
     const isOverlap = calls.some((call) => this.#meetsRun(call));
     // A peer that closes in order takes its run back.
-    const isSteady = this.#terms.weather === 'steady';
+    const isSteady = this.#terms.faultLevel === 'steady';
     const hasFailed = calls.some((call) => isCutShort(call) && !(isSteady && call.end));
     reach(sim, 'a fire was skipped for an overlap', isOverlap && !hasFailed);
     reach(sim, 'a fire was known after its winner had failed', hasFailed && !isOverlap);
@@ -162,12 +162,12 @@ export class Job {
 
   /** Whether an earlier run may have held the job's lock during a call (rule 15.6). */
   #meetsRun(call: Call): boolean {
-    const { periodMs, weather } = this.#terms;
+    const { periodMs, faultLevel } = this.#terms;
     if (this.plan.overlap) return false;
     // A release takes time to arrive, and a lock outlasts a process that has failed.
     return this.#calls.some((other) => {
       if (other.due === call.due || (other.work === null && !isCutShort(other))) return false;
-      const isOrderly = weather === 'steady' && other.end?.hasFailed === false;
+      const isOrderly = faultLevel === 'steady' && other.end?.hasFailed === false;
       const freeMs = isOrderly ? (other.work?.endedMs ?? 0) + periodMs / 10 : Infinity;
       return other.atMs <= (call.end?.atMs ?? Infinity) && call.atMs <= freeMs;
     });

@@ -90,7 +90,7 @@ export class Operator {
     const { random, sim } = run;
     const check = run.check.bind(run);
     if (random.chance(0.4)) {
-      this.#jobs = new Schedulers({ sim, periodMs: 1_000, weather: 'harsh', check });
+      this.#jobs = new Schedulers({ sim, periodMs: 1_000, faultLevel: 'harsh', check });
       for (const node of sim.nodes) void node.run(this.#jobs.serve);
     }
     // With a job, only the end of the run looks for leaks.

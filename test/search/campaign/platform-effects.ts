@@ -17,7 +17,7 @@ export interface Life {
   awaitsStatus?: boolean | undefined;
 }
 
-export class Surroundings {
+export class PlatformEffects {
   /** The total time in which any process was paused. */
   pausedMs = 0;
   /** When connections last broke or a clock jumped. Such a fault has no duration. */

@@ -1,5 +1,5 @@
 /**
- * The campaign's one scenario. A seed draws a mesh for a story, and `swarm()` draws the faults.
+ * Plays a story. With fixed voters, a seed draws the mesh, and `swarm()` draws the faults.
  * ending.ts then requires that the mesh recovers.
  */
 

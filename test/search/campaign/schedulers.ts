@@ -59,7 +59,7 @@ export class Schedulers {
   readonly serve = (process: SimProcess): void => {
     this.#processes.set(process.id, process);
     process.peer.on('warning', ({ message, type }) => {
-      const isFalse = type === 'records' && this.#terms.weather === 'steady';
+      const isFalse = type === 'records' && this.#terms.faultLevel === 'steady';
       this.#terms.check('jobs', !isFalse, `${process.id} warns without a cause: ${message}`);
     });
     for (const job of this.#jobs) void this.#schedule(process, job);

@@ -68,7 +68,7 @@ export class Service {
   }
 
   get #unpausedMs(): number {
-    return this.#run.sim.now - this.#run.surroundings.pausedMs;
+    return this.#run.sim.now - this.#run.platformEffects.pausedMs;
   }
 
   /** Ends all calls, and leaves the peers open. */

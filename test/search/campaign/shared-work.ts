@@ -20,7 +20,7 @@ const replacedMs = 1_000;
 
 export class SharedWork {
   /** Whether a node reaches the voters, and so must learn of a replacement. */
-  hasVoters: (id: string) => boolean = () => this.#terms.weather === 'steady';
+  hasVoters: (id: string) => boolean = () => this.#terms.faultLevel === 'steady';
   readonly #terms: Terms;
   readonly #keepMs: number;
   readonly #calls: Call[] = [];
@@ -71,7 +71,7 @@ export class SharedWork {
   }
 
   judge(): void {
-    const { periodMs, sim, weather } = this.#terms;
+    const { periodMs, sim, faultLevel } = this.#terms;
     this.#check(!this.isBusy, 'has a call that does not end');
     const runs = this.#calls.flatMap(({ work, ...call }) => (work ? { ...call, work } : []));
     runs.sort((one, other) => one.work.atMs - other.work.atMs);
@@ -84,7 +84,7 @@ export class SharedWork {
       const ageMs = next.atMs - (work.end?.atMs ?? 0);
       // A call that reaches no voter for a lease beyond `keep` may find no record (rule 14.8).
       const waitedMs = next.work.atMs - (work.end?.atMs ?? 0);
-      const isGone = weather !== 'steady' && waitedMs > 0.98 * (keepMs + periodMs);
+      const isGone = faultLevel !== 'steady' && waitedMs > 0.98 * (keepMs + periodMs);
       const isOwed = sharedAtMs < Infinity && !isGone && !mayRepeat(this.#terms);
       const isEarly = isOwed && ageMs < 0.98 * Math.min(keepMs, next.keepMs) - 5;
       const when = `${Math.round(ageMs)} ms after the result of ${process.id}`;
@@ -93,14 +93,14 @@ export class SharedWork {
   }
 
   #onResult(call: Call, result: number): void {
-    const { sim, weather } = this.#terms;
+    const { sim, faultLevel } = this.#terms;
     const { id, peer, signal } = call.process;
     const winner = this.#calls[result];
     const end = winner?.work?.end;
     const isResult = end?.hasThrown === false && (call.work === null || winner === call);
     this.#check(isResult, `gives ${id} the wrong result ${result}`);
     if (!winner || !end) return;
-    const isShared = winner.process.peer !== peer || (weather === 'steady' && !signal.aborted);
+    const isShared = winner.process.peer !== peer || (faultLevel === 'steady' && !signal.aborted);
     if (isShared) winner.sharedAtMs = Math.min(winner.sharedAtMs, sim.now);
     this.#checkAge(call, winner, call.atMs - end.atMs);
     const isLater = ({ sharedAtMs, work }: Call): boolean =>

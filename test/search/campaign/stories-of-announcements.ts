@@ -114,9 +114,9 @@ async function announceTwice(run: DeployedRun): Promise<void> {
   await run.pass(0, 0.02);
   const rival = startFirstInLine(run, 1);
   rival.clock.jump(-1_000);
-  run.surroundings.unlisted.add(rival.id);
+  run.platformEffects.unlisted.add(rival.id);
   await run.pass(0.24);
-  run.surroundings.unlisted.clear();
+  run.platformEffects.unlisted.clear();
   const unreached = random.chance(0.5) ? [founder] : othersThan(run, rival);
   const ends = [delay(run, founder, [rival]), delay(run, rival, unreached)];
   await run.pass(0.2, 0.5);

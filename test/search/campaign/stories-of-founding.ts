@@ -242,7 +242,7 @@ async function quickHandOver(run: DeployedRun, isSlow = false) {
   const founder = start(run, 2);
   const reach = cut(run, founder, [voter]);
   await run.until(() => founder.isUp && founder.peer.status().discovery?.list.length === 2, 2);
-  if (isSlow) void run.pass(2.8).then(run.surroundings.stallLookUps(founder));
+  if (isSlow) void run.pass(2.8).then(run.platformEffects.stallLookUps(founder));
   else run.deployment.failAnswers({ zone: 'zone-2', for: 2_800 });
   const next = start(run, 1);
   cut(run, founder, [next]);
@@ -267,13 +267,13 @@ async function followerGetsVote(run: DeployedRun): Promise<void> {
 
 /** A peer has never reported a mesh. After the last list, it passes a vote on, and ends. */
 async function followerPassesVote(run: DeployedRun): Promise<void> {
-  const { sim, surroundings } = run;
+  const { sim, platformEffects } = run;
   const voter = run.pick('voter');
   const founder = startFirstInLine(run, 2);
   const follower = start(run, 1);
   const reachVoter = cut(run, voter, [founder, follower]);
   await run.pass(0.5);
-  const readList = surroundings.stallLookUps(founder);
+  const readList = platformEffects.stallLookUps(founder);
   const next = start(run, 1);
   cut(run, next, [founder]);
   const reachNext = cut(run, next, [follower]);
@@ -288,7 +288,7 @@ async function followerPassesVote(run: DeployedRun): Promise<void> {
   await handOver(run, next, follower);
   readList();
   await run.pass(0.05);
-  void run.pass(2).then(surroundings.stallLookUps(founder));
+  void run.pass(2).then(platformEffects.stallLookUps(founder));
   const last = start(run, 1);
   cut(run, last, [founder]);
   await handOver(run, follower, last);

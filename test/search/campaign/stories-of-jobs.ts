@@ -249,8 +249,8 @@ export const storiesOfJobs: Readonly<Record<string, Story>> = {
   },
 };
 
-function schedulers(run: Run, weather: Terms['weather']): Schedulers {
-  return new Schedulers({ sim: run.sim, periodMs, weather, check: run.check.bind(run) });
+function schedulers(run: Run, faultLevel: Terms['faultLevel']): Schedulers {
+  return new Schedulers({ sim: run.sim, periodMs, faultLevel, check: run.check.bind(run) });
 }
 
 async function started({ sim }: Run, jobs: Schedulers): Promise<Schedulers> {

@@ -90,7 +90,7 @@ async function replace(run: Run | DeployedRun, nodes: readonly SimNode[]): Promi
 
 function callers(run: Run | DeployedRun, usualMs: number) {
   const terms = { sim: run.sim, periodMs: 100, check: run.check.bind(run) };
-  const work = new SharedWork({ ...terms, weather: 'rough' }, usualMs);
+  const work = new SharedWork({ ...terms, faultLevel: 'rough' }, usualMs);
   const call = (node: SimNode, keepMs?: number): Promise<unknown> =>
     node.run((process: SimProcess) => work.call(process, keepMs));
   return { call, work };

@@ -12,13 +12,13 @@ import type { Fault } from '../../../src/tools/report/faults.ts';
 import { Child } from '../child.ts';
 import { freePorts } from '../free-ports.ts';
 import { projectRoot } from '../project-root.ts';
-import type { Orders, Patient } from './peer-program.ts';
+import type { Orders, PeerSetup } from './peer-program.ts';
 
 /** A pause of half a lease is a finding for 15 minutes, so a busy machine must not reach it. */
 export const leaseMs = 10_000;
 
 const root = projectRoot();
-const secret = 'the secret of the ward';
+const secret = 'the secret of the mesh';
 const waitMsMax = 45_000;
 
 export interface Printed {
@@ -31,7 +31,7 @@ type Wanted =
   | string
   | readonly [summary: string, part: 'what' | 'why' | 'mend', text: string | RegExp];
 
-export class Ward {
+export class DoctorMesh {
   readonly folder: string = mkdtempSync(join(tmpdir(), 'lockmesh-doctor-'));
   readonly voters: Readonly<Record<string, string>>;
   /** A free port that no voter has. */
@@ -41,8 +41,8 @@ export class Ward {
   readonly #latest = new Map<string, Child<Orders>>();
   readonly #all: Child<Orders>[] = [];
 
-  static async create(ids: readonly string[] = ['a', 'b', 'c']): Promise<Ward> {
-    return new Ward(ids, await freePorts(ids.length + 1));
+  static async create(ids: readonly string[] = ['a', 'b', 'c']): Promise<DoctorMesh> {
+    return new DoctorMesh(ids, await freePorts(ids.length + 1));
   }
 
   private constructor(ids: readonly string[], ports: readonly number[]) {
@@ -54,11 +54,11 @@ export class Ward {
     return Number(new URL(this.voters[id] ?? '').port);
   }
 
-  async start(id: string, fault: Partial<Patient> = {}): Promise<void> {
+  async start(id: string, fault: Partial<PeerSetup> = {}): Promise<void> {
     const { voters } = this;
     const listen = id in voters ? { host: '127.0.0.1', port: this.portOf(id) } : undefined;
     const usual = { id, voters, listen, secret, lease: leaseMs, logger: false } as const;
-    const patient: Patient = {
+    const setup: PeerSetup = {
       library: join(root, 'dist/package/index.cjs'),
       clockAheadMs: 0,
       ...fault,
@@ -66,7 +66,7 @@ export class Ward {
     };
     const program = join(root, 'dist/test/support/doctor/peer-program.js');
     // A failure is an uncaught error, which fails the run.
-    const options = { name: id, setup: patient, patienceMs: waitMsMax, fail: assert.ifError };
+    const options = { name: id, setup, patienceMs: waitMsMax, fail: assert.ifError };
     const child = new Child<Orders>(program, options);
     this.#latest.set(id, child);
     this.#all.push(child);
@@ -87,7 +87,7 @@ export class Ward {
     await this.processOf(id).kill();
   }
 
-  async restart(id: string, fault: Partial<Patient> = {}): Promise<void> {
+  async restart(id: string, fault: Partial<PeerSetup> = {}): Promise<void> {
     await this.processOf(id).close();
     await this.start(id, fault);
   }

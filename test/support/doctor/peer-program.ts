@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import type * as lockmesh from '../../../src/peer/index.ts';
 import { takeOrders } from '../parent.ts';
 
-export interface Patient {
+export interface PeerSetup {
   readonly options: lockmesh.PeerOptions;
   /** The entry of the package. */
   readonly library: string;
@@ -19,7 +19,7 @@ export interface Orders {
   close(): Promise<void>;
 }
 
-const { options, library, clockAheadMs }: Patient = JSON.parse(process.argv[2] ?? '');
+const { options, library, clockAheadMs }: PeerSetup = JSON.parse(process.argv[2] ?? '');
 const realNow = Date.now;
 Date.now = () => realNow() + clockAheadMs;
 const { createPeer }: typeof lockmesh = createRequire(import.meta.url)(library);

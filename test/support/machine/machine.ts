@@ -20,7 +20,7 @@ interface HolderOptions extends Pick<PeerOptions, 'discover' | 'discoveryDelay' 
   readonly system?: MacOs;
 }
 
-/** No story lasts for a lease. So no grant comes from an expiry, however slow the machine is. */
+/** No case lasts for a lease. So no grant comes from an expiry, however slow the machine is. */
 const lease = 600_000;
 const patienceMs = 30_000;
 const program = join(projectRoot(), 'dist/test/support/machine/holder-program.js');

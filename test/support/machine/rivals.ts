@@ -34,7 +34,7 @@ export class Rivals {
   static async run<Result>(
     { folder, system }: Machine,
     lease: number,
-    story: (rivals: Rivals) => Promise<Result>,
+    play: (rivals: Rivals) => Promise<Result>,
   ): Promise<Result> {
     let fail = (_error: Error): void => {};
     const failed = new Promise<never>((_, reject) => {
@@ -42,7 +42,7 @@ export class Rivals {
     });
     const rivals = new Rivals({ discover: folder, lease, system }, fail);
     try {
-      return await Promise.race([story(rivals), failed]);
+      return await Promise.race([play(rivals), failed]);
     } finally {
       await kill(rivals.#all);
       judge(rivals.holds);

@@ -1,5 +1,5 @@
 /**
- * Holders whose work may go on, so their locks must stay (rule 13.16). The name of each story is
+ * Holders whose work may go on, so their locks must stay (rule 13.16). The name of each case is
  * also the check of a planted bug.
  */
 
@@ -10,9 +10,9 @@ import type { HolderCalls } from './holder-program.ts';
 import { type Holder, Machine, until } from './machine.ts';
 
 /** Lets a member take the lock `x`, and then lose its link. */
-type Story = (machine: Machine) => Promise<void>;
+type Case = (machine: Machine) => Promise<void>;
 
-export const unprovenEnds: Readonly<Record<string, Story>> = {
+export const unprovenEnds: Readonly<Record<string, Case>> = {
   'a paused process': paused(undefined, 'accepts'),
   'a full backlog': paused('with a full backlog', 'EAGAIN'),
   'a full backlog on macOS': paused('with a full backlog', 'EAGAIN'),
@@ -39,14 +39,14 @@ export const unprovenEnds: Readonly<Record<string, Story>> = {
 };
 
 /**
- * After the story, another holder is killed. When the voter has taken over that later lock, it has
+ * After the case, another holder is killed. When the voter has taken over that later lock, it has
  * had the time to take over `x`, too.
  */
 export async function keepsLock(name: string, build?: string): Promise<boolean> {
   await using machine = new Machine(build);
   if (name.endsWith('on macOS')) machine.system = 'macOS';
   const voter = await machine.start();
-  await (unprovenEnds[name] ?? assert.fail(`No story is named ${name}`))(machine);
+  await (unprovenEnds[name] ?? assert.fail(`No case is named ${name}`))(machine);
   await until('the link has ended', async () => (await voter.ask('state')).members === 0);
   const witness = await machine.start();
   await witness.ask('hold', 'y');
@@ -55,7 +55,7 @@ export async function keepsLock(name: string, build?: string): Promise<boolean> 
   return !(await voter.ask('isFree', 'x'));
 }
 
-function paused(how: Parameters<HolderCalls['pause']>[0], expected: string): Story {
+function paused(how: Parameters<HolderCalls['pause']>[0], expected: string): Case {
   return async (machine) => {
     const holder = await machine.start();
     await holder.ask('hold', 'x');
@@ -66,7 +66,7 @@ function paused(how: Parameters<HolderCalls['pause']>[0], expected: string): Sto
   };
 }
 
-function besideChild(how: 'exit' | 'crash'): Story {
+function besideChild(how: 'exit' | 'crash'): Case {
   return async (machine) => {
     const holder = await machine.start();
     await holder.ask('startChild');

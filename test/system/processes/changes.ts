@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Span } from './losses.ts';
-import type { Mesh, Row } from './mesh.ts';
+import type { Mesh, MeshCase } from './mesh.ts';
 import { now } from './messages.ts';
 import { requireSingleFires } from './scenarios.ts';
 
@@ -38,7 +38,7 @@ interface Step {
 /** Some peers learn of a change after its proposer. So the measurement goes on for this time. */
 const afterMs = 100;
 
-export function changes(count: number): Row {
+export function changes(count: number): MeshCase {
   return {
     name: `${count} changes, between processes with 45 callers each`,
     members,

@@ -9,7 +9,7 @@ test.each([
   ['--seconds 0', '--seconds must be a whole number from 1'],
   ['--seed x', '--seed must be a whole number'],
   ['--suite all', '--suite must be one of'],
-  ['--only nothing', 'matches no row'],
+  ['--only nothing', 'matches no case'],
   ['--fast', "Unknown option '--fast'"],
   ['60', '"60" is not a Node program'],
 ])('npm run faults refuses %s', (flags, message) => {

@@ -4,18 +4,19 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
+import type { Case } from './case.ts';
 import { changes } from './changes.ts';
-import { stories } from './discovery/cases.ts';
+import { discoveryCases } from './discovery/cases.ts';
 import { crowds } from './discovery/crowds.ts';
 import { times } from './discovery/fleet.ts';
 import { deployments } from './discovery/kubernetes.ts';
 import { ordinaryDay } from './discovery/ordinary-day.ts';
 import { setUps } from './discovery/set-ups.ts';
 import { manyJobs } from './many-jobs.ts';
-import { Mesh, type Row } from './mesh.ts';
+import { Mesh, type MeshCase } from './mesh.ts';
 import { randomFaults } from './random-faults.ts';
 import { realScale } from './scale-real.ts';
-import { type Run, simulatedScale, sizes } from './scale-simulated.ts';
+import { simulatedScale, sizes } from './scale-simulated.ts';
 import { crowd, scenarios } from './scenarios.ts';
 import { soak } from './soak/soak.ts';
 
@@ -36,7 +37,7 @@ Usage: npm run faults -- [FLAG…] [NODE…]
                   soak: instances come and go, and memory must stay flat
   --seconds N     how long the callers work (random: 60, kinds: 4, soak: 1800)
   --seed N        draws the faults and the calls (by chance)
-  --only TEXT     runs the rows whose name contains the text
+  --only TEXT     runs the cases whose name contains the text
   --little        runs changes, scale and crowd in sizes that take seconds
   --defaults      runs discovery with the default lease and discoveryDelay
   --verbose       prints the log of each peer of discovery, ordinary-day and crowd
@@ -58,7 +59,7 @@ const options = {
 try {
   const { runs, seed, suite } = readFlags();
   console.log(`Suite ${suite}, seed ${seed}`);
-  // These suites mostly wait for leases, so several rows run at a time.
+  // These suites mostly wait for leases, so several cases run at a time.
   const length = { scenarios: 4, discovery: 4, 'ordinary-day': 5, 'set-ups': 4 }[suite] ?? 1;
   const light = runs.filter(({ isHeavy }) => !isHeavy);
   const lanes = Array.from({ length }, async () => {
@@ -72,7 +73,7 @@ try {
 }
 process.exit(); // a failed run leaves timers
 
-function readFlags(): { runs: Run[]; seed: number; suite: string } {
+function readFlags(): { runs: Case[]; seed: number; suite: string } {
   const { positionals: nodes, values } = parseArgs({ allowPositionals: true, options });
   const { defaults, help, little, only, suite, trace, verbose } = values;
   if (help) {
@@ -89,8 +90,8 @@ function readFlags(): { runs: Run[]; seed: number; suite: string } {
   }
   const discovers = /^(discovery|ordinary-day|set-ups|kubernetes|crowd|soak)$/.test(suite);
   assert(trace === undefined || !discovers, `The suite ${suite} records no trace. Remove --trace`);
-  const real = (row: Row): Run => {
-    return { name: row.name, run: () => Mesh.run({ ...row, nodes, seed, trace }, row.run) };
+  const real = (each: MeshCase): Case => {
+    return { name: each.name, run: () => Mesh.run({ ...each, nodes, seed, trace }, each.run) };
   };
   const size = little ? sizes.little : sizes.full;
   const plan = { times: defaults ? times.defaults : times.short, nodes, isVerbose: verbose };
@@ -101,7 +102,7 @@ function readFlags(): { runs: Run[]; seed: number; suite: string } {
     ['changes', [real(changes(little ? 10 : 100))]],
     ['jobs', [real(manyJobs)]],
     ['scale', [...simulatedScale(size), ...realScale(size).map(real)]],
-    ['discovery', stories(plan)],
+    ['discovery', discoveryCases(plan)],
     ['ordinary-day', ordinaryDay(plan)],
     ['set-ups', [...setUps]],
     ['kubernetes', [...deployments]],
@@ -110,7 +111,7 @@ function readFlags(): { runs: Run[]; seed: number; suite: string } {
   ]);
   const runs = suites.get(suite)?.filter(({ name }) => name.includes(only));
   assert(runs, `--suite must be one of ${[...suites.keys()].join(', ')}, received "${suite}"`);
-  assert(runs.length > 0, `--only "${only}" matches no row of the suite ${suite}`);
+  assert(runs.length > 0, `--only "${only}" matches no case of the suite ${suite}`);
   return { runs, seed, suite };
 }
 
@@ -120,7 +121,7 @@ function wholeNumber(flag: string, text: string, [min, max]: [number, number]): 
   return Number(text);
 }
 
-async function perform({ name, run }: Run): Promise<void> {
+async function perform({ name, run }: Case): Promise<void> {
   const startedAt = performance.now();
   try {
     const summary = await run();

@@ -1,11 +1,11 @@
 /** Three instances call 5,000 jobs at once, for several fires. Each job must run once each time. */
 
 import assert from 'node:assert/strict';
-import type { Mesh, Row } from './mesh.ts';
+import type { Mesh, MeshCase } from './mesh.ts';
 
 const count = 5_000;
 
-export const manyJobs: Row = {
+export const manyJobs: MeshCase = {
   name: `${count} jobs that are due at once, through a rolling restart`,
   isDirect: true,
   patienceMs: 180_000,

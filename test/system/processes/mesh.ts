@@ -38,7 +38,7 @@ export interface Plan {
 }
 
 /** A mesh, and what happens to it. */
-export interface Row extends Plan {
+export interface MeshCase extends Plan {
   readonly name: string;
   run(mesh: Mesh): Promise<void>;
 }

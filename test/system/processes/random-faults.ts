@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Stream } from '../../../src/sim/world/random.ts';
-import type { Mesh, Row } from './mesh.ts';
+import type { Mesh, MeshCase } from './mesh.ts';
 import { now } from './messages.ts';
 import { around, between, type Directions } from './network.ts';
 
@@ -87,7 +87,7 @@ async function silence({ mesh, random }: Strike, directions: Directions): Promis
   heal();
 }
 
-export function randomFaults(seconds: number, seed: number): Row {
+export function randomFaults(seconds: number, seed: number): MeshCase {
   return {
     name: `3 voters and 2 members with ${callers} callers each, under ${seconds} faults`,
     members: ['m', 'n'],

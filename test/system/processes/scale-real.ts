@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Mesh, Row } from './mesh.ts';
+import type { Mesh, MeshCase } from './mesh.ts';
 import { around } from './network.ts';
 import type { Sizes } from './scale-simulated.ts';
 import { heapGrowthMax } from './scenarios.ts';
 
-export function realScale({ voters, members, held, waiters, names, lease }: Sizes): Row[] {
-  const rows: Omit<Row, 'options'>[] = [
+export function realScale({ voters, members, held, waiters, names, lease }: Sizes): MeshCase[] {
+  const cases: Omit<MeshCase, 'options'>[] = [
     {
       name: `${voters} voters`,
       voters: ['a', 'b', 'c', 'd'],
@@ -34,7 +34,12 @@ export function realScale({ voters, members, held, waiters, names, lease }: Size
     },
   ];
   const options = { lease, limits: { waitersMax: waiters + 1 } };
-  return rows.map((row) => ({ ...row, name: `${row.name}, real`, options, patienceMs: 600_000 }));
+  return cases.map((each) => ({
+    ...each,
+    name: `${each.name}, real`,
+    options,
+    patienceMs: 600_000,
+  }));
 }
 
 /** Every peer that can gets its turns: during a crash, during a partition, and afterwards. */

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import type { Lock } from '../../../src/peer/api/lock.ts';
 import type { Sim, SimNode, SimProcess } from '../../../src/sim/index.ts';
 import { runSim } from '../../support/rule-checks/with-rules.ts';
+import type { Case } from './case.ts';
 
 export type Sizes = Record<'voters' | 'members' | 'held' | 'waiters' | 'names' | 'lease', number>;
 
@@ -13,19 +14,11 @@ export const sizes: Readonly<Record<'full' | 'little', Sizes>> = {
   little: { voters: 12, members: 30, held: 1_000, waiters: 1_000, names: 3_000, lease: 3_000 },
 };
 
-export interface Run {
-  readonly name: string;
-  /** Whether the row takes all cores for a while, so that no other row may run beside it. */
-  readonly isHeavy?: boolean;
-  /** @returns a summary */
-  run(): Promise<string>;
-}
-
 type Shape = [name: string, voters: number, members: number, run: (sim: Sim) => Promise<void>];
 
 const lease = 2_000;
 
-export function simulatedScale({ voters, members, held, waiters, names }: Sizes): Run[] {
+export function simulatedScale({ voters, members, held, waiters, names }: Sizes): Case[] {
   const shapes: Shape[] = [
     [`${voters} voters`, voters, 0, (sim) => takeTurns(sim, voters / 2 - 1)],
     [`${members} members`, 3, members, (sim) => takeTurns(sim, members / 2)],

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Mesh, Row } from './mesh.ts';
+import type { Mesh, MeshCase } from './mesh.ts';
 import { around, between } from './network.ts';
 
 /** The lease is longer than the pauses of a busy machine. */
@@ -13,7 +13,7 @@ export const heapGrowthMax = 20_000_000;
 /** The jobs of the order `cron` whose fires have a time or a text. */
 export const namedJobs: readonly string[] = ['coordinated', 'timed', 'text'];
 
-export const scenarios: readonly Row[] = [
+export const scenarios: readonly MeshCase[] = [
   keeps('a rolling restart of the other voters', ['m', 'n'], async (mesh) => {
     for (const voter of mesh.voters) {
       await mesh.close(voter);
@@ -117,7 +117,7 @@ export const scenarios: readonly Row[] = [
 ];
 
 /** All kinds of call at once, in a mesh without faults: no lock, link or memory may be lost. */
-export function crowd(seconds: number, processes: number): Row {
+export function crowd(seconds: number, processes: number): MeshCase {
   return {
     name: `every kind of lock, between ${processes} processes with 45 callers each`,
     voters: [...'abcde'].slice(0, processes),
@@ -143,7 +143,7 @@ export function crowd(seconds: number, processes: number): Row {
   };
 }
 
-function keeps(what: string, [holder, waiter]: [string, string], fault: Row['run']): Row {
+function keeps(what: string, [holder, waiter]: [string, string], fault: MeshCase['run']): MeshCase {
   return {
     name: `a holder keeps its lock through ${what}`,
     members: holder === 'm' ? [holder, waiter] : [],
@@ -161,7 +161,7 @@ function keeps(what: string, [holder, waiter]: [string, string], fault: Row['run
 }
 
 /** @param fault hits the holder `a`, and returns a function that ends the fault */
-function loses(what: string, fault: (mesh: Mesh) => () => void): Row {
+function loses(what: string, fault: (mesh: Mesh) => () => void): MeshCase {
   return {
     name: `a holder that ${what} loses its lock, and the table refuses its late write`,
     options,

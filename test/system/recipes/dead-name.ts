@@ -2,7 +2,7 @@
 
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { Ward } from '../../support/doctor/doctor-mesh.ts';
+import { DoctorMesh } from '../../support/doctor/doctor-mesh.ts';
 
 const server = createSocket('udp4');
 server.on('message', (query, { address, port }) => {
@@ -11,19 +11,19 @@ server.on('message', (query, { address, port }) => {
 });
 await once(server.bind(53, '127.0.0.1'), 'listening');
 
-const ward = await Ward.create();
+const mesh = await DoctorMesh.create();
 try {
-  ward.options = { voters: { ...ward.voters, c: 'ws://c.mesh.test:7400' } };
-  await ward.startReady('a', 'b');
+  mesh.options = { voters: { ...mesh.voters, c: 'ws://c.mesh.test:7400' } };
+  await mesh.startReady('a', 'b');
   const what = /^a and b cannot resolve c\.mesh\.test, in the url of c\.$/;
-  await ward.finds(['✕ dead-name c', 'what', what]);
+  await mesh.finds(['✕ dead-name c', 'what', what]);
   // c dials the others, so the links work in spite of the name.
-  await ward.startReady('c');
-  await ward.finds('! dead-name c');
-  ward.options = {};
-  for (const id of ['a', 'b', 'c']) await ward.restart(id);
-  await ward.finds();
+  await mesh.startReady('c');
+  await mesh.finds('! dead-name c');
+  mesh.options = {};
+  for (const id of ['a', 'b', 'c']) await mesh.restart(id);
+  await mesh.finds();
 } finally {
-  await ward.close();
+  await mesh.close();
   server.close();
 }

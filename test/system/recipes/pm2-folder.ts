@@ -50,7 +50,7 @@ async function keepRuns(recipes: Recipes, { logbook, orderly }: Steps): Promise<
     await orderly(count, 'scale', 'billing', `${count}`);
     await logbook.working();
     recipes.write('probed.mjs', `await sleep(${startMs});\n${server}`);
-    await logbook.tell(`pm2 reload of ${count}, ${startMs} ms to start`, 'nothing', async () => {
+    await logbook.runStep(`pm2 reload of ${count}, ${startMs} ms to start`, 'nothing', async () => {
       const { pid } = logbook.running()[0] ?? assert.fail('No process runs');
       await recipes.run(pm2, 'reload', 'billing');
       await logbook.settled(count);
@@ -83,7 +83,7 @@ async function scale({ orderly, kill }: Steps): Promise<void> {
 
 async function runInFolder(
   recipes: Recipes,
-  story: (steps: Steps) => Promise<void>,
+  play: (steps: Steps) => Promise<void>,
   load: Load = 'work',
 ): Promise<void> {
   const file = 'ecosystem.config.cjs';
@@ -98,13 +98,13 @@ async function runInFolder(
     await logbook.settled(count);
   };
   const orderly = (count: number, ...args: readonly string[]): Promise<void> => {
-    return logbook.tell(`pm2 ${args.join(' ')}`, 'nothing', () => {
+    return logbook.runStep(`pm2 ${args.join(' ')}`, 'nothing', () => {
       return withPayments(port, command(count, ...args));
     });
   };
   const kill = (role: Role, count: number) => killOne(recipes, logbook, role, count);
-  await logbook.tell('pm2 start, 4 instances', 'nothing', () => command(4, 'start', file));
-  await story({ logbook, orderly, kill });
+  await logbook.runStep('pm2 start, 4 instances', 'nothing', () => command(4, 'start', file));
+  await play({ logbook, orderly, kill });
   await recipes.run(pm2, 'delete', 'billing');
   console.log(logbook.judge());
 }
@@ -115,7 +115,7 @@ function killOne(recipes: Recipes, logbook: Logbook, role: Role, count: number):
   assert(victim, `No ${role} runs`);
   const others = logbook.running().filter((page) => page !== victim);
   const [waiter] = others;
-  const story = async (): Promise<void> => {
+  const step = async (): Promise<void> => {
     if (waiter) {
       recipes.write('heir', `home of ${victim.pid}`);
       process.kill(waiter.pid, 'SIGUSR2');
@@ -133,7 +133,7 @@ function killOne(recipes: Recipes, logbook: Logbook, role: Role, count: number):
     assert.deepEqual(losses, []);
   };
   const costs = role === 'voter' && count < 3 ? 'a founding' : 'some locks';
-  return logbook.tell(`kill -9 of a ${role} of ${count}`, costs, story, waiter && takeoverMsMax);
+  return logbook.runStep(`kill -9 of a ${role} of ${count}`, costs, step, waiter && takeoverMsMax);
 }
 
 /** Three clients pay until `work` has ended. Each request must succeed. */

@@ -35,7 +35,7 @@ async function roundTrip(fleet: Fleet, old: Version, count: number): Promise<voi
   await logbook.working();
   for (const { name, library } of [today, old]) {
     fleet.library = library;
-    await logbook.tell(`an update of ${count} to ${name}`, 'some locks', async () => {
+    await logbook.runStep(`an update of ${count} to ${name}`, 'some locks', async () => {
       await fleet.roll();
       await logbook.working();
     });
@@ -56,9 +56,9 @@ async function found(fleet: Fleet, older: Version, younger: Version): Promise<vo
     await logbook.working();
     assert.equal(logbook.voters()[0]?.pid, pid, 'The older process must found');
   };
-  await logbook.tell(`${older.name} founds`, 'some locks', () => formsAround(founder.pid));
+  await logbook.runStep(`${older.name} founds`, 'some locks', () => formsAround(founder.pid));
   // No lock can be carried, because this `discoveryDelay` lasts a whole lease.
-  await logbook.tell(`${younger.name} founds after a crash`, 'the mesh', async () => {
+  await logbook.runStep(`${younger.name} founds after a crash`, 'the mesh', async () => {
     fleet.library = older.library;
     await fleet.restartVoter();
     await formsAround(follower.pid);

@@ -6,11 +6,11 @@ import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { mock } from 'node:test';
 import { createPeer } from '../../../src/peer/index.ts';
-import type { Stories } from './ends.ts';
+import type { MachineCases } from './ends.ts';
 
 const { openSync } = fs;
 
-export const badInput: Stories = {
+export const badInput: MachineCases = {
   async 'a path without a drive, a missing drive and a file are refused'({ folder }) {
     await refuses(folder.slice(2), /drive.*~\//);
     await refuses(folder.slice(2).replaceAll('\\', '/'), /drive.*~\//);

@@ -9,11 +9,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Holder, type Machine, settled, until } from '../../support/machine/machine.ts';
 import { keepsLock } from '../../support/machine/unproven-ends.ts';
 
-export type Stories = Readonly<Record<string, (machine: Machine) => Promise<void>>>;
+export type MachineCases = Readonly<Record<string, (machine: Machine) => Promise<void>>>;
 
 export const secondMesh = 'A peer has founded a second mesh';
 
-export const ends: Stories = {
+export const ends: MachineCases = {
   async 'the kill of a member, and of the only voter, frees its lock'(machine) {
     const voter = await machine.start();
     await takeOver('a member', await machine.start(), voter);

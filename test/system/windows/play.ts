@@ -3,14 +3,14 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { Machine } from '../../support/machine/machine.ts';
-import { stories } from './cases.ts';
+import { cases } from './cases.ts';
 
 const [name = '', build] = process.argv.slice(2);
 assert.equal(process.platform, 'win32');
 {
   await using machine = new Machine(build && resolve(build));
-  // No story may leave files in the user's own folders.
+  // No case may leave files in the user's own folders.
   Object.assign(process.env, { USERPROFILE: machine.folder, TEMP: machine.folder });
-  await (stories[name] ?? assert.fail(`No story is named ${name}`))(machine);
+  await (cases[name] ?? assert.fail(`No case is named ${name}`))(machine);
 }
 process.exit();

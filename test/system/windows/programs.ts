@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { createPeer } from '../../../src/peer/index.ts';
 import { projectRoot } from '../../support/project-root.ts';
-import type { Stories } from './ends.ts';
+import type { MachineCases } from './ends.ts';
 
 const cli = join(projectRoot(), 'dist/package/cli.cjs');
 const readme = readFileSync(join(projectRoot(), 'README.md'), 'utf8');
@@ -18,7 +18,7 @@ const clusterProgram = `import cluster from 'node:cluster';
 if (cluster.isPrimary) for (const _ of [1, 2, 3]) cluster.fork();
 else await import('./lock.mjs').then(() => cluster.worker.disconnect());`;
 
-export const programs: Stories = {
+export const programs: MachineCases = {
   "README's line runs its program three times, in cmd": () =>
     takeTurns(/^node .*lock\.mjs.*/m.exec(readme)?.[0] ?? assert.fail('README has no such line')),
 

@@ -1,13 +1,13 @@
-/** The suite `discovery`: what happens to the instances of a service. Each row has a fleet. */
+/** The suite `discovery`: what happens to the instances of a service. Each case has a fleet. */
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Run } from '../scale-simulated.ts';
+import type { Case } from '../case.ts';
 import { Fleet, first, type Plan } from './fleet.ts';
 import type { Page } from './logbook.ts';
 import { mistakes } from './mistakes.ts';
 
-const rows: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
+const cases: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
   'partitions by drop': (fleet) => partitions(fleet, 'drop'),
   'partitions by reject': (fleet) => partitions(fleet, 'reject'),
   kills,
@@ -18,9 +18,9 @@ const rows: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
   ...mistakes,
 };
 
-export function stories(plan: Plan): Run[] {
-  const runs = Object.entries(rows).map(([name, row]) => {
-    return { name, isHeavy: row === scaling, run: () => Fleet.run(plan, row) };
+export function discoveryCases(plan: Plan): Case[] {
+  const runs = Object.entries(cases).map(([name, play]) => {
+    return { name, isHeavy: play === scaling, run: () => Fleet.run(plan, play) };
   });
   const breakAssumption = async (): Promise<string> => {
     await assert.rejects(Fleet.run(plan, twoMeshes), /The verdict on the history is illegal/);
@@ -36,9 +36,9 @@ export function stories(plan: Plan): Run[] {
 async function scaling(fleet: Fleet): Promise<void> {
   const { logbook } = fleet;
   await fleet.coldStart(1);
-  await logbook.tell('1 → 2 instances', 'nothing', () => fleet.grow(1));
-  await logbook.tell('2 → 12 instances', 'nothing', () => fleet.grow(10));
-  await logbook.tell('12 → 1 instances, all voters stop at once', 'nothing', async () => {
+  await logbook.runStep('1 → 2 instances', 'nothing', () => fleet.grow(1));
+  await logbook.runStep('2 → 12 instances', 'nothing', () => fleet.grow(10));
+  await logbook.runStep('12 → 1 instances, all voters stop at once', 'nothing', async () => {
     await fleet.stop(...logbook.voters(), ...logbook.members().slice(1));
     await logbook.settled(1);
   });
@@ -47,15 +47,15 @@ async function scaling(fleet: Fleet): Promise<void> {
 async function rollingUpdates(fleet: Fleet): Promise<void> {
   const { logbook, times } = fleet;
   await fleet.coldStart(3);
-  await logbook.tell('an update of 3 instances', 'nothing', () => fleet.roll());
-  await logbook.tell('an update of 3 instances to a longer lease', 'nothing', async () => {
+  await logbook.runStep('an update of 3 instances', 'nothing', () => fleet.roll());
+  await logbook.runStep('an update of 3 instances to a longer lease', 'nothing', async () => {
     fleet.options = { ...fleet.options, lease: 2 * times.lease };
     await fleet.roll();
     await logbook.until('each lock lasts longer than the old lease', () => {
       return logbook.running().every(({ home }) => home.leftMs > times.lease);
     });
   });
-  await logbook.tell('3 → 1 instances, and an update of the last', 'nothing', async () => {
+  await logbook.runStep('3 → 1 instances, and an update of the last', 'nothing', async () => {
     await fleet.stop(...logbook.running().slice(1));
     await fleet.roll();
   });
@@ -64,19 +64,19 @@ async function rollingUpdates(fleet: Fleet): Promise<void> {
 async function kills(fleet: Fleet): Promise<void> {
   const { logbook } = fleet;
   await fleet.coldStart(4);
-  await logbook.tell('the host of one of three voters fails', 'some locks', async () => {
+  await logbook.runStep('the host of one of three voters fails', 'some locks', async () => {
     const voter = first(logbook.voters());
     await fleet.cutOff([voter], 'drop');
     fleet.discard(await fleet.end(voter, 'SIGKILL'));
     await logbook.settled(3);
     return { losers: [voter] }; // on a slow machine, its lease ends before the kill
   });
-  await logbook.tell('one of three voters is killed', 'some locks', async () => {
+  await logbook.runStep('one of three voters is killed', 'some locks', async () => {
     const killed = await fleet.end(first(logbook.voters()), 'SIGKILL');
     await logbook.settled(2);
     fleet.discard(killed);
   });
-  await logbook.tell('the only voter is killed, and restarts', 'the mesh', async () => {
+  await logbook.runStep('the only voter is killed, and restarts', 'the mesh', async () => {
     await fleet.restartVoter();
     await logbook.settled(2);
   });
@@ -85,7 +85,7 @@ async function kills(fleet: Fleet): Promise<void> {
 async function pauses(fleet: Fleet): Promise<void> {
   const { logbook, times } = fleet;
   await fleet.coldStart(3);
-  await logbook.tell(
+  await logbook.runStep(
     'one of three voters is paused until it is replaced',
     'some locks',
     async () => {
@@ -99,7 +99,7 @@ async function pauses(fleet: Fleet): Promise<void> {
   );
   await fleet.stop(first(logbook.voters()));
   await logbook.settled(2);
-  await logbook.tell(
+  await logbook.runStep(
     'the only voter is paused for longer than a founding',
     'the mesh',
     async () => {
@@ -118,7 +118,7 @@ async function partitions(fleet: Fleet, how: 'drop' | 'reject'): Promise<void> {
   const [count, cut] = how === 'drop' ? [5, 3] : [4, 2];
   await fleet.coldStart(count);
   const name = `${how} cuts off ${cut} of ${count} instances, with one voter`;
-  await logbook.tell(name, 'some locks', async () => {
+  await logbook.runStep(name, 'some locks', async () => {
     const away = [first(logbook.voters()), ...logbook.members()];
     const heal = await fleet.cutOff(away, how);
     await logbook.settled(count - cut, away);
@@ -133,7 +133,7 @@ async function dnsDown(fleet: Fleet): Promise<void> {
   const { logbook } = fleet;
   await fleet.coldStart(4);
   const resume = fleet.dns.stop();
-  await logbook.tell('DNS is down, and a voter stops', 'nothing', async () => {
+  await logbook.runStep('DNS is down, and a voter stops', 'nothing', async () => {
     await logbook.until('a voter notices', () => {
       return logbook.voters().some(({ view }) => view?.waiting === 'no-list');
     });
@@ -141,7 +141,7 @@ async function dnsDown(fleet: Fleet): Promise<void> {
     await Promise.all([stopped, logbook.settled(3)]);
     return { warnings: ['no-list'] };
   });
-  await logbook.tell('DNS returns after the start of an instance', 'nothing', async () => {
+  await logbook.runStep('DNS returns after the start of an instance', 'nothing', async () => {
     const { pid } = first(await fleet.add(1));
     await logbook.until('it has started', () => logbook.page(pid)?.view);
     resume();
@@ -152,10 +152,10 @@ async function dnsDown(fleet: Fleet): Promise<void> {
 
 async function ipv6(fleet: Fleet): Promise<void> {
   await fleet.coldStart(2);
-  await fleet.logbook.tell('an update of 2 instances over IPv6', 'nothing', () => fleet.roll());
+  await fleet.logbook.runStep('an update of 2 instances over IPv6', 'nothing', () => fleet.roll());
 }
 
-/** The assumption of discovery is false here. So this row also shows that the checks can fail. */
+/** The assumption of discovery is false here. So this case also shows that the checks can fail. */
 async function twoMeshes(fleet: Fleet): Promise<void> {
   const { dns, logbook } = fleet;
   await fleet.coldStart(2);

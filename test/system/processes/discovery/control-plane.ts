@@ -95,7 +95,7 @@ export class ControlPlane {
     const child = this.#site.start(this.#site.hub, command, { stdio: ['ignore', file, file] });
     closeSync(file);
     return child.on('exit', (code) => {
-      if (code === null) return; // a story has killed it, or the site has ended
+      if (code === null) return; // a step has killed it, or the site has ended
       const end = readFileSync(log, 'utf8').slice(-1_000);
       this.#logbook.fail(new Error(`${command[0]} ended: ${end}`));
     });

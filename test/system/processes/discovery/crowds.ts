@@ -1,25 +1,25 @@
-/** The suite `crowd`: many instances start at once, and are then idle. No time fails a row. */
+/** The suite `crowd`: many instances start at once, and are then idle. No time fails a case. */
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Case } from '../case.ts';
 import { now } from '../messages.ts';
-import type { Run } from '../scale-simulated.ts';
 import { Fleet, type Plan } from './fleet.ts';
 import { count, type Page, seconds } from './logbook.ts';
 
-export function crowds(plan: Plan, size: number): Run[] {
-  const row = (where: string, start: (fleet: Fleet) => Promise<unknown>): Run => ({
+export function crowds(plan: Plan, size: number): Case[] {
+  const caseOf = (where: string, start: (fleet: Fleet) => Promise<unknown>): Case => ({
     name: `${size} instances ${where}`,
     run: () => Fleet.run({ ...plan, load: 'idle' }, (fleet) => measure(fleet, size, start)),
   });
   return [
-    row('in a folder', async (fleet) => {
+    caseOf('in a folder', async (fleet) => {
       fleet.options = { discover: join(fleet.site.folder, 'locks'), zone: undefined };
       for (let at = 0; at < size; at++) fleet.start(fleet.site.hub);
     }),
-    row('with a function', (fleet) => withFunction(fleet).add(size)),
-    row('that join in fives', async (fleet) => {
+    caseOf('with a function', (fleet) => withFunction(fleet).add(size)),
+    caseOf('that join in fives', async (fleet) => {
       for (let started = 5; started <= size; started += 5) {
         await withFunction(fleet).add(5);
         await fleet.logbook.until(`${started} instances are ready`, () => {

@@ -102,7 +102,7 @@ export class Fleet {
   }
 
   coldStart(count: number): Promise<void> {
-    return this.logbook.tell(`a cold start of ${count}`, 'nothing', () => this.grow(count));
+    return this.logbook.runStep(`a cold start of ${count}`, 'nothing', () => this.grow(count));
   }
 
   /** Adds instances, and waits until the mesh has them. */

@@ -6,8 +6,8 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Recipes } from '../../recipes/recipes.ts';
+import type { Case } from '../case.ts';
 import { now } from '../messages.ts';
-import type { Run } from '../scale-simulated.ts';
 import { ControlPlane, search } from './control-plane.ts';
 import { first, times } from './fleet.ts';
 import { Kubelet } from './kubelet.ts';
@@ -27,8 +27,8 @@ interface Deployment {
   readonly status: Readonly<Record<string, number>>;
 }
 
-/** Each story begins with the pods that the one before it has left. */
-type Story = (cluster: Cluster) => Promise<void>;
+/** Each step begins with the pods that the one before it has left. */
+type Step = (cluster: Cluster) => Promise<void>;
 
 /** The longest times without a grant. Kubernetes acts on a taint within 20 s. */
 const msMax = { founding: 15_000, crash: 22_000, noCost: 1_000, taint: 23_000 + 20_000 + 22_000 };
@@ -45,13 +45,21 @@ const securityContext = {
   seccompProfile: { type: 'RuntimeDefault' },
 };
 
-export const deployments: readonly Run[] = [
-  row('pods that ask the API', [updates, moves, lateAddress, crash, strangers, mistakes, outage]),
-  row('failures of pods, with the API', [admission, withoutClose, slowBoot, deadNode]),
-  row('pods that ask the DNS', [byName]),
+export const deployments: readonly Case[] = [
+  caseOf('pods that ask the API', [
+    updates,
+    moves,
+    lateAddress,
+    crash,
+    strangers,
+    mistakes,
+    outage,
+  ]),
+  caseOf('failures of pods, with the API', [admission, withoutClose, slowBoot, deadNode]),
+  caseOf('pods that ask the DNS', [byName]),
 ];
 
-function row(name: string, stories: readonly Story[]): Run {
+function caseOf(name: string, steps: readonly Step[]): Case {
   const play = async (recipes: Recipes, site: Site): Promise<string> => {
     const logbook = new Logbook(site.folder, 300_000);
     recipes.write('server.mjs', recipes.read('server.mjs') + logbook.snippet());
@@ -63,7 +71,7 @@ function row(name: string, stories: readonly Story[]): Run {
     const secret = `--from-literal=LOCKMESH_SECRET=${randomUUID()}`;
     await plane.kubectl(`create secret generic billing ${secret}`);
     await plane.kubectl('label namespace default pod-security.kubernetes.io/enforce=restricted');
-    for (const story of stories) await story({ apiServer, kubelet, logbook, plane, recipes });
+    for (const step of steps) await step({ apiServer, kubelet, logbook, plane, recipes });
     return logbook.judge();
   };
   const run = () => Recipes.use([], (it) => Site.use({ search }, (site) => play(it, site)));
@@ -96,28 +104,28 @@ function hurry({ recipes }: Cluster): void {
 async function updates(cluster: Cluster): Promise<void> {
   const { logbook, plane } = cluster;
   const start = () => rollOut(cluster, 3, apply(cluster, 'kubernetes.yaml'));
-  await logbook.tell('a cold start of 3 pods', 'nothing', start, msMax.founding);
+  await logbook.runStep('a cold start of 3 pods', 'nothing', start, msMax.founding);
   const update = () => rollOut(cluster, 3, `${setImage}=billing:2`);
-  await logbook.tell('a rolling update', 'nothing', update, msMax.noCost);
+  await logbook.runStep('a rolling update', 'nothing', update, msMax.noCost);
   const setStrategy = (type: string) => {
     const spec = { strategy: { type, rollingUpdate: null } };
     return plane.request('PATCH', 'deployments/billing', { spec });
   };
   await setStrategy('Recreate');
   const recreate = () => rollOut(cluster, 3, `${setImage}=billing:3`);
-  await logbook.tell('a Recreate', 'a founding', recreate, msMax.founding);
+  await logbook.runStep('a Recreate', 'a founding', recreate, msMax.founding);
   await setStrategy('RollingUpdate');
 }
 
 /** The steps of docs/deploy.md. */
 async function moves(cluster: Cluster): Promise<void> {
   const move = (name: string, file: string, unused: string, warnings: string[]) => {
-    const story = async () => {
+    const step = async () => {
       await rollOut(cluster, 3, apply(cluster, file));
       await cluster.plane.kubectl(`delete ${unused} billing-peers`);
       return { warnings };
     };
-    return cluster.logbook.tell(name, 'nothing', story, msMax.noCost);
+    return cluster.logbook.runStep(name, 'nothing', step, msMax.noCost);
   };
   hurry(cluster);
   await move('a move to the DNS name', 'kubernetes-dns.yaml', 'role,rolebinding', cacheWarnings);
@@ -128,7 +136,7 @@ async function moves(cluster: Cluster): Promise<void> {
 /** The new pod joins, because the voters find it. It cannot vote, so the rollout must stop. */
 async function forgottenRole(cluster: Cluster): Promise<void> {
   const { kubelet, logbook, plane } = cluster;
-  const story = async () => {
+  const step = async () => {
     await plane.kubectl('set env deployment/billing LOCKMESH_DISCOVER=kubernetes:app=billing:7400');
     await fourthPodSays(cluster, /HTTP 403.*a Role with the verb list on pods/);
     await kubelet.until('it takes locks', () => logbook.running()[3]?.grants.length);
@@ -140,13 +148,13 @@ async function forgottenRole(cluster: Cluster): Promise<void> {
     await rollOut(cluster, 3, 'rollout undo deployment/billing');
     return { warnings: cacheWarnings };
   };
-  await logbook.tell('a move without the Role stops', 'nothing', story, msMax.noCost);
+  await logbook.runStep('a move without the Role stops', 'nothing', step, msMax.noCost);
 }
 
 /** A third candidate would give three voters, after a lease at the latest (rule 13.18). */
 async function lateAddress(cluster: Cluster): Promise<void> {
   const { kubelet, logbook, plane } = cluster;
-  const story = async () => {
+  const step = async () => {
     await rollOut(cluster, 2, `${scale}=2`);
     kubelet.isLate = true;
     await plane.kubectl(`${scale}=3`);
@@ -157,20 +165,20 @@ async function lateAddress(cluster: Cluster): Promise<void> {
     await rollOut(cluster, 3, `${scale}=3`);
     return { warnings: ['not-listed', 'one-zone'] };
   };
-  await logbook.tell('3 → 2 → 3 pods, with a podIP 10 s late', 'nothing', story, msMax.noCost);
+  await logbook.runStep('3 → 2 → 3 pods, with a podIP 10 s late', 'nothing', step, msMax.noCost);
 }
 
 /** The other pod holds its home lock. The pod of the voter stays in the list. */
 async function crash(cluster: Cluster): Promise<void> {
   const { kubelet, logbook } = cluster;
   await rollOut(cluster, 2, `${scale}=2`);
-  const story = async (): Promise<void> => {
+  const step = async (): Promise<void> => {
     const survivor = first(logbook.members());
     process.kill(first(logbook.voters()).pid, 'SIGKILL');
     await kubelet.until('the other pod votes', () => logbook.voters().includes(survivor));
     await logbook.settled(1);
   };
-  await logbook.tell('the voter of 2 crashes, and stays down', 'the mesh', story, msMax.crash);
+  await logbook.runStep('the voter of 2 crashes, and stays down', 'the mesh', step, msMax.crash);
 }
 
 /** Kubernetes does not wait for the end of an old pod, so all voters are Terminating at once. */
@@ -178,7 +186,7 @@ async function withoutClose(cluster: Cluster): Promise<void> {
   const { kubelet, logbook, plane } = cluster;
   hurry(cluster);
   await rollOut(cluster, 3, apply(cluster, 'kubernetes.yaml'));
-  const story = async () => {
+  const step = async () => {
     await plane.kubectl(`${setImage}=billing:2`);
     await kubelet.until('all old pods are Terminating', (pods) => {
       return pods.filter((pod) => pod.metadata.deletionTimestamp).length === 3;
@@ -189,7 +197,7 @@ async function withoutClose(cluster: Cluster): Promise<void> {
     return rollOut(cluster, 3, `${scale}=3`);
   };
   kubelet.losesSignal = true;
-  await tellServing(cluster, 'a rolling update without close()', 'nothing', story, msMax.noCost);
+  await runServing(cluster, 'a rolling update without close()', 'nothing', step, msMax.noCost);
   kubelet.losesSignal = false;
 }
 
@@ -197,13 +205,13 @@ async function withoutClose(cluster: Cluster): Promise<void> {
 async function slowBoot(cluster: Cluster): Promise<void> {
   const { kubelet, logbook } = cluster;
   await rollOut(cluster, 2, `${scale}=2`);
-  const story = async () => {
+  const step = async () => {
     await kubelet.restart(first(logbook.voters()).pid, 25_000);
     await kubelet.until('it has booted', () => logbook.running().length === 2);
     await rollOut(cluster, 2, `${scale}=2`);
   };
   const name = 'the voter of 2 restarts, and boots for 25 s';
-  await tellServing(cluster, name, 'the mesh', story, msMax.crash);
+  await runServing(cluster, name, 'the mesh', step, msMax.crash);
 }
 
 /** The pod stays Terminating. A mesh may run there, so only the operator can end the wait. */
@@ -224,8 +232,8 @@ async function deadNode(cluster: Cluster): Promise<void> {
     });
     await logbook.settled(2);
   };
-  await tellServing(cluster, 'the node of a voter of 3 dies', 'some locks', death, msMax.noCost);
-  const story = async () => {
+  await runServing(cluster, 'the node of a voter of 3 dies', 'some locks', death, msMax.noCost);
+  const step = async () => {
     await kubelet.restart(first(logbook.voters()).pid, 0);
     const since = now() + msMax.noCost;
     const grants = () => logbook.running().some((page) => (page.grants.at(-1) ?? 0) > since);
@@ -236,14 +244,14 @@ async function deadNode(cluster: Cluster): Promise<void> {
     await rollOut(cluster, 2, `${scale}=2`);
   };
   const name = 'the voter of the other 2 restarts, and the dead node gets its taint 23 s later';
-  await tellServing(cluster, name, 'the mesh', story, msMax.taint);
+  await runServing(cluster, name, 'the mesh', step, msMax.taint);
 }
 
-/** Tells a story in which the Service must always have a pod. */
-async function tellServing({ kubelet, logbook }: Cluster, ...told: Parameters<Logbook['tell']>) {
+/** Runs a step in which the Service must always have a pod. */
+async function runServing({ kubelet, logbook }: Cluster, ...told: Parameters<Logbook['runStep']>) {
   const [name] = told;
   kubelet.unreadyMs = 0;
-  await logbook.tell(...told).finally(() => {
+  await logbook.runStep(...told).finally(() => {
     console.log(`${seconds(kubelet.unreadyMs)} without a ready pod: ${name}`);
   });
   assert.equal(kubelet.unreadyMs, 0, `"${name}" has left the Service without a pod`);
@@ -267,9 +275,9 @@ async function strangers(cluster: Cluster): Promise<void> {
   const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'report' }, spec };
   await plane.kubectl('create -f -', JSON.stringify(job));
   await kubelet.until('all pods have started', (pods) => pods.length === 6);
-  const story = () => rollOut(cluster, 3, `${setImage}=billing:4`);
+  const step = () => rollOut(cluster, 3, `${setImage}=billing:4`);
   const name = 'a start beside 3 crashed pods and 3 pods of a job';
-  await logbook.tell(name, 'a founding', story, msMax.founding);
+  await logbook.runStep(name, 'a founding', step, msMax.founding);
   await kubelet.until('the budget allows one eviction, beside the pods of the job', async () => {
     return (await plane.kubectl('get pdb billing -o=jsonpath={..disruptionsAllowed}')) === '1';
   });
@@ -302,12 +310,12 @@ async function fourthPodSays({ kubelet, logbook }: Cluster, cure: RegExp): Promi
   assert.match(warning()?.message ?? '', cure);
 }
 
-/** This story is the last, because the controllers take long to return. */
+/** This step is the last, because the controllers take long to return. */
 async function outage({ apiServer, logbook, plane }: Cluster): Promise<void> {
   const allWaitFor = (code: string | null) => {
     return logbook.running().every(({ view }) => view?.waiting === code);
   };
-  const story = async () => {
+  const step = async () => {
     for (const signal of ['SIGSTOP', 'SIGKILL'] as const) {
       apiServer.kill(signal);
       await sleep(1.5 * lease);
@@ -319,12 +327,12 @@ async function outage({ apiServer, logbook, plane }: Cluster): Promise<void> {
     return { warnings: ['no-list', 'one-zone'] };
   };
   const name = 'the API server hangs for 15 s, and is down for 15 s';
-  await logbook.tell(name, 'nothing', story, msMax.noCost);
+  await logbook.runStep(name, 'nothing', step, msMax.noCost);
 }
 
 async function byName(cluster: Cluster): Promise<void> {
   const tell = (name: string, count: number, command: string): Promise<void> => {
-    return cluster.logbook.tell(name, 'nothing', async () => {
+    return cluster.logbook.runStep(name, 'nothing', async () => {
       await rollOut(cluster, count, command);
       return { warnings: cacheWarnings };
     });

@@ -1,4 +1,4 @@
-/** Reads the files of the probes, waits for what they show, and judges each story. */
+/** Reads the files of the probes, waits for what they show, and judges each step. */
 
 import assert from 'node:assert/strict';
 import { closeSync, existsSync, mkdirSync, openSync, readdirSync, readFileSync } from 'node:fs';
@@ -23,7 +23,7 @@ export interface Page {
 }
 
 /**
- * What a story may cost. A waiting call never fails, and no fire runs twice.
+ * What a step may cost. A waiting call never fails, and no fire runs twice.
  *
  * - `nothing`: no lock is lost, no call fails, and no peer warns.
  * - `some locks`: the mesh stays, and so do the locks of all instances but the `losers`.
@@ -32,7 +32,7 @@ export interface Page {
  */
 export type Cost = 'nothing' | 'some locks' | 'a founding' | 'the mesh';
 
-/** A story may return exceptions from its cost. */
+/** A step may return exceptions from its cost. */
 interface Excuses {
   readonly losers?: readonly Page[];
   readonly warnings?: readonly string[];
@@ -134,20 +134,20 @@ export class Logbook {
   }
 
   /**
-   * Runs and judges a story, and prints its longest time without a grant.
+   * Runs and judges a step, and prints its longest time without a grant.
    *
    * @param gapMsMax bounds that time, which then also counts for each instance alone
    */
-  async tell(
+  async runStep(
     name: string,
     costs: Cost,
-    story: () => Promise<Excuses> | Promise<void>,
+    step: () => Promise<Excuses> | Promise<void>,
     gapMsMax?: number,
   ): Promise<void> {
     const from = now();
     this.#read();
     const meshes = this.#meshes.size;
-    const [outcome] = await Promise.allSettled([story()]); // a failed story has figures, too
+    const [outcome] = await Promise.allSettled([step()]); // a failed step has figures, too
     const to = now();
     const incidents = this.#read().flatMap((page) => {
       return page.incidents.filter(({ at }) => at >= from).map((each) => ({ ...each, page }));
@@ -171,7 +171,7 @@ export class Logbook {
       return type === 'loss' && costs !== 'the mesh' && !losers.includes(page);
     });
     const lines = wrong.slice(0, 10).map(({ at, page, message }) => {
-      return `${seconds(at - from)} into the story, ${page.view?.id}: ${message}`;
+      return `${seconds(at - from)} into the step, ${page.view?.id}: ${message}`;
     });
     assert(wrong.length === 0, `"${name}" had ${wrong.length} incidents:\n${lines.join('\n')}`);
     const foundedMax = mayFound || meshes === 0 ? 1 : 0;

@@ -12,7 +12,7 @@ export const mistakes: Readonly<Record<string, (fleet: Fleet) => Promise<void>>>
     const host = await site.addHost();
     fleet.start(host);
     await warnsInVain(fleet, () => logbook.running(), 'no-list', /billing-peers/);
-    await logbook.tell('the name begins to resolve', 'the mesh', () => {
+    await logbook.runStep('the name begins to resolve', 'the mesh', () => {
       dns.list(host.address);
       return logbook.settled(1);
     });
@@ -45,14 +45,18 @@ export const mistakes: Readonly<Record<string, (fleet: Fleet) => Promise<void>>>
   'a wrong secret on one instance': async (fleet) => {
     const { logbook } = fleet;
     await fleet.coldStart(2);
-    await logbook.tell('an instance with a wrong secret comes and goes', 'some locks', async () => {
-      const known = logbook.running();
-      await fleet.add(1, { secret: randomUUID() });
-      const stranger = () => logbook.running().filter((page) => !known.includes(page));
-      await warnsInVain(fleet, stranger, 'silent-address', /secret/);
-      await logbook.settled(2, stranger());
-      await fleet.end(stranger()[0] ?? assert.fail(), 'SIGKILL');
-    });
+    await logbook.runStep(
+      'an instance with a wrong secret comes and goes',
+      'some locks',
+      async () => {
+        const known = logbook.running();
+        await fleet.add(1, { secret: randomUUID() });
+        const stranger = () => logbook.running().filter((page) => !known.includes(page));
+        await warnsInVain(fleet, stranger, 'silent-address', /secret/);
+        await logbook.settled(2, stranger());
+        await fleet.end(stranger()[0] ?? assert.fail(), 'SIGKILL');
+      },
+    );
   },
 };
 

@@ -8,8 +8,8 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { projectRoot } from '../../../support/project-root.ts';
+import type { Case } from '../case.ts';
 import { now } from '../messages.ts';
-import type { Run } from '../scale-simulated.ts';
 import { Fleet, first, type Plan, times } from './fleet.ts';
 import type { Page } from './logbook.ts';
 import { domain } from './name-server.ts';
@@ -27,8 +27,8 @@ const folder: Plan = { times: { ...uncached.times, discoveryDelay: 250 }, isInFo
 /** The longest time without a grant, if an event is to cost nothing. */
 const gapMsMax = 1_000;
 
-/** The longest rows come first. */
-const rows: readonly (readonly [string, Play, ...Plan[]])[] = [
+/** The longest cases come first. */
+const cases: readonly (readonly [string, Play, ...Plan[]])[] = [
   ['a rolling kill of 3', rollingKill(3), cached, folder],
   ['a rolling kill of 2', rollingKill(2), cached, folder],
   ['a cold start beside a crash loop', crashLoop, uncached],
@@ -47,8 +47,8 @@ const rows: readonly (readonly [string, Play, ...Plan[]])[] = [
   ['reloads of one instance', reloads, quick, folder],
 ];
 
-export function ordinaryDay(plan: Omit<Plan, 'times'>): Run[] {
-  const runs = rows.flatMap(([title, play, ...places]) => {
+export function ordinaryDay(plan: Omit<Plan, 'times'>): Case[] {
+  const runs = cases.flatMap(([title, play, ...places]) => {
     return places.map((place) => {
       const name = `${title}, ${place.isInFolder ? 'in a folder' : 'by DNS'}`;
       const run = () => Fleet.run({ ...plan, ...place, load: 'light' }, (it) => play(it, name));
@@ -104,7 +104,7 @@ async function drain(fleet: Fleet, name: string): Promise<void> {
   fleet.drainMs = 25_000;
   const holder = await fleet.addOne();
   await logbook.settled(3);
-  await logbook.tell(name, 'some locks', async () => {
+  await logbook.runStep(name, 'some locks', async () => {
     const from = now();
     await Promise.all([fleet.stop(holder), sleep(500).then(() => fleet.stop(...idle))]);
     assert(holder.home.at >= from + fleet.drainMs, 'The lock ended before its work');
@@ -127,7 +127,7 @@ async function slowReload(fleet: Fleet, name: string): Promise<void> {
 async function reloads(fleet: Fleet, name: string): Promise<void> {
   const { logbook } = fleet;
   await begin(fleet, 1);
-  await logbook.tell(name, 'some locks', async () => {
+  await logbook.runStep(name, 'some locks', async () => {
     for (let reload = 0; reload < 3; reload++) {
       const old = first(logbook.running());
       // The pauses let close() begin before the new peer has linked.
@@ -185,7 +185,7 @@ async function changedAddress(fleet: Fleet, name: string): Promise<void> {
   await begin(fleet, 2);
   const { host } = fleet.instance(first(logbook.voters()));
   const losers = logbook.members();
-  const story = async () => {
+  const step = async () => {
     const lines = 'address flush dev eth0\naddress add 10.1.96.1/16 dev eth0\n';
     await site.run(host, ['ip', '-batch', '-'], lines);
     dns.list('10.1.96.1');
@@ -194,7 +194,7 @@ async function changedAddress(fleet: Fleet, name: string): Promise<void> {
     await logbook.working();
     return { losers };
   };
-  await logbook.tell(name, 'some locks', story, fleet.times.lease + fleet.foundingMs);
+  await logbook.runStep(name, 'some locks', step, fleet.times.lease + fleet.foundingMs);
 }
 
 async function spellings(fleet: Fleet, name: string): Promise<void> {
@@ -267,12 +267,12 @@ function keepsLocks(
   event: () => Promise<unknown>,
   busyMs = 0,
 ): Promise<void> {
-  const story = async (): Promise<void> => {
+  const step = async (): Promise<void> => {
     await event();
     await sleep(fleet.times.lease);
     await fleet.logbook.working();
   };
-  return fleet.logbook.tell(name, 'some locks', story, busyMs + gapMsMax);
+  return fleet.logbook.runStep(name, 'some locks', step, busyMs + gapMsMax);
 }
 
 /**
@@ -281,13 +281,13 @@ function keepsLocks(
  */
 function keepsRuns(fleet: Fleet, name: string, event: () => Promise<unknown>): Promise<void> {
   const { isInFolder, logbook } = fleet;
-  const story = async (): Promise<void> => {
+  const step = async (): Promise<void> => {
     await event();
     if (isInFolder) await sleep(fleet.times.lease); // a loss would show by then
     await logbook.working();
   };
-  if (isInFolder) return logbook.tell(name, 'a founding', story, gapMsMax);
-  return logbook.tell(name, 'the mesh', story, fleet.times.lease + fleet.foundingMs);
+  if (isInFolder) return logbook.runStep(name, 'a founding', step, gapMsMax);
+  return logbook.runStep(name, 'the mesh', step, fleet.times.lease + fleet.foundingMs);
 }
 
 /** Starts three instances, and repeats the trouble until each has a lock, or is far too late. */
@@ -299,14 +299,14 @@ async function coldStartWith(
 ): Promise<void> {
   const pages = await Promise.all([fleet.addOne(), fleet.addOne(), fleet.addOne()]);
   const deadline = now() + 2 * msMax;
-  const story = async (): Promise<void> => {
+  const step = async (): Promise<void> => {
     while (pages.some(({ grants }) => grants.length === 0)) {
       assert(now() < deadline, 'An instance has got no lock');
       await trouble();
       fleet.logbook.running(); // reads the new grants
     }
   };
-  await fleet.logbook.tell(name, 'some locks', story, msMax);
+  await fleet.logbook.runStep(name, 'some locks', step, msMax);
 }
 
 /** To its peers, a stopped process looks like one with synchronous work. */

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { projectRoot } from '../../../support/project-root.ts';
-import type { Run } from '../scale-simulated.ts';
+import type { Case } from '../case.ts';
 import { domain, NameServer } from './name-server.ts';
 import { type Host, Site } from './site.ts';
 import type { TakerOptions } from './taker.ts';
@@ -25,7 +25,7 @@ const ownPort = ['--url', 'ws://127.0.0.1:7400'];
 /** A peer that could found a mesh would have done so in this time. */
 const foundingMs = network.discoveryDelay + network.lease + 2_000;
 
-const rows: Readonly<Record<string, (lab: Lab) => Promise<unknown>>> = {
+const cases: Readonly<Record<string, (lab: Lab) => Promise<unknown>>> = {
   'a volume that is deleted and made again': async (lab) => {
     const [outside, discover] = [lab.folder('outside'), lab.folder('volume')];
     const mounts = `mount --bind ${outside} ${discover}`;
@@ -140,12 +140,12 @@ const rows: Readonly<Record<string, (lab: Lab) => Promise<unknown>>> = {
   },
 };
 
-export const setUps: readonly Run[] = Object.entries(rows).map(([title, row]) => ({
+export const setUps: readonly Case[] = Object.entries(cases).map(([title, play]) => ({
   name: title,
   run: () =>
     Site.use({ search: domain }, async (site) => {
       const lab = new Lab(site, await NameServer.start(site, 'billing', 0));
-      await row(lab);
+      await play(lab);
       return `holders at the end: ${lab.holders}`;
     }),
 }));

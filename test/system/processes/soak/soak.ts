@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Stream } from '../../../../src/sim/world/random.ts';
 import { Child } from '../../../support/child.ts';
+import type { Case } from '../case.ts';
 import { withCleanUp } from '../clean-up.ts';
 import { now } from '../messages.ts';
 import { RunRecord } from '../run-record.ts';
-import type { Run } from '../scale-simulated.ts';
 import { type News, successes } from './callers.ts';
 import { leakedIds, type Sample, trendsOf } from './flatness.ts';
 import type { Orders, Setup } from './instance.ts';
@@ -39,7 +39,7 @@ interface Resident {
   votes: number;
 }
 
-export function soak(seconds: number, seed: number): Run {
+export function soak(seconds: number, seed: number): Case {
   return {
     name: `instances come and go for ${seconds} s`,
     run: () => new Soak(seconds, seed).run(),

@@ -1,0 +1,9 @@
+/** What `npm run faults` lists, selects and runs. */
+
+export interface Case {
+  readonly name: string;
+  /** Whether the case takes all cores for a while, so that no other case may run beside it. */
+  readonly isHeavy?: boolean;
+  /** @returns a summary */
+  run(): Promise<string>;
+}
