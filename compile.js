@@ -18,6 +18,9 @@ function sourcesIn(folder) {
   });
 }
 
+// .ci/run compiles once for all its steps.
+if (process.env.COMPILED_IN === process.cwd()) process.exit();
+
 rmSync('dist', { recursive: true, force: true });
 await build({
   input: ['src', 'test', 'examples', 'bench'].flatMap(sourcesIn),

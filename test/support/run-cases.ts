@@ -1,25 +1,96 @@
-/** The main loop of a program whose arguments select its checks. */
+/** The flags and the main loop of a program that has named cases. */
 
-export type Checks = Record<string, () => Promise<void>>;
+import { existsSync } from 'node:fs';
+import { type ParseArgsConfig, parseArgs } from 'node:util';
 
-/** Runs the checks whose name contains one of the words, or all. Then it ends the process. */
-export async function runChecks(checks: Checks, words: readonly string[]): Promise<never> {
-  const names = Object.keys(checks);
-  const unknown = words.find((word) => !names.some((name) => name.includes(word)));
-  if (unknown !== undefined) {
-    console.error(`No check has "${unknown}" in its name. Give a part of:\n${names.join('\n')}`);
-    process.exit(2);
+interface Case {
+  (): Promise<void> | void;
+  readonly needsRoot?: true;
+}
+
+export type Cases = Record<string, Case>;
+
+export interface Selection {
+  readonly list?: boolean | undefined;
+  readonly only?: readonly string[] | undefined;
+}
+
+/** For `parseArgs`. Each program with cases has these flags. */
+export const selectionFlags = {
+  list: { type: 'boolean' },
+  only: { type: 'string', multiple: true },
+} as const;
+
+interface Flags extends Selection {
+  /** The paths of Node programs. */
+  readonly nodes: readonly string[];
+  readonly [flag: string]: unknown;
+}
+
+/** @param usage the program's own flags, with `NODE` if it takes the paths of Node programs */
+export function readFlags(usage = '', own: ParseArgsConfig['options'] = {}): Flags {
+  const help = `Flags: [--list] [--only TEXT]… ${usage}`.trim();
+  try {
+    const { positionals: nodes, values } = parseArgs({
+      allowPositionals: usage.includes('NODE'),
+      options: { ...own, ...selectionFlags, help: { type: 'boolean' } },
+    });
+    if (values.help) print([help]);
+    const missing = nodes.find((node) => !existsSync(node));
+    if (missing !== undefined) throw new Error(`"${missing}" is not the path of a Node program`);
+    return { ...values, nodes };
+  } catch (error) {
+    return refuse(`${(error as Error).message}\n${help}`);
   }
-  for (const [name, check] of Object.entries(checks)) {
-    if (words.length > 0 && !words.some((word) => name.includes(word))) continue;
+}
+
+/**
+ * Applies `--only`, which may be given several times. With `--list`, it prints the selected names,
+ * and ends the process.
+ */
+export function select<Item extends { readonly name: string }>(
+  items: readonly Item[],
+  { list, only = [''] }: Selection,
+): Item[] {
+  const unknown = only.find((text) => !items.some(({ name }) => name.includes(text)));
+  if (unknown !== undefined) refuse(`--only "${unknown}" matches no name. --list shows the names`);
+  const selected = items.filter(({ name }) => only.some((text) => name.includes(text)));
+  return list ? print(selected.map(({ name }) => name)) : selected;
+}
+
+/** Marks a case that makes network namespaces. A plain user's run skips it, and says so. */
+export function asRoot(run: Case): Case {
+  return Object.assign(() => run(), { needsRoot: true as const });
+}
+
+/** Runs the selected cases, and ends the process. */
+export async function runCases(cases: Cases, selection: Selection): Promise<never> {
+  const all = Object.entries(cases).map(([name, run]) => {
+    return { name: run.needsRoot ? `${name} (needs root)` : name, run };
+  });
+  const selected = select(all, selection);
+  const skipped = selected.filter(({ run }) => run.needsRoot && process.getuid?.() !== 0);
+  for (const { name, run } of selected.filter((each) => !skipped.includes(each))) {
     const startedAt = performance.now();
     try {
-      await check();
+      await run();
       console.log(`ok    ${name} (${Math.round((performance.now() - startedAt) / 1_000)} s)`);
     } catch (error) {
       console.log(`FAIL  ${name}:`, error);
       process.exitCode = 1;
     }
   }
-  process.exit(); // a failed check leaves timers
+  for (const { name } of skipped) console.log(`skip  ${name}`);
+  if (skipped.length === selected.length) refuse('No case ran. Run these as root on Linux');
+  process.exit(); // a failed case leaves timers
+}
+
+function print(lines: readonly string[]): never {
+  console.log(lines.join('\n'));
+  process.exit(0);
+}
+
+function refuse(message: string): never {
+  console.error(message);
+  process.exit(2);
 }

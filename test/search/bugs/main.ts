@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { unprovenEnds } from '../../support/machine/unproven-ends.ts';
 import { projectRoot } from '../../support/project-root.ts';
+import { select, selectionFlags } from '../../support/run-cases.ts';
 import { ofDiscovery, ofFixedVoters, runsOf } from '../campaign/stories.ts';
 import { type Bug, bugNamed, bugs, onWindows } from './bugs.ts';
 import { plant } from './plant.ts';
@@ -13,7 +14,8 @@ import { type Finding, type Run, search } from './search.ts';
 import { Thread } from './thread.ts';
 
 process.once('uncaughtException', ({ message }) => {
-  const usage = 'npm run bugs -- [--search] [--seeds N] [--story TEXT] [--workers N] [NAME…]';
+  const usage = `npm run bugs -- [--list] [--only TEXT]… [--workers N] [NAME…]
+       npm run bugs -- --search [--seeds N] [--story TEXT] NAME…`;
   console.error(`${message}\nUsage: ${usage}`);
   process.exit(2);
 });
@@ -21,19 +23,18 @@ process.once('uncaughtException', ({ message }) => {
 const { values: flags, positionals: names } = parseArgs({
   allowPositionals: true,
   options: {
+    ...selectionFlags,
     search: { type: 'boolean', default: false },
     seeds: { type: 'string', default: '1000' },
     story: { type: 'string', default: '' },
     workers: { type: 'string', default: '2' },
   },
 });
-const [campaign, traces] = [
-  'test/search/campaign/failure-of.ts',
-  'test/search/bugs/failing-trace.ts',
-];
+const campaign = 'test/search/campaign/failure-of.ts';
+const traces = 'test/search/bugs/failing-trace.ts';
 const seedsFile = join(projectRoot(), 'test/search/bugs/seeds.json');
 const searchedCount = flags.search ? countOf('seeds') : 0;
-const chosen = names.length > 0 ? names.map(bugNamed) : bugs.filter(isPlayedHere);
+const chosen = select(names.length > 0 ? names.map(bugNamed) : bugs.filter(isPlayedHere), flags);
 const queue = chosen.values();
 const found: Bug[] = [];
 /** Many bugs share a seed, which runs without a bug only once. */

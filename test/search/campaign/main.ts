@@ -13,6 +13,7 @@ import {
   type Trace,
   traceToHtml,
 } from '../../../src/sim/index.ts';
+import { select, selectionFlags } from '../../support/run-cases.ts';
 import { rolloutGoals } from './operator.ts';
 import { permitGoals } from './permits.ts';
 import { readerGoal } from './readers.ts';
@@ -20,7 +21,8 @@ import { playRun, type SeedReport } from './scenario.ts';
 import { ofDiscovery, ofFixedVoters, parseRun, runsOf } from './stories.ts';
 import type { Outcome } from './worker.ts';
 
-const usage = `Usage: npm run sim -- [--seeds N] [--from N] [--discovery] [--story TEXT] [--twice]
+const usage = `\
+Usage: npm run sim -- [--list] [--only TEXT]… [--discovery] [--seeds N] [--from N] [--twice]
        npm run sim -- --seed STORY/SEED [--twice] [--trace FILE] [--html FILE]`;
 
 /** From so many seeds on, the campaign must reach every goal, and grant enough under faults. */
@@ -35,8 +37,8 @@ process.exitCode = problems.length > 0 ? 1 : 0;
 
 /** Runs one seed. A failure shows the fewest random faults that cause it. */
 async function explain(name: string): Promise<readonly string[]> {
-  if (flags.discovery || flags.from || flags.seeds || flags.story)
-    refuse('--seed runs one seed: remove --discovery, --from, --seeds and --story');
+  if (flags.discovery || flags.from || flags.list || flags.only || flags.seeds)
+    refuse('--seed runs one seed: remove --discovery, --from, --list, --only and --seeds');
   const trace = (events: Trace): void => {
     if (flags.trace) writeFileSync(flags.trace, formatTrace(events));
     if (flags.html) writeFileSync(flags.html, traceToHtml(events, { title: name }));
@@ -54,8 +56,9 @@ async function campaign(): Promise<readonly string[]> {
   const skipped = flags.from === undefined ? 0 : countOf('from') - 1;
   const count = flags.seeds === undefined ? undefined : skipped + countOf('seeds');
   const stories = flags.discovery ? ofDiscovery : ofFixedVoters;
-  const chosen = runsOf(stories, flags.story, count);
-  if (chosen.length === 0) refuse(`No story has "${flags.story}" in its title`);
+  const all = [...stories].map(([name, story]) => ({ name, story }));
+  const selected = new Map(select(all, flags).map(({ name, story }) => [name, story]));
+  const chosen = runsOf(selected, '', count);
   if (chosen.length <= skipped) refuse(`One round has only ${chosen.length} runs: add --seeds`);
   const names = chosen.slice(skipped).values();
   const reports: SeedReport[] = [];
@@ -83,7 +86,7 @@ async function campaign(): Promise<readonly string[]> {
   }
   const small = reports.filter(({ instancesMax = Infinity }) => instancesMax <= 3);
   if (flags.discovery) console.log(`${small.length} runs passed with 1 to 3 instances`);
-  const needsGoals = flags.story === '' && !flags.discovery;
+  const needsGoals = flags.only === undefined && !flags.discovery;
   const missed = summarize(reports, needsGoals);
   console.log(`seeds: ${reports.length} passed, ${failed.length} failed`);
   return failed.length === 0 ? missed : [`To see why: npm run sim -- --seed "${failed[0]}"`];
@@ -114,12 +117,12 @@ function readFlags() {
   try {
     return parseArgs({
       options: {
+        ...selectionFlags,
         discovery: { type: 'boolean', default: false },
         from: { type: 'string' },
         html: { type: 'string' },
         seed: { type: 'string' },
         seeds: { type: 'string' },
-        story: { type: 'string', default: '' },
         trace: { type: 'string' },
         twice: { type: 'boolean', default: false },
       },

@@ -1,11 +1,11 @@
 /**
- * Searches the named scopes, or all release scopes. Exits with 1 if a search fails.
- *
- *     node dist/test/search/explore/main.js [SCOPE...] [--workers 2] [--states 30000000]
+ * `npm run explore` searches the named scopes, or all release scopes.
+ * It exits with 1 if a search fails.
  */
 
 import { parseArgs } from 'node:util';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
+import { select, selectionFlags } from '../../support/run-cases.ts';
 import { Cores } from './cores.ts';
 import { optionsOf, type Scope } from './scope.ts';
 import { largeScopes, releaseScopes } from './scopes.ts';
@@ -18,21 +18,20 @@ interface Job {
   readonly next: Int32Array;
 }
 
+const usage = 'Flags: [--list] [--only TEXT]… [--workers 2] [--states 30000000] [SCOPE…]';
+
 if (isMainThread) main();
 else work(workerData);
 
 function main(): void {
-  const { positionals, values } = parseArgs({
-    allowPositionals: true,
-    options: {
-      states: { type: 'string', default: '30000000' },
-      workers: { type: 'string', default: '2' },
-    },
-  });
-  for (const [flag, value] of Object.entries(values)) {
+  const { positionals, values } = readFlags();
+  for (const [flag, value] of Object.entries({ states: values.states, workers: values.workers })) {
     if (!/^[1-9]\d*$/.test(value)) refuse(`--${flag} must be a positive integer, not ${value}`);
   }
-  const chosen = positionals.length > 0 ? positionals.map(findScope) : releaseScopes;
+  const chosen = select(
+    positionals.length > 0 ? positionals.map(findScope) : releaseScopes,
+    values,
+  );
   const families = [...new Set(chosen.map(familyOf))];
   const job: Job = {
     scopes: families.flatMap((family) => chosen.filter((scope) => familyOf(scope) === family)),
@@ -46,6 +45,21 @@ function main(): void {
       .on('exit', (code) => {
         if (code !== 0) process.exitCode = 1;
       });
+  }
+}
+
+function readFlags() {
+  try {
+    return parseArgs({
+      allowPositionals: true,
+      options: {
+        ...selectionFlags,
+        states: { type: 'string', default: '30000000' },
+        workers: { type: 'string', default: '2' },
+      },
+    });
+  } catch (error) {
+    return refuse(`${(error as Error).message}\n${usage}`);
   }
 }
 

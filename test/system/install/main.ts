@@ -1,16 +1,14 @@
 /**
- * `main.js [--tarball] [NODE…]`: installs the package as users do, in a folder of its own
- * outside of this one, and uses it there, with the given Nodes or the running one. Takes what is
- * committed, needs Git and the npm registry, and ends at the first thing that fails, with what it
- * printed. versions.ts tries other package managers, and other versions of the optional peers.
- *
- * `--tarball` leaves out the install from Git, the demo, and the tools of users.
+ * `npm run test:install -- [NODE…]`: installs the package as users do, in a temporary folder, and
+ * uses it there, with the given Nodes or the running one. It takes what is committed, needs Git and
+ * the npm registry, and ends at the first command that fails. versions.ts tries other package
+ * managers, and other versions of the optional peers.
  */
 
-import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { parseArgs } from 'node:util';
 import { firstLock, programIn, requireTurns } from '../../support/first-lock.ts';
+import { readFlags, select } from '../../support/run-cases.ts';
 import { createProject, fail, place, requireQuietInstall, run } from './place.ts';
 
 /** What the check itself uses, in the versions that it was written for. */
@@ -115,6 +113,7 @@ function useTarball(): void {
 }
 
 function useTools(): void {
+  if (!existsSync(join(place, 'first-lock'))) useTarball();
   const { version } = JSON.parse(readFileSync(join(place, 'clone/package.json'), 'utf8'));
   const tarball = join(place, 'first-lock', `lockmesh-${version}.tgz`);
   runCommand('first-lock', 'demo --once', /Safe, in/);
@@ -132,9 +131,15 @@ function useTools(): void {
   run('tools', 'npx', 'attw', tarball, '--profile', 'node16', ...exceptVitest);
 }
 
-const options = { tarball: { type: 'boolean' } } as const;
-const { positionals, values } = parseArgs({ allowPositionals: true, options });
-const nodes = positionals.length > 0 ? positionals : [process.execPath];
+const cases = [
+  { name: 'a clone packs, and installs by its Git URL', use: useClone },
+  { name: "README's lines install a tarball, and its program runs", use: useTarball },
+  { name: 'the demo, test runners, compilers and bundlers take the package', use: useTools },
+];
+const flags = readFlags('[NODE…]');
+const nodes =
+  flags.nodes.length > 0 ? flags.nodes.map((node) => resolve(node)) : [process.execPath];
+const selected = select(cases, flags);
 run('.', 'git', 'clone', '--quiet', process.cwd(), 'clone');
-for (const use of values.tarball ? [useTarball] : [useClone, useTarball, useTools]) use();
+for (const { use } of selected) use();
 console.log('The package can be installed and used');

@@ -1,5 +1,5 @@
 /**
- * `versions.js NODE [peers|clients|git…]`: installs the package with each package manager, and uses
+ * `npm run test:versions -- NODE`: installs the package with each package manager, and uses
  * it beside the oldest and the newest version of each optional peer. NODE is the path of Node 24,
  * which all of them support. Takes what is committed, and needs Git and the npm registry.
  *
@@ -9,6 +9,7 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { firstLock, programIn, requireTurns } from '../../support/first-lock.ts';
+import { readFlags, select } from '../../support/run-cases.ts';
 import {
   createProject,
   env,
@@ -37,15 +38,14 @@ const oldest = {
 };
 const newest = Object.fromEntries(Object.keys(oldest).map((name) => [name, 'latest']));
 
-const parts = new Map([
-  ['peers', usePeers],
-  ['clients', useOtherClients],
-  ['git', installFromGit],
-]);
-const [node = '', ...chosen] = process.argv.slice(2);
-if (node === '' || !chosen.every((name) => parts.has(name))) {
-  fail(`Pass the path of Node 24, and then any of: ${[...parts.keys()].join(', ')}`);
-}
+const cases = [
+  { name: 'the oldest and the newest optional peers', use: usePeers },
+  { name: 'other clients: pnpm, Yarn and older npm', use: useOtherClients },
+  { name: 'a git URL with pnpm and npm', use: installFromGit },
+];
+const flags = readFlags('NODE');
+const selected = select(cases, flags);
+const node = flags.nodes[0] ?? fail('Pass the path of Node 24: npm run test:versions -- NODE');
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
 const tarball = `./lockmesh-${version}.tgz`;
@@ -170,5 +170,5 @@ function usePeers(): void {
 
 installClients();
 followReadme('npm-latest');
-for (const [name, check] of parts) if (chosen.length === 0 || chosen.includes(name)) check();
+for (const { use } of selected) use();
 console.log('The package can be installed and used with these versions');

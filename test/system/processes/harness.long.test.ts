@@ -9,7 +9,7 @@ test.each([
   ['--seconds 0', '--seconds must be a whole number from 1'],
   ['--seed x', '--seed must be a whole number'],
   ['--suite all', '--suite must be one of'],
-  ['--only nothing', 'matches no case'],
+  ['--only nothing', 'matches no name'],
   ['--fast', "Unknown option '--fast'"],
   ['60', '"60" is not a Node program'],
 ])('npm run faults refuses %s', (flags, message) => {
@@ -19,9 +19,9 @@ test.each([
 });
 
 test.each(['recipes', 'upgrade'])('%s refuses a word that selects no check', (program) => {
-  const args = [`dist/test/system/${program}/main.js`, 'doctor', 'a typo'];
+  const args = [`dist/test/system/${program}/main.js`, '--only=doctor', '--only=a typo'];
   const result = spawnSync(process.execPath, args, { encoding: 'utf8' });
-  const stderr = expect.stringContaining('No check has "a typo"');
+  const stderr = expect.stringContaining('--only "a typo" matches no name');
   expect(result).toMatchObject({ status: 2, stdout: '', stderr });
 });
 

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
+import { select, selectionFlags } from '../../support/run-cases.ts';
 import type { Case } from './case.ts';
 import { changes } from './changes.ts';
 import { discoveryCases } from './discovery/cases.ts';
@@ -37,18 +38,21 @@ Usage: npm run faults -- [FLAG…] [NODE…]
                   soak: instances come and go, and memory must stay flat
   --seconds N     how long the callers work (random: 60, kinds: 4, soak: 1800)
   --seed N        draws the faults and the calls (by chance)
+  --list          prints the names of the cases of the suite
   --only TEXT     runs the cases whose name contains the text
   --little        runs changes, scale and crowd in sizes that take seconds
   --defaults      runs discovery with the default lease and discoveryDelay
   --verbose       prints the log of each peer of discovery, ordinary-day and crowd
   --trace FOLDER  where real peers without discover record their steps, for npm run trace
-  NODE            up to five Node programs, which the processes take in turn`;
+  NODE            up to five Node programs, which the processes take in turn
+
+The suites from discovery to crowd make network namespaces, so they need root on Linux.`;
 
 const options = {
+  ...selectionFlags,
   defaults: { type: 'boolean' },
   help: { type: 'boolean' },
   little: { type: 'boolean' },
-  only: { type: 'string', default: '' },
   seconds: { type: 'string' },
   seed: { type: 'string', default: String(randomInt(1e6)) },
   suite: { type: 'string', default: 'random' },
@@ -75,7 +79,7 @@ process.exit(); // a failed run leaves timers
 
 function readFlags(): { runs: Case[]; seed: number; suite: string } {
   const { positionals: nodes, values } = parseArgs({ allowPositionals: true, options });
-  const { defaults, help, little, only, suite, trace, verbose } = values;
+  const { defaults, help, little, suite, trace, verbose } = values;
   if (help) {
     console.log(usage);
     process.exit();
@@ -109,10 +113,9 @@ function readFlags(): { runs: Case[]; seed: number; suite: string } {
     ['crowd', crowds({ ...plan, times: little ? times.short : times.defaults }, little ? 20 : 200)],
     ['soak', [soak(seconds, seed)]],
   ]);
-  const runs = suites.get(suite)?.filter(({ name }) => name.includes(only));
+  const runs = suites.get(suite);
   assert(runs, `--suite must be one of ${[...suites.keys()].join(', ')}, received "${suite}"`);
-  assert(runs.length > 0, `--only "${only}" matches no case of the suite ${suite}`);
-  return { runs, seed, suite };
+  return { runs: select(runs, values), seed, suite };
 }
 
 function wholeNumber(flag: string, text: string, [min, max]: [number, number]): number {

@@ -80,8 +80,9 @@ export async function withDatabase(
   const home = mkdtempSync(join(tmpdir(), 'lockmesh-database-'));
   const remove = () => rmSync(home, { recursive: true, force: true, maxRetries: 3 });
   await withCleanUp(remove, async () => {
-    chownSync(home, nobody, nobody);
-    const options = { cwd: home, uid: nobody, gid: nobody };
+    const isRoot = process.getuid?.() === 0;
+    if (isRoot) chownSync(home, nobody, nobody);
+    const options = isRoot ? { cwd: home, uid: nobody, gid: nobody } : { cwd: home };
     execFileSync(...engine.create(home), { ...options, stdio: 'pipe' });
     const server = spawn(...engine.serve(home), { ...options, stdio: 'ignore' });
     const ended = once(server, 'exit');

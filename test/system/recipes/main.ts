@@ -1,14 +1,12 @@
 /**
- * Peers behind nginx, under PM2, and beside a name server that does not
- * answer. Needs nginx, and the npm registry for PM2. Network namespaces keep the look-ups on this
- * machine, so it runs as root.
+ * `npm run test:recipes`: the recipes of the manual, with the real programs and libraries.
  *
- * The recipes of examples/deploy also need docker-compose (2 or newer), dnsmasq and
- * systemd-analyze. The checks with a database need initdb, postgres, mariadb-install-db and
- * mariadbd in PATH. Each argument selects the checks whose name contains it.
+ * The cases install npm packages from the registry. They need these programs in PATH: chromium,
+ * nginx, prometheus, promtool, systemd-analyze, docker-compose (2 or newer), dnsmasq, initdb,
+ * postgres, mariadb-install-db and mariadbd.
  */
 
-import { runChecks } from '../../support/run-cases.ts';
+import { asRoot, readFlags, runCases } from '../../support/run-cases.ts';
 import { withCompose } from './compose.ts';
 import { fenceInMariaDb, fenceInPostgres, knexAfterCrash } from './fencing.ts';
 import { inExpress, inFastify } from './frameworks.ts';
@@ -19,7 +17,7 @@ import { inNest } from './nest.ts';
 import { completeRuns } from './nest-job.ts';
 import { inNext } from './next.ts';
 import { behindNginx } from './nginx.ts';
-import { pageChecks } from './page.ts';
+import { pageCases } from './page.ts';
 import { pageBehindNginx } from './page-proxy.ts';
 import { underPm2 } from './pm2.ts';
 import { keepRunsInFolder, reloadInFolder, scaleInFolder } from './pm2-folder.ts';
@@ -28,14 +26,16 @@ import { withS3 } from './s3.ts';
 import { withSchedulers } from './schedulers.ts';
 import { underSystemd } from './systemd.ts';
 
-const checks = {
+const cases = {
   'a proxy that cuts idle connections never cuts a link': behindNginx,
   'PM2 reloads its recipe with a folder': reloadInFolder,
   'PM2 forgets no run in a reload of one instance, or of slow ones': keepRunsInFolder,
   'PM2 scales that recipe, and restarts killed instances': scaleInFolder,
   'PM2 reloads a cluster, runs the voters of its recipe, and gives them a new secret': underPm2,
-  'the manifests fit the schema of Kubernetes, and their pods start and update': onKubernetes,
-  'Compose reads its files, and the voters survive a new secret and a lost disk': withCompose,
+  'the manifests fit the schema of Kubernetes, and their pods start and update':
+    asRoot(onKubernetes),
+  'Compose reads its files, and the voters survive a new secret and a lost disk':
+    asRoot(withCompose),
   'the recipe for Fastify takes locks, and finishes its requests at a stop': inFastify,
   'the recipe for Express does the same': inExpress,
   'the recipe for NestJS does the same, runs a job once, and ends its test': () => inNest('module'),
@@ -50,11 +50,11 @@ const checks = {
   'the recipe for S3 refuses a stale holder, and repeats a write after a conflict': withS3,
   'promtool accepts the alert rules, and each rule passes its test': withPromtool,
   'Prometheus scrapes three peers, and alerts while they have no quorum': underPrometheus,
-  ...pageChecks,
+  ...pageCases,
   'the page asks for its password behind a proxy on loopback': pageBehindNginx,
   'systemd accepts its units': underSystemd,
   'dead names hold up no look-up, and a slow address is reached': () => withNameServer('look-ups'),
   'doctor finds a name that does not resolve': () => withNameServer('dead-name'),
 } as const;
 
-await runChecks(checks, process.argv.slice(2));
+await runCases(cases, readFlags());

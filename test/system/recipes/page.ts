@@ -7,7 +7,7 @@ import { inChromium, inspect, password, see } from '../../support/chromium.ts';
 import type { Site } from '../../support/site.ts';
 import { errorOf, untilAborted } from '../../support/waiting.ts';
 
-export const pageChecks: Readonly<Record<string, () => Promise<void>>> = {
+export const pageCases: Readonly<Record<string, () => Promise<void>>> = {
   'the page shows a stuck lock, its hand-over and a lost quorum': () => inChromium(inAnIncident),
   'the page works by keyboard, and survives a lost connection': () => inChromium(byKeyboard),
   'the page shows markup and control characters as text': () => inChromium(withOddNames),

@@ -1,21 +1,19 @@
 /**
- * The upgrade test. For each release, today's peers replace its peers one after the other, while
+ * `npm run test:upgrade`. For each release, today's peers replace its peers one by one, while
  * all of them work. Then voters are rolled back, until the mesh has all versions. Then all are
  * killed and start again. A second mesh runs scheduled jobs through the same upgrade. The programs
  * of each release must also work with today's code. Last, options change in rolling updates.
  * A release with `discover` makes round trips instead, and its small fleets need root and dnsmasq.
- * promises.ts has the slower checks.
+ * promises.ts runs each release's own tests.
  *
- * Each argument selects the checks whose name contains it. With `--rollouts`, only the options
- * change, in all variants.
+ * With `--rollouts`, only the options change, in all variants.
  */
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { parseArgs } from 'node:util';
 import { type BuiltRelease, build, type Release, releases } from '../../support/released.ts';
-import { type Checks, runChecks } from '../../support/run-cases.ts';
+import { asRoot, type Cases, readFlags, runCases } from '../../support/run-cases.ts';
 import { newKinds } from '../processes/kinds.ts';
 import { Mesh } from '../processes/mesh.ts';
 import { requireDoctor } from './doctor.ts';
@@ -46,20 +44,19 @@ const today: Version = {
   entry: fileURLToPath(new URL('../../../src/peer/index.js', import.meta.url)),
 };
 
-const options = { rollouts: { type: 'boolean', default: false } } as const;
-const { positionals: words, values } = parseArgs({ allowPositionals: true, options });
+const flags = readFlags('[--rollouts]', { rollouts: { type: 'boolean' } });
 const early = releases.filter(({ canDiscover }) => !canDiscover);
 const builds = new Map<Release, Promise<BuiltRelease>>();
-const checks: Checks = {};
-if (!values.rollouts) for (const release of releases) addChecks(release);
-checks['options change in rolling updates'] = async () => {
-  await requireRollouts(await Promise.all(early.map(built)), values.rollouts);
+const cases: Cases = {};
+if (!flags.rollouts) for (const release of releases) addCases(release);
+cases['options change in rolling updates'] = async () => {
+  await requireRollouts(await Promise.all(early.map(built)), flags.rollouts === true);
 };
-await runChecks(checks, words);
+await runCases(cases, flags);
 
-function addChecks(release: Release): void {
+function addCases(release: Release): void {
   const add = (name: string, check: (old: BuiltRelease) => Promise<unknown>): void => {
-    checks[`${release.commit}: ${name}`] = async () => void (await check(await built(release)));
+    cases[`${release.commit}: ${name}`] = async () => void (await check(await built(release)));
   };
   if (release.canDiscover) {
     for (const [title, way] of Object.entries(ways)) {
@@ -71,8 +68,11 @@ function addChecks(release: Release): void {
         await requireRoundTrip(old, await ways['a folder'](), ['a', 'b']);
       });
     }
-    add('small fleets by DNS', (old) => requireFleets(old, false));
-    add('small fleets in a folder', (old) => requireFleets(old, true));
+    for (const [where, isInFolder] of Object.entries({ 'by DNS': false, 'in a folder': true })) {
+      cases[`${release.commit}: small fleets ${where}`] = asRoot(async () => {
+        await requireFleets(await built(release), isInFolder);
+      });
+    }
     add('kills of either version in a folder', requireKills);
     add('foundings of either version in a folder', requireFoundings);
     add("its programs fit today's types", requireTypes);

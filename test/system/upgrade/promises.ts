@@ -1,33 +1,21 @@
 /**
- * The slow checks of what each release has promised. Its examples and public tests run against
- * today's package.
- *
- * `--release 40e1636` selects a release. Further words select the files that have such a word in
- * their paths.
+ * `npm run test:promises`: the examples and the public tests of each release run against today's
+ * package. `--file TEXT` runs only the release's files that have the text in their paths.
  */
 
 import assert from 'node:assert/strict';
-import { parseArgs } from 'node:util';
 import { releases } from '../../support/released.ts';
+import { type Cases, readFlags, runCases } from '../../support/run-cases.ts';
 import { checkTests } from './released-tests.ts';
 
-const { positionals: words, values } = parseArgs({
-  allowPositionals: true,
-  options: { release: { type: 'string', default: '' } },
-});
-let total = 0;
-
-for (const release of releases.filter(({ commit }) => commit.startsWith(values.release))) {
-  const { count, faults } = await checkTests(release, words.length === 0 ? [''] : words);
-  if (count + faults.length > 0) report(`${count} tests and programs of ${release.commit}`, faults);
+const flags = readFlags('[--file TEXT]', { file: { type: 'string', default: '' } });
+const cases: Cases = {};
+for (const release of releases) {
+  cases[`${release.commit}: its examples and public tests pass`] = async () => {
+    const { count, faults } = await checkTests(release, [String(flags.file)]);
+    assert(faults.length === 0, faults.join('\n\n'));
+    assert(count > 0, `No test of this release has "${flags.file}" in its path`);
+    console.log(`${count} tests and programs of ${release.commit}`);
+  };
 }
-const commits = releases.map(({ commit }) => commit).join(', ');
-assert(total > 0, `No test ran. Give a part of a test's path, and a release of ${commits}.`);
-
-function report(what: string, faults: readonly string[]): void {
-  total += 1;
-  for (const fault of faults) console.log(`FAIL ${fault}\n`);
-  const verdict = faults.length === 0 ? 'ok' : `${faults.length} failed`;
-  console.log(`${verdict}: ${what}, after ${process.uptime().toFixed()} s`);
-  if (faults.length > 0) process.exitCode = 1;
-}
+await runCases(cases, flags);

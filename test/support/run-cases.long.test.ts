@@ -1,0 +1,30 @@
+/** All programs with cases take the same flags. */
+
+import { spawnSync } from 'node:child_process';
+import { expect, test } from 'vitest';
+import { textOf } from './sources.ts';
+
+const { scripts } = JSON.parse(textOf('package.json'));
+const programs = Object.values(scripts).flatMap((line) => `${line}`.match(/dist\/test\S+/) ?? []);
+
+const run = (...args: string[]) => spawnSync(process.execPath, args, { encoding: 'utf8' });
+
+test.each(programs)('%s lists only the selected names', (program) => {
+  const names = run(program, '--list').stdout.trim().split('\n');
+  const longest = names.toSorted((a, b) => b.length - a.length)[0] ?? '';
+  expect(longest).not.toBe('');
+  expect(run(program, '--list', '--only', longest).stdout).toBe(`${longest}\n`);
+});
+
+test.each([
+  [0, 'ok: () => {}, net: asRoot(fail)', /^ok +ok.*\nskip +net \(needs root\)/],
+  [1, 'bad: fail, ok: () => {}', /^FAIL +bad.*\nok +ok/s],
+  [2, 'net: asRoot(fail)', /^skip/],
+])("a plain user's run ends with %i for the cases { %s }", (status, cases, printed) => {
+  const program = `import { fail } from 'node:assert';
+    import { asRoot, runCases } from './dist/test/support/run-cases.js';
+    process.getuid = () => 1_000;
+    await runCases({ ${cases} }, {});`;
+  const result = run('--input-type=module', '-e', program);
+  expect(result).toMatchObject({ status, stdout: expect.stringMatching(printed) });
+});
