@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { createPeer, type Peer, type PeerOptions } from '../../src/peer/index.ts';
 import { freePorts } from '../support/free-ports.ts';
+import { createTestPeer } from '../support/real-peers.ts';
 
 const ids = ['a', 'b', 'c'];
 const host = '127.0.0.1';
@@ -22,9 +23,7 @@ async function open(id: string, options: PeerOptions = {}): Promise<Peer> {
   const urls = ids.map((id, at) => [id, `${options.tls ? 'wss' : 'ws'}://${host}:${ports[at]}`]);
   const listen = { host, port: ports[ids.indexOf(id)] ?? 0 };
   const own = { id, listen, voters: Object.fromEntries(urls) };
-  const peer = await createPeer({ ...own, logger: false, secret, ...options });
-  onTestFinished(() => peer.close());
-  return peer;
+  return await createTestPeer({ ...own, secret, ...options });
 }
 
 function refusalAt(peer: Peer): Promise<string> {

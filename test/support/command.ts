@@ -2,7 +2,8 @@
 
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { resolve } from 'node:path';
-import { expect, onTestFinished, vi } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
+import { eventually } from './eventually.ts';
 
 export type Variables = Readonly<Record<string, string>>;
 
@@ -42,10 +43,6 @@ export class Running {
   type(keys: string): void {
     this.child.stdin.write(keys);
   }
-}
-
-export function eventually<Value>(check: () => Promise<Value> | Value): Promise<Value> {
-  return vi.waitFor(check, { timeout: 50_000 });
 }
 
 export function start(args: readonly string[], variables: Variables = {}): Running {

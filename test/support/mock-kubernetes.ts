@@ -6,9 +6,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import { onTestFinished, vi } from 'vitest';
-import { temporaryFolder } from '../peer/sources/real-sources.ts';
 import { mountAccount } from './mock-account.ts';
 import { portOf } from './sockets.ts';
+import { temporaryFolder } from './temporary-folder.ts';
 
 export type Reply = (response: ServerResponse) => unknown;
 

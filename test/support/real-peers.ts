@@ -1,37 +1,31 @@
-/** Real peers with `discover`, in a folder or on loopback, for one test. */
+/**
+ * Real peers, in a folder or on loopback, for one test. Of `src`, this file imports only an entry:
+ * `npm run test:promises` leaves out the tests of a release that reach an inner file.
+ */
 
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, onTestFinished, vi } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { createPeer, type Peer, type PeerOptions } from '../../src/peer/index.ts';
+import { eventually } from './eventually.ts';
 import { freePorts } from './free-ports.ts';
 
 export const secret = 'the secret of the instances';
 
-export function newFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'lockmesh-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
-}
-
-/** A third voter, and a founding on ports, each wait for one lease. */
-const times = { lease: 4_000, prepareTimeout: 1_900 };
-
-export async function startPeer(options: PeerOptions): Promise<Peer> {
-  const peer = await createPeer({ ...times, logger: false, ...options });
+/** A silent peer, which closes when the test ends. */
+export async function createTestPeer(options: PeerOptions): Promise<Peer> {
+  const peer = await createPeer({ logger: false, ...options });
   onTestFinished(() => peer.close());
   return peer;
 }
 
-export function until<Value>(check: () => Promise<Value> | Value): Promise<Value> {
-  return vi.waitFor(check, { timeout: 55_000, interval: 100 });
+/** With a short lease: a third voter, and a founding on ports, each wait for one lease. */
+export function startPeer(options: PeerOptions): Promise<Peer> {
+  return createTestPeer({ lease: 4_000, prepareTimeout: 1_900, ...options });
 }
 
 /** Waits until all peers are ready, and agree on the voters that their number asks for. */
 export function untilSettled(peers: readonly Peer[]): Promise<void> {
-  return until(() => {
+  return eventually(() => {
     for (const peer of peers) {
       const { change, state, voters } = peer.status();
       const voting = voters.filter((voter) => voter.state === 'voting').length;

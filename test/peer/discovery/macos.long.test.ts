@@ -3,7 +3,8 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { type Holder, Machine, until } from '../../support/machine/machine.ts';
+import { type Holder, Machine } from '../../support/machine/machine.ts';
+import { until } from '../../support/until.ts';
 
 const macOS = { system: 'macOS' } as const;
 

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createPeer } from '../../../src/peer/create-peer.ts';
 import { projectRoot } from '../../support/project-root.ts';
-import { temporaryFolder } from '../sources/real-sources.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 test.runIf(process.platform === 'linux')('the wait names the pid of a paused voter', async () => {
   const discover = temporaryFolder();

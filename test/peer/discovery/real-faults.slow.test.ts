@@ -6,13 +6,13 @@ import { expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../../support/free-ports.ts';
 import { answerLookUps } from '../sources/real-sources.ts';
 import {
-  eventually,
   expectNoMesh,
   expectOneMesh,
   foundedAt,
   lease,
   listOf,
   onPort,
+  soon,
   start,
 } from './started-peers.ts';
 
@@ -99,7 +99,7 @@ test('a peer whose port another peer has takes locks, and later gets port and vo
   const { token } = await old.peer.acquire('x');
   await old.peer.close();
   expect((await next.peer.acquire('x')).token).toBeGreaterThan(token);
-  await eventually(() => expect(next.peer.url).toBe(`ws://127.0.0.1:${port}`));
+  await soon(() => expect(next.peer.url).toBe(`ws://127.0.0.1:${port}`));
   expect(foundedAt(next)).not.toBeNull();
 });
 

@@ -2,7 +2,8 @@
 
 import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { leaveSocket, temporaryFolder } from '../sources/real-sources.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { leaveSocket } from '../sources/real-sources.ts';
 import { expectOneMesh, start } from './started-peers.ts';
 
 test('peers in a folder share locks, and leave no file, not even that of a crash', async () => {

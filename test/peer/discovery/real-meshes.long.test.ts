@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { freePorts } from '../../support/free-ports.ts';
-import { temporaryFolder } from '../sources/real-sources.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { RealWorker } from './real-workers.ts';
-import { eventually, expectOneMesh, foundedAt, listOf, onPort, start } from './started-peers.ts';
+import { expectOneMesh, foundedAt, listOf, onPort, soon, start } from './started-peers.ts';
 
 /** These tests wait for a lease: at a founding on ports, for a third voter, and after a kill. */
 const lease = 4_000;
@@ -21,7 +21,7 @@ test('peers on ports that the system picks form a mesh with three voters', async
   const all = await Promise.all(times(4, () => start({ ...onPort(0, listOf(ports)), lease })));
   ports.push(...all.map(({ peer }) => Number(new URL(peer.url ?? '').port)));
   await expectOneMesh(all);
-  await eventually(() => expect(all[0]?.peer.status().voters).toHaveLength(3));
+  await soon(() => expect(all[0]?.peer.status().voters).toHaveLength(3));
 });
 
 test('peers form a mesh over TLS, without a secret', async () => {
@@ -32,7 +32,7 @@ test('peers form a mesh over TLS, without a secret', async () => {
   const options = ports.map((port) => ({ ...onPort(port, listOf(ports)), ...own }));
   const all = await Promise.all(options.map(start));
   await expectOneMesh(all);
-  await eventually(() => expect(all[0]?.peer.status().voters).toHaveLength(3));
+  await soon(() => expect(all[0]?.peer.status().voters).toHaveLength(3));
 });
 
 test.each(['files', 'folder'])('a lock stays held if a cleaner deletes the %s', async (what) => {
@@ -59,7 +59,7 @@ test('a peer with a wrong secret founds no second mesh in a folder', async () =>
   const running = await start({ discover, secret: 'the right secret' });
   const lock = await running.peer.acquire('x');
   const odd = await start({ discover, secret: 'the wrong secret' });
-  await eventually(() => expect(odd.peer.status().discovery?.waiting?.message).toMatch(/secret/));
+  await soon(() => expect(odd.peer.status().discovery?.waiting?.message).toMatch(/secret/));
   await sleep(2_000);
   expect([lock.held, foundedAt(odd)]).toEqual([true, null]);
 });
@@ -105,7 +105,7 @@ test.each(['cluster', 'thread'] as const)('%s: a lock passes on after each kill'
     expect([isEarly, token > last]).toEqual([false, true]);
     [holder, last] = [worker, token];
   }
-  await eventually(() => expect(readdirSync(discover)).toHaveLength(1));
+  await soon(() => expect(readdirSync(discover)).toHaveLength(1));
   await holder?.ask('close');
   expect(readdirSync(discover)).toEqual([]);
 });

@@ -1,11 +1,11 @@
 /** Peers with `discover` on real sockets, which close when their test ends. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, onTestFinished, vi } from 'vitest';
+import { expect, vi } from 'vitest';
 import type { PeerWarning } from '../../../src/peer/api/events.ts';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
 import type { Peer } from '../../../src/peer/api/peer.ts';
-import { createPeer } from '../../../src/peer/create-peer.ts';
+import { createTestPeer } from '../../support/real-peers.ts';
 import { warningsOf } from '../../support/waiting.ts';
 
 /** Only for meshes with one voter, which keeps its own locks through any pause. */
@@ -17,8 +17,7 @@ export interface Started {
 }
 
 export async function start(options: PeerOptions): Promise<Started> {
-  const peer = await createPeer({ logger: false, ...options });
-  onTestFinished(() => peer.close());
+  const peer = await createTestPeer(options);
   return { peer, warnings: warningsOf(peer) };
 }
 
@@ -32,7 +31,8 @@ export function listOf(ports: readonly number[]): () => string[] {
   return () => ports.map((port) => `127.0.0.1:${port}`);
 }
 
-export function eventually<T>(check: () => T | Promise<T>): Promise<T> {
+/** Unlike `eventually`, it looks often, and gives up within the default `discoveryDelay`. */
+export function soon<T>(check: () => T | Promise<T>): Promise<T> {
   return vi.waitFor(check, { interval: 10, timeout: 30_000 });
 }
 
@@ -42,23 +42,22 @@ export function foundedAt({ peer }: Started): number | null | undefined {
 
 /** Also shows that the peers exclude each other. */
 export async function expectOneMesh(all: readonly Started[]): Promise<void> {
-  await eventually(() => {
+  await soon(() => {
     expect(all.map(({ peer }) => peer.status().state)).toEqual(all.map(() => 'ready'));
   });
   expect(new Set(all.map(foundedAt)).size).toBe(1);
   const [first, ...others] = all;
   await using lock = await first?.peer.acquire('one mesh');
   // Only a call without an answer is repeated.
-  for (const { peer } of others)
-    expect(await eventually(() => peer.tryAcquire('one mesh'))).toBeNull();
+  for (const { peer } of others) expect(await soon(() => peer.tryAcquire('one mesh'))).toBeNull();
   expect(lock?.held).toBe(true);
 }
 
 /** Waits for a warning, and then for longer than a founding takes. */
 export async function expectNoMesh(started: Started, type: string, words: string): Promise<void> {
   const warning = expect.objectContaining({ type, message: expect.stringContaining(words) });
-  await eventually(() => expect(started.warnings).toContainEqual(warning));
+  await soon(() => expect(started.warnings).toContainEqual(warning));
   await sleep(3 * lease);
   expect(foundedAt(started)).toBeNull();
-  await eventually(() => expect(started.peer.status().discovery?.waiting?.code).toBe(type));
+  await soon(() => expect(started.peer.status().discovery?.waiting?.code).toBe(type));
 }

@@ -2,8 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { describe, expect, test } from 'vitest';
-import { Machine, settled, until } from '../../support/machine/machine.ts';
+import { Machine, settled } from '../../support/machine/machine.ts';
 import { keepsLock, unprovenEnds } from '../../support/machine/unproven-ends.ts';
+import { until } from '../../support/until.ts';
 
 describe.runIf(process.platform === 'linux')('in a folder', () => {
   test.each([

@@ -5,7 +5,7 @@ import { realpathSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { projectRoot } from '../../support/project-root.ts';
-import { temporaryFolder } from '../sources/real-sources.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const root = projectRoot();
 const known = (flag: string): boolean => process.allowedNodeEnvironmentFlags.has(flag);

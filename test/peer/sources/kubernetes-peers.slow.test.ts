@@ -11,13 +11,7 @@ import { createObserver } from '../../../src/tools/observer/create-observer.ts';
 import { Running, run } from '../../support/command.ts';
 import { json, mockApi, pod, pods, type Reply } from '../../support/mock-kubernetes.ts';
 import { deadUrl, failureOf } from '../../support/sockets.ts';
-import {
-  eventually,
-  expectNoMesh,
-  expectOneMesh,
-  lease,
-  start,
-} from '../discovery/started-peers.ts';
+import { expectNoMesh, expectOneMesh, lease, soon, start } from '../discovery/started-peers.ts';
 
 const port = Number(new URL(await deadUrl()).port);
 const discover = `kubernetes:app.kubernetes.io/name=billing:${port}`;
@@ -78,7 +72,7 @@ test('a pod votes although its first list had only a Terminating pod at its addr
   const { peer } = await start(at(c));
   await peer.acquire('x');
   api.reply = pods(...others, pod(c, { port }));
-  await eventually(() => expect(peer.status().voters).toHaveLength(3));
+  await soon(() => expect(peer.status().voters).toHaveLength(3));
 });
 
 test('a voter and doctor name the pod of a dead node, while the mesh works', async () => {
@@ -91,7 +85,7 @@ test('a voter and doctor name the pod of a dead node, while the mesh works', asy
   const metadata = { name: 'lost', deletionTimestamp: '2020-01-01T00:00:00Z' };
   api.reply = pods(pod(a, { port }), pod(b, { port, metadata, spec: { nodeName: 'dead' } }));
   const words = /pod lost on the node dead.*taint node dead .*out-of-service/;
-  await eventually(() => expect(JSON.stringify(voter.warnings)).toMatch(words));
+  await soon(() => expect(JSON.stringify(voter.warnings)).toMatch(words));
   expect((await run(['doctor', '--json', '--discover', discover], api.env)).stdout).toMatch(words);
 });
 
@@ -133,7 +127,7 @@ test('a pod without its Role joins a mesh of another source, and names the Role'
   ips.push(b);
   const moved = await start(at(b));
   await moved.peer.acquire('x');
-  await eventually(() => expect(moved.peer.status().discovery?.waiting?.message).toMatch(/Role/));
+  await soon(() => expect(moved.peer.status().discovery?.waiting?.message).toMatch(/Role/));
 });
 
 test.each<[RegExp, Reply]>([

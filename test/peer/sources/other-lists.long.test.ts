@@ -8,8 +8,9 @@ import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { sourceOf } from '../../../src/peer/options/resolve-discovery.ts';
 import { openSource } from '../../../src/peer/sources/open-source.ts';
 import { privateScopeOf } from '../../../src/peer/sources/private-folder.ts';
-import { eventually, expectOneMesh, foundedAt, start } from '../discovery/started-peers.ts';
-import { answerLookUps, temporaryFolder } from './real-sources.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { expectOneMesh, foundedAt, soon, start } from '../discovery/started-peers.ts';
+import { answerLookUps } from './real-sources.ts';
 
 afterEach(() => {
   vi.restoreAllMocks();
@@ -128,7 +129,7 @@ test('peers that cannot restore their files lose their locks, and later return',
   const locks = await Promise.all(all.map(({ peer }) => peer.acquire(peer.id)));
   chmodSync(discover, 0o777);
   for (const file of readdirSync(discover)) rmSync(join(discover, file));
-  await eventually(() => expect(all.map(foundedAt)).toEqual([null, null]));
+  await soon(() => expect(all.map(foundedAt)).toEqual([null, null]));
   expect(locks.map(({ signal }) => signal.reason?.reason)).toEqual(['restarted', 'restarted']);
   const message = words('cannot restore its socket file');
   expect(all[0]?.warnings).toContainEqual({ type: 'restarted', message });

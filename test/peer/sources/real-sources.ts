@@ -1,21 +1,12 @@
 /** Folders, dials and DNS answers for the tests of discovery with real sockets. */
 
 import { once } from 'node:events';
-import { linkSync, mkdtempSync, rmSync } from 'node:fs';
+import { linkSync } from 'node:fs';
 import { createServer, isIP } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
 import type { Connection, Transport } from '../../../src/peer/runtime/transport.ts';
 import { hostLookups } from '../../../src/peer/sockets/websocket-transport.ts';
-import { isWindows } from '../../support/systems.ts';
-
-/** In /tmp, because the path of a socket is short, and the temporary folder of macOS is long. */
-export function temporaryFolder(): string {
-  const folder = mkdtempSync(join(isWindows ? tmpdir() : '/tmp', 'lockmesh-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
-}
 
 /** Leaves a socket file as a killed process does. */
 export async function leaveSocket(folder: string, name: string): Promise<string> {

@@ -19,7 +19,8 @@ import { WebSocketTransport } from '../../../src/peer/sockets/websocket-transpor
 import { byRefusal } from '../../../src/peer/sources/end-proof.ts';
 import { openSource } from '../../../src/peer/sources/open-source.ts';
 import { SocketFolder } from '../../../src/peer/sources/socket-folder.ts';
-import { dial, leaveSocket, temporaryFolder } from './real-sources.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { dial, leaveSocket } from './real-sources.ts';
 
 async function listenIn(path: string) {
   const { discovery, transport } = openSource({ kind: 'folder', path });

@@ -7,7 +7,8 @@ import { sourceOf } from '../../../src/peer/options/resolve-discovery.ts';
 import { nodeTimers } from '../../../src/peer/runtime/node-timers.ts';
 import { checkName } from '../../../src/peer/sources/dns-name.ts';
 import { openSource } from '../../../src/peer/sources/open-source.ts';
-import { answerLookUps, type DnsAnswer, temporaryFolder } from './real-sources.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { answerLookUps, type DnsAnswer } from './real-sources.ts';
 
 async function list(discover: unknown): Promise<readonly string[]> {
   return (await openSource(sourceOf(discover)).discovery.list()).list;

@@ -7,10 +7,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
 import { projectRoot } from '../project-root.ts';
+import { until } from '../until.ts';
 import type { MacOs } from './as-macos.ts';
 import type { HolderCalls } from './holder-program.ts';
 
@@ -148,10 +148,4 @@ export async function settled(all: readonly Holder[]): Promise<Holder[]> {
     return voters.length === (all.length < 3 ? 1 : 3);
   });
   return [...new Set([...voters, ...all])];
-}
-
-export async function until(what: string, isTrue: () => Promise<boolean>): Promise<void> {
-  for (const signal = AbortSignal.timeout(patienceMs); !(await isTrue()); await sleep(20)) {
-    assert(!signal.aborted, `Waited in vain until ${what}`);
-  }
 }

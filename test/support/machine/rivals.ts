@@ -4,7 +4,8 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { Child } from '../child.ts';
 import { projectRoot } from '../project-root.ts';
-import { type Machine, until } from './machine.ts';
+import { until } from '../until.ts';
+import type { Machine } from './machine.ts';
 import type { Hold, RivalOrders, Sight } from './rival-program.ts';
 
 export interface Rival {

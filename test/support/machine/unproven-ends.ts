@@ -6,8 +6,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { until } from '../until.ts';
 import type { HolderCalls } from './holder-program.ts';
-import { type Holder, Machine, until } from './machine.ts';
+import { type Holder, Machine } from './machine.ts';
 
 /** Lets a member take the lock `x`, and then lose its link. */
 type Case = (machine: Machine) => Promise<void>;

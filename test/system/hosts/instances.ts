@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { until } from '../../support/until.ts';
 import { place } from '../install/place.ts';
 import { withCleanUp } from '../processes/clean-up.ts';
-import { until } from '../recipes/recipes.ts';
 import type { Host } from './hosts.ts';
 import { install } from './projects.ts';
 

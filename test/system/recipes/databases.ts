@@ -6,8 +6,9 @@ import { chownSync, mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { until } from '../../support/until.ts';
 import { withCleanUp } from '../processes/clean-up.ts';
-import { type Recipes, until } from './recipes.ts';
+import type { Recipes } from './recipes.ts';
 
 /** One connection. `count` is the number of rows that the statement has found or matched. */
 export type Query = <Row>(

@@ -10,7 +10,8 @@ import { text } from 'node:stream/consumers';
 import { createPeer } from '../../../src/peer/index.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { projectRoot } from '../../support/project-root.ts';
-import { answers, type Environment, Recipes, until } from './recipes.ts';
+import { until } from '../../support/until.ts';
+import { answers, type Environment, Recipes } from './recipes.ts';
 
 export const installed: string = join(projectRoot(), 'node_modules');
 

@@ -4,12 +4,13 @@
  */
 
 import assert from 'node:assert/strict';
+import { until } from '../../support/until.ts';
 import { type Database, postgres, type Query, withDatabase } from './databases.ts';
 import { sqlAfter } from './fencing.ts';
 import { snippet } from './libraries/service.ts';
 import { nestPackages, startProject, writeProject } from './nest.ts';
 import { pm2, withPm2 } from './pm2.ts';
-import { type Recipes, until } from './recipes.ts';
+import type { Recipes } from './recipes.ts';
 
 /** Leaves time for the default lease and a second attempt. */
 const periodMs = 20_000;

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { freePorts } from '../../support/free-ports.ts';
+import { until } from '../../support/until.ts';
 import {
   blocksOf,
   closeDatabase,
@@ -14,7 +15,7 @@ import {
   serveAndStop,
 } from './frameworks.ts';
 import { pm2, withPm2 } from './pm2.ts';
-import { type Recipes, until } from './recipes.ts';
+import type { Recipes } from './recipes.ts';
 
 export const nest: readonly string[] = ['@nestjs/common@12.6.3', '@nestjs/core@12.6.3'];
 export const nestPackages: readonly string[] = [

@@ -8,9 +8,10 @@ import { join } from 'node:path';
 import { createPeer } from '../../../src/peer/index.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { projectRoot } from '../../support/project-root.ts';
+import { until } from '../../support/until.ts';
 import { withCleanUp } from '../processes/clean-up.ts';
 import { edit, save, saveFiles, serveAndStop, start } from './frameworks.ts';
-import { type Environment, Recipes, until } from './recipes.ts';
+import { type Environment, Recipes } from './recipes.ts';
 
 const packages = ['next@16.5.3', 'react@19.3.1', 'react-dom@19.3.1'];
 const next = 'node_modules/next/dist/bin/next';

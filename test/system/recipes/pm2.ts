@@ -4,8 +4,9 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { createObserver } from '../../../src/tools/observer/index.ts';
 import { freePorts } from '../../support/free-ports.ts';
+import { until } from '../../support/until.ts';
 import { withCleanUp } from '../processes/clean-up.ts';
-import { answers, pay, Recipes, secret, until } from './recipes.ts';
+import { answers, pay, Recipes, secret } from './recipes.ts';
 
 export const pm2 = 'node_modules/.bin/pm2';
 const newSecret = 'the second secret';

@@ -7,7 +7,8 @@ import { readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '../../support/free-ports.ts';
 import { projectRoot } from '../../support/project-root.ts';
-import { answers, pay, Recipes, secret, until } from './recipes.ts';
+import { until } from '../../support/until.ts';
+import { answers, pay, Recipes, secret } from './recipes.ts';
 
 const rulesFile = join(projectRoot(), 'examples/monitoring/alerts.yaml');
 const jobRuleFile = join(projectRoot(), 'examples/monitoring/job-alert.yaml');

@@ -13,14 +13,13 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { projectRoot } from '../../support/project-root.ts';
+import { until } from '../../support/until.ts';
 
 export type Environment = Readonly<Record<string, string>>;
 
 export const secret = 'the first secret';
-const waitMsMax = 30_000;
 /** Without these, PM2 asks its makers for updates: at its first command, and then daily. */
 const pm2Offline = { PM2_DISCRETE_MODE: 'true', PM2_DISABLE_VERSION_CHECK: 'true' };
 
@@ -87,13 +86,6 @@ export class Recipes {
 /** A file of examples/libraries. Only these checks have the packages to check its types. */
 export function libraryExample(file: string): string {
   return readFileSync(join(projectRoot(), 'examples/libraries', file), 'utf8');
-}
-
-export async function until(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
-  for (let ms = 0; !(await isTrue()); ms += 50) {
-    assert.ok(ms < waitMsMax, `Waited ${ms} ms for this in vain: ${what}`);
-    await sleep(50);
-  }
 }
 
 /** Sends SIGTERM. The process must end by itself, with 0. */

@@ -7,10 +7,11 @@ import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { until } from '../../support/until.ts';
 import { compileFolder } from './frameworks.ts';
 import { codeInRow, snippet } from './libraries/service.ts';
 import { nest } from './nest.ts';
-import { Recipes, terminate, until } from './recipes.ts';
+import { Recipes, terminate } from './recipes.ts';
 import { judge, type Note, notesFile, ofType, periodMs, schedulers } from './scheduled-notes.ts';
 
 const packages = [

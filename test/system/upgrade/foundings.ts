@@ -4,7 +4,7 @@
  */
 
 import assert from 'node:assert/strict';
-import { Machine, until } from '../../support/machine/machine.ts';
+import { Machine } from '../../support/machine/machine.ts';
 import {
   formMesh,
   holdAndQueue,
@@ -15,6 +15,7 @@ import {
   recovered,
 } from '../../support/machine/rivals.ts';
 import type { BuiltRelease } from '../../support/released.ts';
+import { until } from '../../support/until.ts';
 
 interface Founding {
   /** They survive the kill of two voters. The first is the oldest, and founds. */

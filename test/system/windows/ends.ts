@@ -6,8 +6,9 @@ import { existsSync, readdirSync, unlinkSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Holder, type Machine, settled, until } from '../../support/machine/machine.ts';
+import { type Holder, type Machine, settled } from '../../support/machine/machine.ts';
 import { keepsLock } from '../../support/machine/unproven-ends.ts';
+import { until } from '../../support/until.ts';
 
 export type MachineCases = Readonly<Record<string, (machine: Machine) => Promise<void>>>;
 

@@ -2,7 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { packageVersion } from '../../../src/tools/observer/own-report.ts';
-import { eventually, run } from '../../support/command.ts';
+import { run } from '../../support/command.ts';
+import { eventually } from '../../support/eventually.ts';
 import { startMesh, waitFor } from './mesh.ts';
 
 test('status says whether locks are granted, as voters stop', async () => {

@@ -4,10 +4,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { run, start } from '../../support/command.ts';
-import { newFolder, secret, startPeer, untilSettled } from '../../support/real-peers.ts';
+import { secret, startPeer, untilSettled } from '../../support/real-peers.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 test('each command finds the mesh in a folder', async () => {
-  const discover = newFolder();
+  const discover = temporaryFolder();
   const options = { discover, allowSteal: true, lease: 10_000 };
   const [holder, other] = [await startPeer(options), await startPeer(options)];
   await untilSettled([holder, other]);
@@ -24,7 +25,7 @@ test('each command finds the mesh in a folder', async () => {
 });
 
 test('commands say what a peer without a mesh waits for', async () => {
-  const discover = newFolder();
+  const discover = temporaryFolder();
   await startPeer({ discover, discoveryDelay: 600_000, secret });
   const env = { LOCKMESH_DISCOVER: discover, LOCKMESH_SECRET: secret };
   for (const args of [['status'], ['locks'], ['locks', 'x'], ['doctor']]) {
@@ -39,7 +40,7 @@ test('commands say what a peer without a mesh waits for', async () => {
 });
 
 test('an empty folder is no answer', async () => {
-  const discover = newFolder();
+  const discover = temporaryFolder();
   expect(await run(['status', '--discover', discover])).toMatchObject({
     code: 3,
     stderr: expect.stringContaining(`Cannot ask ${discover}: it lists no instance`),
@@ -50,7 +51,7 @@ test('an empty folder is no answer', async () => {
 });
 
 test('watch goes on through a rolling update, and through a new founding', async () => {
-  const options = { discover: newFolder() };
+  const options = { discover: temporaryFolder() };
   const old = await Promise.all([1, 2, 3].map(() => startPeer(options)));
   await untilSettled(old);
   const watch = start(['watch', '--discover', options.discover]);
@@ -72,7 +73,7 @@ test('watch goes on through a rolling update, and through a new founding', async
 });
 
 test('trace checks and draws two meshes, one after the other', async () => {
-  const [discover, out] = [newFolder(), newFolder()];
+  const [discover, out] = [temporaryFolder(), temporaryFolder()];
   const files: string[] = [];
   for (const count of [3, 1]) {
     const starting = Array.from({ length: count }, () => {

@@ -1,7 +1,8 @@
 /** What `locks`, `steal` and `watch` print into a pipe. */
 
 import { expect, test } from 'vitest';
-import { eventually, Running, run, start } from '../../support/command.ts';
+import { Running, run, start } from '../../support/command.ts';
+import { eventually } from '../../support/eventually.ts';
 import { untilAborted } from '../../support/waiting.ts';
 import { secret, startMesh, waitFor } from './mesh.ts';
 

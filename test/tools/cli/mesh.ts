@@ -1,9 +1,8 @@
 /** Three real voters on loopback, for one test. */
 
-import { onTestFinished } from 'vitest';
-import { createPeer, type Peer, type PeerOptions } from '../../../src/peer/index.ts';
+import type { Peer, PeerOptions } from '../../../src/peer/index.ts';
 import { freePorts } from '../../support/free-ports.ts';
-import { untilSettled } from '../../support/real-peers.ts';
+import { createTestPeer, untilSettled } from '../../support/real-peers.ts';
 
 type Id = 'a' | 'b' | 'c';
 
@@ -22,8 +21,7 @@ export async function startMesh(options: PeerOptions = {}): Promise<Mesh> {
   const urls = { a: urlOf(0), b: urlOf(1), c: urlOf(2) };
   async function start(id: Id): Promise<Peer> {
     const listen = { host: '127.0.0.1', port: Number(new URL(urls[id]).port) };
-    const peer = await createPeer({ id, voters: urls, listen, secret, logger: false, ...options });
-    onTestFinished(() => peer.close());
+    const peer = await createTestPeer({ id, voters: urls, listen, secret, ...options });
     await peer.ready();
     return peer;
   }

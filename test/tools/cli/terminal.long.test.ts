@@ -2,7 +2,8 @@
 
 import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
-import { eventually, run, startOnTerminal } from '../../support/command.ts';
+import { run, startOnTerminal } from '../../support/command.ts';
+import { eventually } from '../../support/eventually.ts';
 import { startMesh, waitFor } from './mesh.ts';
 
 test('a terminal gets colours and cut names, and a pipe gets neither', async () => {

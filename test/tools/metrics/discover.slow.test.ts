@@ -5,7 +5,9 @@ import { expect, test } from 'vitest';
 import { registerMetrics } from '../../../src/tools/metrics/index.ts';
 import { observePeer } from '../../../src/tools/observer/index.ts';
 import { Feed } from '../../../src/tools/page/feed.ts';
-import { newFolder, Service, startPeer, until, untilSettled } from '../../support/real-peers.ts';
+import { eventually } from '../../support/eventually.ts';
+import { Service, startPeer, untilSettled } from '../../support/real-peers.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 test('a peer without a mesh is live and unready, and says why', async () => {
   const peer = await new Service().start({ discoveryDelay: 600_000 });
@@ -26,7 +28,7 @@ test('a peer without a mesh is live and unready, and says why', async () => {
 });
 
 test('no series names a voter that has left, or a peer that was replaced', async () => {
-  const discover = newFolder();
+  const discover = temporaryFolder();
   const registry = new Registry();
   const first = await startPeer({ discover });
   registerMetrics(first, registry);
@@ -53,7 +55,7 @@ test('counters and the page go on across a founding', async () => {
   expect(await look()).toMatchObject({ held: 1, voters: [{ id: peer.id }] });
   const [founder] = await newer.startSettled(1);
   lost.list.push(...newer.list);
-  await until(async () => {
+  await eventually(async () => {
     expect(await look()).toMatchObject({ held: 0, health: 'good', voters: [{ id: founder?.id }] });
   });
   await peer.acquire('x');
@@ -66,10 +68,10 @@ test('counters and the page go on across a founding', async () => {
 });
 
 test.each(['secret', 'mesh'])('an instance with another %s counts its refusals', async (option) => {
-  const discover = newFolder();
+  const discover = temporaryFolder();
   const registry = new Registry();
   await (await startPeer({ discover })).ready();
   registerMetrics(await startPeer({ discover, [option]: 'of-another-service' }), registry);
   const counted = new RegExp(`^lockmesh_refusals_total{.*reason="${option}".*} [1-9]`, 'm');
-  await until(async () => expect(await registry.metrics()).toMatch(counted));
+  await eventually(async () => expect(await registry.metrics()).toMatch(counted));
 });

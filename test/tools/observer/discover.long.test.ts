@@ -2,7 +2,9 @@
 
 import { expect, onTestFinished, test } from 'vitest';
 import { createObserver, type DiscoverObserverOptions } from '../../../src/tools/observer/index.ts';
-import { newFolder, Service, secret, startPeer, until } from '../../support/real-peers.ts';
+import { eventually } from '../../support/eventually.ts';
+import { Service, secret, startPeer } from '../../support/real-peers.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 async function observe(options: DiscoverObserverOptions) {
   const observer = await createObserver(options);
@@ -11,7 +13,7 @@ async function observe(options: DiscoverObserverOptions) {
 }
 
 test('it follows a mesh while each instance is replaced', async () => {
-  const discover = newFolder();
+  const discover = temporaryFolder();
   const old = await startPeer({ discover });
   await old.ready();
   const observer = await observe({ discover });
@@ -80,7 +82,7 @@ test('after a steal has failed for lack of a quorum, it asks another peer', asyn
   const observer = await observe({ discover, secret });
   await service.startSettled(1, { allowSteal: true });
   await b.close();
-  await until(() => expect(a.status().state).toBe('unready'));
+  await eventually(() => expect(a.status().state).toBe('unready'));
   expect((await observer.steal('x')).outcome).toBe('failed');
   expect((await observer.steal('x')).outcome).toBe('free');
 });

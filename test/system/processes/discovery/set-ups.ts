@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { projectRoot } from '../../../support/project-root.ts';
+import { until } from '../../../support/until.ts';
 import type { Case } from '../case.ts';
 import { domain, NameServer } from './name-server.ts';
 import { type Host, Site } from './site.ts';
@@ -208,7 +209,7 @@ class Lab {
       taker.log += text;
     });
     this.#takers.push(taker);
-    return until(taker, 'start', () => taker.state !== 'new');
+    return untilTaker(taker, 'start', () => taker.state !== 'new');
   }
 
   /** After the time of a founding, the lock has so many holders. It never had more. */
@@ -246,17 +247,16 @@ class Lab {
 }
 
 function holds(taker: Taker): Promise<Taker> {
-  return until(taker, 'get the lock', () => taker.state === 'holds');
+  return untilTaker(taker, 'get the lock', () => taker.state === 'holds');
 }
 
 function says(taker: Taker, words: RegExp): Promise<Taker> {
-  return until(taker, `say ${words}`, () => words.test(taker.log));
+  return untilTaker(taker, `say ${words}`, () => words.test(taker.log));
 }
 
-async function until(taker: Taker, what: string, isDone: () => boolean): Promise<Taker> {
-  for (let tries = 0; !isDone(); tries++) {
-    assert(tries < 1_200, `An instance did not ${what} within a minute. Its log:\n${taker.log}`);
-    await sleep(50);
-  }
+async function untilTaker(taker: Taker, what: string, isDone: () => boolean): Promise<Taker> {
+  await until(what, isDone, 60_000).catch(() => {
+    assert.fail(`An instance did not ${what} within a minute. Its log:\n${taker.log}`);
+  });
   return taker;
 }

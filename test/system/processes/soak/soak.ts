@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Stream } from '../../../../src/sim/world/random.ts';
 import { Child } from '../../../support/child.ts';
+import { until } from '../../../support/until.ts';
 import type { Case } from '../case.ts';
 import { withCleanUp } from '../clean-up.ts';
 import { now } from '../messages.ts';
@@ -90,9 +91,13 @@ class Soak {
     ];
     await this.#settle(voter);
     await Promise.all([this.#sample(residents), this.#replaceGuests(guests, voter)]);
-    await until('each kind of call has succeeded', () => {
-      return successes.every((what) => this.#counts.get(what));
-    });
+    await until(
+      'each kind of call has succeeded',
+      () => {
+        return successes.every((what) => this.#counts.get(what));
+      },
+      patienceMs,
+    );
     await Promise.all([...this.#running].map((child) => child.tell('rest')));
     const faults = this.#report(residents);
     for (const resident of residents) faults.push(...(await this.#searchHeap(resident)));
@@ -147,12 +152,16 @@ class Soak {
   /** Waits until three running instances vote. @returns their ids */
   async #settle(witness: Instance): Promise<string[]> {
     let voters: string[] = [];
-    await until('three instances vote', async () => {
-      const view = await witness.tell('view');
-      if (view.foundedAt !== null) this.#meshes.add(view.foundedAt);
-      voters = view.voters.filter((id) => !this.#departed.includes(id));
-      return view.isCalm && voters.length === 3;
-    });
+    await until(
+      'three instances vote',
+      async () => {
+        const view = await witness.tell('view');
+        if (view.foundedAt !== null) this.#meshes.add(view.foundedAt);
+        voters = view.voters.filter((id) => !this.#departed.includes(id));
+        return view.isCalm && voters.length === 3;
+      },
+      patienceMs,
+    );
     return voters;
   }
 
@@ -214,11 +223,5 @@ class Soak {
 
   #count(what: string, count: number): void {
     this.#counts.set(what, (this.#counts.get(what) ?? 0) + count);
-  }
-}
-
-async function until(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
-  for (const deadline = now() + patienceMs; !(await isTrue()); await sleep(100)) {
-    assert(now() < deadline, `Waited ${patienceMs} ms in vain until ${what}`);
   }
 }

@@ -1,7 +1,7 @@
 /** The snippets and the advice of docs/comparison.md hold across three instances. */
 
 import assert from 'node:assert/strict';
-import { until } from '../recipes.ts';
+import { until } from '../../../support/until.ts';
 import { codeInRow, type Files, type Instance, type Service, snippet } from './service.ts';
 
 /** Work lasts until the check finishes it, or until its signal aborts. */

@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
-import { type Recipes, until } from '../recipes.ts';
+import { until } from '../../../support/until.ts';
+import type { Recipes } from '../recipes.ts';
 import { type Files, leaseMs, snippet } from './service.ts';
 
 /** The second migration waits for two waiters. In its first run, it then meets the fault. */

@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../../support/free-ports.ts';
 import { projectRoot } from '../../../support/project-root.ts';
-import { type Recipes, until } from '../recipes.ts';
+import { until } from '../../../support/until.ts';
+import type { Recipes } from '../recipes.ts';
 
 export const leaseMs = 4_000;
 

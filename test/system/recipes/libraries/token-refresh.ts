@@ -5,7 +5,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { type Recipes, until } from '../recipes.ts';
+import { until } from '../../../support/until.ts';
+import type { Recipes } from '../recipes.ts';
 import { type Files, type Instance, type Service, snippet } from './service.ts';
 
 /** As docs/jobs.md advises. A file stands for the database. */

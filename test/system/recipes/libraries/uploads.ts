@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { type IncomingMessage, request } from 'node:http';
-import { libraryExample, type Recipes, until } from '../recipes.ts';
+import { until } from '../../../support/until.ts';
+import { libraryExample, type Recipes } from '../recipes.ts';
 import type { Files, Service } from './service.ts';
 
 const server = `

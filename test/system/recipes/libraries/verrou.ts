@@ -1,7 +1,8 @@
 /** The store for verrou passes verrou's own driver tests, and has the limits that it states. */
 
 import assert from 'node:assert/strict';
-import { libraryExample, until } from '../recipes.ts';
+import { until } from '../../../support/until.ts';
+import { libraryExample } from '../recipes.ts';
 import type { Files, Service } from './service.ts';
 
 /** The tests leave their locks held. */

@@ -4,7 +4,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { eventually, run, start, startOnTerminal } from '../../../support/command.ts';
+import { run, start, startOnTerminal } from '../../../support/command.ts';
+import { eventually } from '../../../support/eventually.ts';
 
 const variables = { NO_COLOR: '1', TMPDIR: mkdtempSync(join(tmpdir(), 'lockmesh-demo-test-')) };
 

@@ -5,14 +5,9 @@ import type { PeerOptions } from '../../../../src/peer/index.ts';
 import { doctorOfAll } from '../../../../src/tools/cli/doctor-discover.ts';
 import { setupOf } from '../../../../src/tools/observer/create-observer.ts';
 import type { Fault } from '../../../../src/tools/report/faults.ts';
-import {
-  newFolder,
-  Service,
-  secret,
-  startPeer,
-  until,
-  untilSettled,
-} from '../../../support/real-peers.ts';
+import { eventually } from '../../../support/eventually.ts';
+import { Service, secret, startPeer, untilSettled } from '../../../support/real-peers.ts';
+import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 async function examine(discover: PeerOptions['discover'], options: object = { secret }) {
   const setup = setupOf({ discover, timeout: 2_000, ...options });
@@ -29,7 +24,7 @@ async function examine(discover: PeerOptions['discover'], options: object = { se
 
 /** Waits until one report has exactly these faults, and these words. */
 function finds(discover: PeerOptions['discover'], wanted: string[], words: string | RegExp = '') {
-  return until(async () => {
+  return eventually(async () => {
     const { codes, exitCode, text } = await examine(discover);
     expect(codes, text).toEqual(wanted);
     expect(exitCode).toBe(wanted.length === 0 ? 0 : 1);
@@ -49,7 +44,7 @@ describe('a healthy mesh', { timeout: 120_000 }, () => {
   });
 
   test('in a folder has no fault, although it has one zone', async () => {
-    const discover = newFolder();
+    const discover = temporaryFolder();
     await untilSettled(await Promise.all([1, 2, 3].map(() => startPeer({ discover }))));
     expect(await examine(discover, { timeout: 40_000 })).toMatchObject({ codes: [], exitCode: 0 });
   });
@@ -113,7 +108,7 @@ describe('without a mesh, doctor reports', () => {
     const listen = { host: '127.0.0.1', port: await service.addPort() };
     await startPeer({ id: 'old', voters: { old: `ws://${service.list[0]}` }, listen, secret });
     const peer = await service.start();
-    await until(() => expect(peer.status().discovery?.waiting?.code).toBe('silent-address'));
+    await eventually(() => expect(peer.status().discovery?.waiting?.code).toBe('silent-address'));
     const words = `old at ${service.list[0]} has fixed voters`;
     await finds(service.discover, ['✕ no-quorum', '✕ fixed-voters'], words);
   });

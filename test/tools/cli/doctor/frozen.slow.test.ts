@@ -8,7 +8,9 @@ import { type MeshView, observePeer } from '../../../../src/tools/observer/index
 import { History } from '../../../../src/tools/page/history.ts';
 import { describeMesh } from '../../../../src/tools/page/overview.ts';
 import { Running, run } from '../../../support/command.ts';
-import { newFolder, startPeer, until, untilSettled } from '../../../support/real-peers.ts';
+import { eventually } from '../../../support/eventually.ts';
+import { startPeer, untilSettled } from '../../../support/real-peers.ts';
+import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 const lease = 4_000;
 
@@ -18,7 +20,7 @@ async function pageOf(view: MeshView) {
 }
 
 test('a frozen instance of three shows on each peer, until it resumes', async () => {
-  const discover = newFolder();
+  const discover = temporaryFolder();
   const peers = [await startPeer({ discover, lease }), await startPeer({ discover, lease })];
   const views = peers.map((peer) => observePeer(peer));
   const code = `require(process.argv[1]).createPeer(${JSON.stringify({ discover, lease })})`;
@@ -30,7 +32,7 @@ test('a frozen instance of three shows on each peer, until it resumes', async ()
   onTestFinished(() => void child.kill('SIGKILL'));
   const untilHealthy = () => {
     const healthy = { health: 'good', votes: expect.stringContaining('3 of 3') };
-    return until(async () => {
+    return eventually(async () => {
       expect(await Promise.all(views.map(pageOf))).toMatchObject([healthy, healthy]);
     });
   };
@@ -41,7 +43,7 @@ test('a frozen instance of three shows on each peer, until it resumes', async ()
   const votes = '1 listed instance takes no part.';
   for (const view of views) expect(await pageOf(view)).toMatchObject({ health: 'warning', votes });
   for (const view of views) {
-    await until(async () => {
+    await eventually(async () => {
       const { discovery, faults } = await pageOf(view);
       expect(faults).toContainEqual(expect.objectContaining({ code: 'silent-address' }));
       expect(discovery?.addresses[0]?.result).toBe('silent');

@@ -2,7 +2,8 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, onTestFinished } from 'vitest';
-import { eventually, type Running, start, type Variables } from '../../../support/command.ts';
+import { type Running, start, type Variables } from '../../../support/command.ts';
+import { eventually } from '../../../support/eventually.ts';
 
 /** A job whose three processes ignore SIGTERM. `timeout` makes a process group of its own. */
 export const stubborn = `trap 'echo term' TERM

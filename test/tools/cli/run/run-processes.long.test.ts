@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { hasEnded, killAll } from '../../../../src/tools/cli/run/processes.ts';
-import { eventually } from '../../../support/command.ts';
+import { eventually } from '../../../support/eventually.ts';
 
 test.each(['linux', 'darwin'] as const)(
   'as on %s, a child is found after its parent has exited',

@@ -3,14 +3,16 @@
 import { constants } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { eventually, Running, startOnTerminal } from '../../../support/command.ts';
-import { newFolder, startPeer } from '../../../support/real-peers.ts';
+import { Running, startOnTerminal } from '../../../support/command.ts';
+import { eventually } from '../../../support/eventually.ts';
+import { startPeer } from '../../../support/real-peers.ts';
+import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { startMesh } from '../mesh.ts';
 import { guardOf, isRunning, pidsOf, startJob, stubborn, untilEnded } from './run-jobs.ts';
 
 /** A service that is the only voter. */
 async function startService(lease = 10_000) {
-  const discover = newFolder();
+  const discover = temporaryFolder();
   const peer = await startPeer({ discover, lease, allowSteal: true });
   await peer.ready();
   return { peer, env: { LOCKMESH_DISCOVER: discover } };
@@ -205,7 +207,7 @@ test('a lock that is stolen before the start is reported waits for the guard', a
 });
 
 test('the command does not outlive a killed lockmesh run that was the only voter', async () => {
-  const discover = newFolder();
+  const discover = temporaryFolder();
   const job = startJob(stubborn, { LOCKMESH_DISCOVER: discover });
   const pids = await pidsOf(job);
   job.child.kill('SIGKILL');

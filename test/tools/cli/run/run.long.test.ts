@@ -7,19 +7,21 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { joinMesh } from '../../../../src/tools/cli/run/join-mesh.ts';
 import { takeLock } from '../../../../src/tools/cli/run/take-lock.ts';
 import { Running, run } from '../../../support/command.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { freePorts } from '../../../support/free-ports.ts';
-import { newFolder, Service, secret, startPeer, until } from '../../../support/real-peers.ts';
+import { Service, secret, startPeer } from '../../../support/real-peers.ts';
+import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { snippetsOf } from '../../../tidy/snippets.ts';
 import { startMesh } from '../mesh.ts';
 import { startJob } from './run-jobs.ts';
 
-const inFolder = () => ({ LOCKMESH_DISCOVER: newFolder() });
+const inFolder = () => ({ LOCKMESH_DISCOVER: temporaryFolder() });
 
 test('the lines of the manual run', async () => {
   const snippets = snippetsOf('operating.md', readFileSync('docs/operating.md', 'utf8'));
   const snippet = snippets.find(({ code }) => code.startsWith('npx lockmesh run'));
   const npx = `npx() { shift; "$NODE" dist/package/cli.cjs "$@"; }`;
-  const env = { HOME: newFolder(), NODE: process.execPath };
+  const env = { HOME: temporaryFolder(), NODE: process.execPath };
   expect(await new Running('sh', ['-ec', `${npx}\n${snippet?.code}`], env).ended).toEqual({
     code: 0,
     stdout: expect.stringMatching(/^token \d+\nno other backup runs\n$/),
@@ -28,7 +30,7 @@ test('the lines of the manual run', async () => {
 });
 
 test('the command runs if a script loads lockmesh, and no new process can read it', async () => {
-  const folder = newFolder();
+  const folder = temporaryFolder();
   cpSync('dist/package', join(folder, 'package'), { recursive: true });
   symlinkSync(resolve('node_modules'), join(folder, 'node_modules'));
   const script = `require('./package/cli.cjs');
@@ -42,7 +44,7 @@ test('the command runs if a script loads lockmesh, and no new process can read i
 });
 
 test('calls that start at once in an empty folder take turns, with rising tokens', async () => {
-  const env = { ...inFolder(), OUT: join(newFolder(), 'out') };
+  const env = { ...inFolder(), OUT: join(temporaryFolder(), 'out') };
   const line = 'echo $LOCK_TOKEN >> $OUT; sleep 0.1; echo $LOCK_TOKEN >> $OUT';
   const results = await Promise.all([1, 2, 3, 4, 5].map(() => startJob(line, env).ended));
   expect(results).toEqual(Array(5).fill({ code: 0, stdout: '', stderr: '' }));
@@ -56,9 +58,9 @@ test('of calls with --if-available that start at once, one runs', async () => {
   const env = inFolder();
   const jobs = [1, 2, 3].map(() => startJob('read line', env, ['--if-available']));
   const codes = () => jobs.map(({ child }) => child.exitCode).sort();
-  await until(() => expect(codes()).toEqual([75, 75, null]));
+  await eventually(() => expect(codes()).toEqual([75, 75, null]));
   jobs.find(({ child }) => child.exitCode === null)?.type('\n');
-  await until(() => expect(codes()).toEqual([0, 75, 75]));
+  await eventually(() => expect(codes()).toEqual([0, 75, 75]));
 });
 
 test('the command gets its words and its streams unchanged, and gives its exit code', async () => {
@@ -79,7 +81,7 @@ test('a command that starts a session gives its own exit code', async () => {
 test('a command that cannot start has the exit code of a shell, and frees the lock', async () => {
   const env = inFolder();
   const peer = await startPeer({ discover: env.LOCKMESH_DISCOVER, lease: 10_000 });
-  const text = join(newFolder(), 'text');
+  const text = join(temporaryFolder(), 'text');
   writeFileSync(text, '');
   const files = ['echo hello', text, join(text, 'below')];
   const results = await Promise.all(files.map((file) => run(['run', 'job', '--', file], env)));
@@ -111,7 +113,7 @@ test('a nested call takes another lock, and is refused the same one', async () =
 });
 
 test('a nested call is refused the same lock through a link to a new folder', async () => {
-  const [parent, link] = [newFolder(), join(newFolder(), 'link')];
+  const [parent, link] = [temporaryFolder(), join(temporaryFolder(), 'link')];
   symlinkSync(parent, link);
   const call = (path: string) => ['run', 'job', '--discover', `${path}/new`, '--timeout=20s', '--'];
   const inner = [process.execPath, 'dist/package/cli.cjs', ...call(parent), 'echo', 'ran'];
@@ -123,7 +125,7 @@ test('a nested call is refused the same lock through a link to a new folder', as
 });
 
 test('a nested call is refused the same lock if only one call writes ~/', async () => {
-  const home = newFolder();
+  const home = temporaryFolder();
   const call = (path: string) => ['run', 'job', '--discover', `${path}/new`, '--timeout=20s', '--'];
   const inner = [process.execPath, 'dist/package/cli.cjs', ...call(home), 'echo', 'ran'];
   const { stderr } = await run([...call('~'), ...inner], { HOME: home });
@@ -132,7 +134,7 @@ test('a nested call is refused the same lock if only one call writes ~/', async 
 
 test('with the variables of a fixed voter, it is a member without its id and files', async () => {
   const { a, urls, env } = await startMesh({ members: true, lease: 5_000, mesh: 'billing' });
-  const file = join(newFolder(), 'of-a');
+  const file = join(temporaryFolder(), 'of-a');
   const job = startJob('echo "ran as $LOCKMESH_ID"; read line', {
     ...env,
     LOCKMESH_VOTERS: `a=${urls.a},b=${urls.b},c=${urls.c}`,
@@ -144,7 +146,7 @@ test('with the variables of a fixed voter, it is a member without its id and fil
   });
   await job.until('ran as a');
   // The votes of b and c can grant the lock before a is linked.
-  await until(() => expect(a.status().members).not.toEqual([]));
+  await eventually(() => expect(a.status().members).not.toEqual([]));
   expect(a.status()).toMatchObject({ members: [expect.stringMatching(/^run-/)], epoch: 0 });
   expect(await a.tryAcquire('job')).toBeNull();
   job.type('\n');
@@ -160,13 +162,15 @@ test('voters without members end the wait, and the message says what to set', as
 });
 
 test('without --timeout, it waits two minutes for a mesh, and longer for a holder', async () => {
-  const discover = newFolder();
+  const discover = temporaryFolder();
   const member = await startPeer({ discover, lease: 10_000 });
   const lock = await member.acquire('job');
   const service = new Service();
   await service.addPort();
   const stranger = await service.start();
-  await until(() => expect(stranger.status().discovery?.waiting?.code).toBe('refusing-addresses'));
+  await eventually(() =>
+    expect(stranger.status().discovery?.waiting?.code).toBe('refusing-addresses'),
+  );
   const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   vi.useFakeTimers(); // peers keep the real timers
   onTestFinished(() => void vi.useRealTimers().restoreAllMocks());
@@ -187,7 +191,7 @@ test.each([
   const env = inFolder();
   await (await startPeer({ discover: env.LOCKMESH_DISCOVER })).ready();
   const jobs = Array.from({ length: count }, () => startJob('echo ran', env, flags));
-  await until(() => expect(jobs.map(({ child }) => child.exitCode)).not.toContain(null));
+  await eventually(() => expect(jobs.map(({ child }) => child.exitCode)).not.toContain(null));
   for (const { ended } of jobs) {
     expect(await ended).toEqual({ code: 69, stdout: '', stderr: expect.stringMatching(why) });
   }
@@ -208,7 +212,9 @@ test('its peer, if unlisted, does not blame its port', async () => {
   const own = { listen: { host: '127.0.0.1', port: 0 }, logger: false } as const;
   const peer = await joinMesh({ discover: () => [], discoveryDelay: 0, ...own });
   onTestFinished(() => peer.close());
-  await until(() => expect(peer.status().discovery?.waiting?.message).toMatch('can only join'));
+  await eventually(() =>
+    expect(peer.status().discovery?.waiting?.message).toMatch('can only join'),
+  );
 });
 
 test('its peer gets a vote only at a listed address', async () => {
@@ -225,7 +231,7 @@ test('its peer gets a vote only at a listed address', async () => {
   const unlisted = await joinAt((await freePorts(1))[0] ?? 0);
   const listed = [await joinAt(await service.addPort()), await joinAt(await service.addPort())];
   const voters = () => unlisted.status().voters.map(({ id }) => id);
-  await until(() => expect(voters()).toEqual([first, ...listed].map((it) => it?.id).sort()));
+  await eventually(() => expect(voters()).toEqual([first, ...listed].map((it) => it?.id).sort()));
   expect((await unlisted.acquire('job')).held).toBe(true);
 });
 

@@ -1,0 +1,14 @@
+/** A folder that is removed when its test ends. */
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
+import { isWindows } from './systems.ts';
+
+/** In /tmp, because the path of a socket is short, and the temporary folder of macOS is long. */
+export function temporaryFolder(): string {
+  const folder = mkdtempSync(join(isWindows ? tmpdir() : '/tmp', 'lockmesh-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  return folder;
+}
