@@ -27,13 +27,13 @@
  */
 
 import { Discovery } from '../../src/protocol/discovery/discovery.ts';
-import { folder, kubernetes, network } from '../../src/protocol/discovery/platform.ts';
-import type { FoundedMesh, Report, Result } from '../../src/protocol/discovery/report.ts';
 import type {
   DiscoveryInput,
   DiscoveryOutput,
   Standing,
-} from '../../src/protocol/discovery/standing.ts';
+} from '../../src/protocol/discovery/own-state.ts';
+import { folder, kubernetes, network } from '../../src/protocol/discovery/platform.ts';
+import type { FoundedMesh, Report, Result } from '../../src/protocol/discovery/report.ts';
 import { peerId, stamp } from '../../src/protocol/model/ids.ts';
 
 interface Peer {

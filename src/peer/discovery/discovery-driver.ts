@@ -4,13 +4,13 @@
  */
 
 import { Discovery } from '../../protocol/discovery/discovery.ts';
-import type { Pod } from '../../protocol/discovery/pods.ts';
-import type { FoundedMesh, Note, Report, Wish } from '../../protocol/discovery/report.ts';
 import type {
   DiscoveryInput,
   DiscoveryOutput,
   Standing,
-} from '../../protocol/discovery/standing.ts';
+} from '../../protocol/discovery/own-state.ts';
+import type { Pod } from '../../protocol/discovery/pods.ts';
+import type { FoundedMesh, Note, Report, Wish } from '../../protocol/discovery/report.ts';
 import { assert, unreachable } from '../../protocol/model/assert.ts';
 import { greater, noStamp } from '../../protocol/model/clock.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';

@@ -1,8 +1,8 @@
 /** Writes the steps of discovery to the log, and warns of each fault once while it lasts. */
 
+import type { ResignReason } from '../../protocol/discovery/own-state.ts';
 import type { Pod } from '../../protocol/discovery/pods.ts';
 import type { FoundedMesh, Result, Wait } from '../../protocol/discovery/report.ts';
-import type { ResignReason } from '../../protocol/discovery/standing.ts';
 import type { PeerWarning, WarningType } from '../api/events.ts';
 import { printable } from '../api/printable.ts';
 import { describeMs } from '../api/words.ts';

@@ -1,7 +1,7 @@
 /** Where a peer with `discover` learns the addresses of its instances. */
 
+import type { Answer } from '../../protocol/discovery/own-state.ts';
 import type { Pod } from '../../protocol/discovery/pods.ts';
-import type { Answer } from '../../protocol/discovery/standing.ts';
 
 export interface SourceAnswer extends Answer {
   /** Why other instances may not find this peer, and the cure. The set-up may be right anyway. */

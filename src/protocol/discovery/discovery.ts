@@ -25,6 +25,13 @@ import { Founding } from './founding.ts';
 import type { Successor } from './hand-over.ts';
 import { LookUps } from './look-ups.ts';
 import { Membership } from './membership.ts';
+import type {
+  Answer,
+  DiscoveryInput,
+  DiscoveryOptions,
+  DiscoveryOutput,
+  Standing,
+} from './own-state.ts';
 import { pollMs, quickPollMs } from './platform.ts';
 import {
   byPlaceInLine,
@@ -35,13 +42,6 @@ import {
   votersIn,
   type Wait,
 } from './report.ts';
-import type {
-  Answer,
-  DiscoveryInput,
-  DiscoveryOptions,
-  DiscoveryOutput,
-  Standing,
-} from './standing.ts';
 import { Survivors } from './survivors.ts';
 
 /** The API drops the fractions of a second, and a peer may see a crash a second late. */

@@ -26,8 +26,8 @@
 import { greater, noStamp } from '../model/clock.ts';
 import type { PeerId, Stamp } from '../model/ids.ts';
 import { type Contact, isListed, type Question } from './contacts.ts';
+import type { DiscoveryOptions } from './own-state.ts';
 import { byPlaceInLine, type Report, type Result, showsEnd, type Wait } from './report.ts';
-import type { DiscoveryOptions } from './standing.ts';
 import { Survivors } from './survivors.ts';
 
 interface Announcement {

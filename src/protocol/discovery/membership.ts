@@ -2,8 +2,8 @@
 
 import { compareStates, type MeshState } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
+import type { DiscoveryOutput, ResignReason, Standing } from './own-state.ts';
 import { type FoundedMesh, type Report, votersIn } from './report.ts';
-import type { DiscoveryOutput, ResignReason, Standing } from './standing.ts';
 
 /** A peer leaves a mesh at most a few times a minute, and old meshes end. */
 const leftMax = 1_000;

@@ -3,7 +3,7 @@
  * and the simulator both ask here. Any status may be late, but those of one pod keep their order.
  */
 
-import type { Answer } from './standing.ts';
+import type { Answer } from './own-state.ts';
 
 /** What the API knows of a pod that has not ended. Times are by the wall clock of their writer. */
 export interface Pod {

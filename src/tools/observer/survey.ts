@@ -9,7 +9,7 @@ import type { SourceAnswer } from '../../peer/runtime/discovery-source.ts';
 import type { Timer } from '../../peer/runtime/runtime.ts';
 import { wait } from '../../peer/runtime/wait.ts';
 import { KubernetesError } from '../../peer/sources/service-account.ts';
-import type { Answer } from '../../protocol/discovery/standing.ts';
+import type { Answer } from '../../protocol/discovery/own-state.ts';
 import { hasQuorum } from './has-quorum.ts';
 import { ObserverError } from './observer.ts';
 import { waitWithin } from './questions.ts';

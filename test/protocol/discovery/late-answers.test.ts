@@ -2,9 +2,9 @@
 
 import { expect, test } from 'vitest';
 import { Discovery } from '../../../src/protocol/discovery/discovery.ts';
+import type { DiscoveryInput, Standing } from '../../../src/protocol/discovery/own-state.ts';
 import { network } from '../../../src/protocol/discovery/platform.ts';
 import type { Report, Result } from '../../../src/protocol/discovery/report.ts';
-import type { DiscoveryInput, Standing } from '../../../src/protocol/discovery/standing.ts';
 import { noStamp } from '../../../src/protocol/model/clock.ts';
 import { peerId, stamp } from '../../../src/protocol/model/ids.ts';
 

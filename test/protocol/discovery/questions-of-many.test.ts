@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { Discovery } from '../../../src/protocol/discovery/discovery.ts';
+import type { DiscoveryInput, Standing } from '../../../src/protocol/discovery/own-state.ts';
 import { network } from '../../../src/protocol/discovery/platform.ts';
-import type { DiscoveryInput, Standing } from '../../../src/protocol/discovery/standing.ts';
 import { noStamp } from '../../../src/protocol/model/clock.ts';
 import { peerId } from '../../../src/protocol/model/ids.ts';
 
