@@ -30,7 +30,7 @@ import { Discovery } from '../../src/protocol/discovery/discovery.ts';
 import type {
   DiscoveryInput,
   DiscoveryOutput,
-  Standing,
+  OwnState,
 } from '../../src/protocol/discovery/own-state.ts';
 import { folder, kubernetes, network } from '../../src/protocol/discovery/platform.ts';
 import type { FoundedMesh, Report, Result } from '../../src/protocol/discovery/report.ts';
@@ -187,7 +187,7 @@ class Player {
   }
 
   #tell(peer: Peer, input: DiscoveryInput): void {
-    const outputs = peer.discovery.step(input, this.#standingOf(peer));
+    const outputs = peer.discovery.step(input, this.#ownStateOf(peer));
     for (const output of outputs) this.#move(peer, output);
     const code = peer.discovery.wait?.code ?? '';
     if (code !== peer.shown && !['', 'asking', 'joining'].includes(code)) {
@@ -269,7 +269,7 @@ class Player {
   }
 
   #reportOf(peer: Peer): Report {
-    const report = peer.discovery.report(this.#standingOf(peer));
+    const report = peer.discovery.report(this.#ownStateOf(peer));
     return peer.isOld ? { ...report, lastQuorum: undefined } : report;
   }
 
@@ -283,7 +283,7 @@ class Player {
     return peer === other || (!peer.isCut && !other.isCut && other.wakesAt <= this.#now);
   }
 
-  #standingOf(peer: Peer): Standing {
+  #ownStateOf(peer: Peer): OwnState {
     const { addresses, holdsLocks, isHidden = false, mesh } = peer;
     const linked = [...this.#peers.values()].filter((it) => {
       if (it !== peer && (it.hasNoLinks || peer.hasNoLinks)) return false;

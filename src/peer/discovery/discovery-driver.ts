@@ -7,7 +7,7 @@ import { Discovery } from '../../protocol/discovery/discovery.ts';
 import type {
   DiscoveryInput,
   DiscoveryOutput,
-  Standing,
+  OwnState,
 } from '../../protocol/discovery/own-state.ts';
 import type { Pod } from '../../protocol/discovery/pods.ts';
 import type { FoundedMesh, Note, Report, Wish } from '../../protocol/discovery/report.ts';
@@ -256,7 +256,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
   }
 
   #step(input: DiscoveryInput): void {
-    for (const output of this.#discovery.step(input, this.#standing())) this.#perform(output);
+    for (const output of this.#discovery.step(input, this.#ownState())) this.#perform(output);
     this.#log.onWait(this.#discovery.wait, () => this.status().waiting?.message ?? '');
   }
 
@@ -365,7 +365,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
   /** After a long pause, the peer resigns first, so that it reports no old quorum (rule 13.9). */
   #makeReport(): Report & Sender {
     this.checkPause();
-    return { ...this.#discovery.report(this.#standing()), ...this.#sender() };
+    return { ...this.#discovery.report(this.#ownState()), ...this.#sender() };
   }
 
   /** The clock of the new core passes all tokens that this peer has heard of (rule 13.7). */
@@ -390,7 +390,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
     return { foundedAt: Math.floor(runtime.wall()), state };
   }
 
-  #standing(): Standing {
+  #ownState(): OwnState {
     const { core, mesh, runtime, source } = this.#context;
     const foundedAt = this.#foundedAt;
     return {

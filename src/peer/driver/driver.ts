@@ -212,8 +212,8 @@ export class Driver implements WatchedCore {
     return this.#node.tables.claims.isBlocked(claim);
   }
 
-  standingOf(claim: ClaimId): WaitReport | undefined {
-    return this.#node.tables.claims.standingOf(claim);
+  waitReportOf(claim: ClaimId): WaitReport | undefined {
+    return this.#node.tables.claims.waitReportOf(claim);
   }
 
   voterState(voter: PeerId): VoterState {

@@ -20,7 +20,7 @@ export interface Asker {
   /** Forgets a call, and does not answer it. */
   withdraw(call: Call): void;
   /** Who is ahead of a call, and what the voters have answered. */
-  standingOf(call: Call): WaitReport;
+  waitReportOf(call: Call): WaitReport;
 }
 
 /** The asker that makes claims in the core. Semaphores make theirs through it. */
@@ -101,7 +101,7 @@ export class Call {
   }
 
   timeOut(): void {
-    this.giveUp([{ reason: 'timeout', standing: this.asker.standingOf(this) }]);
+    this.giveUp([{ reason: 'timeout', standing: this.asker.waitReportOf(this) }]);
   }
 
   abort(reason: unknown): void {

@@ -41,7 +41,7 @@ import { covers } from './shared-claims.ts';
 /** What an error says about the mesh. */
 type ViewMesh = () => Pick<FailureContext, 'voters' | 'whyNoMesh'>;
 
-const unknownStanding: WaitReport = { voters: [], groups: [], holders: [], ahead: 0 };
+const emptyWaitReport: WaitReport = { voters: [], groups: [], holders: [], ahead: 0 };
 
 export class Calls implements CoreAsker {
   /** The undecided claims, in the order in which they were made, each with its call. */
@@ -306,10 +306,10 @@ export class Calls implements CoreAsker {
     }
   }
 
-  standingOf({ claims }: Call): WaitReport {
+  waitReportOf({ claims }: Call): WaitReport {
     const { driver } = this.#context.core;
-    const reports = claims.flatMap((id) => driver.standingOf(id) ?? []);
-    return reports.toSorted((one, other) => one.ahead - other.ahead)[0] ?? unknownStanding;
+    const reports = claims.flatMap((id) => driver.waitReportOf(id) ?? []);
+    return reports.toSorted((one, other) => one.ahead - other.ahead)[0] ?? emptyWaitReport;
   }
 
   /** Forgets all claims before it releases any, because a release may grant another claim. */

@@ -55,11 +55,11 @@ export class PermitLine implements Asker {
     if (this.calls.size === 0) this.#stopAsking();
   }
 
-  standingOf(call: Call): WaitReport {
-    const standing = this.#asker.standingOf(this.#asking().next().value ?? call);
+  waitReportOf(call: Call): WaitReport {
+    const report = this.#asker.waitReportOf(this.#asking().next().value ?? call);
     // Without a quorum, the calls ahead are not the cause.
-    if (standing.ahead === 0) return standing;
-    return { ...standing, ahead: standing.ahead + this.calls.countAheadOf(call) };
+    if (report.ahead === 0) return report;
+    return { ...report, ahead: report.ahead + this.calls.countAheadOf(call) };
   }
 
   *#asking(): Generator<Call, undefined> {
@@ -150,9 +150,9 @@ export class PermitLine implements Asker {
     for (const call of [...this.calls.values()]) {
       const leftMs = call.askedAt + options.prepareTimeoutMs - now;
       const judge = (): void => {
-        const standing = this.standingOf(call);
-        if (isBusy({ reason: 'timeout', standing }, mesh.options.quorum)) return;
-        call.giveUp([{ reason: 'no-quorum', standing }]);
+        const report = this.waitReportOf(call);
+        if (isBusy({ reason: 'timeout', standing: report }, mesh.options.quorum)) return;
+        call.giveUp([{ reason: 'no-quorum', standing: report }]);
       };
       if (leftMs > 0) call.atEnd(after(runtime, leftMs, judge));
       else call.giveUp(failures);

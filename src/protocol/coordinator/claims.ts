@@ -101,7 +101,7 @@ export class Claims {
     return claim !== undefined && isBlocked(claim, this.#context);
   }
 
-  standingOf(id: ClaimId): WaitReport | undefined {
+  waitReportOf(id: ClaimId): WaitReport | undefined {
     const claim = this.#byId.get(id);
     return claim && waitReportOf(claim, this.#context, this.#voterStates);
   }

@@ -30,7 +30,7 @@ import type {
   DiscoveryInput,
   DiscoveryOptions,
   DiscoveryOutput,
-  Standing,
+  OwnState,
 } from './own-state.ts';
 import { pollMs, quickPollMs } from './platform.ts';
 import {
@@ -67,7 +67,7 @@ export class Discovery {
   readonly #unopened = new Set<number>();
   readonly #createdAt: number;
   /** The peer at the latest step, after that step's outputs. */
-  #own: Standing;
+  #own: OwnState;
   #outputs: DiscoveryOutput[] = [];
   /** Numbers the questions and look-ups, to show which answers were asked for after a step. */
   #serial = 0;
@@ -103,7 +103,7 @@ export class Discovery {
     };
   }
 
-  step(input: DiscoveryInput, own: Standing): readonly DiscoveryOutput[] {
+  step(input: DiscoveryInput, own: OwnState): readonly DiscoveryOutput[] {
     const before = this.#own;
     const hasSlept = this.hasSlept(own.now, own.wall);
     const wasPolling = this.#isPolling;
@@ -155,7 +155,7 @@ export class Discovery {
     return hasNoList && !this.#options.platform.votesUnlisted;
   }
 
-  report(own: Standing): Report {
+  report(own: OwnState): Report {
     const { id, leaseMs, platform, startedAt } = this.#options;
     const { hasQuorum, mesh } = own;
     const meshLeaseMs = this.#meshLeaseOf(own);
@@ -535,7 +535,7 @@ export class Discovery {
     if (at > this.#own.now) this.wakeAt = Math.min(this.wakeAt, at);
   }
 
-  #meshLeaseOf({ hasQuorum, mesh }: Standing): number {
+  #meshLeaseOf({ hasQuorum, mesh }: OwnState): number {
     if (mesh === null) return this.#meshLeaseMs;
     if (!hasQuorum && !votersIn(mesh.state).includes(this.#options.id)) return this.#meshLeaseMs;
     return Math.max(mesh.state.configuration.leaseMs, mesh.state.target?.leaseMs ?? 0);

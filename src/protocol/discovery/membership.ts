@@ -2,7 +2,7 @@
 
 import { compareStates, type MeshState } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
-import type { DiscoveryOutput, ResignReason, Standing } from './own-state.ts';
+import type { DiscoveryOutput, OwnState, ResignReason } from './own-state.ts';
 import { type FoundedMesh, type Report, votersIn } from './report.ts';
 
 /** A peer leaves a mesh at most a few times a minute, and old meshes end. */
@@ -18,7 +18,7 @@ export class Membership {
   }
 
   /** What the peer must do about the report of another peer. */
-  hear(report: Report, own: Standing): DiscoveryOutput[] {
+  hear(report: Report, own: OwnState): DiscoveryOutput[] {
     const { clock, hasQuorum, isFounding, mesh } = report;
     // An older founder reports its old mesh, and would not wait for a carried lock (rule 13.17).
     const gathers = isFounding && report.holdsLocks !== undefined;
@@ -46,14 +46,14 @@ export class Membership {
     return [{ type: 'two-meshes', since }, ...(move ? [move] : this.resign(own, 'newer-mesh'))];
   }
 
-  resign(own: Standing, reason: ResignReason): DiscoveryOutput[] {
+  resign(own: OwnState, reason: ResignReason): DiscoveryOutput[] {
     if (own.mesh === null) return [];
     this.leave(own);
     return [{ type: 'resign', reason }];
   }
 
   /** A new core has forgotten all votes and promises, so it may only be a member (rule 13.1). */
-  #join(join: Extract<DiscoveryOutput, { mesh: FoundedMesh }>, own: Standing): DiscoveryOutput[] {
+  #join(join: Extract<DiscoveryOutput, { mesh: FoundedMesh }>, own: OwnState): DiscoveryOutput[] {
     const { state } = join.mesh;
     if (votersIn(state).includes(this.#id)) return [];
     // From an older state, it could go on to the state in which it has voted.
@@ -63,7 +63,7 @@ export class Membership {
   }
 
   /** Notes that the peer leaves its mesh. */
-  leave({ mesh }: Standing): void {
+  leave({ mesh }: OwnState): void {
     if (mesh === null) return;
     const { state } = mesh;
     this.#left.delete(state.origin);

@@ -17,7 +17,7 @@ export interface DiscoveryOptions {
 }
 
 /** The peer at the time of a step. */
-export interface Standing {
+export interface OwnState {
   /** By the monotonic clock. */
   readonly now: number;
   readonly wall: number;

@@ -26,7 +26,7 @@ export function callsOn(tell: Driver['tell']): Calls {
     holds: () => true,
     validForMs: () => 1,
     isBlocked: () => false,
-    standingOf: () => undefined,
+    waitReportOf: () => undefined,
   };
   return new Calls(
     {

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { Discovery } from '../../../src/protocol/discovery/discovery.ts';
-import type { DiscoveryInput, Standing } from '../../../src/protocol/discovery/own-state.ts';
+import type { DiscoveryInput, OwnState } from '../../../src/protocol/discovery/own-state.ts';
 import { network } from '../../../src/protocol/discovery/platform.ts';
 import type { Report, Result } from '../../../src/protocol/discovery/report.ts';
 import { noStamp } from '../../../src/protocol/model/clock.ts';
@@ -18,7 +18,7 @@ const state = {
   target: null,
 };
 
-function standingAt(now: number): Standing {
+function ownStateAt(now: number): OwnState {
   const flags = { hasQuorum: false, holdsLocks: false, isHidden: false, gathered: [] };
   const links = { linked: new Set<string>(), linkedIds: new Set<string>() };
   return {
@@ -42,7 +42,7 @@ function secondOfAnnouncement(
   const a = new Discovery({ ...options, platform: network }, 0);
   const late: DiscoveryInput[] = [];
   for (let now = 0; now < 100_000; now += 100) {
-    const own = standingAt(now);
+    const own = ownStateAt(now);
     const question = a.report(own);
     if (question.isFounding) return Math.floor(now / 1_000);
     const past = { mesh: { foundedAt: 0, state }, lastQuorum: { at: 7, agoMs: now + 1 } };
@@ -93,10 +93,10 @@ test('the wait begins again if an address leaves the list before its question', 
   const a = new Discovery({ ...options, platform: network }, 0);
   // One address takes the only dial, and a is paused before it can dial the other.
   for (const [second, list] of [['a'], ['a', 'b', 'c']].entries()) {
-    a.step({ type: 'wake' }, standingAt(second * 1_000));
-    a.step({ type: 'listed', list }, standingAt(second * 1_000));
+    a.step({ type: 'wake' }, ownStateAt(second * 1_000));
+    a.step({ type: 'listed', list }, ownStateAt(second * 1_000));
   }
-  a.step({ type: 'listed', list: ['a'] }, standingAt(1_100));
-  a.step({ type: 'wake' }, standingAt(5_000));
+  a.step({ type: 'listed', list: ['a'] }, ownStateAt(1_100));
+  a.step({ type: 'wake' }, ownStateAt(5_000));
   expect(a.wait).toEqual({ code: 'discovery-delay', leftMs: 30_000 });
 });

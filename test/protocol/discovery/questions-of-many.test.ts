@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { Discovery } from '../../../src/protocol/discovery/discovery.ts';
-import type { DiscoveryInput, Standing } from '../../../src/protocol/discovery/own-state.ts';
+import type { DiscoveryInput, OwnState } from '../../../src/protocol/discovery/own-state.ts';
 import { network } from '../../../src/protocol/discovery/platform.ts';
 import { noStamp } from '../../../src/protocol/model/clock.ts';
 import { peerId } from '../../../src/protocol/model/ids.ts';
@@ -18,7 +18,7 @@ function pairsAfter(later: DiscoveryInput): number {
       return [address, new Discovery({ ...options, id: peerId(`p${at}`), startedAt: at }, now)];
     }),
   );
-  const standing = (address: string): Standing => ({
+  const ownState = (address: string): OwnState => ({
     ...{ now, wall: now, addresses: [address], mesh: null, clock: noStamp },
     ...{
       hasQuorum: false,
@@ -36,14 +36,14 @@ function pairsAfter(later: DiscoveryInput): number {
     if (now === 15_000) pairs.clear();
     const inputs = list.map((address): [string, DiscoveryInput] => [address, { type: 'wake' }]);
     for (const [from, input] of inputs) {
-      for (const output of peerAt(from).step(input, standing(from))) {
+      for (const output of peerAt(from).step(input, ownState(from))) {
         if (output.type === 'list')
           inputs.push([from, now < 2_000 ? { type: 'listed', list } : later]);
         if (output.type !== 'ask') continue;
         const { address } = output;
-        const report = peerAt(address).report(standing(address));
+        const report = peerAt(address).report(ownState(address));
         pairs.add(`${from} ${address}`);
-        const question = peerAt(from).report(standing(from));
+        const question = peerAt(from).report(ownState(from));
         inputs.push([address, { type: 'asked', report: question }]);
         inputs.push([
           from,
