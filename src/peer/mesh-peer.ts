@@ -190,7 +190,8 @@ export class MeshPeer extends CheckedEmitter implements Peer {
       },
       onRestarting: (keepsLocks) => this.#onRestarting(keepsLocks),
       // A listener may make a call, which a later part would give to the core a second time.
-      onRestarted: (legacy) => this.#emitter.defer(() => this.#onRestarted(legacy)),
+      onRestarted: (inheritedInputs) =>
+        this.#emitter.defer(() => this.#onRestarted(inheritedInputs)),
       onFatal: (error) => this.#fail(error),
     });
   }
@@ -389,10 +390,10 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   }
 
   /** Each part gives the new core what the old one has not answered. */
-  #onRestarted(legacy: readonly Input[]): void {
+  #onRestarted(inheritedInputs: readonly Input[]): void {
     this.#readiness.onVoters();
     this.#changes.onRestarted();
-    this.#calls.onRestarted(legacy);
+    this.#calls.onRestarted(inheritedInputs);
     this.#records.onRestarted();
     this.#queries.onRestarted();
     this.#elections.onRestarted();

@@ -45,7 +45,7 @@ export interface CoreContext extends SharedContext {
   /** The running core ends. Only a founding in a folder keeps its locks (rule 13.17). */
   onRestarting(keepsLocks: boolean): void;
   /** A new core runs, and has no claims. The listener must first give it these inputs. */
-  onRestarted(legacy: readonly Input[]): void;
+  onRestarted(inheritedInputs: readonly Input[]): void;
   /** The peer cannot continue. */
   onFatal(error: LockmeshError): void;
 }

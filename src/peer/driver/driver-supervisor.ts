@@ -157,16 +157,16 @@ export class DriverSupervisor {
     // The last step of the old core reports the locks that are no longer valid.
     old.close();
     const carry = keepsLocks ? old.parts.node.carry : null;
-    const legacy: Input[] = carry && carry.locks.length > 0 ? [carry] : [];
+    const inheritedInputs: Input[] = carry && carry.locks.length > 0 ? [carry] : [];
     this.driver = this.#createDriver(
       incarnation(newest + 1),
       start ?? { kept: old.parts.node.kept },
     );
     // This process may be the only one that still has a record (rule 14.7).
     const slots = recordsOf(old, this.driver.time.now);
-    if (slots.length > 0) legacy.push({ type: 'inherit', slots });
+    if (slots.length > 0) inheritedInputs.push({ type: 'inherit', slots });
     this.#starting = this.#beginNext(this.driver);
-    this.#context.onRestarted(legacy);
+    this.#context.onRestarted(inheritedInputs);
   }
 
   async #beginNext(next: Driver): Promise<void> {

@@ -332,14 +332,14 @@ export class Calls implements CoreAsker {
     this.grants.onChange?.();
   }
 
-  /** Gives the claims to a new core, in their order, after the inputs in `legacy`. */
-  onRestarted(legacy: readonly Input[]): void {
+  /** Gives the claims to a new core, in their order, after `inheritedInputs`. */
+  onRestarted(inheritedInputs: readonly Input[]): void {
     const { core, mesh } = this.#context;
     const { now } = core.driver.time;
     this.grants.onRestarted();
     // A carried lock may end in any step. Its listener may then make a claim in the new core.
     const claims = [...this.waiting];
-    for (const input of legacy) core.driver.tell(input);
+    for (const input of inheritedInputs) core.driver.tell(input);
     for (const [id, call] of claims) {
       // A peer with discover learns the options in force only when it joins (rule 13.14).
       const isSteal = call.request.patience === 'steal';
