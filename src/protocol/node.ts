@@ -238,12 +238,12 @@ export class Node {
   /** When the node needs a `wake`; `undefined` if it has no deadline. */
   nextWake(): TimeMs | undefined {
     const at = Math.min(
-      this.#coordinator.nextDueAt(this.#listening.deafMs),
+      this.#coordinator.nextDueAt(this.#listening.busyLagMs),
       this.#coordinator.rounds.lossAt - this.#leaseClock.shiftMs,
       this.#voter.expiryAt,
       this.#links.dueAt,
       this.#records.dueAt,
-      this.#changes.dueAt + this.#listening.deafMs,
+      this.#changes.dueAt + this.#listening.busyLagMs,
       this.#changes.ids.dueAt,
     );
     return at === Infinity ? undefined : timeMs(at);

@@ -31,7 +31,10 @@ export interface Reports {
   stateOf(peer: PeerId): State | undefined;
   /** Whether a peer could vote at once: it is this peer, or is linked and not in recovery. */
   isLinked(peer: PeerId): boolean;
-  /** When a voter that votes last proved its link, by the time listened; else -Infinity. */
+  /**
+   * When a voter that votes last proved its link, by the clock that skips this peer's stalls
+   * (rule 5.7); else -Infinity.
+   */
   heardAt(voter: PeerId): number;
   /** The peers that have entries at this voter, and have not acknowledged the proposal. */
   unacknowledged(): readonly PeerId[];
@@ -80,7 +83,7 @@ export class Agreement implements AgreementState {
   readonly #context: NodeContext;
   readonly #reports: Reports;
   readonly #rules: BallotRules;
-  /** When the state or the promise last changed, by the time listened. */
+  /** The last change of the state or the promise, by the clock that skips this peer's stalls. */
   #movedAt: number;
   /** With fixed ids: an earlier process may have had a part in the ballots up to here (16.8). */
   #floor: number;
@@ -157,7 +160,7 @@ export class Agreement implements AgreementState {
     return this.#decision() ?? this.#proposal();
   }
 
-  /** When `wake` is due, by the time listened (rules 12.9, 12.12). */
+  /** When `wake` is due, by the clock that skips this peer's stalls (rules 5.7, 12.9, 12.12). */
   get dueAt(): number {
     const { target, ballot } = this.state;
     if ((target === null && this.nextTarget === null) || !this.isActive) return Infinity;

@@ -136,7 +136,7 @@ export class Changes {
     return { state, promised, isBound };
   }
 
-  /** By the time listened. */
+  /** By the clock that skips this peer's stalls (rule 5.7). */
   get dueAt(): number {
     return this.#isAwake ? Math.min(this.#agreement.dueAt, this.#proposer.dueAt) : Infinity;
   }

@@ -17,7 +17,7 @@ export interface ProposalSnapshot {
   readonly epoch: number;
   /** 0 until the ballot is open. */
   readonly ballot: number;
-  /** By the time listened. */
+  /** By the clock that skips this peer's stalls (rule 5.7). */
   readonly deadline: number;
 }
 
@@ -40,7 +40,7 @@ export class Proposer {
     return this.#call !== null;
   }
 
-  /** By the time listened. */
+  /** By the clock that skips this peer's stalls (rule 5.7). */
   get dueAt(): number {
     return this.#call?.deadline ?? Infinity;
   }

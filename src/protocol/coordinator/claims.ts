@@ -60,7 +60,10 @@ export class Claims {
   readonly #byId = new Table<ClaimId, Claim>();
   readonly #queues = new ClaimQueues();
   readonly #timeouts = new Deadlines<Claim>(isWaiting);
-  /** By the time listened (rule 5.7). Unlike in `Unanswered`, each has a length of its own. */
+  /**
+   * By the clock that skips this peer's stalls (rule 5.7). Unlike in `Unanswered`, each has a
+   * length of its own.
+   */
   readonly #tryTimeouts = new Deadlines<Claim>(isWaiting);
   /** The non-blocking claims whose time starts when the waiting messages have left. */
   readonly #unsentTries: Claim[] = [];
@@ -112,9 +115,9 @@ export class Claims {
     return claim;
   }
 
-  /** When the next deadline comes. `deafMs` is how far the time listened is behind. */
-  nextDueAt(deafMs: number): number {
-    const waitsUntil = Math.min(this.#timeouts.nextAt(), this.#tryTimeouts.nextAt() + deafMs);
+  /** When the next deadline comes. `busyLagMs` is how far `ListeningClock` is behind. */
+  nextDueAt(busyLagMs: number): number {
+    const waitsUntil = Math.min(this.#timeouts.nextAt(), this.#tryTimeouts.nextAt() + busyLagMs);
     const beginsAt = this.#batched.nextAt();
     return Math.min(waitsUntil, beginsAt, this.#cache.nextAt(), this.deadlocks.nextDueAt());
   }

@@ -264,11 +264,16 @@ export class Coordinator {
     this.#queries.unanswered.start(listened);
   }
 
-  /** The next deadline, except `rounds.lossAt`. `deafMs` is how far the time listened is behind. */
-  nextDueAt(deafMs: number): number {
+  /** The next deadline, except `rounds.lossAt`. `busyLagMs` is the lag of `ListeningClock`. */
+  nextDueAt(busyLagMs: number): number {
     const { claims, leaders, rounds } = this;
     const silenceAt = Math.min(rounds.unanswered.nextDueAt(), this.#queries.unanswered.nextDueAt());
-    return Math.min(silenceAt + deafMs, claims.nextDueAt(deafMs), rounds.retryAt, leaders.dueAt);
+    return Math.min(
+      silenceAt + busyLagMs,
+      claims.nextDueAt(busyLagMs),
+      rounds.retryAt,
+      leaders.dueAt,
+    );
   }
 
   /** Applies the passing of time. The node calls this before each input. */

@@ -1,6 +1,6 @@
 /**
  * The rounds or queries that wait for answers (rules 5.6, 10.5). The time of a question starts when
- * it has left, and is the time listened, so a busy peer blames no voter for silence (rule 5.7).
+ * it has left, and skips this peer's stalls. So a busy peer blames no voter (rule 5.7).
  */
 
 import { Table } from '../collections/table.ts';

@@ -67,7 +67,7 @@ export class LinkState {
   echoSent = 0;
   echoReceived = 0;
   sentAt: number;
-  /** When the last newer echo arrived, by the time listened. */
+  /** When the last newer echo arrived, by the clock that skips this peer's stalls (rule 5.7). */
   freshAt: number;
 
   constructor(peer: PeerId, incarnation: Incarnation, { now, listened }: Now) {

@@ -1,6 +1,7 @@
 /**
- * The time in which a peer could receive answers (rule 5.7). A long turn or a pause counts only in
- * part. So one such delay ends no wait, and a peer that is always busy still notices silence.
+ * The clock that skips this peer's stalls. It shows the listening time of rule 5.7, in which the
+ * peer could receive answers. A long turn or a pause counts only in part. So one such delay ends no
+ * wait, and a peer that is always busy still notices silence.
  */
 
 import { type TimeMs, timeMs } from './ids.ts';
@@ -10,7 +11,7 @@ const turnsMin = 4;
 
 export class ListeningClock {
   /** How far this clock is behind the monotonic clock. */
-  deafMs = 0;
+  busyLagMs = 0;
   /** How much of the current turn has counted, although the peer was busy. */
   countedMs = 0;
   readonly #countedMsMax: number;
@@ -20,14 +21,14 @@ export class ListeningClock {
   }
 
   at(now: TimeMs): TimeMs {
-    return timeMs(now - this.deafMs);
+    return timeMs(now - this.busyLagMs);
   }
 
   /** The peer was busy or paused for `ms`. */
   passBusy(ms: number): void {
     const countedMs = Math.min(ms, this.#countedMsMax - this.countedMs);
     this.countedMs += countedMs;
-    this.deafMs += ms - countedMs;
+    this.busyLagMs += ms - countedMs;
   }
 
   endTurn(): void {
