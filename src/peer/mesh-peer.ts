@@ -153,7 +153,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
       change: () => describeChange(this.#viewSources()),
       onQuorum: (quorum) => this.#onQuorum(quorum),
     });
-    this.#rollout = new RolloutWatch(shared, () => this.#core.driver.parts.node.wishView);
+    this.#rollout = new RolloutWatch(shared, () => this.#core.driver.node.wishView);
     this.#core = this.#createCore(shared);
     const context: PeerContext = { ...shared, core: this.#core };
     const proposals = new Proposals(context);

@@ -373,7 +373,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
     const { core } = this.#context;
     if (mesh?.foundedAt !== this.#foundedAt) this.#joinedAt = Infinity;
     this.#foundedAt = mesh?.foundedAt ?? null;
-    const clock = greater(move.clock, core.driver.parts.node.clock);
+    const clock = greater(move.clock, core.driver.node.clock);
     core.moveTo(mesh?.state ?? null, { ...move, clock });
     this.onNews();
   }
@@ -403,9 +403,9 @@ export class DiscoveryDriver implements DiscoveryHooks {
       isHidden: source.isHidden === true,
       mesh: foundedAt === null ? null : { foundedAt, state: mesh.state },
       hasQuorum: this.#hasQuorum,
-      clock: core.driver.parts.node.clock,
+      clock: core.driver.node.clock,
       holdsLocks: this.#peer.holdsLocks(),
-      gathered: core.driver.parts.node.gathered,
+      gathered: core.driver.node.gathered,
       linked: this.#roster.addresses,
       linkedIds: this.#roster.ids,
     };

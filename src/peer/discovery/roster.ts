@@ -261,7 +261,7 @@ export class Roster {
       if (fields === linked.sent) continue;
       linked.sent = fields;
       const note = encodeMessage({ ...own, dismisses, settledEpoch });
-      this.#context.core.driver.parts.links.send(peer, note);
+      this.#context.core.driver.links.send(peer, note);
     }
   }
 
@@ -269,7 +269,7 @@ export class Roster {
   get #growsAtMs(): number {
     const { core, mesh, settings } = this.#context;
     if (!settings.platform.carriesLocks || mesh.state.epoch !== 1) return -Infinity;
-    if (![...this.ids].some((id) => core.driver.parts.node.hasEntriesOf(id))) return -Infinity;
+    if (![...this.ids].some((id) => core.driver.node.hasEntriesOf(id))) return -Infinity;
     const calmAtMs = Math.max(this.#openedAtMs, this.#unlinkedAtMs) + scriptMs;
     return Math.min(calmAtMs, this.#openedAtMs + scriptsMsMax);
   }

@@ -51,7 +51,7 @@ export class Takeovers {
     const { core, mesh, options, runtime } = this.#context;
     // Only its entries, or a change that names it, make this peer wait for the suspect.
     const bothVote = mesh.voters.includes(id) && mesh.voters.includes(options.id);
-    if (!bothVote && !core.driver.parts.node.hasEntriesOf(id)) return this.forget(id);
+    if (!bothVote && !core.driver.node.hasEntriesOf(id)) return this.forget(id);
     const refuses = (await runtime.discovery?.showsEndOf?.(address)) === true;
     if (this.#suspects.get(id) !== suspect) return;
     if (refuses && hasRefused) {

@@ -156,12 +156,9 @@ export class DriverSupervisor {
     this.#context.onRestarting(keepsLocks);
     // The last step of the old core reports the locks that are no longer valid.
     old.close();
-    const carry = keepsLocks ? old.parts.node.carry : null;
+    const carry = keepsLocks ? old.node.carry : null;
     const inheritedInputs: Input[] = carry && carry.locks.length > 0 ? [carry] : [];
-    this.driver = this.#createDriver(
-      incarnation(newest + 1),
-      start ?? { kept: old.parts.node.kept },
-    );
+    this.driver = this.#createDriver(incarnation(newest + 1), start ?? { kept: old.node.kept });
     // This process may be the only one that still has a record (rule 14.7).
     const slots = recordsOf(old, this.driver.time.now);
     if (slots.length > 0) inheritedInputs.push({ type: 'inherit', slots });
@@ -192,7 +189,7 @@ export class DriverSupervisor {
 /** The old core has not seen the pause that may have ended it. */
 function recordsOf(old: Driver, now: number): RecordSlot[] {
   const sinceMs = now - old.time.now;
-  return old.parts.node.records.all().map((slot) => olderBy(slot, sinceMs));
+  return old.node.records.all().map((slot) => olderBy(slot, sinceMs));
 }
 
 /**

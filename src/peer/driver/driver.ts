@@ -18,7 +18,7 @@ import {
 } from '../../protocol/model/ids.ts';
 import type { Input, Time } from '../../protocol/model/input.ts';
 import type { DiscoveryStart, FixedIdsOptions, NodeOptions } from '../../protocol/model/options.ts';
-import type { ClockAhead, Output, VoterState, WaitReport } from '../../protocol/model/output.ts';
+import type { ClockAhead, Output, VoterState } from '../../protocol/model/output.ts';
 import type { Precedence } from '../../protocol/model/precedence.ts';
 import { resultPrefix } from '../../protocol/model/record.ts';
 import { Node, type NodeSizes } from '../../protocol/node.ts';
@@ -59,6 +59,24 @@ export interface DriverStart {
   /** The hybrid clock of this peer is too far ahead of its wall clock. */
   onClockAhead(aheadMs: number): void;
 }
+
+/** What other parts of the peer may read of the core. To change the core, they call `tell`. */
+export type NodeView = Readonly<
+  Pick<
+    Node,
+    | 'awaited'
+    | 'carry'
+    | 'clock'
+    | 'gathered'
+    | 'hasEntriesOf'
+    | 'hasOldPeer'
+    | 'kept'
+    | 'records'
+    | 'tables'
+    | 'voters'
+    | 'wishView'
+  >
+>;
 
 const flush = { type: 'flush' } as const;
 
@@ -208,28 +226,17 @@ export class Driver implements WatchedCore {
     return this.#mayHold ? this.#node.validForMs(claim, this.#time()) : 0;
   }
 
-  isBlocked(claim: ClaimId): boolean {
-    return this.#node.tables.claims.isBlocked(claim);
-  }
-
-  waitReportOf(claim: ClaimId): WaitReport | undefined {
-    return this.#node.tables.claims.waitReportOf(claim);
-  }
-
   voterState(voter: PeerId): VoterState {
     return this.#hasEnded ? 'unlinked' : this.#node.voterState(voter);
   }
 
-  /** For observers and discovery. */
-  get parts(): {
-    node: Pick<
-      Node,
-      | ('tables' | 'awaited' | 'kept' | 'clock' | 'records' | 'hasOldPeer' | 'wishView')
-      | ('carry' | 'gathered' | 'hasEntriesOf' | 'voters')
-    >;
-    links: Pick<Connections, 'toReporter' | 'write' | 'send'>;
-  } {
-    return { node: this.#node, links: this.#links };
+  get node(): NodeView {
+    return this.#node;
+  }
+
+  /** For the messages of observers and discovery, which do not pass through the core. */
+  get links(): Pick<Connections, 'toReporter' | 'write' | 'send'> {
+    return this.#links;
   }
 
   linkStatus(): readonly LinkStatus[] {

@@ -169,7 +169,7 @@ export class Jobs {
    */
   #joinBurst(name: string): Promise<void> {
     const { core, options } = this.context;
-    const voters = core.driver.parts.node.voters.votersOf(name);
+    const voters = core.driver.node.voters.votersOf(name);
     const isOwn = voters[(hashOfText(name) >>> 0) % voters.length] === options.id;
     if (!isOwn) this.#burst ??= { names: [], end: this.#untilUnlocked() };
     this.#burst?.names.push(name);
@@ -184,7 +184,7 @@ export class Jobs {
       const names = this.#burst?.names ?? [];
       // Counts the checks and not the clock, so that a busy peer waits longer.
       if (ms > Math.min(names.length, burst.waitMsMax)) break;
-      const { queues } = core.driver.parts.node.tables;
+      const { queues } = core.driver.node.tables;
       if (!names.some((name) => queues.has(name))) break;
     }
     this.#burst = null;

@@ -115,7 +115,7 @@ export class RecordAccess {
 
   start(name: string): CallStart {
     const { core, runtime } = this.#context;
-    const { hasOldPeer, records } = core.driver.parts.node;
+    const { hasOldPeer, records } = core.driver.node;
     const at = runtime.monotonic();
     const record = records.get(name)?.record ?? null;
     // The core's time is that of its last step, and up to 1 ms ahead.
@@ -136,7 +136,7 @@ export class RecordAccess {
 
   /** This voter's copy, unless the record's lock is taken: its holder may take a write back. */
   unlockedCopy(name: string): StoredRecord | null {
-    const { records, tables, voters } = this.#context.core.driver.parts.node;
+    const { records, tables, voters } = this.#context.core.driver.node;
     const seesLock = voters.votersOf(name).includes(this.#context.options.id);
     return (seesLock && !tables.queues.has(name) && records.get(name)?.record) || null;
   }

@@ -183,7 +183,7 @@ export class RunOnce {
   /** Warns before results are refused (rule 14.9). A voter also keeps those of other peers. */
   checkRoom(): void {
     const { core, warner } = this.#context;
-    const load = core.driver.parts.node.records.resultLoad;
+    const load = core.driver.node.records.resultLoad;
     const wasShort = this.#isRoomShort;
     this.#isRoomShort = load >= (wasShort ? resultLoads.low : resultLoads.high);
     if (this.#isRoomShort && !wasShort) warner.warnSeldom(resultRoomWarning(load));

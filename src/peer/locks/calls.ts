@@ -299,7 +299,7 @@ export class Calls implements CoreAsker {
         callback();
       }
       const blocked = [...this.#watched.keys()].filter((id) => {
-        return this.#context.core.driver.isBlocked(id);
+        return this.#context.core.driver.node.tables.claims.isBlocked(id);
       });
       if (blocked.length === 0) return;
       for (const id of blocked) this.#watched.delete(id)?.onBlocked?.();
@@ -308,7 +308,7 @@ export class Calls implements CoreAsker {
 
   waitReportOf({ claims }: Call): WaitReport {
     const { driver } = this.#context.core;
-    const reports = claims.flatMap((id) => driver.waitReportOf(id) ?? []);
+    const reports = claims.flatMap((id) => driver.node.tables.claims.waitReportOf(id) ?? []);
     return reports.toSorted((one, other) => one.ahead - other.ahead)[0] ?? emptyWaitReport;
   }
 

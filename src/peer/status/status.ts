@@ -76,7 +76,7 @@ export function describeChange({ driver, mesh, options }: ViewSources): ChangeSt
   );
   return {
     voters: [...target.voters],
-    waitingFor: driver.parts.node.awaited,
+    waitingFor: driver.node.awaited,
     blocking: linked.length < votersForAll(target),
   };
 }
@@ -154,7 +154,7 @@ function recoveryLeftMs(
 ): number | null {
   // The other voters in recovery probably wait for the same reason (rules 7.7, 16.6, 16.7).
   if (driver.givesWay || rollout?.blocking) return null;
-  const view = driver.parts.node.wishView;
+  const view = driver.node.wishView;
   if (link === undefined) {
     if (durable.fault !== null || durable.setBackFrom !== undefined) return null;
     return (view?.leaseEndsAt ?? driver.startedMs + mesh.options.leaseMs) - nowMs;

@@ -20,7 +20,7 @@ export function jobsReader({
   let reading: Promise<JobsReport | null> | undefined;
   return async () => {
     const isVoter = mesh.options.voters.includes(options.id);
-    if (!isVoter || core.driver.parts.node.records.names().length === 0) return null;
+    if (!isVoter || core.driver.node.records.names().length === 0) return null;
     reading ??= observePeer(peer)
       .jobs({ limit: jobsMax })
       .catch(() => null)

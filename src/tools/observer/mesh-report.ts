@@ -48,7 +48,7 @@ async function hear({ ask, parts }: Asker, id: string): Promise<Heard> {
   const own = await ask(id, { type: 'own' }, isPeerReport);
   if (own === null) {
     const { driver } = parts.core;
-    if (driver.parts.links.toReporter(peerId(id))) return unheard('silent');
+    if (driver.links.toReporter(peerId(id))) return unheard('silent');
     const isLinked = driver.linkStatus().some(({ peer, state }) => peer === id && state === 'up');
     return unheard(isLinked ? 'too-old' : 'unreachable');
   }

@@ -75,7 +75,7 @@ export function listClaims(parts: PeerParts, names: readonly string[]): OwnClaim
   );
   const rounds: OwnRound[] = [];
   const lines = linesOf(parts);
-  for (const claim of driver.parts.node.tables.claims.all()) {
+  for (const claim of driver.node.tables.claims.all()) {
     const line = lines(claim);
     for (const { name, mode } of claim.resources) {
       const tally = tallies.get(name);

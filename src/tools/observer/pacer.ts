@@ -44,7 +44,7 @@ export class Pacer {
     const { name, limit } = question.selection;
     if (question.type === 'jobs') {
       // One such question must not make the peer decline the next question.
-      const { length } = driver.parts.node.records.names();
+      const { length } = driver.node.records.names();
       return Math.min(burstMs, 10 + length / 25 + Math.min(limit, length) / 20);
     }
     const { entries } = driver.sizes;

@@ -160,7 +160,7 @@ export class Service implements ObserverService {
       case 'named-runs':
         return listNamedRuns(this.#parts, question.names);
       case 'locked': {
-        const { queues } = this.#parts.core.driver.parts.node.tables;
+        const { queues } = this.#parts.core.driver.node.tables;
         const { names, tokens } = question;
         return names.filter((name, at) => hasLock(queues.get(name), tokens?.[at] ?? null));
       }
@@ -214,7 +214,7 @@ export class Service implements ObserverService {
   }
 
   #linkTo(peer: PeerId): Connection | undefined {
-    return this.#parts.core.driver.parts.links.toReporter(peer);
+    return this.#parts.core.driver.links.toReporter(peer);
   }
 
   #channelOn(link: Connection, peer: PeerId): Channel {
@@ -225,7 +225,7 @@ export class Service implements ObserverService {
       ...linkLimits,
       runtime,
       send: (bytes) => {
-        if (this.#linkTo(peer) === link) core.driver.parts.links.write(peer, link, bytes);
+        if (this.#linkTo(peer) === link) core.driver.links.write(peer, link, bytes);
       },
       answer: (question) => this.answer(question),
       // The link stays, because locks depend on it.

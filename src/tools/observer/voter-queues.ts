@@ -100,7 +100,7 @@ export function listQueues(
   const { name: only, search, limit, semaphores } = selection;
   const { driver } = parts.core;
   const { voters, replicas } = parts.mesh.options;
-  const { queues } = driver.parts.node.tables;
+  const { queues } = driver.node.tables;
   const { now, wall } = driver.time;
   const sinceOf: SinceOf = ({ committedAt, ticket }) => {
     return committedAt === null

@@ -168,8 +168,8 @@ export function hasLock(queue: EntryQueue | undefined, token: number | null): bo
 }
 
 /** A voter knows the jobs of its groups. A member knows only some runs of its own. */
-export function knownRuns(driver: Pick<Driver, 'parts' | 'time'>, now: number): KnownRun[] {
-  const { records, tables } = driver.parts.node;
+export function knownRuns(driver: Pick<Driver, 'node' | 'time'>, now: number): KnownRun[] {
+  const { records, tables } = driver.node;
   const prefix = prefixOf('last');
   const sinceMs = Math.max(0, Math.floor(now) - driver.time.now);
   return records.names().flatMap((name) => {

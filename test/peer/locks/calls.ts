@@ -25,8 +25,7 @@ export function callsOn(tell: Driver['tell']): Calls {
     sent: () => Promise.resolve(),
     holds: () => true,
     validForMs: () => 1,
-    isBlocked: () => false,
-    waitReportOf: () => undefined,
+    node: { tables: { claims: { isBlocked: () => false, waitReportOf: () => undefined } } },
   };
   return new Calls(
     {

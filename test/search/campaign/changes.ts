@@ -80,7 +80,7 @@ export class Changes {
 
   /** Whether the node has opened or promised a ballot, or is gone. */
   hasPromised(node: SimNode): boolean {
-    return this.#gone.has(node) || partsOf(node.peer).core.driver.parts.node.kept !== undefined;
+    return this.#gone.has(node) || partsOf(node.peer).core.driver.node.kept !== undefined;
   }
 
   /** Resolves when the call has ended in any way, or its process has. */
