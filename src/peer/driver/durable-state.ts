@@ -234,7 +234,7 @@ function contentOf(value: unknown, owner: string): Content {
     return refuseContent('an unknown format');
   const kept = keptOf(value);
   const content = { incarnation: incarnation(value.incarnation), mark: stamp(value.mark), kept };
-  // The first release of lockmesh wrote neither field.
+  // Version 0.1.0 (`7da2199`) wrote neither field.
   if (value.owner === undefined && value.checksum === undefined) return content;
   if (value.checksum !== checksumOf(content, value.owner)) {
     return refuseContent('damaged content (wrong checksum)');

@@ -227,7 +227,7 @@ type TextRun = readonly [nameLength: number | null, token: number, keepMs: numbe
 function textRunsOf(stored: StoredRecord | null, ms: number = stored?.ageMs ?? 0): TextRun[] {
   if (!stored?.value) return [];
   const value: number | TextRun[] = JSON.parse(stored.value);
-  // The third release writes only the token, and skips the text if the record has any value.
+  // 0.1.0 (`4c293409`) writes only the token, and skips the text if the record has any value.
   const runs: TextRun[] = typeof value === 'number' ? [[null, value, stored.keepMs]] : value;
   return runs.map(([nameLength, token, keepMs]) => [nameLength, token, keepMs - ms]);
 }
