@@ -145,7 +145,8 @@ export class MeshPeer extends CheckedEmitter implements Peer {
       runtime.watcher.onTrouble = (error) => this.#warner.warnSeldom(traceWarning(error));
     }
     const life = this.#life;
-    const [emitter, warner] = [this.#emitter, this.#warner];
+    const emitter = this.#emitter;
+    const warner = this.#warner;
     const journal = new Journal(runtime, emitter);
     const shared = { options, mesh, runtime, durable, port, life, log, emitter, warner, journal };
     this.#readiness = new Readiness(shared, { voters, whyNoMesh, url: () => this.url });

@@ -17,7 +17,21 @@ export const peerParts: WeakMap<Peer, PeerParts> = new WeakMap();
 
 /** These methods also work without their peer, as in `.finally(peer.close)`. */
 export const peerMethods: readonly (keyof Peer)[] = [
-  ...(['acquire', 'tryAcquire', 'acquireAny', 'tryAcquireAny', 'semaphore', 'query'] as const),
-  ...(['elect', 'runCoordinator', 'ready', 'status', 'health', 'page', 'close'] as const),
-  ...(['singleton', 'runOnce', 'schedule', 'setSecureContext'] as const),
+  'acquire',
+  'tryAcquire',
+  'acquireAny',
+  'tryAcquireAny',
+  'semaphore',
+  'query',
+  'elect',
+  'runCoordinator',
+  'ready',
+  'status',
+  'health',
+  'page',
+  'close',
+  'singleton',
+  'runOnce',
+  'schedule',
+  'setSecureContext',
 ];

@@ -139,7 +139,8 @@ const describers: Record<RolloutCode, Describer> = {
 
 export function describeRollout(found: RolloutCase): RolloutText {
   const { differences, peers, waitingFor } = found;
-  const [who, undo] = [listOf(peers), describeUndo(found)];
+  const who = listOf(peers);
+  const undo = describeUndo(found);
   const text = describers[found.code]({ ...found, who, awaited: listOf(waitingFor), undo });
   return { what: describeDifferences(differences, who, 'in force'), ...text };
 }

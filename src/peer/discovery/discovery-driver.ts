@@ -83,7 +83,8 @@ export class DiscoveryDriver implements DiscoveryHooks {
 
   constructor(context: PeerContext, proposals: Proposals, peer: OwnPeer) {
     const { options, runtime } = context;
-    const [settings, source] = [options.discovery, runtime.discovery];
+    const settings = options.discovery;
+    const source = runtime.discovery;
     assert(settings !== null && source !== undefined, 'a peer with discover has a source');
     this.#context = { ...context, settings, source };
     this.#peer = peer;

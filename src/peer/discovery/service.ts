@@ -28,7 +28,8 @@ export function compareServices(one: Service, other: Service): 'same' | 'other' 
 }
 
 export function isSameSource(one: string, other: string): boolean {
-  const [pods, otherPods] = [parsePods(one), parsePods(other)];
+  const pods = parsePods(one);
+  const otherPods = parsePods(other);
   if (pods && otherPods) return isWithin(pods, otherPods) || isWithin(otherPods, pods);
   // A rollout moves a service between Kubernetes and a name or a function.
   if (pods || otherPods) return true;

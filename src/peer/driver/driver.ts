@@ -516,7 +516,13 @@ function nodeOptionsOf(
   const { mark: durableMark, setBackFrom } = durable;
   return {
     ...mesh,
-    ...{ id, incarnation, prepareTimeoutMs, deadlockProbeMs, maxClockAheadMs, limits, durableMark },
+    id,
+    incarnation,
+    prepareTimeoutMs,
+    deadlockProbeMs,
+    maxClockAheadMs,
+    limits,
+    durableMark,
     resultPrefix,
     // A founder has no other voter to recover from. It has merged the clocks of all reports.
     ...(setBackFrom !== undefined && entry === undefined && { setBackFrom }),

@@ -102,7 +102,8 @@ export class Elections {
 
   /** Ends all election objects and singletons, and aborts their work. */
   close(errorFor: (act: string) => LockmeshError): void {
-    const [cannotLead, cannotRun] = [errorFor('Cannot lead'), errorFor('Cannot run')];
+    const cannotLead = errorFor('Cannot lead');
+    const cannotRun = errorFor('Cannot run');
     for (const election of [...this.#active]) election.end(cannotLead);
     for (const standing of this.#standing) standing.end(cannotRun);
   }

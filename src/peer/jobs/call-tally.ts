@@ -73,7 +73,11 @@ export class CallTally {
   }
 
   matchUpTo({ count, origin }: JobRecord, number: number): void {
-    if (this.#origin !== origin) [this.#origin, this.#matched, this.#lag] = [origin, 0, 0];
+    if (this.#origin !== origin) {
+      this.#origin = origin;
+      this.#matched = 0;
+      this.#lag = 0;
+    }
     this.#matched = Math.max(this.#matched, number);
     if (this.#matched >= count) this.#lag = 0;
   }
@@ -84,7 +88,10 @@ export class CallTally {
    */
   #dropSteadyLag(record: JobRecord, call: TalliedCall): void {
     const lag = Math.max(0, record.count - this.#matched - this.waitingCalls);
-    if (this.#lag === 0 || lag < this.#lag) [this.#lag, this.#lagSince] = [lag, call.at];
+    if (this.#lag === 0 || lag < this.#lag) {
+      this.#lag = lag;
+      this.#lagSince = call.at;
+    }
     const steadyMs = call.at - this.#lagSince - call.pauses.since(this.#lagSince);
     if (this.#lag === 0 || steadyMs < call.rememberMs) return;
     this.matchUpTo(record, Math.min(this.#matched + this.#lag, lastPastIn(record, call)));

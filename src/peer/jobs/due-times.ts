@@ -133,7 +133,9 @@ async function store(
     let [leftMs, , , page] = ranges.findLast(isPaged) ?? [0, 0, 0, 0];
     let text = leftMs >= pageLife.leftMin * keepMs ? await ask(page) : '';
     if (text === '' || text.length >= pageBytesMax) {
-      [leftMs, page, text] = [Math.ceil(pageLife.whole * keepMs), 0, ''];
+      leftMs = Math.ceil(pageLife.whole * keepMs);
+      page = 0;
+      text = '';
       while (ranges.some((each) => each[3] === page)) page += 1;
       if (page === pagesMax) return [leftMs, 'no-room'];
       // Each write must build on all earlier writes, so a writer reads first (rule 14.1).

@@ -162,7 +162,9 @@ class ScheduledCall extends JobCall {
 
   #matchRecent(record: JobRecord, recordAgeMs: number): boolean {
     const { context, fire, job, start, tally } = this;
-    const [wall, rememberMs, pauses] = [this.#wall, job.rememberMs, context.journal.pauses];
+    const wall = this.#wall;
+    const rememberMs = job.rememberMs;
+    const pauses = context.journal.pauses;
     const due = fire.kind === 'time' && !fire.isNow ? fire.value : null;
     return tally.matchRecent(record, { at: start.at, wall, due, rememberMs, recordAgeMs, pauses });
   }

@@ -240,7 +240,8 @@ export class RunOnce {
     // The monotonic clock may stop while a machine is suspended.
     const sinceMs = last ? Math.max(start.at - last.at, start.wall - last.wall) : Infinity;
     if (last && sinceMs < askAfterMs) return last.wait;
-    const [peek, question] = [++this.#lastPeek, this.#noteQuestion(name, start)];
+    const peek = ++this.#lastPeek;
+    const question = this.#noteQuestion(name, start);
     if (sinceMs >= waitAfterMs || last?.wait) question.wait = this.#untilAnswer(peek, question);
     this.#context.core.driver.tell({ type: 'peek', peek, name });
     return question.wait;

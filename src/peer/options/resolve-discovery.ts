@@ -140,7 +140,8 @@ export function sourceOf(value: unknown): Source {
 /** The API server checks the grammar of the selector. An empty selector would match all pods. */
 function podsOf(text: string): KubernetesSource {
   const [, terms = '', digits] = /^kubernetes:([\w ./=!,()<>-]{1,900}):(\d{1,5})$/.exec(text) ?? [];
-  const [selector, port] = [terms.trim(), Number(digits)];
+  const selector = terms.trim();
+  const port = Number(digits);
   if (selector !== '' && port >= 1 && port <= 65_535) return { kind: 'kubernetes', selector, port };
   const wanted = 'a label selector and a port, in the form kubernetes:app=billing:7400';
   return refuseOption('discover', wanted, describeAddress(text));

@@ -36,7 +36,8 @@ export function wait<T>(limits: Abortable | Timed, subscribe?: Subscribe<T>): Pr
       unsubscribe?.();
       settle(outcome);
     };
-    const [succeed, fail] = [ending(resolve), ending(reject)];
+    const succeed = ending(resolve);
+    const fail = ending(reject);
     const timer = 'ms' in limits ? limits.runtime.setTimer(limits.ms, succeed) : undefined;
     const stopListening = listen(limits.signal, fail);
     try {

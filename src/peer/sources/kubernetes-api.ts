@@ -34,7 +34,8 @@ const answerMsMax = 20_000;
 /** @throws {KubernetesError} */
 export async function fetchPods(query: PodQuery): Promise<readonly HostedPod[]> {
   // Kubernetes replaces these files while the pod runs.
-  const [token, ca] = [readAccountFile('token'), readAccountFile('ca.crt')];
+  const token = readAccountFile('token');
+  const ca = readAccountFile('ca.crt');
   // The application may have a proxy in its global agent, or NODE_TLS_REJECT_UNAUTHORIZED=0.
   const agent = new Agent({
     ca,

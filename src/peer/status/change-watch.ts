@@ -50,7 +50,8 @@ export class ChangeWatch {
   /** The peer has adopted a state. */
   onState(): void {
     const { mesh, options, runtime } = this.#context;
-    const [before, state] = [this.#reported, mesh.state];
+    const before = this.#reported;
+    const state = mesh.state;
     const news = describeNews(this.#known, state);
     if (state.foundedAt) this.#known = state;
     const isNewEpoch = !isSameEpoch(state, before);

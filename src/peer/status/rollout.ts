@@ -31,7 +31,8 @@ export function rolloutOf(sources: RolloutSources): RolloutStatus | null {
   const found = findBlock(sources, ofWish) ?? findWait(sources, ofWish);
   if (found === null) return null;
   const { code, blocking, differences = ofWish, peers = [id] } = found;
-  const [voters, waitingFor] = [[...view.wish.voters], [...found.waitingFor]];
+  const voters = [...view.wish.voters];
+  const waitingFor = [...found.waitingFor];
   const status = { code, blocking, differences, voters, waitingFor };
   const text = describeRollout({ ...status, peers, inForce: state.configuration.voters });
   return { ...status, message: `${text.what} ${text.why} ${text.mend}` };

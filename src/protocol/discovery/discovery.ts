@@ -97,9 +97,18 @@ export class Discovery {
     this.#founding = new Founding(options, 0);
     this.#createdAt = now;
     this.#own = {
-      ...{ now, wall: options.startedAt, addresses: [], mesh: null, clock: noStamp },
-      ...{ isHidden: false, hasQuorum: false, holdsLocks: false, phase: 'open' },
-      ...{ linked: new Set(), linkedIds: new Set(), gathered: [] },
+      now,
+      wall: options.startedAt,
+      addresses: [],
+      mesh: null,
+      clock: noStamp,
+      isHidden: false,
+      hasQuorum: false,
+      holdsLocks: false,
+      phase: 'open',
+      linked: new Set(),
+      linkedIds: new Set(),
+      gathered: [],
     };
   }
 
@@ -162,7 +171,11 @@ export class Discovery {
     const hasList = !hasQuorum && this.#lookUps.fault === null && platform.sharesLists;
     const at = hasQuorum || this.#own.hasQuorum ? own.now : this.#quorumAt;
     return {
-      ...{ id, startedAt, address: this.address, mesh, hasQuorum },
+      id,
+      startedAt,
+      address: this.address,
+      mesh,
+      hasQuorum,
       lastQuorum: at === null ? null : { at, agoMs: own.now - at },
       isLeaving: own.phase === 'leaving',
       // A peer that never had a quorum or a vote knows no token.
@@ -375,7 +388,10 @@ export class Discovery {
     let first: Contact | undefined;
     for (const contact of contacts) {
       const { report } = contact;
-      if (report !== null && byPlaceInLine(report, best) < 0) [best, first] = [report, contact];
+      if (report !== null && byPlaceInLine(report, best) < 0) {
+        best = report;
+        first = contact;
+      }
     }
     return first;
   }
