@@ -28,7 +28,10 @@ export const never: TimeMs = timeMs(Infinity);
 
 /** The data of an entry. Times are relative to the time of the snapshot. */
 export interface EntrySnapshot
-  extends Readonly<Omit<Entry, 'id' | 'isKept' | 'place' | 'snapshot'>> {}
+  extends Readonly<Omit<Entry, 'id' | 'isKept' | 'mayBeCached' | 'place' | 'snapshot'>> {
+  /** The released name of `Entry.mayBeCached`. */
+  readonly lingers: boolean;
+}
 
 export class Entry {
   readonly round: RoundNumber;
@@ -40,7 +43,7 @@ export class Entry {
   readonly patience: Patience;
   readonly maxHoldMs: number;
   /** Whether the committed round may be a cached lock, without a holder (rule 8.2). */
-  lingers: boolean;
+  mayBeCached = false;
   /** The leader's value, if the round is for an election (rule 8.7). */
   readonly value: string | null;
   /** The registered token. If the round has several, this is the last (rule 8.1). */
@@ -73,7 +76,6 @@ export class Entry {
     this.ticket = of.ticket;
     this.patience = of.patience;
     this.maxHoldMs = of.maxHoldMs;
-    this.lingers = of.lingers;
     this.value = of.value;
     this.token = of.token;
   }
@@ -85,13 +87,32 @@ export class Entry {
   }
 
   snapshot(now: TimeMs): EntrySnapshot {
-    const { isKept: _isKept, place: _place, ...data } = this;
-    // All past times behave alike.
-    return shiftTimes({ ...data, staleAt: timeMs(Math.max(now, data.staleAt)) }, -now);
+    const data: EntrySnapshot = {
+      round: this.round,
+      peer: this.peer,
+      incarnation: this.incarnation,
+      resources: this.resources,
+      ticket: this.ticket,
+      patience: this.patience,
+      maxHoldMs: this.maxHoldMs,
+      lingers: this.mayBeCached,
+      value: this.value,
+      token: this.token,
+      committedAt: this.committedAt,
+      generation: this.generation,
+      recordedBy: this.recordedBy,
+      // All past times behave alike.
+      staleAt: timeMs(Math.max(now, this.staleAt)),
+      answer: this.answer,
+      answerFloor: this.answerFloor,
+      notices: this.notices,
+    };
+    return shiftTimes(data, -now);
   }
 
   static restore(saved: EntrySnapshot, now: TimeMs): Entry {
-    return Object.assign(new Entry(saved, saved), shiftTimes(saved, now));
+    const { lingers, ...data } = shiftTimes(saved, now);
+    return Object.assign(new Entry(saved, saved), data, { mayBeCached: lingers });
   }
 }
 
@@ -129,7 +150,7 @@ export function isCommitted(entry: Entry): boolean {
 
 /** Whether the round is known to have a holder. A lock that may be cached is not (rule 8.3). */
 export function isHeld(entry: Entry): boolean {
-  return isCommitted(entry) && !entry.lingers;
+  return isCommitted(entry) && !entry.mayBeCached;
 }
 
 /** Whether the voter waits for the YIELD of this round (rule 4.3). */
@@ -141,7 +162,7 @@ export function isStealing(entry: Entry): boolean {
   return entry.patience === 'steal' && !isCommitted(entry);
 }
 
-export function wasSent(entry: EntrySnapshot, noticeBit: number): boolean {
+export function wasSent(entry: Pick<Entry, 'notices'>, noticeBit: number): boolean {
   return (entry.notices & noticeBit) !== 0;
 }
 

@@ -142,7 +142,7 @@ function yieldsToHolder(entry: Entry): boolean {
 }
 
 function needsContended(entry: Entry): boolean {
-  return entry.lingers && isCommitted(entry) && !wasSent(entry, notice.contended);
+  return entry.mayBeCached && isCommitted(entry) && !wasSent(entry, notice.contended);
 }
 
 function needsRevoke(entry: Entry, stealing: Entry): boolean {

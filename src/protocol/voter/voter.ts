@@ -168,7 +168,9 @@ export class Voter {
       this.#prepareAgain(known, message, now);
       return;
     }
+    const { asksForWaiters, isStealRecorded } = decodeLingers(message);
     const entry = new Entry(from, this.#allowed(message));
+    entry.mayBeCached = asksForWaiters;
     // A committed round is never refused, because its lock is held anyway.
     if (!message.committed && !this.#makeRoom(entry, now)) {
       this.table.add(entry);
@@ -181,7 +183,7 @@ export class Voter {
     this.#notices.inquireAhead(entry);
     if (message.committed) this.#commit(entry, now);
     else this.#answers.refuseBehind(entry, now);
-    if (isStealing(entry) && !isRecorded(message)) this.#delaySteal(entry, now);
+    if (isStealing(entry) && !isStealRecorded) this.#delaySteal(entry, now);
     this.#notices.notifyAhead(entry);
     this.#answers.update(entry, now);
     this.#answers.watchTry(entry);
@@ -215,9 +217,9 @@ export class Voter {
       entry.token = token;
       if (hasVote(entry)) entry.answer = 'nothing';
     }
-    if (wasSent(entry, notice.contended) && entry.lingers) {
+    if (wasSent(entry, notice.contended) && entry.mayBeCached) {
       // This COMMIT answers CONTENDED: the lock has a holder (rule 8.3).
-      entry.lingers = false;
+      entry.mayBeCached = false;
       this.#answers.refuseBehind(entry, now);
     }
     this.#commit(entry, now);
@@ -315,10 +317,10 @@ export class Voter {
     // Only a YIELD clears INQUIRE.
     entry.notices &= notice.inquire;
     if (message.committed && isDowngrade(entry, message)) this.#downgrade(entry, now);
-    const lingers = asksForWaiters(message);
-    const hasHolderNow = entry.lingers && !lingers && isCommitted(entry);
-    entry.lingers = lingers;
-    if (isRecorded(message)) this.#startSteal(entry);
+    const { asksForWaiters, isStealRecorded } = decodeLingers(message);
+    const hasHolderNow = entry.mayBeCached && !asksForWaiters && isCommitted(entry);
+    entry.mayBeCached = asksForWaiters;
+    if (isStealRecorded) this.#startSteal(entry);
     if (message.committed) this.#commit(entry, now);
     if (hasHolderNow) this.#answers.refuseBehind(entry, now);
     this.#notices.notifyHolder(entry, now);
@@ -356,11 +358,10 @@ export class Voter {
     this.#answers.refuseBehind(entry, now);
   }
 
-  /** A stealing claim is never cached. Without `allowSteal`, it waits like any other claim. */
+  /** Without `allowSteal`, a stealing claim waits like any other claim. */
   #allowed(message: Prepare): Prepare {
-    if (message.patience !== 'steal') return message;
-    const lingers = asksForWaiters(message);
-    return { ...message, lingers, patience: this.#options.allowSteal ? 'steal' : 'wait' };
+    if (message.patience !== 'steal' || this.#options.allowSteal) return message;
+    return { ...message, patience: 'wait' };
   }
 
   /** A peer of version 2 may not report that a quorum has the claim, so half a lease must do. */
@@ -473,14 +474,13 @@ export class Voter {
   }
 }
 
-/** For an undecided stealing round, `lingers` says that a quorum has recorded it (rule 8.8). */
-function isRecorded({ committed, lingers, patience }: Prepare): boolean {
-  return lingers && patience === 'steal' && !committed;
-}
-
-/** For all other rounds, `lingers` asks for CONTENDED (rule 8.3). */
-function asksForWaiters(message: Prepare): boolean {
-  return message.lingers && !isRecorded(message);
+/**
+ * One bit of PREPARE has two meanings. For an undecided stealing round, it says that a quorum has
+ * recorded the round (rule 8.8). For all other rounds, it asks for CONTENDED (rule 8.3).
+ */
+function decodeLingers(message: Prepare): { asksForWaiters: boolean; isStealRecorded: boolean } {
+  const isStealRecorded = message.lingers && message.patience === 'steal' && !message.committed;
+  return { asksForWaiters: message.lingers && !isStealRecorded, isStealRecorded };
 }
 
 function isVia({ peer, incarnation, round }: Entry, hop: Hop): boolean {
