@@ -184,21 +184,35 @@ export class Node {
    * @throws {InvariantError} for a bug in lockmesh or in the driver. Then discard the node.
    */
   step(input: Input, time: Time): readonly Output[] {
+    // 1. Time comes before the input, so that no input revives a lost lock (rule 6.6).
     this.#setTime(time);
     // An `unlink` of the older link in this step would close the new connection.
     if (input.type === 'link-up') this.#links.remove(input.peer);
-    // Time comes before the input, so that no input revives a lost lock (rule 6.6).
     this.#coordinator.advance();
+    // Time alone can end the recovery. The input then meets a voter that votes (rule 7.3).
     this.#changes.reviewRecovery();
+
+    // 2. The input. It may bring the last fact that the recovery has waited for.
     this.#take(input);
     this.#changes.reviewRecovery();
+
+    // 3. The messages of this peer to itself. They wait in a list, so that the sender can finish
+    // its work first. A later phase that adds such messages delivers them too.
     this.#receiveOwn();
+
+    // 4. Records expire, and their requests and copies continue with what has arrived.
     if (this.#records.isInUse) {
       this.#records.review();
       this.#receiveOwn();
     }
+
+    // 5. A change of the mesh continues. It can wait for votes and records, so it comes after them.
     this.#changes.review();
+
+    // 6. Any phase above can change voters, leaders or the durable mark. Report only the result.
     this.#emitChanges();
+
+    // 7. Urgent frames leave last, so that they carry the messages of all phases (rule 5.11).
     this.#links.endStep();
     // The wait for an answer begins when the question has left, or cannot leave (rule 5.7).
     if (!this.#links.isSending && !this.#changes.ids.waitsAlone) this.#coordinator.onSent();
