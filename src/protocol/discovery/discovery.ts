@@ -2,9 +2,8 @@
  * Finds a mesh for a peer, or founds one (protocol.md, section 13). Like `Node`, it takes an input
  * and returns what the peer must do. This file decides whom to ask, and when.
  *
- *     no quorum ──▶ asks discovery and the addresses ──a peer has a quorum──▶ joins
- *                      ├──an older peer leads──▶ asks only that peer
- *                      └──otherwise──▶ asks all, and founds (founding.ts)
+ * Each step chooses the peer's `Role` again, from its own state and the reports of other peers.
+ * The progress of a founding lasts from step to step, and is in founding.ts.
  */
 
 import { unreachable } from '../model/assert.ts';
@@ -47,6 +46,21 @@ import { Survivors } from './survivors.ts';
 /** The API drops the fractions of a second, and a peer may see a crash a second late. */
 const restartSlackMs = 2_000;
 
+/** What a peer does to get a quorum (rule 13.4). The first role that fits applies. */
+type Role =
+  /** It has a quorum, or is hidden. A voter with a quorum still asks the unlinked addresses. */
+  | 'none'
+  /** Another peer has a quorum. This peer asks that peer. */
+  | 'joining'
+  /** A peer ahead in line leads. This peer asks that peer, and younger peers may follow in turn. */
+  | 'following'
+  /** Its list lets it found. It asks all addresses, and younger peers may follow it. */
+  | 'founding'
+  /** It cannot found, but is first in line. So it asks all addresses. */
+  | 'searching'
+  /** It cannot found, and asks the first peer in line. */
+  | 'waiting';
+
 export class Discovery {
   readonly contacts: Contacts = new Contacts();
   /** Why the peer has no quorum, or what is wrong with the list of a voter. */
@@ -82,12 +96,7 @@ export class Discovery {
   #unlistedAt = -Infinity;
   /** The last quorum of each other peer, as far as it has been judged. */
   readonly #judged = new Map<PeerId, number>();
-  /** Whether younger peers may follow this peer. */
-  #leads = false;
-  /** Whether this peer has no quorum, and no other peer to follow. */
-  #asksAll = false;
-  /** Whether this peer has no quorum, and no list could make it the founder now. */
-  #follows = false;
+  #role: Role = 'none';
   /** The longest lease of the last mesh; 0 until this peer may know a token. */
   #meshLeaseMs = 0;
 
@@ -181,7 +190,7 @@ export class Discovery {
       // A peer that never had a quorum or a vote knows no token.
       clock: meshLeaseMs > 0 ? own.clock : noStamp,
       leaseMs: Math.max(leaseMs, meshLeaseMs),
-      leads: this.#leads,
+      leads: this.#role === 'founding' || this.#role === 'following',
       isFounding: this.#founding.isAnnounced,
       ...(platform.carriesLocks && { holdsLocks: own.holdsLocks }),
       wait: this.wait,
@@ -297,9 +306,7 @@ export class Discovery {
   #review(): void {
     const { addresses, hasQuorum, now, phase } = this.#own;
     const lookUps = this.#lookUps;
-    this.#leads = false;
-    this.#asksAll = false;
-    this.#follows = false;
+    this.#role = 'none';
     this.wait = null;
     // A member looks up only until it has found its own address (rule 13.2).
     // The mark of a deletion may be that of the pod which had this address before (rule 13.20).
@@ -309,7 +316,8 @@ export class Discovery {
     const missed = this.contacts.forgetOld(now, addresses);
     // The peer at such an address may have passed a vote on, after its last answer (rule 13.5).
     if (missed.some((contact) => !this.#founding.isClear(contact))) this.#restartWait();
-    if (!hasQuorum) this.#seek(this.#others);
+    let needsList = true;
+    if (!hasQuorum) needsList = this.#seek(this.#others).needsList;
     else if (this.#isPolling) {
       this.wait = lookUps.fault ?? lookUps.obstacle;
       // A new instance then joins, even if its own list has no other address (rule 13.3).
@@ -317,7 +325,7 @@ export class Discovery {
     } else if (this.lacksPods) this.wait = lookUps.fault;
     // Each list has all pods, so the load of followers would grow with their square (rule 13.18).
     const mayBeListedSoon = seeksAddress && lookUps.obstacle === null;
-    const mayRest = this.#follows && lookUps.listSerial > 0 && !mayBeListedSoon;
+    const mayRest = !needsList && lookUps.listSerial > 0 && !mayBeListedSoon;
     if (mayRest && !this.#options.platform.followersLookUp) return;
     // A closing voter reads the list once more, because it may show a successor (rule 13.12).
     const needsLastList = phase === 'leaving' && lookUps.endedSerial <= this.#leavingSerial;
@@ -336,11 +344,14 @@ export class Discovery {
   /**
    * Only the first peer in line tries to found, and asks all. The others follow a guide, and ask
    * only that peer, because 200 peers would otherwise open 40,000 connections (rule 13.4).
+   *
+   * @returns `needsList` is false if no list could make this peer the founder now
    */
-  #seek(contacts: readonly Contact[]): void {
+  #seek(contacts: readonly Contact[]): { needsList: boolean } {
     if (this.#own.isHidden) {
       this.wait = this.#lookUps.fault ?? { code: 'asking' };
-      return this.#restartWait();
+      this.#restartWait();
+      return { needsList: true };
     }
     // A slow guide stays until its question ends. Otherwise, a busy machine would get more dials.
     const heard = contacts.filter((it) => isHeard(it, this.#own.now) || it.question !== null);
@@ -350,16 +361,27 @@ export class Discovery {
     if (guide?.report) {
       const { hasQuorum, id, wait } = guide.report;
       this.wait = hasQuorum ? { code: 'joining', detail: id } : wait;
-      // Younger peers may follow this peer in turn.
-      this.#leads = !hasQuorum;
-    } else this.wait = this.#tryToFound(contacts.filter((it) => !this.#isVacant(it)));
+      this.#role = hasQuorum ? 'joining' : 'following';
+      this.#relyOn(guide, contacts);
+      return { needsList: false };
+    }
+    this.wait = this.#tryToFound(contacts.filter((it) => !this.#isVacant(it)));
     // If no peer can found, only the oldest asks all.
-    const only = guide ?? (this.#leads ? undefined : this.#firstInLine(heard));
-    this.#asksAll = only === undefined;
+    const only = this.#role === 'founding' ? undefined : this.#firstInLine(heard);
     // A peer with an obstacle may be older than the founder, and so has no guide.
     const isPassed = this.#lookUps.obstacle !== null && heard.some(({ report }) => report?.leads);
-    this.#follows = guide !== undefined || isPassed || (!this.#asksAll && !!this.answer.lacksPort);
-    if (only === undefined) return this.#ask([...contacts, ...this.#advertised]);
+    if (only !== undefined) {
+      this.#role = 'waiting';
+      this.#relyOn(only, contacts);
+      return { needsList: !isPassed && !this.answer.lacksPort };
+    }
+    if (this.#role !== 'founding') this.#role = 'searching';
+    this.#ask([...contacts, ...this.#advertised]);
+    return { needsList: !isPassed };
+  }
+
+  /** Leaves the search to the peer at `only`. */
+  #relyOn(only: Contact, contacts: readonly Contact[]): void {
     // This peer does not watch all addresses now, so its wait does not count.
     this.#restartWait();
     // The founder cannot ask a peer without an address, but needs its clock and records (13.7).
@@ -396,7 +418,11 @@ export class Discovery {
     return first;
   }
 
-  /** Takes the next step of a founding. @returns what it waits for; `null` once the mesh opens */
+  /**
+   * If this peer may found, it takes the role `founding`, and the next step of the founding.
+   *
+   * @returns what it waits for; `null` once the mesh opens
+   */
   #tryToFound(contacts: readonly Contact[]): Wait | null {
     const { gathered, holdsLocks, now } = this.#own;
     const leaseMs = Math.max(this.#options.leaseMs, this.#meshLeaseMs);
@@ -415,7 +441,7 @@ export class Discovery {
       this.#founding.withdraw();
       return doubt ?? this.#whyUnlisted();
     }
-    this.#leads = true;
+    this.#role = 'founding';
     if (silence !== null) return silence;
     const progress = this.#founding.advance(survey);
     switch (progress.step) {
@@ -476,7 +502,7 @@ export class Discovery {
     const extra = contacts.filter((it) => this.#isExtra(it));
     this.#askInTurn(listed, false);
     // Each peer leads until it has met an older one, and hundreds must not dial all at once.
-    const isFounder = this.#asksAll && this.#leads && listed.every((it) => it.result !== null);
+    const isFounder = this.#role === 'founding' && listed.every((it) => it.result !== null);
     this.#askInTurn(extra, isFounder);
   }
 
@@ -607,7 +633,8 @@ export class Discovery {
     const isHopeless = this.#lookUps.obstacle !== null && !this.lacksPods;
     const msMax = isHopeless ? platform.obstacleLookUpMsMax : platform.memberLookUpMsMax;
     if (!this.#isPolling) return Math.min(msMax, memberMs);
-    const awaitsList = this.#asksAll || !this.#knowsAddress || phase !== 'open';
+    const asksAll = this.#role === 'founding' || this.#role === 'searching';
+    const awaitsList = asksAll || !this.#knowsAddress || phase !== 'open';
     return platform.lookUpMs({ hasQuorum, awaitsList, listed: this.contacts.list.length });
   }
 
