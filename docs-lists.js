@@ -52,7 +52,7 @@ function warnings() {
 }
 
 function findings() {
-  const { faultKinds } = declarationsIn('src/tools/report/faults-model.ts');
+  const { faultKinds } = declarationsIn('src/tools/report/findings-model.ts');
   const entries = initializerOf(faultKinds).expression.elements.flatMap((it) => entry(it.text, it));
   return [commentOf(faultKinds), ...entries];
 }

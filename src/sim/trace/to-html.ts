@@ -9,7 +9,7 @@ import { draw } from './page/draw.ts';
 import { drawEvents } from './page/draw-events.ts';
 import { model } from './page/model.ts';
 import { style } from './page/style.ts';
-import { type Story, type StoryEvent, storyOf } from './story.ts';
+import { type Story, type StoryEvent, storyOf } from './timeline.ts';
 import { isOfPeer, type Trace, type WorldEvent } from './trace-event.ts';
 
 /** Options of {@link traceToHtml}. */

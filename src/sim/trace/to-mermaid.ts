@@ -2,7 +2,7 @@
 
 import { printable } from '../../peer/api/printable.ts';
 import { knownOptions, numberOf } from '../refusals.ts';
-import { type StoryEvent, storyOf } from './story.ts';
+import { type StoryEvent, storyOf } from './timeline.ts';
 import type { Trace } from './trace-event.ts';
 
 /** How much of a trace is drawn. */

@@ -12,8 +12,8 @@ import {
   findAddressFaults,
   findingsOf,
   type Listing,
-} from '../report/faults-addresses.ts';
-import type { Fault } from '../report/faults-model.ts';
+} from '../report/findings-addresses.ts';
+import type { Fault } from '../report/findings-model.ts';
 import { doctor, withoutPeer } from './doctor.ts';
 import type { Answer } from './output.ts';
 

@@ -4,23 +4,23 @@ import { hasQuorum } from '../observer/has-quorum.ts';
 import type { MeshView } from '../observer/observer.ts';
 import type { MeshReport } from '../observer/report.ts';
 import { addressesOfPeers, silentAddresses } from '../report/absences.ts';
-import { type Fault, findFaults, stallAgeMsMax, votingVoters } from '../report/faults.ts';
+import { type Fault, findFaults, stallAgeMsMax, votingVoters } from '../report/findings.ts';
 import {
   addressesOf,
   type Listing,
   reportsOf,
   strangerKinds,
   withLinked,
-} from '../report/faults-addresses.ts';
-import { isFolder } from '../report/faults-discovery.ts';
+} from '../report/findings-addresses.ts';
+import { isFolder } from '../report/findings-discovery.ts';
 import {
   askedStatus,
   type FaultKind,
   formatPeers,
   isDiscovered,
   reportingPeers,
-} from '../report/faults-model.ts';
-import { groupSymptoms } from '../report/faults-symptoms.ts';
+} from '../report/findings-model.ts';
+import { groupSymptoms } from '../report/findings-symptoms.ts';
 import type { Line } from '../report/line.ts';
 import { describeEpoch } from '../report/summary.ts';
 import { formatCount, formatDuration } from '../report/text.ts';

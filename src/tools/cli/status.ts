@@ -2,8 +2,8 @@
 
 import type { MeshReport, MeshView } from '../observer/index.ts';
 import { addressRows, describeDiscovery } from '../report/discovery.ts';
-import { findFaults } from '../report/faults.ts';
-import { askedStatus, isDiscovered } from '../report/faults-model.ts';
+import { findFaults } from '../report/findings.ts';
+import { askedStatus, isDiscovered } from '../report/findings-model.ts';
 import type { Line } from '../report/line.ts';
 import {
   describeLoad,

@@ -5,7 +5,7 @@ import { printableName } from '../../peer/api/printable.ts';
 import { describeList } from '../../peer/api/words.ts';
 import type { LockReport, Observer, StealReport } from '../observer/index.ts';
 import { describeHolders } from '../report/explain-lock.ts';
-import { withProcesses } from '../report/faults-model.ts';
+import { withProcesses } from '../report/findings-model.ts';
 import { holderIds, lockRows } from '../report/lock-rows.ts';
 import { describeUnanswered, verdictOf } from '../report/summary.ts';
 import { commandFor, formatDuration } from '../report/text.ts';

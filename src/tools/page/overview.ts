@@ -4,7 +4,7 @@ import { printable, printableName } from '../../peer/api/printable.ts';
 import { hasQuorum } from '../observer/has-quorum.ts';
 import type { EventReport, LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
 import { addressRows, describeDiscovery } from '../report/discovery.ts';
-import { findFaults } from '../report/faults.ts';
+import { findFaults } from '../report/findings.ts';
 import { isBlocking, lockRows } from '../report/lock-rows.ts';
 import { epochLines, type VoterRow, verdictOf, voterRows, waitLines } from '../report/summary.ts';
 import type { History } from './history.ts';

@@ -4,7 +4,7 @@
  */
 
 import type { AddressRow } from '../report/discovery.ts';
-import type { Fault } from '../report/faults.ts';
+import type { Fault } from '../report/findings.ts';
 import type { JobCells } from '../report/job-rows.ts';
 
 export const refreshMs = 1_000;

@@ -6,7 +6,7 @@
 import type { AddressStatus, PeerStatus } from '../../peer/api/status.ts';
 import { hasQuorum } from '../observer/has-quorum.ts';
 import type { MeshReport } from '../observer/report.ts';
-import { isSilent, reportingPeers } from './faults-model.ts';
+import { isSilent, reportingPeers } from './findings-model.ts';
 
 /** The addresses that are silent to a voter, and belong to no peer of the report. */
 export function silentAddresses(report: MeshReport): readonly AddressStatus[] {

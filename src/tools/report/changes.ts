@@ -3,8 +3,8 @@
  */
 
 import type { EventReport, LockReport, LocksReport, MeshReport } from '../observer/report.ts';
-import { askedStatus } from './faults-model.ts';
-import { findRolloutFaults } from './faults-rollout.ts';
+import { askedStatus } from './findings-model.ts';
+import { findRolloutFaults } from './findings-rollout.ts';
 import { countPermits, holderIds, isInUse, nameHolders } from './lock-rows.ts';
 import { describeEpoch, epochLines, verdictOf, voterRows } from './summary.ts';
 import { formatTime } from './text.ts';

@@ -4,7 +4,7 @@ import { printable } from '../../peer/api/printable.ts';
 import type { AddressStatus } from '../../peer/api/status.ts';
 import type { MeshReport } from '../observer/report.ts';
 import { silentAddresses } from './absences.ts';
-import { askedStatus } from './faults-model.ts';
+import { askedStatus } from './findings-model.ts';
 import { formatCount, formatDuration, formatTime } from './text.ts';
 
 /** All texts are printable. */

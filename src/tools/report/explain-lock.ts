@@ -3,7 +3,7 @@
 import { printable, printableName } from '../../peer/api/printable.ts';
 import { describeList } from '../../peer/api/words.ts';
 import type { LockReport, LocksReport, MeshReport } from '../observer/report.ts';
-import { withProcesses } from './faults-model.ts';
+import { withProcesses } from './findings-model.ts';
 import {
   countPermits,
   holderIds,

@@ -5,7 +5,7 @@ import { printable, printableName } from '../../peer/api/printable.ts';
 import { describeList } from '../../peer/api/words.ts';
 import type { LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
 import { countAbsent } from './absences.ts';
-import { askedStatus, isDiscovered } from './faults-model.ts';
+import { askedStatus, isDiscovered } from './findings-model.ts';
 import type { Line } from './line.ts';
 import { formatLongestWait, isBlocking, lockRows } from './lock-rows.ts';
 import { commandFor, formatCount, formatDuration } from './text.ts';

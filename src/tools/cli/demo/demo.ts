@@ -19,7 +19,7 @@ import type { OutputFlags } from '../output.ts';
 import { endAll, killAll, trouble } from './children.ts';
 import { chapter, good, say, switchToJson, title } from './screen.ts';
 import { lease, Stage } from './stage.ts';
-import { killHolder, tellStory } from './story.ts';
+import { killHolder, tellStory } from './tour.ts';
 
 export interface DemoFlags extends OutputFlags {
   readonly once?: true;

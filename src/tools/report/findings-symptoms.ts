@@ -8,7 +8,7 @@ import {
   isVoter,
   type ReportingPeer,
   reportingPeers,
-} from './faults-model.ts';
+} from './findings-model.ts';
 
 /** `witness` reports that a connection with `target` fails. */
 export interface Symptom {

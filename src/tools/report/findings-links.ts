@@ -10,7 +10,7 @@ import {
   isVoter,
   reportingPeers,
   withProcesses,
-} from './faults-model.ts';
+} from './findings-model.ts';
 import {
   groupSymptoms,
   kindOf,
@@ -18,7 +18,7 @@ import {
   type Symptom,
   type Symptoms,
   withoutSecretOf,
-} from './faults-symptoms.ts';
+} from './findings-symptoms.ts';
 import { formatDuration } from './text.ts';
 
 /** The symptoms of one cause. */

@@ -15,8 +15,8 @@ import type { ObserverError } from '../observer/observer.ts';
 import type { MeshReport, PeerReport } from '../observer/report.ts';
 import type { Sighting } from '../observer/survey.ts';
 import { silentAddresses } from './absences.ts';
-import { harms, isFolder } from './faults-discovery.ts';
-import { askedStatus, type Fault, formatPeers } from './faults-model.ts';
+import { harms, isFolder } from './findings-discovery.ts';
+import { askedStatus, type Fault, formatPeers } from './findings-model.ts';
 
 /** What a listed address is to the peers of the service. */
 export type Finding =

@@ -5,7 +5,7 @@ import { describeList } from '../../peer/api/words.ts';
 import { listingCures, portCure, zoneCure } from '../../peer/discovery/explanations.ts';
 import { hasQuorum } from '../observer/has-quorum.ts';
 import type { PeerReport } from '../observer/report.ts';
-import { type Fault, formatPeers } from './faults-model.ts';
+import { type Fault, formatPeers } from './findings-model.ts';
 import { formatDuration } from './text.ts';
 
 /** The report of a peer with `discover`. */

@@ -10,9 +10,9 @@ import {
   type Listing,
   reportsOf,
   strangerKinds,
-} from './faults-addresses.ts';
-import { findDiscoveryFaults, seekersOf } from './faults-discovery.ts';
-import { findLinkFaults, formatLead } from './faults-links.ts';
+} from './findings-addresses.ts';
+import { findDiscoveryFaults, seekersOf } from './findings-discovery.ts';
+import { findLinkFaults, formatLead } from './findings-links.ts';
 import {
   askedStatus,
   type Fault,
@@ -22,11 +22,11 @@ import {
   type ReportingPeer,
   reportingPeers,
   withProcesses,
-} from './faults-model.ts';
-import { findRolloutFaults } from './faults-rollout.ts';
+} from './findings-model.ts';
+import { findRolloutFaults } from './findings-rollout.ts';
 import { formatCount, formatDuration } from './text.ts';
 
-export type { Fault } from './faults-model.ts';
+export type { Fault } from './findings-model.ts';
 
 /** A pause of an event loop counts as mended after this time. */
 export const stallAgeMsMax: number = 15 * 60_000;

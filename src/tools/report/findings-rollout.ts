@@ -2,7 +2,7 @@
 
 import { describeRollout, type RolloutCase } from '../../peer/api/rollout-text.ts';
 import type { MeshReport } from '../observer/report.ts';
-import { type Fault, reportingPeers, withProcesses } from './faults-model.ts';
+import { type Fault, reportingPeers, withProcesses } from './findings-model.ts';
 
 export function findRolloutFaults(report: MeshReport): Fault[] {
   const all = reportingPeers(report).flatMap(({ id, report: { status } }): RolloutCase[] => {
