@@ -13,7 +13,7 @@ import {
   type TraceEvent,
 } from './trace-event.ts';
 
-export interface StoryEvent {
+export interface TimelineEvent {
   readonly event: TraceEvent;
   /** In milliseconds from the first event. */
   readonly at: number;
@@ -27,7 +27,7 @@ export interface StoryEvent {
 }
 
 /** A frame that arrived. */
-export interface StoryMessage {
+export interface TimelineMessage {
   readonly from: number;
   readonly to: number;
   readonly label: string;
@@ -36,7 +36,7 @@ export interface StoryMessage {
 }
 
 /** A claim while it was held. */
-export interface StoryHold {
+export interface TimelineHold {
   readonly resource: string;
   readonly lane: number;
   readonly mode: 'exclusive' | 'shared';
@@ -47,29 +47,29 @@ export interface StoryHold {
   end: 'released' | 'lost' | 'process ended' | 'not known';
 }
 
-export interface StoryFault {
+export interface TimelineFault {
   readonly lanes: readonly number[];
   readonly what: string;
   readonly from: number;
   to: number;
 }
 
-export interface Story {
+export interface Timeline {
   readonly lanes: readonly string[];
   readonly resources: readonly string[];
-  readonly events: readonly StoryEvent[];
-  readonly messages: readonly StoryMessage[];
-  readonly holds: readonly StoryHold[];
-  readonly faults: readonly StoryFault[];
+  readonly events: readonly TimelineEvent[];
+  readonly messages: readonly TimelineMessage[];
+  readonly holds: readonly TimelineHold[];
+  readonly faults: readonly TimelineFault[];
 }
 
-export function storyOf(trace: Trace): Story {
+export function timelineOf(trace: Trace): Timeline {
   const lanes = [...new Set(trace.filter(isOfPeer).map(({ lane }) => lane))].sort();
   const names = new Resources(trace);
   const times = timesOf(trace);
   const indices = new Map(trace.map(({ id }, index) => [id, index]));
-  const messages: StoryMessage[] = [];
-  const events = trace.map((event, index): StoryEvent => {
+  const messages: TimelineMessage[] = [];
+  const events = trace.map((event, index): TimelineEvent => {
     const cause = event.cause === null ? -1 : (indices.get(event.cause) ?? -1);
     if (event.type === 'step' && event.input.type === 'frame' && cause >= 0) {
       const { frame } = event.input;
@@ -88,10 +88,14 @@ export function storyOf(trace: Trace): Story {
   return { lanes, events, messages, holds, faults, resources: [...resources].sort() };
 }
 
-function holdsOf(trace: Trace, lanes: readonly string[], names: Resources): readonly StoryHold[] {
-  const all: StoryHold[] = [];
-  const open = new Map<string, readonly StoryHold[]>();
-  const end = (key: string, to: number, how: StoryHold['end']): void => {
+function holdsOf(
+  trace: Trace,
+  lanes: readonly string[],
+  names: Resources,
+): readonly TimelineHold[] {
+  const all: TimelineHold[] = [];
+  const open = new Map<string, readonly TimelineHold[]>();
+  const end = (key: string, to: number, how: TimelineHold['end']): void => {
     for (const hold of open.get(key) ?? []) {
       hold.to = to;
       hold.end = how;
@@ -110,7 +114,7 @@ function holdsOf(trace: Trace, lanes: readonly string[], names: Resources): read
     if (input.type === 'release') end(`${process} ${input.claim}`, index, 'released');
     for (const { claim, token } of claimsHeldFrom(event)) {
       const lane = lanes.indexOf(event.lane);
-      const holds = names.ofClaim(event, claim).map(({ name, mode }): StoryHold => {
+      const holds = names.ofClaim(event, claim).map(({ name, mode }): TimelineHold => {
         const what = { resource: name, mode, lane, token };
         return { ...what, from: index, to: trace.length - 1, end: 'not known' };
       });
@@ -122,8 +126,8 @@ function holdsOf(trace: Trace, lanes: readonly string[], names: Resources): read
   return all;
 }
 
-function faultsOf(trace: Trace, lanes: readonly string[]): readonly StoryFault[] {
-  const faults = new Map<number, StoryFault>();
+function faultsOf(trace: Trace, lanes: readonly string[]): readonly TimelineFault[] {
+  const faults = new Map<number, TimelineFault>();
   for (const [index, event] of trace.entries()) {
     if (event.type !== 'fault') continue;
     const begun = faults.get(event.fault);

@@ -9,7 +9,7 @@ import { draw } from './page/draw.ts';
 import { drawEvents } from './page/draw-events.ts';
 import { model } from './page/model.ts';
 import { style } from './page/style.ts';
-import { type Story, type StoryEvent, storyOf } from './timeline.ts';
+import { type Timeline, type TimelineEvent, timelineOf } from './timeline.ts';
 import { isOfPeer, type Trace, type WorldEvent } from './trace-event.ts';
 
 /** Options of {@link traceToHtml}. */
@@ -46,11 +46,11 @@ export interface HtmlOptions {
  */
 export function traceToHtml(trace: Trace, options: HtmlOptions = {}): string {
   knownOptions('draw trace', options, ['report', 'title']);
-  const story = storyOf(withFindings(trace, options.report));
+  const timeline = timelineOf(withFindings(trace, options.report));
   const title = escaped(options.title ?? 'Trace');
   const shown = (_: string, each: unknown) => (typeof each === 'string' ? printable(each) : each);
   // Without "<", the data cannot close its script element.
-  const json = JSON.stringify(dataOf(story), shown).replace(/</g, '\\u003c');
+  const json = JSON.stringify(dataOf(timeline), shown).replace(/</g, '\\u003c');
   return `<!doctype html>
 <html lang="en" data-theme="light">
 <head>
@@ -61,7 +61,7 @@ export function traceToHtml(trace: Trace, options: HtmlOptions = {}): string {
 <style>${style}</style>
 </head>
 <body>
-${headerOf(story, title, options.report)}
+${headerOf(timeline, title, options.report)}
 <div id="notes"><div id="why"></div>${unjudgedOf(options.report)}</div>
 <main>
 <div id="stage"><canvas id="overview" aria-hidden="true"></canvas>
@@ -94,7 +94,10 @@ function withFindings(trace: Trace, report: TraceReport | undefined): Trace {
 }
 
 /** The class and the text of the label in the header. */
-function verdictOf({ events }: Story, report: TraceReport | undefined): readonly [string, string] {
+function verdictOf(
+  { events }: Timeline,
+  report: TraceReport | undefined,
+): readonly [string, string] {
   const isBroken = report?.findings.length || events.some(({ kind }) => kind === 'violation');
   if (isBroken) return ['broken', 'A check failed'];
   if (report === undefined) return ['open', 'Not checked'];
@@ -105,9 +108,9 @@ function unjudgedOf(report: TraceReport | undefined): string {
   return (report?.unjudged ?? []).map((why) => `<p>Not judged: ${escaped(why)}</p>`).join('');
 }
 
-function headerOf(story: Story, title: string, report: TraceReport | undefined): string {
-  const { lanes, resources } = story;
-  const verdict = verdictOf(story, report);
+function headerOf(timeline: Timeline, title: string, report: TraceReport | undefined): string {
+  const { lanes, resources } = timeline;
+  const verdict = verdictOf(timeline, report);
   const names = resources.map(
     (name, index) => `<option value="${index}">${escaped(name)}</option>`,
   );
@@ -152,14 +155,14 @@ const shapes = legend.map(([colour, shape, text]) => {
 const footer = `<footer>${shapes.join('')}${keys}</footer>`;
 
 /** The data for the script of the page. Indices replace repeated names. */
-function dataOf(story: Story): unknown {
-  const { lanes, resources, messages, holds, faults } = story;
-  const kinds = [...new Set(story.events.map(({ kind }) => kind))];
+function dataOf(timeline: Timeline): unknown {
+  const { lanes, resources, messages, holds, faults } = timeline;
+  const kinds = [...new Set(timeline.events.map(({ kind }) => kind))];
   const indices = new Map(resources.map((name, index) => [name, index]));
   const numbered = (names: readonly string[]): readonly number[] => {
     return names.map((name) => indices.get(name) ?? -1);
   };
-  const events = story.events.map((each) => {
+  const events = timeline.events.map((each) => {
     const { at, lane, kind, title, cause } = each;
     const lines = linesOfEvent(each.event);
     const about = { resources: numbered(each.resources), facts: factsOf(each) };
@@ -176,7 +179,7 @@ function dataOf(story: Story): unknown {
 }
 
 /** The rows of the details panel. */
-function factsOf({ event, resources }: StoryEvent): readonly (readonly [string, string])[] {
+function factsOf({ event, resources }: TimelineEvent): readonly (readonly [string, string])[] {
   if (!isOfPeer(event)) return event.type === 'fault' ? [['hosts', event.hosts.join(' ')]] : [];
   const clock = Object.entries(event.clock).map(([process, count]) => `${process} ${count}`);
   return [

@@ -2,7 +2,7 @@
 
 import { printable } from '../../peer/api/printable.ts';
 import { knownOptions, numberOf } from '../refusals.ts';
-import { type StoryEvent, storyOf } from './timeline.ts';
+import { type TimelineEvent, timelineOf } from './timeline.ts';
 import type { Trace } from './trace-event.ts';
 
 /** How much of a trace is drawn. */
@@ -37,9 +37,9 @@ const noted = new Set(['call', 'failed', 'fault', 'granted', 'life', 'lost', 'vi
 export function traceToMermaid(trace: Trace, options: MermaidOptions = {}): string {
   knownOptions('draw trace', options, ['last']);
   numberOf('draw trace', options.last ?? 0, { what: 'last', least: 0, most: Infinity });
-  const story = storyOf(trace);
-  const messages = new Map(story.messages.map((each) => [each.to, each]));
-  const lanes = story.lanes.map((lane) => lane.replace(/\W/g, '_'));
+  const timeline = timelineOf(trace);
+  const messages = new Map(timeline.messages.map((each) => [each.to, each]));
+  const lanes = timeline.lanes.map((lane) => lane.replace(/\W/g, '_'));
   const allLanes = lanes.length > 1 ? `${lanes[0]},${lanes.at(-1)}` : lanes.join();
   const lines: string[] = [];
   let drawnAt: number | undefined;
@@ -49,10 +49,10 @@ export function traceToMermaid(trace: Trace, options: MermaidOptions = {}): stri
     drawnAt = at;
     lines.push(line);
   };
-  for (const [index, event] of story.events.entries()) {
+  for (const [index, event] of timeline.events.entries()) {
     const { at, kind, lane } = event;
     const message = messages.get(index);
-    const from = message && lanes[story.events[message.from]?.lane ?? -1];
+    const from = message && lanes[timeline.events[message.from]?.lane ?? -1];
     if (from !== undefined && message?.isKeepAlive === false) {
       const label = [message.label, ...message.resources].join(' ');
       draw(at, `${from}->>${lanes[lane]}: ${escaped(label)}`);
@@ -67,7 +67,7 @@ export function traceToMermaid(trace: Trace, options: MermaidOptions = {}): stri
 }
 
 /** The note of a grant leaves out the frame that brought it, because an arrow shows that frame. */
-function noteOf({ event, kind, title }: StoryEvent): string {
+function noteOf({ event, kind, title }: TimelineEvent): string {
   if (kind !== 'granted' || event.type !== 'step' || event.input.type !== 'frame') return title;
   const grants = event.outputs.filter((output) => output.type === 'granted');
   return grants.map(({ claim, token }) => `claim ${claim} granted, token ${token}`).join('; ');

@@ -19,7 +19,7 @@ import type { OutputFlags } from '../output.ts';
 import { endAll, killAll, trouble } from './children.ts';
 import { chapter, good, say, switchToJson, title } from './screen.ts';
 import { lease, Stage } from './stage.ts';
-import { killHolder, tellStory } from './tour.ts';
+import { killHolder, runTour } from './tour.ts';
 
 export interface DemoFlags extends OutputFlags {
   readonly once?: true;
@@ -28,7 +28,7 @@ export interface DemoFlags extends OutputFlags {
 }
 
 const defaultPort = 7480;
-const storyMsMax = 120_000;
+const tourMsMax = 120_000;
 
 /** The path of a socket file must be short. Windows has none. */
 const tmpdirBytesMax = process.platform === 'win32' ? Infinity : 60;
@@ -77,8 +77,8 @@ async function listen(wanted: number | undefined): Promise<Server> {
 }
 
 async function play(stage: Stage, server: Server | null): Promise<void> {
-  const watchdog = sleep(storyMsMax, null, { ref: false }).then(() => {
-    throw new Error(`there is no verdict after ${storyMsMax / 1_000} s`);
+  const watchdog = sleep(tourMsMax, null, { ref: false }).then(() => {
+    throw new Error(`there is no verdict after ${tourMsMax / 1_000} s`);
   });
   const isSafe = await Promise.race([run(stage, server), watchdog]);
   process.exitCode = isSafe ? 0 : 1;
@@ -94,12 +94,12 @@ async function run(stage: Stage, server: Server | null): Promise<boolean> {
   await stage.start();
   await stage.untilVoters(1);
   if (server !== null) {
-    // No instance outlasts the story, so the page follows the mesh from here.
+    // No instance outlasts the tour, so the page follows the mesh from here.
     const observer = await createObserver({ discover: folder });
     server.on('request', pageHandler(observer)).once('close', () => observer.close());
     sayPage(server);
   }
-  return tellStory(stage);
+  return runTour(stage);
 }
 
 /** Prints little, so that the commands stay on the screen. */

@@ -1,5 +1,5 @@
 /**
- * The story of the demo. Identical workers take turns at one lock, while they are scaled up,
+ * The tour of the demo. Identical workers take turns at one lock, while they are scaled up,
  * killed, paused, replaced and scaled down.
  */
 
@@ -18,7 +18,7 @@ const words = hasSignals
   : { kill: 'is killed', pause: 'is paused', resume: 'is resumed', stop: 'stops' };
 
 /** Begins after the start of the first worker. Resolves to the verdict. */
-export async function tellStory(stage: Stage): Promise<boolean> {
+export async function runTour(stage: Stage): Promise<boolean> {
   await scaleUp(stage);
   await killVoter(stage, stage.voters[0] ?? '');
   const wokeWell = await pauseHolder(stage, stage.names[1] ?? '');
