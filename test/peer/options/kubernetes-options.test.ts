@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { compareServices, serviceOf } from '../../../src/peer/discovery/service.ts';
 import { discoveryOf, listenFor, sourceOf } from '../../../src/peer/options/resolve-discovery.ts';
 import { optionsFromEnv } from '../../../src/tools/env/options-from-env.ts';
-import { isFolder } from '../../../src/tools/report/faults-discovery.ts';
+import { isFolder } from '../../../src/tools/report/findings-discovery.ts';
 
 test.each(['app=Billing', 'app.kubernetes.io/name=a', 'tier in (a, b),!job-name'])(
   'the selector %s stays as it is, with its port and a delay of 2 s',

@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
 import { observePeer } from '../../../src/tools/observer/observe-peer.ts';
-import { findFaults } from '../../../src/tools/report/faults.ts';
+import { findFaults } from '../../../src/tools/report/findings.ts';
 import { answered, observable } from '../../support/observed-mesh.ts';
 import { leaseMs, Operator } from '../operator.ts';
 

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { formatTrace, readTrace, type Trace } from '../../../src/sim/index.ts';
 import { linesOfEvent } from '../../../src/sim/trace/describe-event.ts';
-import { storyOf } from '../../../src/sim/trace/story.ts';
+import { timelineOf } from '../../../src/sim/trace/timeline.ts';
 import { checkTrace, runSim } from '../../support/rule-checks/with-rules.ts';
 import { failureOf } from '../campaign/failure-of.ts';
 
@@ -58,7 +58,7 @@ test('the trace of a carry and of a takeover is read, replayed and drawn', async
   });
   const trace = readTrace(text);
   expect(checkTrace(trace)).toMatchObject({ findings: [], grants: 4, unjudged: [] });
-  const { holds } = storyOf(trace);
+  const { holds } = timelineOf(trace);
   const [before, after] = holds.filter(({ resource }) => resource === 'kept');
   expect(after).toMatchObject({ end: 'released', token: before?.token });
   const lines = trace.flatMap(linesOfEvent).join('\n');

@@ -9,7 +9,7 @@ import { describe, expect, test } from 'vitest';
 import { DurableState } from '../../../src/peer/driver/durable-state.ts';
 import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
 import * as sim from '../../../src/sim/index.ts';
-import { storyOf } from '../../../src/sim/trace/story.ts';
+import { timelineOf } from '../../../src/sim/trace/timeline.ts';
 import { Disk } from '../../support/world.ts';
 
 const [voter, member, survivor] = ['vm-728dda1472', 'vm-9cc88b1d5e', 'vm-a408dedf87'];
@@ -101,7 +101,7 @@ describe.each(releases)('what $commit stored', ({ commit, format, grants, more =
 
     test('is drawn with each holder', () => {
       const trace = sim.readTrace(text);
-      const { holds, lanes } = storyOf(trace);
+      const { holds, lanes } = timelineOf(trace);
       const ofX = holds.filter(({ resource }) => resource === 'x');
       expect(ofX.map(({ lane }) => lanes[lane]).join('')).toBe(holders);
       for (const draw of [sim.traceToHtml, sim.traceToMermaid, sim.traceToShiviz]) {

@@ -5,7 +5,7 @@ import { gunzipSync } from 'node:zlib';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { coreVersion } from '../../../src/protocol/wire/version.ts';
 import * as sim from '../../../src/sim/index.ts';
-import { storyOf } from '../../../src/sim/trace/story.ts';
+import { timelineOf } from '../../../src/sim/trace/timeline.ts';
 import { isOfPeer, type Trace } from '../../../src/sim/trace/trace-event.ts';
 
 /** Marks the processes of these peers as cores of another version. */
@@ -39,7 +39,7 @@ describe('the stored trace of protocol 2', () => {
   });
 
   test('is drawn with each holder', () => {
-    const { events, holds, lanes } = storyOf(trace);
+    const { events, holds, lanes } = timelineOf(trace);
     expect(events).toHaveLength(608);
     const holders = holds.filter(({ resource }) => resource === 'x').map(({ lane }) => lanes[lane]);
     expect(holders).toEqual(['a', 'b', 'c']);

@@ -2,7 +2,7 @@
 
 import { beforeAll, describe, expect, test } from 'vitest';
 import * as sim from '../../../src/sim/index.ts';
-import { storyOf } from '../../../src/sim/trace/story.ts';
+import { timelineOf } from '../../../src/sim/trace/timeline.ts';
 import { isOfPeer, type PeerEvent } from '../../../src/sim/trace/trace-event.ts';
 
 let events: readonly PeerEvent[] = [];
@@ -83,7 +83,7 @@ describe('a period that begins while a holds the lock', () => {
   });
 
   test('is drawn with its messages', () => {
-    const { messages } = storyOf(recorded(isKept));
+    const { messages } = timelineOf(recorded(isKept));
     const votes = messages.filter(({ label }) => label.includes('vote'));
     expect(votes.map(({ resources }) => resources)).toContainEqual(['x']);
   });

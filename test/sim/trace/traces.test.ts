@@ -6,7 +6,7 @@ import { traceToShiviz } from '../../../src/sim/deprecated/to-shiviz.ts';
 import type { Sim } from '../../../src/sim/scenario/sim.ts';
 import { formatTrace } from '../../../src/sim/trace/format-trace.ts';
 import { readTrace, TraceSyntaxError } from '../../../src/sim/trace/read-trace.ts';
-import { storyOf } from '../../../src/sim/trace/story.ts';
+import { timelineOf } from '../../../src/sim/trace/timeline.ts';
 import { traceToHtml } from '../../../src/sim/trace/to-html.ts';
 import { traceToMermaid } from '../../../src/sim/trace/to-mermaid.ts';
 import { isOfPeer, type Trace } from '../../../src/sim/trace/trace-event.ts';
@@ -72,7 +72,7 @@ describe('a trace', () => {
 
 describe('a story', () => {
   test('has who held what, until when, and why no longer', () => {
-    const { holds, lanes, resources } = storyOf(trace);
+    const { holds, lanes, resources } = timelineOf(trace);
     expect(resources).toEqual(['x', 'y<b>']);
     const [first, second] = holds.filter(({ resource }) => resource === 'x');
     expect([lanes[first?.lane ?? -1], first?.end]).toEqual(['a', 'process ended']);
@@ -81,7 +81,7 @@ describe('a story', () => {
   });
 
   test('has faults from their beginning to their end', () => {
-    const { faults, events } = storyOf(trace);
+    const { faults, events } = timelineOf(trace);
     const times = faults.map(({ from, to, lanes }) => {
       const lasted = (events[to]?.at ?? 0) - (events[from]?.at ?? 0);
       return [lanes, Math.round(lasted)];

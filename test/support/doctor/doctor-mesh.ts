@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import type { PeerOptions } from '../../../src/peer/index.ts';
-import type { Fault } from '../../../src/tools/report/faults.ts';
+import type { Fault } from '../../../src/tools/report/findings.ts';
 import { Child } from '../child.ts';
 import { freePorts } from '../free-ports.ts';
 import { projectRoot } from '../project-root.ts';

@@ -5,7 +5,7 @@ import type { PeerOptions } from '../../../src/peer/index.ts';
 import { readCause, readFacts } from '../../../src/peer/runtime/foreign-text.ts';
 import { observePeer } from '../../../src/tools/observer/observe-peer.ts';
 import type { MeshReport } from '../../../src/tools/observer/report.ts';
-import { findFaults } from '../../../src/tools/report/faults.ts';
+import { findFaults } from '../../../src/tools/report/findings.ts';
 import { answered, observable } from '../../support/observed-mesh.ts';
 import { filesIn, textOf } from '../../support/sources.ts';
 import { openPeer, type Place, voterOptions, World } from '../../support/world.ts';
@@ -80,7 +80,7 @@ test('no other file than foreign-text.ts searches a reason or a message', () => 
   const paths = ['peer', 'tools'].flatMap((folder) => filesIn(`src/${folder}`, '.ts'));
   // `trace` splits a message into lines.
   const others = paths.filter((path) => !/(foreign-text|cli\/trace)\.ts$/.test(path));
-  expect(others).toContain('src/tools/report/faults-links.ts');
+  expect(others).toContain('src/tools/report/findings-links.ts');
   expect(others.filter((path) => search.test(textOf(path)))).toEqual([]);
 });
 

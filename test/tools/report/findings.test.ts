@@ -3,9 +3,9 @@
 import { expect, test } from 'vitest';
 import { doctor } from '../../../src/tools/cli/doctor.ts';
 import type * as reports from '../../../src/tools/observer/report.ts';
-import { findFaults } from '../../../src/tools/report/faults.ts';
-import { findAddressFaults, findingsOf } from '../../../src/tools/report/faults-addresses.ts';
-import { faultKinds } from '../../../src/tools/report/faults-model.ts';
+import { findFaults } from '../../../src/tools/report/findings.ts';
+import { findAddressFaults, findingsOf } from '../../../src/tools/report/findings-addresses.ts';
+import { faultKinds } from '../../../src/tools/report/findings-model.ts';
 import { summaryOf } from '../../support/doctor/doctor-mesh.ts';
 import { textOf } from '../../support/sources.ts';
 import { entriesOf } from '../../tidy/readme.ts';

@@ -9,7 +9,7 @@ import { createPeer, type PeerOptions } from '../../../../src/peer/index.ts';
 import { WebSocketTransport } from '../../../../src/peer/sockets/websocket-transport.ts';
 import { withObserver } from '../../../../src/tools/cli/connect.ts';
 import { createObserver, observePeer } from '../../../../src/tools/observer/index.ts';
-import { findFaults } from '../../../../src/tools/report/faults.ts';
+import { findFaults } from '../../../../src/tools/report/findings.ts';
 import { freePorts } from '../../../support/free-ports.ts';
 
 const host = '127.0.0.1';

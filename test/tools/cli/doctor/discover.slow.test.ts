@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import type { PeerOptions } from '../../../../src/peer/index.ts';
 import { doctorOfAll } from '../../../../src/tools/cli/doctor-discover.ts';
 import { setupOf } from '../../../../src/tools/observer/create-observer.ts';
-import type { Fault } from '../../../../src/tools/report/faults.ts';
+import type { Fault } from '../../../../src/tools/report/findings.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { Service, secret, startPeer, untilSettled } from '../../../support/real-peers.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
