@@ -7,7 +7,7 @@
  */
 
 import { execSync } from 'node:child_process';
-import { chmodSync, existsSync, readFileSync } from 'node:fs';
+import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 
 // `npm pack` installs nothing, so a fresh clone lacks the bundler. The inner npm inherits the flags
@@ -127,6 +127,24 @@ async function buildPage() {
   return { PAGE_SCRIPT: literal(licence + output[0].code), PAGE_STYLE: literal(styles.join('')) };
 }
 
+/** The module that src/sim/trace/page/built.d.ts declares. */
+async function writeTracePage() {
+  const folder = 'src/sim/trace/page';
+  const { output } = await build({
+    input: `${folder}/browser/main.ts`,
+    tsconfig: `${folder}/browser/tsconfig.json`,
+    write: false,
+    output: { format: 'iife', strict: true, minify: true },
+  });
+  const style = readFileSync(`${folder}/browser/style.css`, 'utf8');
+  const lines = [
+    '// bundle.js writes this file. Edit the folder `browser`.',
+    `export const script = ${JSON.stringify(output[0].code)};`,
+    `export const style = ${JSON.stringify(style)};`,
+  ];
+  writeFileSync(`${folder}/built.js`, lines.join('\n'));
+}
+
 /** The constant of src/tools/cli/run/guarded-command.ts. */
 async function buildGuard() {
   const { output } = await build({
@@ -148,6 +166,7 @@ function chunkFileName({ isDynamicEntry, moduleIds, name }) {
 
 const commonjs = { dir, entryFileNames: '[name].cjs', chunkFileNames: chunkFileName };
 
+await writeTracePage();
 await build([
   {
     ...common,

@@ -1,13 +1,13 @@
 /**
- * Writes each TypeScript file as JavaScript to `dist`, and then bundles the package. It checks no
+ * Bundles the package, and then writes each TypeScript file as JavaScript to `dist`. It checks no
  * types, and is ten times as fast as `tsc`.
  */
 
 import { readdirSync, rmSync } from 'node:fs';
 import { build } from 'rolldown';
 
-/** The page's script is part of the package only. */
-const skipped = /^src\/tools\/page\/browser$|\/node_modules$|\.(d|test)\.ts$/;
+/** bundle.js builds the scripts of the two pages. */
+const skipped = /^src\/.*\/page\/browser$|\/node_modules$|\.(d|test)\.ts$/;
 
 function sourcesIn(folder) {
   return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
@@ -22,6 +22,8 @@ function sourcesIn(folder) {
 if (process.env.COMPILED_IN === process.cwd()) process.exit();
 
 rmSync('dist', { recursive: true, force: true });
+// This comes first, because it also writes src/sim/trace/page/built.js.
+await import('./bundle.js');
 await build({
   input: ['src', 'test', 'examples', 'bench'].flatMap(sourcesIn),
   platform: 'node',
@@ -34,4 +36,3 @@ await build({
   transform: { target: 'node20.19' },
   output: { dir: 'dist', preserveModules: true, preserveModulesRoot: '.' },
 });
-await import('./bundle.js');

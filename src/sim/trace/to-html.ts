@@ -4,11 +4,8 @@ import { printable } from '../../peer/api/printable.ts';
 import { knownOptions } from '../refusals.ts';
 import type { TraceReport } from './check-trace.ts';
 import { linesOfEvent } from './describe-event.ts';
-import { control } from './page/control.ts';
-import { draw } from './page/draw.ts';
-import { drawEvents } from './page/draw-events.ts';
-import { model } from './page/model.ts';
-import { style } from './page/style.ts';
+import { script, style } from './page/built.js';
+import type { PageData } from './page/page-data.ts';
 import { type Timeline, type TimelineEvent, timelineOf } from './timeline.ts';
 import { isOfPeer, type Trace, type WorldEvent } from './trace-event.ts';
 
@@ -71,7 +68,7 @@ ${headerOf(timeline, title, options.report)}
 </main>
 ${footer}
 <script type="application/json" id="data">${json}</script>
-<script>${model}${draw}${drawEvents}${control}</script>
+<script>${script}</script>
 </body>
 </html>
 `;
@@ -154,8 +151,7 @@ const shapes = legend.map(([colour, shape, text]) => {
 
 const footer = `<footer>${shapes.join('')}${keys}</footer>`;
 
-/** The data for the script of the page. Indices replace repeated names. */
-function dataOf(timeline: Timeline): unknown {
+function dataOf(timeline: Timeline): PageData {
   const { lanes, resources, messages, holds, faults } = timeline;
   const kinds = [...new Set(timeline.events.map(({ kind }) => kind))];
   const indices = new Map(resources.map((name, index) => [name, index]));

@@ -1,0 +1,63 @@
+/** The two canvases: their sizes, their colours, and the heights of lanes and rows. */
+
+import type { EventKind } from '../../describe-event.ts';
+import { byId } from './elements.ts';
+import { lanes, rows, view } from './model.ts';
+
+export type Context = CanvasRenderingContext2D;
+
+export const axisHeight = 26;
+export const chart = byId<HTMLCanvasElement>('chart');
+export const overview = byId<HTMLCanvasElement>('overview');
+
+type Surface = 'paper' | 'panel' | 'band';
+type Stroke = 'line' | 'lane' | 'arrow' | 'accent';
+type Lettering = 'ink' | 'soft' | 'bar';
+/** A variable of style.css. */
+type Colour = Surface | Stroke | Lettering | EventKind | `h${number}`;
+
+const colours = new Map<Colour, string>();
+
+export function colourOf(name: Colour): string {
+  let colour = colours.get(name);
+  if (colour === undefined) {
+    colour = getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim();
+    colours.set(name, colour);
+  }
+  return colour;
+}
+
+export function colourOfLane(lane: number): string {
+  return colourOf(`h${lane % 8}`);
+}
+
+/** For a change of the theme. */
+export function forgetColours(): void {
+  colours.clear();
+}
+
+export function laneGap(): number {
+  const room = view.height - axisHeight - 62 - Math.min(rows.length, 6) * 26;
+  return Math.max(46, Math.min(120, room / Math.max(1, lanes.length)));
+}
+
+export function laneY(lane: number): number {
+  return axisHeight + laneGap() * (lane + 0.5) + 8;
+}
+
+export function rowY(row: number): number {
+  return axisHeight + laneGap() * lanes.length + 46 + row * 26;
+}
+
+export function resize(canvas: HTMLCanvasElement, width: number, height: number): Context {
+  const ratio = window.devicePixelRatio || 1;
+  const pixelsWide = Math.round(width * ratio);
+  const pixelsHigh = Math.round(height * ratio);
+  if (canvas.width !== pixelsWide) canvas.width = pixelsWide;
+  if (canvas.height !== pixelsHigh) canvas.height = pixelsHigh;
+  canvas.style.height = `${height}px`;
+  const context = canvas.getContext('2d');
+  if (context === null) throw new Error('This browser cannot draw on a canvas');
+  context.setTransform(ratio, 0, 0, ratio, 0, 0);
+  return context;
+}

@@ -1,0 +1,174 @@
+/**
+ * The data of the page, its filters and its window.
+ *
+ * A place is a number on the axis: the rank of an event among the shown events, or its time. The
+ * window begins at place `view.from`, with `view.scale` pixels for each place.
+ */
+
+import type { EventKind } from '../../describe-event.ts';
+import type { PageData, PageEvent, PageHold, PageMessage } from '../page-data.ts';
+import { byId } from './elements.ts';
+
+export interface Settings {
+  /** -1 for all. */
+  resource: number;
+  keepAlives: boolean;
+  axis: 'order' | 'time';
+}
+
+const data: PageData = JSON.parse(byId('data').textContent);
+export const { lanes, resources, messages, holds, faults } = data;
+export const total = data.events.length;
+/** The width of the names at the left, in pixels. */
+export const gutter = 96;
+export const settings: Settings = { resource: -1, keepAlives: false, axis: 'order' };
+/** `selected` is the index of an event, or -1. */
+export const view = { from: 0, scale: 10, width: 800, height: 600, selected: -1 };
+/** The indices of the events that pass the filters. */
+export let shown: number[] = [];
+/** The resource of each row of holds. */
+export let rows: readonly number[] = [];
+const places = new Float64Array(total);
+export const incoming = new Map(messages.map((message) => [message.to, message]));
+export const outgoing = new Map<number, PageMessage[]>();
+for (const message of messages) {
+  const sent = outgoing.get(message.from) ?? [];
+  sent.push(message);
+  outgoing.set(message.from, sent);
+}
+export const violations = data.events.flatMap((event, index) => {
+  return kindOf(event) === 'violation' ? index : [];
+});
+
+function itemAt<Item>(items: readonly Item[], index: number): Item {
+  const item = items[index];
+  if (item === undefined) throw new RangeError(`There is no item ${index} among ${items.length}`);
+  return item;
+}
+
+export function eventAt(index: number): PageEvent {
+  return itemAt(data.events, index);
+}
+
+export function shownAt(position: number): number {
+  return itemAt(shown, position);
+}
+
+export function kindOf(event: PageEvent): EventKind {
+  return itemAt(data.kinds, event.kind);
+}
+
+/** An empty trace has only the place 0. */
+export function placeOf(index: number): number {
+  return places[index] ?? 0;
+}
+
+/** Events of the world and of processes are about every resource. */
+export function isAbout(item: PageEvent | PageMessage): boolean {
+  return settings.resource < 0 || item.resources.includes(settings.resource);
+}
+
+function isShown(event: PageEvent): boolean {
+  const kind = kindOf(event);
+  if (kind === 'violation' || kind === 'fault') return true;
+  if (kind === 'quiet') return settings.keepAlives && settings.resource < 0;
+  return kind === 'life' || isAbout(event);
+}
+
+/** Which events are shown, and where all of them stand. */
+export function arrange(): void {
+  shown = [];
+  let rank = 0;
+  for (let index = 0; index < total; index++) {
+    const event = eventAt(index);
+    const isIn = isShown(event);
+    if (isIn) shown.push(index);
+    places[index] = settings.axis === 'time' ? event.at : rank;
+    if (isIn) rank += 1;
+  }
+}
+
+export function arrangeRows(): void {
+  const held = new Set(holds.filter(isAboutHold).map((hold) => hold.resource));
+  rows = [...held].sort((one, other) => one - other);
+}
+
+function isAboutHold(hold: PageHold): boolean {
+  return settings.resource < 0 || hold.resource === settings.resource;
+}
+
+export function lastPlace(): number {
+  return total === 0 ? 1 : Math.max(1e-3, placeOf(total - 1));
+}
+
+export function xOf(place: number): number {
+  return gutter + (place - view.from) * view.scale;
+}
+
+export function placeAt(x: number): number {
+  return view.from + (x - gutter) / view.scale;
+}
+
+/** The position in shown of the first event at or after a place. */
+export function firstShownAt(place: number): number {
+  let low = 0;
+  let high = shown.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (placeOf(shownAt(middle)) < place) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** The position in shown of an event, or of the next that is shown. */
+export function positionOf(index: number): number {
+  let low = 0;
+  let high = shown.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (shownAt(middle) < index) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+export function clampView(): void {
+  const room = view.width - gutter - 24;
+  const last = lastPlace();
+  const least = room / (last * 1.02 + 1e-9);
+  const most = settings.axis === 'time' ? 4000 : 160;
+  view.scale = Math.min(Math.max(view.scale, Math.min(least, most)), most);
+  const span = room / view.scale;
+  view.from = Math.max((-0.5 * 24) / view.scale, Math.min(view.from, last - span * 0.9));
+  if (last <= span) view.from = -24 / view.scale;
+}
+
+export function zoomToFit(): void {
+  view.scale = (view.width - gutter - 48) / lastPlace();
+  view.from = -24 / view.scale;
+  clampView();
+}
+
+/** Keeps what stands at x where it is. */
+export function zoom(factor: number, x: number): void {
+  const place = placeAt(x);
+  view.scale *= factor;
+  clampView();
+  view.from = place - (x - gutter) / view.scale;
+  clampView();
+}
+
+export function show(index: number): void {
+  const x = xOf(placeOf(index));
+  const margin = Math.min(160, (view.width - gutter) / 4);
+  if (x < gutter + margin || x > view.width - margin) {
+    view.from = placeOf(index) - (view.width - gutter) / 2 / view.scale;
+    clampView();
+  }
+}
+
+export function formatMs(ms: number): string {
+  if (ms >= 10000) return `${(ms / 1000).toFixed(3)} s`;
+  return `${(Math.round(ms * 1000) / 1000).toLocaleString('en-US')} ms`;
+}

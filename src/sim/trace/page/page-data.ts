@@ -1,0 +1,30 @@
+/** The timeline as the page's script receives it, in JSON. Indices replace repeated names. */
+
+import type { EventKind } from '../describe-event.ts';
+import type { Timeline, TimelineEvent, TimelineHold, TimelineMessage } from '../timeline.ts';
+
+export interface PageData extends Pick<Timeline, 'lanes' | 'resources' | 'faults'> {
+  readonly kinds: readonly EventKind[];
+  readonly events: readonly PageEvent[];
+  readonly messages: readonly PageMessage[];
+  readonly holds: readonly PageHold[];
+}
+
+export interface PageEvent extends Pick<TimelineEvent, 'at' | 'lane' | 'title' | 'cause'> {
+  readonly id: string;
+  readonly kind: number;
+  readonly resources: readonly number[];
+  /** The rows of the details panel. */
+  readonly facts: readonly (readonly [term: string, value: string])[];
+  /** The event in full. */
+  readonly lines: readonly string[];
+}
+
+export interface PageMessage extends Omit<TimelineMessage, 'resources'> {
+  readonly resources: readonly number[];
+}
+
+export interface PageHold extends Omit<TimelineHold, 'resource' | 'token'> {
+  readonly resource: number;
+  readonly token: string;
+}
