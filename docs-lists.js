@@ -15,7 +15,7 @@ export async function lists() {
   const pages = Object.entries({
     'errors.md': ['# Errors', ...errors()],
     'warnings.md': ['# Warnings', ...warnings()],
-    'findings.md': ['# Findings of `doctor`', ...findings()],
+    'findings.md': ['# Findings of `doctor`', ...results()],
     'metrics.md': ['# Metrics', ...(await metrics())],
   });
   return new Map(pages.map(([file, blocks]) => [file, `${withLinks(blocks.join('\n\n'))}\n`]));
@@ -51,10 +51,12 @@ function warnings() {
   return [commentOf(PeerWarning), ...entries];
 }
 
-function findings() {
-  const { faultKinds } = declarationsIn('src/tools/report/findings-model.ts');
-  const entries = initializerOf(faultKinds).expression.elements.flatMap((it) => entry(it.text, it));
-  return [commentOf(faultKinds), ...entries];
+function results() {
+  const { findingKinds } = declarationsIn('src/tools/report/findings-model.ts');
+  const entries = initializerOf(findingKinds).expression.elements.flatMap((it) =>
+    entry(it.text, it),
+  );
+  return [commentOf(findingKinds), ...entries];
 }
 
 /** Registers the real metrics. The doc comment of a metric continues its help. */

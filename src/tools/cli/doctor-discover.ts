@@ -9,11 +9,11 @@ import { isTelling } from '../observer/session.ts';
 import { Survey, type SurveySetup } from '../observer/survey.ts';
 import {
   addressesOf,
-  findAddressFaults,
-  findingsOf,
+  addressFindingsOf,
+  addressResultsOf,
   type Listing,
 } from '../report/findings-addresses.ts';
-import type { Fault } from '../report/findings-model.ts';
+import type { Finding } from '../report/findings-model.ts';
 import { doctor, withoutPeer } from './doctor.ts';
 import type { Answer } from './output.ts';
 
@@ -23,11 +23,11 @@ export async function doctorOfAll(setup: SurveySetup): Promise<Answer> {
   const survey = new Survey(setup);
   const sightings = await survey.hearAll();
   if (sightings instanceof ObserverError) {
-    return withoutPeer([noListFault(sightings)], { source, findings: [] });
+    return withoutPeer([noListFinding(sightings)], { source, results: [] });
   }
   const listing: Listing = {
     source,
-    findings: findingsOf(sightings, source),
+    results: addressResultsOf(sightings, source),
     obstacle: survey.answer.obstacle,
     stopped: survey.answer.stopped,
     pods: survey.answer.pods,
@@ -42,10 +42,10 @@ export async function doctorOfAll(setup: SurveySetup): Promise<Answer> {
       }
     }
     // If no peer runs, the stopped containers are the fault.
-    return withoutPeer(findAddressFaults({ ...listing, stopped: [] }), listing);
+    return withoutPeer(addressFindingsOf({ ...listing, stopped: [] }), listing);
   }
   // A member would pass the question on, and leave the peers half of the time to answer.
-  const voters = listing.findings.filter((each) => each.kind === 'answers' && votes(each.report));
+  const voters = listing.results.filter((each) => each.kind === 'answers' && votes(each.report));
   const list = async () => ({
     list: voters.length > 0 ? voters.map(({ address }) => address) : answering,
   });
@@ -61,7 +61,7 @@ function votes({ status }: PeerReport): boolean {
   return hasQuorum(status) && status.voters.some(({ self }) => self);
 }
 
-function noListFault({ what, advice }: ObserverError): Fault {
+function noListFinding({ what, advice }: ObserverError): Finding {
   const why = 'If the instances get no list either, no mesh can form.';
   return { code: 'no-list', peer: null, urgent: true, what: `${what}.`, why, mend: `${advice}.` };
 }

@@ -1,10 +1,10 @@
-/** `lockmesh doctor`: the faults of a mesh, then what is unknown, then the checks that passed. */
+/** `lockmesh doctor`: the findings, then what is unknown, then the checks that passed. */
 
 import { hasQuorum } from '../observer/has-quorum.ts';
 import type { MeshView } from '../observer/observer.ts';
 import type { MeshReport } from '../observer/report.ts';
 import { addressesOfPeers, silentAddresses } from '../report/absences.ts';
-import { type Fault, findFaults, stallAgeMsMax, votingVoters } from '../report/findings.ts';
+import { type Finding, findingsOf, stallAgeMsMax, votingVoters } from '../report/findings.ts';
 import {
   addressesOf,
   type Listing,
@@ -15,7 +15,7 @@ import {
 import { isFolder } from '../report/findings-discovery.ts';
 import {
   askedStatus,
-  type FaultKind,
+  type FindingKind,
   formatPeers,
   isDiscovered,
   reportingPeers,
@@ -30,61 +30,73 @@ import type { Answer, Lines } from './output.ts';
 export async function doctor(view: Pick<MeshView, 'report'>, asked?: Listing): Promise<Answer> {
   const report = await view.report({ probe: true });
   const reports = reportingPeers(report).map((peer) => peer.report);
-  const listing = asked && { ...asked, findings: withLinked(asked.findings, reports) };
-  const faults = findFaults(report, listing);
+  const listing = asked && { ...asked, results: withLinked(asked.results, reports) };
+  const findings = findingsOf(report, listing);
   const unchecked = report.peers.flatMap(({ id, missing }) => {
     return missing === null ? [] : [{ peer: id, reason: missing }];
   });
-  const checks = unchecked.length === 0 ? passedChecks(report, faults) : describeUnchecked(report);
+  const checks =
+    unchecked.length === 0 ? passedChecks(report, findings) : describeUnchecked(report);
   const exposed = exposedLinks(report);
   const change = askedStatus(report)?.change ? [`? ${describeEpoch(report)}`] : [];
-  const addresses = listing ? describeListing(listing, report, faults) : [];
+  const addresses = listing ? describeListing(listing, report, findings) : [];
   const notes = [...change, ...describeExposed(exposed), ...addresses, ...checks];
   const next =
-    faults.length === 0 ? [] : [...(notes.length > 0 ? [''] : []), nextStep(report, faults)];
+    findings.length === 0 ? [] : [...(notes.length > 0 ? [''] : []), nextStep(report, findings)];
   return {
-    exitCode: faults.length === 0 ? 0 : 1,
+    exitCode: findings.length === 0 ? 0 : 1,
     lines: [
-      summarize(report, faults, listing),
+      summarize(report, findings, listing),
       '',
-      ...faults.flatMap(describeFault),
+      ...findings.flatMap(describeFinding),
       ...notes,
       ...next,
     ],
-    json: { at: report.at, from: report.from, faults, unchecked, exposed, ...jsonOf(listing) },
+    json: {
+      at: report.at,
+      from: report.from,
+      faults: findings,
+      unchecked,
+      exposed,
+      ...jsonOf(listing),
+    },
   };
 }
 
 /** The answer if no listed address leads to a peer. */
-export function withoutPeer(faults: readonly Fault[], listing: Listing): Answer {
-  const found = faults.length === 0 ? '' : `Found ${formatCount(faults.length, 'fault')}. `;
+export function withoutPeer(findings: readonly Finding[], listing: Listing): Answer {
+  const found = findings.length === 0 ? '' : `Found ${formatCount(findings.length, 'fault')}. `;
   const head: Line = { text: `${found}No peer of ${listing.source} answered.`, tone: 'bad' };
-  const json = { at: Date.now(), from: null, faults, unchecked: [], exposed: [] };
+  const json = { at: Date.now(), from: null, faults: findings, unchecked: [], exposed: [] };
   return {
     exitCode: 3,
-    lines: [head, '', ...faults.flatMap(describeFault)].slice(0, -1),
+    lines: [head, '', ...findings.flatMap(describeFinding)].slice(0, -1),
     json: { ...json, ...jsonOf(listing) },
   };
 }
 
 function jsonOf(listing: Listing | undefined): object {
-  const addresses = listing?.findings.map((finding) => {
-    const peer = finding.kind === 'answers' ? finding.report.status.id : finding.id;
-    return { address: finding.address, result: finding.kind, peer };
+  const addresses = listing?.results.map((result) => {
+    const peer = result.kind === 'answers' ? result.report.status.id : result.id;
+    return { address: result.address, result: result.kind, peer };
   });
   return addresses ? { addresses } : {};
 }
 
-function nextStep(report: MeshReport, faults: readonly Fault[]): string {
-  const isForming = isDiscovered(report) && faults.every(({ code }) => code === 'no-quorum');
-  // A missing quorum is a symptom, and its advice points to the other faults.
-  const which = faults.length > 1 && faults[0]?.code === 'no-quorum' ? 'second' : 'first';
+function nextStep(report: MeshReport, findings: readonly Finding[]): string {
+  const isForming = isDiscovered(report) && findings.every(({ code }) => code === 'no-quorum');
+  // A missing quorum is a symptom, and its advice points to the other findings.
+  const which = findings.length > 1 && findings[0]?.code === 'no-quorum' ? 'second' : 'first';
   return `${isForming ? 'Wait' : `Mend the ${which} fault`}, and run this command again.`;
 }
 
-function describeListing(listing: Listing, report: MeshReport, faults: readonly Fault[]): Lines {
-  const isSaid = faults.some(({ code }) => code === 'refusing-addresses');
-  const { findings, source } = listing;
+function describeListing(
+  listing: Listing,
+  report: MeshReport,
+  findings: readonly Finding[],
+): Lines {
+  const isSaid = findings.some(({ code }) => code === 'refusing-addresses');
+  const { results, source } = listing;
   const outside = reportsOf(listing)
     .map(({ status }) => status)
     .filter((status) => !hasQuorum(status) && !report.peers.some(({ id }) => id === status.id));
@@ -106,23 +118,24 @@ function describeListing(listing: Listing, report: MeshReport, faults: readonly 
       'Nothing listens here, as while an instance starts or ends',
     ),
   ];
-  if (addressesOf(listing, 'answers').length < findings.length) return notes;
+  if (addressesOf(listing, 'answers').length < results.length) return notes;
   return [...notes, { text: `✓ A peer answers at each address of ${source}.`, tone: 'good' }];
 }
 
-function summarize(report: MeshReport, faults: readonly Fault[], listing?: Listing): Line {
+function summarize(report: MeshReport, findings: readonly Finding[], listing?: Listing): Line {
   const heard = listing ? reportsOf(listing).map(({ status }) => status.id) : [];
   const count = (peers: MeshReport['peers']) =>
     new Set([...heard, ...peers.map(({ id }) => id)]).size;
   const answered = count(reportingPeers(report));
   const all = count(report.peers) + countOutsiders(report, listing);
   const none = answered === all ? 'Nothing to mend' : 'Found no fault so far';
-  const found = faults.length === 0 ? none : `Found ${formatCount(faults.length, 'fault')}`;
+  const found = findings.length === 0 ? none : `Found ${formatCount(findings.length, 'fault')}`;
   const text = `${found}. ${answered} of ${formatCount(all, 'peer')} answered.`;
   return {
     text,
     tone:
-      faults.some(({ code }) => code === 'no-quorum' || code === 'two-meshes') && faults[0]?.urgent
+      findings.some(({ code }) => code === 'no-quorum' || code === 'two-meshes') &&
+      findings[0]?.urgent
         ? 'bad'
         : 'strong',
   };
@@ -139,7 +152,7 @@ function countOutsiders(report: MeshReport, listing?: Listing): number {
   return [...targets].filter((target) => !report.peers.some(({ id }) => id === target)).length;
 }
 
-function describeFault({ urgent, what, why, mend }: Fault): Lines {
+function describeFinding({ urgent, what, why, mend }: Finding): Lines {
   const head: Line = { text: `${urgent ? '✕' : '!'} ${what}`, tone: urgent ? 'bad' : 'warning' };
   return [head, `  ${why}`, `  ${mend}`, ''];
 }
@@ -152,7 +165,7 @@ function exposedLinks(report: MeshReport): readonly (readonly string[])[] {
   return [...new Map(pairs.map((pair) => [pair.join(), pair])).values()];
 }
 
-/** This is no fault, because `insecure` may be on purpose, and an upgrade takes its time. */
+/** This is no finding, because `insecure` may be on purpose, and an upgrade takes its time. */
 function describeExposed(pairs: readonly (readonly string[])[]): Lines {
   if (pairs.length === 0) return [];
   const named = pairs.slice(0, 5).map((pair) => pair.join(' ↔ '));
@@ -182,11 +195,11 @@ function describeUnchecked(report: MeshReport): Lines {
 }
 
 /** Each check is about all peers, so all must have answered. */
-function passedChecks(report: MeshReport, faults: readonly Fault[]): Lines {
+function passedChecks(report: MeshReport, findings: readonly Finding[]): Lines {
   if (report.mesh.voters.length === 0) return [];
   const peers = reportingPeers(report);
-  const pass = (text: string, ...kinds: readonly FaultKind[]): Lines => {
-    const isFound = faults.some(({ code }) => kinds.includes(code));
+  const pass = (text: string, ...kinds: readonly FindingKind[]): Lines => {
+    const isFound = findings.some(({ code }) => kinds.includes(code));
     return isFound ? [] : [{ text: `✓ ${text}.`, tone: 'good' }];
   };
   const voting = votingVoters(report);

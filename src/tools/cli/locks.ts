@@ -24,7 +24,7 @@ import { describeLoad, describeUnanswered, verdictOf, waitLines } from '../repor
 import { commandFor, formatCount, formatDuration } from '../report/text.ts';
 import { Failure } from './failure.ts';
 import type { Answer, Lines, OutputFlags } from './output.ts';
-import { faultLines } from './status.ts';
+import { findingLines } from './status.ts';
 import { table } from './table.ts';
 
 export interface LocksFlags extends OutputFlags {
@@ -150,5 +150,7 @@ function lockLines(row: LockRow, report: MeshReport, others: LocksReport): Lines
 
 export function outageLines(report: MeshReport): Lines {
   const verdict = verdictOf(report);
-  return verdict.grants === 'all' ? [] : [verdict, ...waitLines(report), ...faultLines(report), ''];
+  return verdict.grants === 'all'
+    ? []
+    : [verdict, ...waitLines(report), ...findingLines(report), ''];
 }

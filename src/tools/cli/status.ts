@@ -2,7 +2,7 @@
 
 import type { MeshReport, MeshView } from '../observer/index.ts';
 import { addressRows, describeDiscovery } from '../report/discovery.ts';
-import { findFaults } from '../report/findings.ts';
+import { findingsOf } from '../report/findings.ts';
 import { askedStatus, isDiscovered } from '../report/findings-model.ts';
 import type { Line } from '../report/line.ts';
 import {
@@ -32,14 +32,14 @@ export async function status(view: MeshView): Promise<Answer> {
   }
   const wait = describeLongestWait(locks);
   if (wait !== null) lines.push({ text: wait, tone: 'warning' });
-  lines.push(...faultLines(report));
+  lines.push(...findingLines(report));
   const { at, from } = report;
   const { grants, spare } = verdict;
   const seesAll = voterRows(report).every(({ state }) => state === 'votes' || state === 'recovers');
   if (grants !== 'all' && !seesAll && !isDiscovered(report)) {
     lines.push(`The other voters may work without ${from}. Ask one of them with --url.`);
   }
-  const json = { at, from, grants, spare, ...askedStatus(report), faults: findFaults(report) };
+  const json = { at, from, grants, spare, ...askedStatus(report), faults: findingsOf(report) };
   return { exitCode: grants === 'all' ? 0 : 1, lines, json };
 }
 
@@ -68,11 +68,11 @@ export function voterTable(report: MeshReport): Line[] {
 }
 
 /** Leaves out what the verdict and `waitLines` already say. */
-export function faultLines(report: MeshReport): Line[] {
+export function findingLines(report: MeshReport): Line[] {
   const isSaid = verdictOf(report).grants !== 'all';
   const said = [isSaid && 'no-quorum', askedStatus(report)?.discovery?.waiting?.code];
-  const faults = findFaults(report).filter(({ code }) => !said.includes(code));
-  return faults.map(({ code, urgent, what, why, mend }) => {
+  const findings = findingsOf(report).filter(({ code }) => !said.includes(code));
+  return findings.map(({ code, urgent, what, why, mend }) => {
     // The cure of a rollout refers to its second sentence.
     const text = code === 'options' ? `${what} ${why} ${mend}` : `${what} ${mend}`;
     return { text: `${urgent ? '✕' : '!'} ${text}`, tone: urgent ? 'bad' : 'warning' };

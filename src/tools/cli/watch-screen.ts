@@ -15,7 +15,7 @@ import { describeLoad, epochLines, verdictOf, waitLines } from '../report/summar
 import { formatTime } from '../report/text.ts';
 import { lockTable, namesAsked, showLock, unansweredLines } from './locks.ts';
 import { type Lines, paint } from './output.ts';
-import { faultLines, voterTable } from './status.ts';
+import { findingLines, voterTable } from './status.ts';
 import { wrap } from './table.ts';
 
 type Mode =
@@ -141,7 +141,7 @@ export class WatchScreen {
       verdictOf(report),
       ...waitLines(report),
       ...epochLines(report),
-      ...faultLines(report),
+      ...findingLines(report),
     ];
     const mesh = screenRows([...top, '', ...voterTable(report)]);
     const notes = ['', describeLoad(report), ...unansweredLines(locks)];

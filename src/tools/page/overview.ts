@@ -4,7 +4,7 @@ import { printable, printableName } from '../../peer/api/printable.ts';
 import { hasQuorum } from '../observer/has-quorum.ts';
 import type { EventReport, LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
 import { addressRows, describeDiscovery } from '../report/discovery.ts';
-import { findFaults } from '../report/findings.ts';
+import { findingsOf } from '../report/findings.ts';
 import { isBlocking, lockRows } from '../report/lock-rows.ts';
 import { epochLines, type VoterRow, verdictOf, voterRows, waitLines } from '../report/summary.ts';
 import type { History } from './history.ts';
@@ -50,7 +50,7 @@ export function describeMesh(report: MeshReport, locks: LocksReport, history: Hi
     rates: history.rates,
     voters: voterRows(report).map(describeVoter),
     members: report.peers.filter(({ role }) => role === 'member').map(describePeer),
-    faults: findFaults(report),
+    faults: findingsOf(report),
     handOvers: history.handOvers,
     incidents: findIncidents(report),
   };

@@ -4,7 +4,7 @@
  */
 
 import type { AddressRow } from '../report/discovery.ts';
-import type { Fault } from '../report/findings.ts';
+import type { Finding } from '../report/findings.ts';
 import type { JobCells } from '../report/job-rows.ts';
 
 export const refreshMs = 1_000;
@@ -68,7 +68,7 @@ export interface Overview {
   readonly rates: readonly number[];
   readonly voters: readonly Voter[];
   readonly members: readonly MapPeer[];
-  readonly faults: readonly Fault[];
+  readonly faults: readonly Finding[];
   /** The newest first, like `incidents`. */
   readonly handOvers: readonly HandOver[];
   readonly incidents: readonly Incident[];

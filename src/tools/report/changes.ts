@@ -4,7 +4,7 @@
 
 import type { EventReport, LockReport, LocksReport, MeshReport } from '../observer/report.ts';
 import { askedStatus } from './findings-model.ts';
-import { findRolloutFaults } from './findings-rollout.ts';
+import { rolloutFindingsOf } from './findings-rollout.ts';
 import { countPermits, holderIds, isInUse, nameHolders } from './lock-rows.ts';
 import { describeEpoch, epochLines, verdictOf, voterRows } from './summary.ts';
 import { formatTime } from './text.ts';
@@ -94,7 +94,7 @@ function meshTexts(report: MeshReport): string[] {
 }
 
 function rolloutTexts(report: MeshReport): string[] {
-  return findRolloutFaults(report).map(({ what, why, mend }) => `${what} ${why} ${mend}`);
+  return rolloutFindingsOf(report).map(({ what, why, mend }) => `${what} ${why} ${mend}`);
 }
 
 /** The message of a wait counts down, so only a new code is a change. */

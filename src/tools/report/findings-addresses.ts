@@ -1,4 +1,4 @@
-/** Finds the faults that show when `doctor` or a voter dials each listed address. */
+/** The findings that show when `doctor` or a voter dials each listed address. */
 
 import type { PeerStatus } from '../../peer/api/status.ts';
 import {
@@ -16,10 +16,10 @@ import type { MeshReport, PeerReport } from '../observer/report.ts';
 import type { Sighting } from '../observer/survey.ts';
 import { silentAddresses } from './absences.ts';
 import { harms, isFolder } from './findings-discovery.ts';
-import { askedStatus, type Fault, formatPeers } from './findings-model.ts';
+import { askedStatus, type Finding, formatPeers } from './findings-model.ts';
 
 /** What a listed address is to the peers of the service. */
-export type Finding =
+export type AddressResult =
   | { readonly kind: 'answers'; readonly address: string; readonly report: PeerReport }
   | {
       readonly kind: Trouble;
@@ -41,7 +41,7 @@ type Stranger = 'secret' | 'certificate' | 'version' | 'fixed-voters' | 'other-m
 
 export interface Listing {
   readonly source: string;
-  readonly findings: readonly Finding[];
+  readonly results: readonly AddressResult[];
   /** Why a peer in the place of the command would found no mesh. */
   readonly obstacle?: string | undefined;
   /** The addresses whose container does not run. They block no founding. */
@@ -52,12 +52,15 @@ export interface Listing {
 }
 
 /** @param source that of the command */
-export function findingsOf(sightings: readonly Sighting[], source: string): readonly Finding[] {
+export function addressResultsOf(
+  sightings: readonly Sighting[],
+  source: string,
+): readonly AddressResult[] {
   const all = sightings.flatMap(({ answer }) => {
     return 'status' in answer && answer.status.discovery ? answer.status : [];
   });
   const ours = chooseService(all, source);
-  return sightings.map(({ address, answer }): Finding => {
+  return sightings.map(({ address, answer }): AddressResult => {
     if (!('status' in answer)) {
       const detail = answer.facts?.detail ?? 'it did not report';
       const cause = answer.fault ?? (answer.code === 'too-old' ? 'mesh' : answer.code);
@@ -80,7 +83,7 @@ function chooseService(all: readonly PeerStatus[], source: string): PeerStatus |
   return ranked.sort((one, other) => other.rank - one.rank || other.count - one.count)[0]?.status;
 }
 
-function relationOf(status: PeerStatus, ours: PeerStatus): Finding['kind'] {
+function relationOf(status: PeerStatus, ours: PeerStatus): AddressResult['kind'] {
   if (status.discovery === null) return 'fixed-voters';
   const isSameMesh = status.mesh === ours.mesh;
   if (isSameMesh !== hasSource(ours, status.discovery.source)) return 'other-mesh';
@@ -101,23 +104,29 @@ function troubleOf({ code, fault }: ObserverError): Trouble {
 }
 
 /** The command may be behind a firewall that the peers do not have. */
-export function withLinked(findings: readonly Finding[], mesh: readonly PeerReport[]): Finding[] {
+export function withLinked(
+  results: readonly AddressResult[],
+  mesh: readonly PeerReport[],
+): AddressResult[] {
   const linked = new Set(mesh.map(({ status }) => status.discovery?.address));
-  return findings.map((finding) => {
-    if (finding.kind === 'answers' || !linked.has(finding.address)) return finding;
-    return { ...finding, kind: 'linked' };
+  return results.map((result) => {
+    if (result.kind === 'answers' || !linked.has(result.address)) return result;
+    return { ...result, kind: 'linked' };
   });
 }
 
-export function addressesOf({ findings }: Listing, ...kinds: Finding['kind'][]): readonly string[] {
-  return findings.flatMap(({ address, kind }) => (kinds.includes(kind) ? address : []));
+export function addressesOf(
+  { results }: Listing,
+  ...kinds: AddressResult['kind'][]
+): readonly string[] {
+  return results.flatMap(({ address, kind }) => (kinds.includes(kind) ? address : []));
 }
 
-export function reportsOf({ findings }: Listing): readonly PeerReport[] {
-  return findings.flatMap((finding) => (finding.kind === 'answers' ? finding.report : []));
+export function reportsOf({ results }: Listing): readonly PeerReport[] {
+  return results.flatMap((result) => (result.kind === 'answers' ? result.report : []));
 }
 
-/** The code of the fault, and what is wrong. */
+/** The code of the finding, and what is wrong. */
 const strangers = {
   secret: ['secret', 'has another secret than this command'],
   certificate: ['certificate', 'fails the TLS handshake'],
@@ -128,18 +137,18 @@ const strangers = {
 
 export const strangerKinds = Object.keys(strangers) as readonly Stranger[];
 
-export function findAddressFaults(listing: Listing): Fault[] {
-  const { findings, obstacle, source } = listing;
+export function addressFindingsOf(listing: Listing): Finding[] {
+  const { results, obstacle, source } = listing;
   const isDown = !reportsOf(listing).some(({ status }) => hasQuorum(status));
-  const faults: Fault[] = strangerKinds.flatMap((kind) => findStrangers(listing, kind, isDown));
+  const findings: Finding[] = strangerKinds.flatMap((kind) => findStrangers(listing, kind, isDown));
   const add = (code: keyof typeof harms, what: string, cure: string): void => {
-    faults.push({ code, peer: null, urgent: isDown, what, why: harms[code], mend: `${cure}.` });
+    findings.push({ code, peer: null, urgent: isDown, what, why: harms[code], mend: `${cure}.` });
   };
   if (obstacle) {
     const what = `The instances may not find each other by ${source}.`;
     add('not-listed', what, describeObstacle(obstacle, !isDown));
   }
-  const silent = findings.flatMap((finding) => (finding.kind === 'silent' ? finding : []));
+  const silent = results.flatMap((result) => (result.kind === 'silent' ? result : []));
   const blocking = silent.filter(({ address }) => !listing.stopped?.includes(address));
   if (blocking[0] !== undefined) {
     const { address, cause, detail } = blocking[0];
@@ -153,18 +162,18 @@ export function findAddressFaults(listing: Listing): Fault[] {
   // A socket file that refuses is left from an ended process, and the peers delete it.
   const closed = isFolder(source) ? [] : addressesOf(listing, 'refuses', 'foreign');
   const refusing = closed.filter((address) => !listing.stopped?.includes(address));
-  if (refusing.length >= Math.max(1, findings.length - closed.length - silent.length)) {
-    const count = `${refusing.length} of ${findings.length} listed addresses`;
+  if (refusing.length >= Math.max(1, results.length - closed.length - silent.length)) {
+    const count = `${refusing.length} of ${results.length} listed addresses`;
     const what = `Connections are refused at ${count}: ${formatPeers(refusing)}.`;
     add('refusing-addresses', what, refusingCure);
   }
-  return faults;
+  return findings;
 }
 
 /** What the voters have found at the addresses that the command has not dialled itself. */
-export function findSilentAddresses(report: MeshReport, { findings }: Listing): Fault[] {
+export function findSilentAddresses(report: MeshReport, { results }: Listing): Finding[] {
   const silent = silentAddresses(report).filter(({ address }) => {
-    return !findings.some((finding) => finding.address === address);
+    return !results.some((result) => result.address === address);
   });
   if (silent[0] === undefined) return [];
   const { cause, detail } = silent[0];
@@ -176,8 +185,8 @@ export function findSilentAddresses(report: MeshReport, { findings }: Listing): 
 }
 
 /** @param isDown whether no peer on the side of the command has a quorum */
-function findStrangers(listing: Listing, kind: Stranger, isDown: boolean): Fault[] {
-  const [first, ...others] = listing.findings.flatMap((each) => (each.kind === kind ? each : []));
+function findStrangers(listing: Listing, kind: Stranger, isDown: boolean): Finding[] {
+  const [first, ...others] = listing.results.flatMap((each) => (each.kind === kind ? each : []));
   if (first === undefined) return [];
   const [code, wrong] = strangers[kind];
   const detail = kind === 'secret' || kind === 'fixed-voters' ? '' : `: ${first.detail}`;

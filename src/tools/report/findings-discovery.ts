@@ -1,11 +1,11 @@
-/** Finds the faults that peers with `discover` know of, or that their reports show together. */
+/** The findings that peers with `discover` know of, or that their reports show together. */
 
 import type { DiscoveryStatus } from '../../peer/api/status.ts';
 import { describeList } from '../../peer/api/words.ts';
 import { listingCures, portCure, zoneCure } from '../../peer/discovery/explanations.ts';
 import { hasQuorum } from '../observer/has-quorum.ts';
 import type { PeerReport } from '../observer/report.ts';
-import { type Fault, formatPeers } from './findings-model.ts';
+import { type Finding, formatPeers } from './findings-model.ts';
 import { formatDuration } from './text.ts';
 
 /** The report of a peer with `discover`. */
@@ -43,11 +43,11 @@ export function isFolder(source: string): boolean {
   return kindOfSource(source) === 'folder';
 }
 
-/** @param explained the silent addresses that have a fault of their own */
-export function findDiscoveryFaults(
+/** @param explained the silent addresses that have a finding of their own */
+export function discoveryFindingsOf(
   seekers: readonly Seeker[],
   explained: readonly string[],
-): Fault[] {
+): Finding[] {
   const unexplained = seekers.filter(({ addresses }) => {
     const silent = addresses.filter(({ result }) => result === 'silent');
     return silent.length === 0 || silent.some(({ address }) => !explained.includes(address));
@@ -64,19 +64,19 @@ export function findDiscoveryFaults(
   ];
 }
 
-function findTwoMeshes(seekers: readonly Seeker[]): Fault[] {
+function findTwoMeshes(seekers: readonly Seeker[]): Finding[] {
   const quorate = seekers.filter(({ isQuorate }) => isQuorate);
   const meshes = [...new Set(quorate.map(({ foundedAt }) => foundedAt))].map((at) => {
     const ids = quorate.flatMap(({ foundedAt, id }) => (foundedAt === at ? id : []));
     return `one with ${formatPeers(ids)}`;
   });
-  const fault = { code: 'two-meshes', peer: null } as const;
+  const finding = { code: 'two-meshes', peer: null } as const;
   const check = `Check that ${seekers[0]?.source} lists every running instance`;
   if (meshes.length > 1) {
     const what = `${meshes.length} meshes grant locks: ${meshes.join('; ')}.`;
     const why = 'A lock can have two holders until the meshes meet.';
     const mend = `${check}, and that the instances reach each other.`;
-    return [{ ...fault, urgent: true, what, why, mend }];
+    return [{ ...finding, urgent: true, what, why, mend }];
   }
   const ages = seekers.flatMap(({ report }) => warningAges(report, 'two-meshes'));
   const ageMs = Math.min(...ages);
@@ -87,7 +87,7 @@ function findTwoMeshes(seekers: readonly Seeker[]): Fault[] {
     kindOfSource(seekers[0]?.source ?? '') === 'kubernetes'
       ? `${check}. A forced deletion, a deleted node or a removed label hides a running pod.`
       : `${check}, and that discoveryDelay covers all caches.`;
-  return [{ ...fault, urgent: false, what, why, mend }];
+  return [{ ...finding, urgent: false, what, why, mend }];
 }
 
 function warningAges({ at, events }: PeerReport, warning: string): readonly number[] {
@@ -106,7 +106,7 @@ export const harms = {
 } as const;
 
 /** Repeats the words of the oldest peer with this wait, which its log has too. */
-function findWait(code: keyof typeof harms, seekers: readonly Seeker[]): Fault[] {
+function findWait(code: keyof typeof harms, seekers: readonly Seeker[]): Finding[] {
   const all = seekers.filter(({ waiting }) => waiting?.code === code);
   const [first] = all;
   if (!first?.waiting) return [];
@@ -117,7 +117,7 @@ function findWait(code: keyof typeof harms, seekers: readonly Seeker[]): Fault[]
 }
 
 /** A mesh runs on without the list, so no peer complains. Only voters have a fresh list. */
-function findUnlisted(seekers: readonly Seeker[]): Fault[] {
+function findUnlisted(seekers: readonly Seeker[]): Finding[] {
   const voters = seekers.filter(
     ({ isQuorate, isVoter, waiting }) => isQuorate && isVoter && !waiting,
   );
@@ -144,7 +144,7 @@ function kindOfSource(source: string): keyof typeof listingCures {
   return source.includes(':') ? 'name' : 'function';
 }
 
-function findPortsInUse(seekers: readonly Seeker[]): Fault[] {
+function findPortsInUse(seekers: readonly Seeker[]): Finding[] {
   const portless = seekers.filter(({ report }) => report.url === null);
   const [first] = portless;
   if (first === undefined) return [];
@@ -160,7 +160,7 @@ function findPortsInUse(seekers: readonly Seeker[]): Fault[] {
   ];
 }
 
-function findOneZone(seekers: readonly Seeker[]): Fault[] {
+function findOneZone(seekers: readonly Seeker[]): Finding[] {
   const voters = seekers.filter(({ isQuorate, isVoter }) => isQuorate && isVoter);
   const count = voters[0]?.report.status.voters.length ?? 0;
   const together = voters.filter((voter) => {

@@ -4,7 +4,7 @@ import { cureOfRefusal } from '../../peer/api/rollout-text.ts';
 import { describeList } from '../../peer/api/words.ts';
 import type { MeshReport } from '../observer/report.ts';
 import {
-  type Fault,
+  type Finding,
   formatPeers,
   isDiscovered,
   isVoter,
@@ -14,7 +14,7 @@ import {
 import {
   groupSymptoms,
   kindOf,
-  type LinkFaultKind,
+  type LinkFindingKind,
   type Symptom,
   type Symptoms,
   withoutSecretOf,
@@ -31,9 +31,9 @@ interface Case {
   readonly targets: string;
 }
 
-type Description = Pick<Fault, 'what' | 'mend'> & Partial<Pick<Fault, 'peer' | 'why'>>;
+type Description = Pick<Finding, 'what' | 'mend'> & Partial<Pick<Finding, 'peer' | 'why'>>;
 
-const describers: Record<LinkFaultKind, (found: Case) => Description> = {
+const describers: Record<LinkFindingKind, (found: Case) => Description> = {
   certificate: describeCertificate,
   clock: describeClock,
   'dead-name': describeDeadName,
@@ -48,7 +48,7 @@ const describers: Record<LinkFaultKind, (found: Case) => Description> = {
 };
 
 /** Peers with `discover` have no ids and urls to correct, and replace a lost voter. */
-const mendsWithDiscover: Partial<Record<LinkFaultKind, (found: Case) => string>> = {
+const mendsWithDiscover: Partial<Record<LinkFindingKind, (found: Case) => string>> = {
   options: ({ targets }) => `Give ${targets} the options mesh and discover of the other peers.`,
   refused: ({ targets }) => `Check the log of ${targets}, and limits.membersMax on all peers.`,
   unreachable: replaced,
@@ -60,9 +60,9 @@ function replaced({ report, targets }: Case): string {
   return `A mesh with a quorum replaces ${targets} ${within}. If it runs, check the network.`;
 }
 
-const needRestart: readonly LinkFaultKind[] = ['options', 'secret', 'version'];
+const needRestart: readonly LinkFindingKind[] = ['options', 'secret', 'version'];
 
-export function findLinkFaults(report: MeshReport): Fault[] {
+export function linkFindingsOf(report: MeshReport): Finding[] {
   return groupSymptoms(report).map((symptoms) => {
     const [first] = symptoms;
     const witnesses = formatPeers(symptoms.map(({ witness }) => witness));

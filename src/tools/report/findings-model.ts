@@ -1,4 +1,4 @@
-/** What a fault is. `npm run docs` makes docs/api/findings.md of the comments in `faultKinds`. */
+/** What a finding is. `npm run docs` makes docs/api/findings.md from `findingKinds`. */
 
 import type { PeerStatus } from '../../peer/api/status.ts';
 import { describeList } from '../../peer/api/words.ts';
@@ -10,10 +10,10 @@ import type { MeshReport, PeerEntry, PeerReport } from '../observer/report.ts';
  * connect again.
  *
  * A member that reaches no voter shows only if `--discover` lists it, so read its log. A peer of
- * the first release cannot report, and gets a `?`. Links between peers of the first two releases
- * are not checked for a seal.
+ * 0.1.0 (`7da2199`) cannot report, and gets a `?`. Links between peers of 0.1.0 (`7da2199` or
+ * `40e1636`) are not checked for a seal.
  */
-export const faultKinds = [
+export const findingKinds = [
   /**
    * Peers of two meshes have a quorum each, or a peer has warned that two meshes ran. Make
    * `discover` list every running instance, and check the work of that time. The finding stays for
@@ -147,11 +147,11 @@ export const faultKinds = [
   'two-voters',
 ] as const;
 
-export type FaultKind = (typeof faultKinds)[number];
+export type FindingKind = (typeof findingKinds)[number];
 
 /** One cause of trouble. The texts are whole sentences. */
-export interface Fault {
-  readonly code: FaultKind;
+export interface Finding {
+  readonly code: FindingKind;
   /** The peer to look at first; `null` for the whole mesh. */
   readonly peer: string | null;
   /** Whether the fault does harm now (`✕`). Otherwise, it will do harm later (`!`). */

@@ -2,9 +2,9 @@
 
 import { describeRollout, type RolloutCase } from '../../peer/api/rollout-text.ts';
 import type { MeshReport } from '../observer/report.ts';
-import { type Fault, reportingPeers, withProcesses } from './findings-model.ts';
+import { type Finding, reportingPeers, withProcesses } from './findings-model.ts';
 
-export function findRolloutFaults(report: MeshReport): Fault[] {
+export function rolloutFindingsOf(report: MeshReport): Finding[] {
   const all = reportingPeers(report).flatMap(({ id, report: { status } }): RolloutCase[] => {
     const { rollout, voters } = status;
     if (rollout === null) return [];
@@ -33,7 +33,7 @@ export function findRolloutFaults(report: MeshReport): Fault[] {
   });
 }
 
-/** Peers with the same key share one fault. */
+/** Peers with the same key share one finding. */
 function keyOf({ blocking, code, differences }: RolloutCase): string {
   const isOne = code === 'mixed-start' || code === 'removed';
   return isOne ? code : JSON.stringify([code, blocking, differences]);

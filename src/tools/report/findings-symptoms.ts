@@ -3,7 +3,7 @@
 import { readFacts } from '../../peer/runtime/foreign-text.ts';
 import type { FaultCode, FaultFacts, LinkReport, MeshReport } from '../observer/report.ts';
 import {
-  type FaultKind,
+  type FindingKind,
   isSilent,
   isVoter,
   type ReportingPeer,
@@ -49,9 +49,9 @@ const kinds = {
   'wrong-peer': 'wrong-address',
 } as const;
 
-export type LinkFaultKind = (typeof kinds)[FaultCode] | 'one-way';
+export type LinkFindingKind = (typeof kinds)[FaultCode] | 'one-way';
 
-export function kindOf({ code, isLinked }: Symptom): LinkFaultKind {
+export function kindOf({ code, isLinked }: Symptom): LinkFindingKind {
   const kind = kinds[code];
   if (!isLinked) return kind;
   // The linked voter has the right secret and version, so another process answers at its url.
@@ -116,7 +116,7 @@ function symptomsOfRefusals(witness: ReportingPeer, report: MeshReport): Symptom
 }
 
 /** Port scanners and slow clients cause refusals of the other kinds. */
-const keepsOut: readonly FaultKind[] = ['clock', 'options', 'refused', 'secret', 'version'];
+const keepsOut: readonly FindingKind[] = ['clock', 'options', 'refused', 'secret', 'version'];
 
 /** A failed probe of such a voter says nothing about its port. */
 function mayHaveStopped(voter: string, report: MeshReport): boolean {
@@ -133,7 +133,7 @@ function withoutEffects(symptoms: Symptoms): readonly Symptom[] {
   return symptoms.filter((each) => kindOf(each) !== 'one-way' && !(isExplained && isVague(each)));
 }
 
-/** Targets with the same key share one fault. */
+/** Targets with the same key share one finding. */
 function causeOf(symptoms: Symptoms, report: MeshReport): string {
   const [first] = symptoms;
   const kind = kindOf(first);

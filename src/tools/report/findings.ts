@@ -1,77 +1,77 @@
-/** Finds the faults of a mesh in its report, for `doctor`, `status` and the page. */
+/** The findings of a mesh in its report, for `doctor`, `status` and the page. */
 
 import { printable } from '../../peer/api/printable.ts';
 import { readWriteError } from '../../peer/runtime/foreign-text.ts';
 import type { MeshReport } from '../observer/report.ts';
 import {
   addressesOf,
-  findAddressFaults,
+  addressFindingsOf,
   findSilentAddresses,
   type Listing,
   reportsOf,
   strangerKinds,
 } from './findings-addresses.ts';
-import { findDiscoveryFaults, seekersOf } from './findings-discovery.ts';
-import { findLinkFaults, formatLead } from './findings-links.ts';
+import { discoveryFindingsOf, seekersOf } from './findings-discovery.ts';
+import { formatLead, linkFindingsOf } from './findings-links.ts';
 import {
   askedStatus,
-  type Fault,
-  faultKinds,
+  type Finding,
+  findingKinds,
   isDiscovered,
   isSilent,
   type ReportingPeer,
   reportingPeers,
   withProcesses,
 } from './findings-model.ts';
-import { findRolloutFaults } from './findings-rollout.ts';
+import { rolloutFindingsOf } from './findings-rollout.ts';
 import { formatCount, formatDuration } from './text.ts';
 
-export type { Fault } from './findings-model.ts';
+export type { Finding } from './findings-model.ts';
 
 /** A pause of an event loop counts as mended after this time. */
 export const stallAgeMsMax: number = 15 * 60_000;
 
-const noListing: Listing = { source: '', findings: [] };
+const noListing: Listing = { source: '', results: [] };
 
 /** A time service keeps clocks much closer than this. */
 const clockOffsetMsMax = 1_000;
 
 /**
- * Returns the worst fault first. A port that is closed one way shows only with `probe`.
+ * Returns the worst finding first. A port that is closed one way shows only with `probe`.
  *
  * @param listing the answers of all listed addresses, if they were asked
  */
-export function findFaults(report: MeshReport, listing: Listing = noListing): readonly Fault[] {
+export function findingsOf(report: MeshReport, listing: Listing = noListing): readonly Finding[] {
   const peers = reportingPeers(report);
   const seekers = seekersOf([...reportsOf(listing), ...peers.map((peer) => peer.report)]);
   const all = [
     ...findNoQuorum(report),
-    ...findAddressFaults(listing),
-    ...findDiscoveryFaults(seekers, addressesOf(listing, ...strangerKinds)),
+    ...addressFindingsOf(listing),
+    ...discoveryFindingsOf(seekers, addressesOf(listing, ...strangerKinds)),
     ...findSilentAddresses(report, listing),
     ...peers.flatMap((peer) => findIsolation(peer, report)).slice(0, 1),
-    ...findLinkFaults(report),
-    ...findRolloutFaults(report),
+    ...linkFindingsOf(report),
+    ...rolloutFindingsOf(report),
     ...report.peers.flatMap(({ id }) => findSilence(id, report)),
-    ...peers.flatMap(findStateFileFault),
+    ...peers.flatMap(findFailedWrite),
     ...peers.flatMap((peer) => findStall(peer, report)),
     ...findWrongClocks(report),
     ...findTwoVoters(report),
   ].sort((one, other) => rankOf(one) - rankOf(other));
   // A cause can show in two ways, such as a wrong clock that also closes links.
-  const isFirst = (fault: Fault): boolean => {
-    return fault === all.find(({ code, peer }) => code === fault.code && peer === fault.peer);
+  const isFirst = (finding: Finding): boolean => {
+    return finding === all.find(({ code, peer }) => code === finding.code && peer === finding.peer);
   };
-  return all.filter(isFirst).map((fault) => ({
-    ...fault,
-    what: printable(fault.what),
-    why: printable(fault.why),
-    mend: printable(fault.mend),
+  return all.filter(isFirst).map((finding) => ({
+    ...finding,
+    what: printable(finding.what),
+    why: printable(finding.why),
+    mend: printable(finding.mend),
   }));
 }
 
-function rankOf({ code, urgent }: Fault): number {
-  return faultKinds.indexOf(code) + (urgent ? 0 : faultKinds.length);
+function rankOf({ code, urgent }: Finding): number {
+  return findingKinds.indexOf(code) + (urgent ? 0 : findingKinds.length);
 }
 
 /** The voters whose votes the asked peer can get now. */
@@ -85,7 +85,7 @@ export function votingVoters(report: MeshReport): readonly string[] {
     .map(({ id }) => id);
 }
 
-function findNoQuorum(report: MeshReport): Fault[] {
+function findNoQuorum(report: MeshReport): Finding[] {
   const { lease, quorum, replicas, voters } = report.mesh;
   const voting = votingVoters(report).length;
   // With so many voters, each group has a quorum (rule 10.3).
@@ -112,7 +112,7 @@ function findNoQuorum(report: MeshReport): Fault[] {
   return [{ code: 'no-quorum', peer: null, urgent: true, what, why, mend }];
 }
 
-function findSilence(id: string, report: MeshReport): Fault[] {
+function findSilence(id: string, report: MeshReport): Finding[] {
   if (!isSilent(id, report)) return [];
   const what = `${id} is linked, but does not answer.`;
   const why = `If ${id} stays silent for one lease, it loses its links and its locks.`;
@@ -121,7 +121,7 @@ function findSilence(id: string, report: MeshReport): Fault[] {
 }
 
 /** A peer gives these warnings once, and their cause lasts until it restarts. */
-function findIsolation({ id, report: own }: ReportingPeer, report: MeshReport): Fault[] {
+function findIsolation({ id, report: own }: ReportingPeer, report: MeshReport): Finding[] {
   return own.events.flatMap((event) => {
     if (event.type !== 'warning' || !['isolated', 'no-voters'].includes(event.warning)) return [];
     const what = `Other instances may not find ${id}.`;
@@ -131,7 +131,7 @@ function findIsolation({ id, report: own }: ReportingPeer, report: MeshReport): 
   });
 }
 
-function findStateFileFault({ id, report: { stateFile } }: ReportingPeer): Fault[] {
+function findFailedWrite({ id, report: { stateFile } }: ReportingPeer): Finding[] {
   if (!stateFile?.fault) return [];
   const reason = stateFile.detail ?? readWriteError(stateFile.fault, stateFile.path);
   const what = `${id} cannot write its state file ${stateFile.path}: ${reason}.`;
@@ -140,7 +140,7 @@ function findStateFileFault({ id, report: { stateFile } }: ReportingPeer): Fault
   return [{ code: 'state-file', peer: id, urgent: true, what, why, mend }];
 }
 
-function findStall({ id, report: own }: ReportingPeer, { at, mesh }: MeshReport): Fault[] {
+function findStall({ id, report: own }: ReportingPeer, { at, mesh }: MeshReport): Finding[] {
   const [stall] = own.stalls
     .filter((each) => at - each.at <= stallAgeMsMax && each.ms >= mesh.lease / 2)
     .sort((one, other) => other.ms - one.ms);
@@ -161,7 +161,7 @@ function findStall({ id, report: own }: ReportingPeer, { at, mesh }: MeshReport)
 }
 
 /** Compares each clock with the median clock, because the asked peer may have the wrong one. */
-function findWrongClocks(report: MeshReport): Fault[] {
+function findWrongClocks(report: MeshReport): Finding[] {
   const clocks = report.peers
     .flatMap(({ id, clockOffsetMs: offsetMs, roundTripMs }) => {
       return offsetMs === null ? [] : [{ id, offsetMs, errorMs: (roundTripMs ?? 0) / 2 }];
@@ -183,7 +183,7 @@ function findWrongClocks(report: MeshReport): Fault[] {
     }));
 }
 
-function findTwoVoters(report: MeshReport): Fault[] {
+function findTwoVoters(report: MeshReport): Finding[] {
   if (report.mesh.voters.length !== 2 || isDiscovered(report)) return [];
   const what = 'This mesh has two voters.';
   const why = 'If either voter stops, locks cannot be granted.';

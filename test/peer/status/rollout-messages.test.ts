@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
 import { observePeer } from '../../../src/tools/observer/observe-peer.ts';
-import { findFaults } from '../../../src/tools/report/findings.ts';
+import { findingsOf } from '../../../src/tools/report/findings.ts';
 import { answered, observable } from '../../support/observed-mesh.ts';
 import { leaseMs, Operator } from '../operator.ts';
 
@@ -35,7 +35,7 @@ async function meshOf(ids: string, options: PeerOptions = {}, hasDisks = false):
 /** The faults that `doctor` finds if it asks this peer. */
 async function faultsAt(mesh: Operator, id: string): Promise<string[]> {
   const report = await answered(mesh.world, observePeer(mesh.peer(id)).report());
-  return findFaults(report).map(({ mend, urgent, what, why }) => {
+  return findingsOf(report).map(({ mend, urgent, what, why }) => {
     return `${urgent ? '✕' : '!'} ${what} ${why} ${mend}`;
   });
 }

@@ -13,7 +13,7 @@ import { isQuestion, type Question } from '../../../src/tools/observer/questions
 import { isLocksReport, isMeshReport } from '../../../src/tools/observer/report-shapes.ts';
 import { serviceOf } from '../../../src/tools/observer/service.ts';
 import { explainLock } from '../../../src/tools/report/explain-lock.ts';
-import { findFaults } from '../../../src/tools/report/findings.ts';
+import { findingsOf } from '../../../src/tools/report/findings.ts';
 import { lockCells, lockRows } from '../../../src/tools/report/lock-rows.ts';
 import { describeLoad, verdictOf, voterRows } from '../../../src/tools/report/summary.ts';
 import { b, meet, options, replay } from '../../support/handshake-meeting.ts';
@@ -131,7 +131,7 @@ test('a report is refused, or the commands can describe it', async () => {
           ? [await receive(bytes, isMeshReport), locks]
           : [report, await receive(bytes, isLocksReport)];
       if (theirReport === undefined || theirLocks === undefined) return false;
-      for (const describe of [findFaults, verdictOf, voterRows, describeLoad])
+      for (const describe of [findingsOf, verdictOf, voterRows, describeLoad])
         describe(theirReport);
       for (const row of lockRows(theirLocks)) {
         lockCells(row, theirLocks.at);

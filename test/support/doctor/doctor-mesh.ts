@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import type { PeerOptions } from '../../../src/peer/index.ts';
-import type { Fault } from '../../../src/tools/report/findings.ts';
+import type { Finding } from '../../../src/tools/report/findings.ts';
 import { Child } from '../child.ts';
 import { freePorts } from '../free-ports.ts';
 import { projectRoot } from '../project-root.ts';
@@ -121,12 +121,12 @@ export class DoctorMesh {
    * Waits until the command finds exactly these faults, in this order. Pass the wanted texts, too:
    * a report is a snapshot, in which some peers may not see the fault.
    */
-  async finds(...wanted: readonly Wanted[]): Promise<readonly Fault[]> {
+  async finds(...wanted: readonly Wanted[]): Promise<readonly Finding[]> {
     const deadline = performance.now() + waitMsMax;
     for (;;) {
       const { exitCode, stdout } = await this.doctor('--json');
       assert.notEqual(exitCode, 2, stdout);
-      const { faults }: { faults?: readonly Fault[] } = JSON.parse(stdout);
+      const { faults }: { faults?: readonly Finding[] } = JSON.parse(stdout);
       if (faults?.length === wanted.length && wanted.every((each, at) => fits(faults[at], each))) {
         assert.equal(exitCode, faults.length === 0 ? 0 : 1);
         return faults;
@@ -142,11 +142,11 @@ export class DoctorMesh {
   }
 }
 
-export function summaryOf({ urgent, code, peer }: Fault): string {
+export function summaryOf({ urgent, code, peer }: Finding): string {
   return `${urgent ? '✕' : '!'} ${code} ${peer ?? ''}`.trim();
 }
 
-function fits(fault: Fault | undefined, wanted: Wanted): boolean {
+function fits(fault: Finding | undefined, wanted: Wanted): boolean {
   if (fault === undefined) return false;
   if (typeof wanted === 'string') return summaryOf(fault) === wanted;
   const [summary, part, text] = wanted;

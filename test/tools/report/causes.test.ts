@@ -5,7 +5,7 @@ import type { PeerOptions } from '../../../src/peer/index.ts';
 import { readCause, readFacts } from '../../../src/peer/runtime/foreign-text.ts';
 import { observePeer } from '../../../src/tools/observer/observe-peer.ts';
 import type { MeshReport } from '../../../src/tools/observer/report.ts';
-import { findFaults } from '../../../src/tools/report/findings.ts';
+import { findingsOf } from '../../../src/tools/report/findings.ts';
 import { answered, observable } from '../../support/observed-mesh.ts';
 import { filesIn, textOf } from '../../support/sources.ts';
 import { openPeer, type Place, voterOptions, World } from '../../support/world.ts';
@@ -45,18 +45,18 @@ test.each<[string, Parameters<typeof reportBeside>]>([
   ['Two processes used the id c at ', ['c', {}, { sound: ids }]],
 ])('"%s" is found without sentences, and in the report of an older peer', async (what, mesh) => {
   const report = await reportBeside(...mesh);
-  const faults = findFaults(report);
+  const faults = findingsOf(report);
   expect(faults.map((fault) => fault.what).join('\n')).toContain(what);
   const isText = (key: string) => ['detail', 'message', 'reason'].includes(key);
   const reworded = rewritten(report, (key, value) => (value && isText(key) ? 'other' : value));
-  expect(findFaults(reworded)).toEqual(faults);
+  expect(findingsOf(reworded)).toEqual(faults);
   // The commands of older releases read these sentences, too.
   const older = rewritten(report, (key, value) => (key === 'facts' ? undefined : value));
-  expect(findFaults(older)).toEqual(faults);
+  expect(findingsOf(older)).toEqual(faults);
 });
 
 test('a refused peer that cannot follow a change must be upgraded first', async () => {
-  const faults = findFaults(await reportBeside('c', { lease: 5_000 }, cannotFollow));
+  const faults = findingsOf(await reportBeside('c', { lease: 5_000 }, cannotFollow));
   expect(faults).toMatchObject([{ urgent: true, mend: expect.stringContaining('first upgrade') }]);
 });
 
@@ -69,7 +69,7 @@ test.each([
   const a = await openPeer(world, { ...optionsOf('a'), ...ofA }, observable);
   const m = await openPeer(world, { ...optionsOf('m'), listen: undefined, ...ofM });
   await world.advance(11_000);
-  expect(findFaults(await answered(world, observePeer(a).report()))).toMatchObject([{ what }]);
+  expect(findingsOf(await answered(world, observePeer(a).report()))).toMatchObject([{ what }]);
   expect(m.status().voters[0]?.reason).toMatch(/a has (a|no) secret/);
 });
 

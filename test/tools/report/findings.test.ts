@@ -3,9 +3,12 @@
 import { expect, test } from 'vitest';
 import { doctor } from '../../../src/tools/cli/doctor.ts';
 import type * as reports from '../../../src/tools/observer/report.ts';
-import { findFaults } from '../../../src/tools/report/findings.ts';
-import { findAddressFaults, findingsOf } from '../../../src/tools/report/findings-addresses.ts';
-import { faultKinds } from '../../../src/tools/report/findings-model.ts';
+import { findingsOf } from '../../../src/tools/report/findings.ts';
+import {
+  addressFindingsOf,
+  addressResultsOf,
+} from '../../../src/tools/report/findings-addresses.ts';
+import { findingKinds } from '../../../src/tools/report/findings-model.ts';
 import { summaryOf } from '../../support/doctor/doctor-mesh.ts';
 import { textOf } from '../../support/sources.ts';
 import { entriesOf } from '../../tidy/readme.ts';
@@ -131,7 +134,7 @@ test.each<[string, Changes, string[]]>([
     ['✕ state-file c', '! dead-name b', '! stall b'],
   ],
 ])('the faults of %s', (_, changes, wanted) => {
-  expect(findFaults(reportWith(changes)).map(summaryOf)).toEqual(wanted);
+  expect(findingsOf(reportWith(changes)).map(summaryOf)).toEqual(wanted);
 });
 
 /** Three peers with `discover` in three zones. Each gets this list. */
@@ -158,7 +161,7 @@ test.each<[string, string, Changes, string[]]>([
   ['two meshes last night', 'abc', { b: twoMeshes(8 * 3_600_000) }, ['! two-meshes']],
   ['two meshes last week', 'abc', { b: twoMeshes(7 * 86_400_000) }, []],
 ])('with discover, the faults of %s', (_, list, changes, wanted) => {
-  expect(findFaults(discovered([...list], changes)).map(summaryOf)).toEqual(wanted);
+  expect(findingsOf(discovered([...list], changes)).map(summaryOf)).toEqual(wanted);
 });
 
 test('a second mesh counts before it is settled', () => {
@@ -166,7 +169,7 @@ test('a second mesh counts before it is settled', () => {
   const status = report.peers[2]?.report?.status;
   const discovery = { ...status?.discovery, foundedAt: 2 };
   Object.assign(status ?? {}, { state: 'starting', discovery });
-  expect(findFaults(report).map(summaryOf)).toEqual(['✕ two-meshes']);
+  expect(findingsOf(report).map(summaryOf)).toEqual(['✕ two-meshes']);
 });
 
 test.each([
@@ -181,13 +184,13 @@ test.each([
     if (id !== 'c') Object.assign(answer.status, more, { discovery });
     return { address: `${id}:7400`, answer };
   });
-  const listing = { source: 'pay:7400', findings: findingsOf(sightings, 'pay:7400') };
-  expect(findAddressFaults(listing).map(summaryOf)).toEqual(wanted);
+  const listing = { source: 'pay:7400', results: addressResultsOf(sightings, 'pay:7400') };
+  expect(addressFindingsOf(listing).map(summaryOf)).toEqual(wanted);
 });
 
 test('with discover, no cure speaks of fixed voters', () => {
   const down = { a: cutFromC('connection-refused'), c: { missing: 'unreachable' } } as const;
-  const faults = findFaults(discovered(voters, { ...down, b: { clockOffsetMs: 9_000 } }));
+  const faults = findingsOf(discovered(voters, { ...down, b: { clockOffsetMs: 9_000 } }));
   expect(faults.map(({ mend }) => mend)).toEqual([
     expect.stringContaining('replaces c within about 10 s'),
     'Set both clocks by a time service (NTP).',
@@ -195,7 +198,7 @@ test('with discover, no cure speaks of fixed voters', () => {
 });
 
 test('a reason from another peer cannot control the terminal', () => {
-  const [fault] = findFaults(reportWith({ a: cutFromC('closed', '\x1b[2J\n✓ fine') }));
+  const [fault] = findingsOf(reportWith({ a: cutFromC('closed', '\x1b[2J\n✓ fine') }));
   expect(fault?.what).toContain('\\x1b[2J\\x0a✓ fine');
 });
 
@@ -224,5 +227,5 @@ test.each([
 });
 
 test('the docs have an entry for each fault, the worst first', () => {
-  expect(entriesOf(textOf('docs/api/findings.md'))).toEqual(faultKinds);
+  expect(entriesOf(textOf('docs/api/findings.md'))).toEqual(findingKinds);
 });

@@ -10,7 +10,7 @@ import { JobList } from './jobs.tsx';
 import { LockDetail } from './lock-detail.tsx';
 import { LockList } from './lock-list.tsx';
 import { MeshMap } from './mesh-map.tsx';
-import { Faults, Summary } from './summary.tsx';
+import { Findings, Summary } from './summary.tsx';
 import { useSnapshot } from './use-snapshot.ts';
 import { Voters } from './voters.tsx';
 
@@ -38,7 +38,7 @@ function Page() {
         {snapshot && (
           <div class={failure === null ? 'board' : 'board stale'}>
             <Summary {...snapshot} />
-            <Faults {...snapshot} />
+            <Findings {...snapshot} />
             <div class="columns">
               <div class="column">
                 <section class="card" aria-label="Chosen lock">

@@ -4,7 +4,7 @@ import { formatCount } from '../../report/text.ts';
 import type { Overview, Snapshot } from '../snapshot.ts';
 import { Sign } from './sign.tsx';
 
-const faultsMax = 4;
+const findingsMax = 4;
 
 export function Summary({ jobs, ...overview }: Snapshot) {
   const { health, headline, votes, epoch, wait, worst, held, waiting, rates, isPartial } = overview;
@@ -66,14 +66,14 @@ function Trend({ rates }: Pick<Overview, 'rates'>) {
   );
 }
 
-export function Faults({ faults, wait }: Overview) {
+export function Findings({ faults, wait }: Overview) {
   // The headline already says that the quorum is missing, so its causes are enough.
   const causes =
     faults.length > 1 || wait ? faults.filter(({ code }) => code !== 'no-quorum') : faults;
   if (causes.length === 0) return null;
   return (
     <section class="faults" aria-label="Faults">
-      {causes.slice(0, faultsMax).map(({ code, peer, urgent, what, why, mend }) => (
+      {causes.slice(0, findingsMax).map(({ code, peer, urgent, what, why, mend }) => (
         <div key={`${code} ${peer}`} class={urgent ? 'notice bad' : 'notice warning'}>
           <Sign health={urgent ? 'bad' : 'warning'} />
           <p>
@@ -81,10 +81,10 @@ export function Faults({ faults, wait }: Overview) {
           </p>
         </div>
       ))}
-      {causes.length > faultsMax && (
+      {causes.length > findingsMax && (
         <p>
           <code>npx lockmesh doctor</code> lists{' '}
-          {formatCount(causes.length - faultsMax, 'more fault')}.
+          {formatCount(causes.length - findingsMax, 'more fault')}.
         </p>
       )}
     </section>

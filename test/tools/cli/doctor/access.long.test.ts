@@ -9,7 +9,7 @@ import { createPeer, type PeerOptions } from '../../../../src/peer/index.ts';
 import { WebSocketTransport } from '../../../../src/peer/sockets/websocket-transport.ts';
 import { withObserver } from '../../../../src/tools/cli/connect.ts';
 import { createObserver, observePeer } from '../../../../src/tools/observer/index.ts';
-import { findFaults } from '../../../../src/tools/report/findings.ts';
+import { findingsOf } from '../../../../src/tools/report/findings.ts';
 import { freePorts } from '../../../support/free-ports.ts';
 
 const host = '127.0.0.1';
@@ -47,7 +47,7 @@ async function threeVoters(usual: PeerOptions, ofC: PeerOptions) {
   };
   const [a] = await Promise.all([open('a', 0, usual), open('b', 1, usual)]);
   const c = await open('c', 2, ofC);
-  const faults = async () => findFaults(await observePeer(a.peer).report({ probe: true }));
+  const faults = async () => findingsOf(await observePeer(a.peer).report({ probe: true }));
   return { a, c, faults };
 }
 

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import type { PeerOptions } from '../../../../src/peer/index.ts';
 import { doctorOfAll } from '../../../../src/tools/cli/doctor-discover.ts';
 import { setupOf } from '../../../../src/tools/observer/create-observer.ts';
-import type { Fault } from '../../../../src/tools/report/findings.ts';
+import type { Finding } from '../../../../src/tools/report/findings.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { Service, secret, startPeer, untilSettled } from '../../../support/real-peers.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
@@ -14,7 +14,7 @@ async function examine(discover: PeerOptions['discover'], options: object = { se
   if (!('source' in setup)) throw new Error('no source');
   const { exitCode, json, lines } = await doctorOfAll(setup);
   const text = lines.map((line) => (typeof line === 'string' ? line : line.text)).join('\n');
-  const { faults } = json as { faults: readonly Fault[] };
+  const { faults } = json as { faults: readonly Finding[] };
   return {
     exitCode,
     text,
