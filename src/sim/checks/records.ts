@@ -124,7 +124,8 @@ export class Records extends Checker {
     const { token } = message.type === 'read' ? message : message.record;
     // A write that is passed on gets no answer, and a shared reader gets no promise.
     if (request === 0 || token === 0 || questions.has(request)) return;
-    const [last, at] = [this.#promises.get(core)?.get(name), core.time.now];
+    const last = this.#promises.get(core)?.get(name);
+    const at = core.time.now;
     const promised = last && at - last.at < core.mesh.leaseMs ? last.token : 0;
     questions.set(request, { name, token, at, promised });
   }

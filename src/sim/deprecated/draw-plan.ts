@@ -130,7 +130,10 @@ function drawClaims(seed: number, { clocks, leaseMs }: PlanMesh): readonly PlanS
       mode: chance.chance(0.3) ? 'shared' : 'exclusive',
       patience: chance.chance(0.3) ? 'try' : 'wait',
       holdMs: chance.below(leaseMs),
-      ...{ timeoutMs: 0, giveUpMs: 0, maxHoldMs: 0, lingerMs: 0 },
+      timeoutMs: 0,
+      giveUpMs: 0,
+      maxHoldMs: 0,
+      lingerMs: 0,
     };
     return { when: { atMs: chance.below(leases * leaseMs) }, act };
   });

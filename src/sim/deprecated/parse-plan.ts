@@ -117,9 +117,21 @@ const pair = checked('two times in milliseconds', (list) => {
 });
 
 const patiences = [
-  ...(['wait', 'try', 'any', 'try any', 'polite', 'share', 'steal'] as const),
-  ...(['lead', 'resign', 'always', 'observe'] as const),
-  ...(['nest', 'nest unsaid', 'nest and share', 'nest and let go'] as const),
+  'wait',
+  'try',
+  'any',
+  'try any',
+  'polite',
+  'share',
+  'steal',
+  'lead',
+  'resign',
+  'always',
+  'observe',
+  'nest',
+  'nest unsaid',
+  'nest and share',
+  'nest and let go',
 ] as const;
 
 export function actFields(hostCount: number): Tables<Act, 'do'> {

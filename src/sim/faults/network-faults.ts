@@ -71,7 +71,8 @@ export class NetworkFaults {
       }
       return null;
     }
-    const [a, b] = [this.#setup.host(fault.a).name, this.#setup.host(fault.b).name];
+    const a = this.#setup.host(fault.a).name;
+    const b = this.#setup.host(fault.b).name;
     if (fault.do === 'reset') {
       network.reset(a, b, [fault.toldMs[0] * 1_000, fault.toldMs[1] * 1_000]);
     } else {

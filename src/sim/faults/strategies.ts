@@ -138,10 +138,13 @@ export const partitions: Strategy = (sampler, menu) => {
     const forMs = shape === 'swizzle' ? sampler.leases(1, 4) : sampler.spell();
     const flaps = shape !== 'swizzle' && chance.chance(0.2);
     const act = {
-      ...({ do: 'partition', shape, order: chance.shuffled(sampler.hosts()), forMs } as const),
+      do: 'partition',
+      shape,
+      order: chance.shuffled(sampler.hosts()),
+      forMs,
       breaks: chance.chance(0.3),
       periodMs: flaps ? 1 + sampler.leases(0.05, 0.6) : 0,
-    };
+    } as const;
     steps.push({ when: { atMs }, act });
     atMs += chance.chance(0.7) ? forMs + sampler.leases(0, 1) : sampler.leases(0, 0.5);
   }

@@ -73,9 +73,17 @@ function chance(): readonly GuardedName[] {
     // `getRandomValues` of node:crypto forwards each call to this function.
     ...named(crypto.webcrypto, { prefix: 'crypto.', instead }, ['randomUUID', 'getRandomValues']),
     ...named(crypto, { prefix: 'crypto.', instead }, [
-      ...['randomUUID', 'randomBytes', 'randomInt', 'randomFill', 'randomFillSync'],
-      ...['pseudoRandomBytes', 'prng', 'rng'],
-      ...['generateKeySync', 'generateKeyPairSync', 'generatePrimeSync'],
+      'randomUUID',
+      'randomBytes',
+      'randomInt',
+      'randomFill',
+      'randomFillSync',
+      'pseudoRandomBytes',
+      'prng',
+      'rng',
+      'generateKeySync',
+      'generateKeyPairSync',
+      'generatePrimeSync',
     ]),
   ];
 }
@@ -104,7 +112,13 @@ function otherThreads(): readonly GuardedName[] {
   const channels = ['MessageChannel', 'BroadcastChannel'];
   return [
     ...named(childProcess, { prefix: 'childProcess.', instead }, [
-      ...['spawn', 'fork', 'exec', 'execFile', 'spawnSync', 'execSync', 'execFileSync'],
+      'spawn',
+      'fork',
+      'exec',
+      'execFile',
+      'spawnSync',
+      'execSync',
+      'execFileSync',
     ]),
     ...named(ChildProcess.prototype, { prefix: 'ChildProcess#', instead }, ['spawn']),
     ...named(globalThis, { prefix: 'new ', instead }, channels),
@@ -118,7 +132,11 @@ function files(): readonly GuardedName[] {
     ...named(fsPromises, { prefix: 'fs.promises.', instead }, functionsOf(fsPromises, /^[a-z]/)),
     ...named(fs, { prefix: 'fs.', instead }, [
       ...withSyncForm(fs),
-      ...['createReadStream', 'createWriteStream', 'openAsBlob', 'watch', 'watchFile'],
+      'createReadStream',
+      'createWriteStream',
+      'openAsBlob',
+      'watch',
+      'watchFile',
     ]),
   ];
 }

@@ -160,14 +160,17 @@ function splitHolds(moves: readonly Move[], { isStrict }: LockRules): number {
     own.sort((one, other) => one.call - other.call);
     const uses = own.filter(({ kind }) => kind === 'held' || kind === 'share');
     const usedAt = new Set(uses.map(({ call }) => call));
-    let [grants, ends] = [0, 0];
-    let [until, endUntil] = [-Infinity, -Infinity];
+    let grants = 0;
+    let ends = 0;
+    let until = -Infinity;
+    let endUntil = -Infinity;
     for (const move of own) {
       const hasEnded = usedAt.has(move.call) ? endUntil < move.call : endUntil <= move.call;
       const isPast = until < move.call && hasEnded;
       if (move.kind === 'grant' && grants === 1 && ends === 1 && isPast) {
         count += 1;
-        [grants, ends] = [0, 0];
+        grants = 0;
+        ends = 0;
       }
       if (move.kind === 'grant') grants += 1;
       if (move.kind === 'end') ends += 1;

@@ -108,7 +108,9 @@ export class HistoryRecorder {
    */
   lost(asked: Omit<HistoryAsk, 'op'>, since: number, isKnown = true): void {
     const operation: HistoryOperation = {
-      ...{ ...asked, op: 'lost', call: since - this.#error },
+      ...asked,
+      op: 'lost',
+      call: since - this.#error,
       return: isKnown ? this.now() + this.#error : null,
       result: isKnown ? 'ok' : 'unknown',
     };

@@ -78,8 +78,14 @@ export class ClaimSpans {
     const { core, asked } = claim;
     const never = Number.POSITIVE_INFINITY;
     const span: ClaimSpan = {
-      ...{ claim, peer: core.core.peer, resources: asked.resources, ticket: null },
-      ...{ askedAt: this.#now, grantedAt: never, sharedAt: never, endedAt: never },
+      claim,
+      peer: core.core.peer,
+      resources: asked.resources,
+      ticket: null,
+      askedAt: this.#now,
+      grantedAt: never,
+      sharedAt: never,
+      endedAt: never,
     };
     this.#byClaim.set(claim, span);
     this.all.add(span);

@@ -75,8 +75,16 @@ export function factsOf(own: OwnFacts & Partial<KnownState>, state: KnownState):
   const deciders = sides.map(decidersOf);
   const groupsOf = (name: string): readonly Deciders[] => deciders.map((of) => of(name));
   return {
-    ...{ limits, prepareTimeoutMs, deadlockProbeMs, epoch, ballot, configuration, target },
-    ...{ foundedAt, decidedAt, origin },
+    limits,
+    prepareTimeoutMs,
+    deadlockProbeMs,
+    epoch,
+    ballot,
+    configuration,
+    target,
+    foundedAt,
+    decidedAt,
+    origin,
     ...timesOf(Math.min(...leases), drift),
     ofVoter: timesOf(Math.max(...leases), drift),
     voters: unionOf(sides),

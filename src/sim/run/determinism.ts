@@ -39,7 +39,8 @@ async function firstDifference(block: number, rerun: Rerun): Promise<Difference>
   const second = await tasksFrom(block * checkpointTasks, rerun);
   const most = Math.max(first.length, second.length);
   for (let at = 0; at < most; at += 1) {
-    const [one, other] = [first[at] ?? 'nothing', second[at] ?? 'nothing'];
+    const one = first[at] ?? 'nothing';
+    const other = second[at] ?? 'nothing';
     if (one !== other) {
       return { event: block * checkpointTasks + at + 1, first: one, second: other };
     }

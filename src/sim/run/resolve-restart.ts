@@ -29,7 +29,8 @@ export function restartOptionsOf(
   const voters = urls === null ? options.voters : Object.fromEntries(urls);
   const port = ports?.get(host.name);
   return {
-    ...{ ...options, voters },
+    ...options,
+    voters,
     members: given ?? (members || !Object.hasOwn(voters, host.name)),
     ...(port !== undefined && { listen: { port } }),
   };

@@ -116,7 +116,11 @@ export function resolveSim(options: SimOptions): ResolvedSim {
   if (discovery !== null) requireFaultsOfInstances(faults, nodes);
   const parts = [nodes.map(plainOf), latency, faults, options.cold === true];
   return {
-    ...{ discovery, faults, latency, nodes, peer },
+    discovery,
+    faults,
+    latency,
+    nodes,
+    peer,
     hasChecks: hasChecks(options.checks),
     moreChecks: moreChecksOf(options),
     fingerprint: fingerprintOf(discovery === null ? parts : [...parts, discovery]),
@@ -147,7 +151,9 @@ export function meshOf(sim: ResolvedSim, seed: number): PlanMesh {
   return {
     voters: voters.length,
     members: sim.nodes.length - voters.length,
-    ...{ quorum, leaseMs, prepareTimeoutMs: first?.prepareTimeoutMs ?? 2_000 },
+    quorum,
+    leaseMs,
+    prepareTimeoutMs: first?.prepareTimeoutMs ?? 2_000,
     ...(replicas < voters.length && sim.discovery === null ? { replicas } : {}),
     hasDisk: voters.every(({ hasDisk }) => hasDisk),
     isWarm: !sim.isCold,
@@ -179,7 +185,11 @@ function nodesOf({ nodes = 3, peer = {} }: SimOptions): readonly ResolvedNode[] 
     const role = spare ? { members: true } : listen;
     const options: PeerOptions = { ...own, logger, ...shared, ...role, id };
     return {
-      ...{ id, votes, hasDisk: disk, peer: options, resolved: resolveOptions(options) },
+      id,
+      votes,
+      hasDisk: disk,
+      peer: options,
+      resolved: resolveOptions(options),
       ...(spare && { isSpare: true }),
       ...(proposes in node && { hasUniqueIds: true }),
       clock: clockOf(`the clock of ${id}`, clock),

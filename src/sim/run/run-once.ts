@@ -136,7 +136,9 @@ function reportOf(runState: RunState, { steps }: RunSetup): OneRun {
   const placed = steps.map((step) => runState.chance.placed.get(step) ?? step);
   const nameOf = (host: number): string => runState.hosts[host]?.name ?? String(host);
   return {
-    ...{ seed, failure, witness },
+    seed,
+    failure,
+    witness,
     events: failure === null ? [] : trail.last(eventsMax),
     faults: failure === null ? [] : placed.map((step) => describeStep(step, nameOf)),
     witnessed: runState.witnessed,

@@ -126,8 +126,12 @@ class Seeds {
   readonly #hash = new RollingHash();
   #recorder: TraceRecorder | undefined;
   readonly #sums = {
-    ...{ grants: 0, grantsUnderFault: 0, keepAlives: 0, messages: 0 },
-    ...{ seeds: 0, simulatedMs: 0 },
+    grants: 0,
+    grantsUnderFault: 0,
+    keepAlives: 0,
+    messages: 0,
+    seeds: 0,
+    simulatedMs: 0,
   };
 
   constructor(sim: ResolvedSim, scenario: Scenario, describeRepeat: DescribeRepeat) {

@@ -228,7 +228,9 @@ export class RunState {
   #createJudge(mesh: PlanMesh): Judge {
     const drifts = this.options.nodes.map((node) => node.resolved.mesh.maxClockDrift);
     return new Judge({
-      ...{ mesh, world: this.world, steps: this.#steps },
+      mesh,
+      world: this.world,
+      steps: this.#steps,
       maxClockDrift: drifts.length === 0 ? 0.01 : Math.min(...drifts),
       isFaulty: () => this.#isFaulty,
       moreChecks: this.options.moreChecks,

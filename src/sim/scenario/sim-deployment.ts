@@ -85,7 +85,8 @@ const graceMs = 30_000;
  *
  * await runSim({ nodes: 2, discovery: {} }, async (sim) => {
  *   const { deployment } = sim;
- *   let [imports, losses] = [0, 0];
+ *   let imports = 0;
+ *   let losses = 0;
  *   deployment.run(async ({ peer, signal, sleep }) => {
  *     peer.on('lost', () => losses++);
  *     while (!signal.aborted) {
@@ -163,7 +164,9 @@ export class SimDeployment {
    * ```
    */
   add(options: SimAddOptions = {}): SimNode {
-    const [act, runState, { nodes }] = ['add an instance', this.#runState, this.#setup];
+    const act = 'add an instance';
+    const runState = this.#runState;
+    const { nodes } = this.#setup;
     knownOptions(act, options, ['boot', 'lag', 'peer']);
     const bootMs = msOf(act, options.boot ?? this.#chance.between(250, 5_000), 'boot');
     const lagMs = options.lag === undefined ? undefined : msOf(act, options.lag, 'lag');
@@ -382,7 +385,8 @@ export class SimDeployment {
   }
 
   #spoil(act: string, fault: { what: string; for: unknown }, begin: () => () => void): void {
-    const [runState, { what }] = [this.#runState, fault];
+    const runState = this.#runState;
+    const { what } = fault;
     const forMs = fault.for === undefined ? null : msOf(act, fault.for, 'for');
     const ends = [runState.world.onFault(() => ({ what, hosts: [], lasts: true })), begin()];
     runState.trail.note(what);

@@ -42,7 +42,8 @@ export function isolate(world: World, { isInside, isOutside, refuses }: Isolatio
   const { hosts, network } = world;
   const cuts: Link[] = [];
   const leaves = (from: string, to: string): boolean => {
-    const [one, other] = [hosts.get(from), hosts.get(to)];
+    const one = hosts.get(from);
+    const other = hosts.get(to);
     if (one === undefined || other === undefined) return false;
     return isInside(one) && !isInside(other) && isOutside(other);
   };

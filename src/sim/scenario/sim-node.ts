@@ -205,7 +205,8 @@ export class SimNode {
    * ```
    */
   async remove(options: SimStopOptions = {}): Promise<void> {
-    const [act, host] = [`remove ${this.id}`, this.#host];
+    const act = `remove ${this.id}`;
+    const host = this.#host;
     if (host.instance !== null) refuse(act, 'with discovery, use sim.deployment.remove()', this.id);
     knownOptions(act, options, ['drain']);
     msOf(act, options.drain ?? 0, 'drain');

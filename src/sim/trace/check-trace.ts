@@ -115,8 +115,15 @@ interface Running {
 
 /** The checks that only a running simulation makes. */
 const liveChecks = [
-  ...['told-first', 'one-mesh', 'records', 'survival', 'deadlocks', 'rest', 'crash'],
-  ...['takeover', 'carry'],
+  'told-first',
+  'one-mesh',
+  'records',
+  'survival',
+  'deadlocks',
+  'rest',
+  'crash',
+  'takeover',
+  'carry',
 ];
 
 /** The guarantees that recorded outputs can show. They are the same in every version. */
@@ -186,7 +193,8 @@ class Replay {
   #startCheckers(waived: readonly string[], more?: StartChecks): void {
     const model = this.#model;
     const find: OnViolation = ({ check, message }) => this.#find(check, message);
-    const [others, late] = [this.#notReplayed.join(', '), [...this.#late].sort().join(', ')];
+    const others = this.#notReplayed.join(', ');
+    const late = [...this.#late].sort().join(', ');
     if (others === '' && late === '') {
       startCheckers(model, find, [...liveChecks, ...waived]);
       more?.(model, find);
@@ -224,7 +232,9 @@ class Replay {
     this.#incarnations.add(name);
     const { nowUs } = this.#world.kernel;
     const host = this.#world.add({
-      ...{ name: process, peer: peerOptionsOf(options), hasDisk: false },
+      name: process,
+      peer: peerOptionsOf(options),
+      hasDisk: false,
       clock: { offsetMs: wall - wallAtZeroMs - nowUs / 1_000, driftPpm: 0 },
       startUs: now * 1_000 - nowUs,
     });

@@ -231,7 +231,8 @@ export function describeDifference(
   const again = linesOf(others);
   const at = recorded.findIndex((line, index) => line !== again[index]);
   const index = at < 0 ? recorded.length : at;
-  const [was, is] = [recorded[index] ?? 'nothing more', again[index] ?? 'nothing more'];
+  const was = recorded[index] ?? 'nothing more';
+  const is = again[index] ?? 'nothing more';
   const asked = describeInput(input, String);
   return `${process} answered ${asked} with ${was}, but in the replay with ${is}`;
 }

@@ -138,7 +138,10 @@ function inCausalOrder(logs: ReadonlyMap<string, Log>): readonly RecordedEvent[]
       const event = cursor.log[cursor.next];
       if (event === undefined) continue;
       const at = steadyWallOf(event, cursor.log[0]);
-      if (at < bestAt && accepts(event)) [best, bestAt] = [cursor, at];
+      if (at < bestAt && accepts(event)) {
+        best = cursor;
+        bestAt = at;
+      }
     }
     return best?.log[best.next++];
   };

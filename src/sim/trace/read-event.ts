@@ -200,8 +200,14 @@ const leader = object<LeaderView>({
 });
 
 const whyNotProposed = oneOf(
-  ...(['busy', 'not-a-voter', 'no-members', 'too-many-voters'] as const),
-  ...(['old-version', 'no-quorum', 'unreachable', 'timeout'] as const),
+  'busy',
+  'not-a-voter',
+  'no-members',
+  'too-many-voters',
+  'old-version',
+  'no-quorum',
+  'unreachable',
+  'timeout',
 );
 
 const kept = object<AgreementState>({
@@ -394,7 +400,10 @@ function toArrays(frame: Frame): unknown {
 export function peerOptionsOf(options: NodeOptions): PeerOptions {
   const { id, allowSteal, voters, leaseMs, maxClockDrift, members, quorum, limits } = options;
   const own = {
-    ...{ allowSteal, limits, maxClockDrift, members },
+    allowSteal,
+    limits,
+    maxClockDrift,
+    members,
     lease: leaseMs,
     maxClockAhead: options.maxClockAheadMs,
     deadlockProbeAfter: options.deadlockProbeMs,
@@ -405,7 +414,10 @@ export function peerOptionsOf(options: NodeOptions): PeerOptions {
   const replicas = options.replicas < voters.length ? { replicas: options.replicas } : {};
   const urls = voters.map((voter): [string, string] => [voter, `ws://${voter}.invalid:7400`]);
   return {
-    ...{ ...own, id, quorum, ...replicas },
+    ...own,
+    id,
+    quorum,
+    ...replicas,
     listen: { host: '127.0.0.1', port: 7400 },
     voters: Object.fromEntries(urls),
   };

@@ -64,8 +64,12 @@ export class TraceRecorder implements WorldListener {
   onFault({ what, hosts, lasts }: SeenFault): () => void {
     this.#faults += 1;
     const fault: TraceFault = {
-      ...{ type: 'fault', at: this.#atMs, fault: this.#faults, what },
-      ...{ hosts: hosts.map(({ name }) => name), phase: lasts ? 'begins' : 'once' },
+      type: 'fault',
+      at: this.#atMs,
+      fault: this.#faults,
+      what,
+      hosts: hosts.map(({ name }) => name),
+      phase: lasts ? 'begins' : 'once',
     };
     this.#events.push(fault);
     if (lasts) this.#open.add(fault);

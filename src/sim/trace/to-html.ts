@@ -166,7 +166,11 @@ function dataOf(timeline: Timeline): PageData {
     return { id, at: rounded(at), lane, kind: kinds.indexOf(kind), title, lines, cause, ...about };
   });
   return {
-    ...{ lanes, resources, kinds, events, faults },
+    lanes,
+    resources,
+    kinds,
+    events,
+    faults,
     messages: messages.map((each) => ({ ...each, resources: numbered(each.resources) })),
     holds: holds.map(({ resource, token, ...hold }) => {
       return { ...hold, resource: indices.get(resource) ?? -1, token: String(token) };

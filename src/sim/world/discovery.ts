@@ -145,7 +145,8 @@ export class Discovery {
 
   #equipInFolder(instance: Instance, process: Actor): Equipment {
     const { kernel, network } = this.#world;
-    const [folder, file] = [new Folder(this.#files, kernel), this.#createFile(process)];
+    const folder = new Folder(this.#files, kernel);
+    const file = this.#createFile(process);
     const discovery: DiscoverySource = {
       addressesOf: () => [file],
       list: () => {

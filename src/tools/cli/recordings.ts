@@ -69,7 +69,9 @@ async function readLines(
   take: (line: JsonLine) => void,
 ): Promise<void> {
   let decoder: Decoder | undefined;
-  let [number, rest, isAfterReturn] = [0, '', false];
+  let number = 0;
+  let rest = '';
+  let isAfterReturn = false;
   const finish = (text: string): void => {
     number += 1;
     take({ number, text: decoder?.ofLine(text, number).trim() ?? '' });

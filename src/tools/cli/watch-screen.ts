@@ -68,7 +68,8 @@ export class WatchScreen {
   }
 
   async #ask(): Promise<void> {
-    const [view, mode] = [this.#view, this.#mode];
+    const view = this.#view;
+    const mode = this.#mode;
     try {
       if (mode.type === 'lock') mode.lines = (await showLock(view, mode.name)).lines;
       else {
@@ -85,7 +86,8 @@ export class WatchScreen {
   }
 
   #press(text: string | undefined, { name, ctrl }: Key): void {
-    const [mode, search] = [this.#mode, this.#search];
+    const mode = this.#mode;
+    const search = this.#search;
     if ((ctrl && name === 'c') || (text === 'q' && mode.type !== 'search')) process.exit();
     if (name === 'up' || name === 'down') this.#move(name === 'up' ? -1 : 1);
     else if (name === 'return' || name === 'enter') this.#enter();

@@ -49,7 +49,8 @@ function readStart(path: string, length: number, variable: string): Buffer {
     const isNamedPipe =
       fstatSync(file, { bigint: true }).isFIFO() && !/^\/(dev\/(fd|stdin)|proc)\b/.test(path);
     const buffer = Buffer.alloc(length);
-    let [filled, waitedMs] = [0, 0];
+    let filled = 0;
+    let waitedMs = 0;
     while (filled < length) {
       const count = readReady(file, buffer.subarray(filled));
       if (count === 0 && (filled > 0 || !isNamedPipe)) break;

@@ -93,7 +93,8 @@ function asIfDescribed(answer: Answer<VoterQueues>, described: Described): Answe
   const isOther = ({ peer }: ListedRound): boolean => !described.peers.includes(peer);
   const queues = answer.value.queues.flatMap((queue) => {
     if (semaphoreOf(queue.name) === undefined) return queue;
-    const [holders, waiters] = [queue.holders.filter(isOther), queue.waiters.filter(isOther)];
+    const holders = queue.holders.filter(isOther);
+    const waiters = queue.waiters.filter(isOther);
     if (holders.length + waiters.length === 0) return [];
     return { ...queue, holders, holderCount: holders.length, waiters, waiterCount: waiters.length };
   });

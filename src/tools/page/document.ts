@@ -11,7 +11,8 @@ const icon = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 24 24" fill="
 <circle cx="12" cy="5" r="4"/><circle cx="4" cy="19" r="4"/><circle cx="20" cy="19" r="4"/></svg>`;
 
 export function buildDocument(): { readonly html: string; readonly policy: string } {
-  const [script, style] = [PAGE_SCRIPT, PAGE_STYLE];
+  const script = PAGE_SCRIPT;
+  const style = PAGE_STYLE;
   const html = `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">

@@ -109,7 +109,8 @@ function discoveryTexts(before: MeshReport | undefined, after: MeshReport): stri
 }
 
 export function lockChanges(before: LocksReport, after: LocksReport): Change[] {
-  const [earlier, later] = [heldByName(before), heldByName(after)];
+  const earlier = heldByName(before);
+  const later = heldByName(after);
   const changes: Change[] = [];
   for (const [key, lock] of later) {
     const { name, holders } = lock;

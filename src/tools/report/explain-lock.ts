@@ -103,7 +103,8 @@ function findDeadlock(row: LockRow, { locks, at }: LocksReport, lease: number): 
   };
   for (const other of locks) {
     if (other.name === row.name) continue;
-    const [ours, theirs] = [holderThatWaits(row, other), holderThatWaits(other, row)];
+    const ours = holderThatWaits(row, other);
+    const theirs = holderThatWaits(other, row);
     if (ours === undefined || theirs === undefined || ours === theirs) continue;
     const name = printableName(other.name);
     return `This may be a deadlock: ${ours} waits for ${name}, which ${theirs} holds.`;

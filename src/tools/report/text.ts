@@ -62,7 +62,8 @@ export function formatTime(at: number): string {
 
 /** `03:12:46` on the day of `now`, `Dec 24 03:12:46` in its year, or else with the year too. */
 export function formatMoment(at: number, now: number): string {
-  const [date, today] = [new Date(at), new Date(now)];
+  const date = new Date(at);
+  const today = new Date(now);
   if (date.toDateString() === today.toDateString()) return formatTime(at);
   const day = date.toDateString().slice(4, date.getFullYear() === today.getFullYear() ? 10 : 20);
   return `${day} ${formatTime(at)}`;

@@ -55,7 +55,8 @@ export class Stage {
 
   /** Starts a worker with the next name, and waits until it is ready. */
   async start(): Promise<string> {
-    const [letter, round] = [this.#startCount % 26, Math.floor(this.#startCount / 26)];
+    const letter = this.#startCount % 26;
+    const round = Math.floor(this.#startCount / 26);
     const name = String.fromCharCode(97 + letter) + (round || '');
     this.#startCount += 1;
     const { folder, isWatched, verbose } = this.options;

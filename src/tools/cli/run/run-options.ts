@@ -24,9 +24,15 @@ export interface RunFlags extends Omit<MeshFlags, 'json' | 'timeout' | 'url'> {
 export const seeHelp = 'See: npx lockmesh run --help';
 
 const flagsWithVariables = [
-  ...(['discover', 'voters', 'mesh', 'lease', 'secretFile'] as const),
-  ...(['tlsCaFile', 'tlsCertFile', 'tlsKeyFile'] as const),
-];
+  'discover',
+  'voters',
+  'mesh',
+  'lease',
+  'secretFile',
+  'tlsCaFile',
+  'tlsCertFile',
+  'tlsKeyFile',
+] as const;
 
 /** These belong to one process of the service. A second user would take its vote or its files. */
 const ofService = /^LOCKMESH_(ADVERTISE|ID|STATE_FILE|TRACE|LINGER|MEMBERS)$/;

@@ -89,7 +89,8 @@ function layOut({ voters, members }: Snapshot, involved: readonly string[]) {
   return {
     voters: voters.map((voter, index): Spot => {
       const angle = (2 * Math.PI * index) / voters.length;
-      const [x, y] = [100 * Math.sin(angle), drop - 68 * Math.cos(angle)];
+      const x = 100 * Math.sin(angle);
+      const y = drop - 68 * Math.cos(angle);
       return { ...voter, isVoter: true, x: size * x, y: size * y };
     }),
     members: drawn.map((member, index): Spot => {

@@ -76,7 +76,8 @@ function line(context: Context, { from, to }: PageMessage): void {
 }
 
 function head(context: Context, { from, to }: PageMessage, colour: string): void {
-  const [x, y] = [xOf(placeOf(to)), laneY(eventAt(to).lane)];
+  const x = xOf(placeOf(to));
+  const y = laneY(eventAt(to).lane);
   const angle = Math.atan2(y - laneY(eventAt(from).lane), x - xOf(placeOf(from)));
   context.save();
   context.translate(x, y);
@@ -234,7 +235,8 @@ function cut(text: string, most: number): string {
 
 /** Who held what along all of the trace, what came of calls, and where the window is. */
 export function drawOverview(): void {
-  const [width, height] = [view.width, 46];
+  const width = view.width;
+  const height = 46;
   const context = resize(overview, width, height);
   context.fillStyle = colourOf('panel');
   context.fillRect(0, 0, width, height);
