@@ -32,6 +32,8 @@ export interface RivalOrders {
   hold(name: string): Promise<void>;
   /** Waits for the lock, and holds it for a moment. */
   visit(name: string): Promise<void>;
+  /** Blocks the event loop. @returns the names of the locks that are still held then */
+  block(ms: number): string[];
 }
 
 const lookMs = 20;
@@ -87,5 +89,9 @@ takeOrders({
     await using _lock = await take(name);
     await sleep(lookMs);
     look();
+  },
+  block(ms) {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+    return [...holds.keys()].filter((lock) => lock.held).map((lock) => lock.name);
   },
 } satisfies RivalOrders);
