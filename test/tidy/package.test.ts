@@ -40,7 +40,8 @@ describe('package.json', () => {
   }
 
   test('ships all files that its documents link to', () => {
-    const documents = ['README.md', 'CHANGELOG.md', ...filesIn('docs', '.md')].filter(isShipped);
+    const pages = ['README.md', 'CHANGELOG.md', 'SECURITY.md', ...filesIn('docs', '.md')];
+    const documents = pages.filter(isShipped);
     const links = documents.flatMap((path) => {
       return [...textOf(path).matchAll(/\]\((?!\w+:|#)([^)#]+)/g)].map(([, link = '']) => {
         return posix.join(posix.dirname(path), link);

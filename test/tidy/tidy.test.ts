@@ -212,7 +212,13 @@ describe('the public face', () => {
 });
 
 describe('documents', () => {
-  const texts = ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', ...filesIn('docs', '.md')];
+  const texts = [
+    'README.md',
+    'CHANGELOG.md',
+    'SECURITY.md',
+    'CONTRIBUTING.md',
+    ...filesIn('docs', '.md'),
+  ];
 
   test.each(texts)('%s names files that exist', (path) => {
     const missing = filesNamed(textOf(path)).filter(
