@@ -1,6 +1,6 @@
 /**
  * The tests of releases that may fail with today's package. Any other failure is a break: mend the
- * package. CHANGELOG.md has the upgrade step for each difference.
+ * package. docs/upgrading.md has the upgrade step for each difference.
  */
 
 import { runSim } from 'lockmesh/sim';
