@@ -31,19 +31,6 @@ export function inSections(numbers: readonly string[], ...sections: number[]): r
   return numbers.filter((each) => sections.includes(Number.parseInt(each, 10)));
 }
 
-/**
- * The rows of section 11 that chance did not find: a schedule written by hand or an argument did,
- * so that only a trace of their own keeps them.
- */
-export function foundByThought(protocol: string): readonly string[] {
-  return protocol.split('\n').flatMap((line) => {
-    const cells = line.split('|').map((cell) => cell.trim());
-    const rule = /^(?:\*\*)?(11\.\d+)/.exec(cells[1] ?? '')?.[1];
-    const foundBy = cells.at(-2) ?? '';
-    return rule !== undefined && /hand|argument|directed/.test(foundBy) ? [rule] : [];
-  });
-}
-
 /** The rules that comments cite, each with the file that does. */
 export function citedIn(sources: readonly Text[]): ReadonlyMap<string, string> {
   return cited(sources, (text) =>

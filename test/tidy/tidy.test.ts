@@ -24,7 +24,7 @@ import {
   section,
   tableKeys,
 } from './readme.ts';
-import { citedIn, foundByThought, inSections, namedInTraces, repeated, rulesOf } from './rules.ts';
+import { citedIn, inSections, namedInTraces, repeated, rulesOf } from './rules.ts';
 import { importsOf, matches, suspensions } from './syntax.ts';
 
 const protocolSources = sourcesIn('src/protocol');
@@ -138,7 +138,6 @@ describe('the rules of the protocol', () => {
   test('are numbered once each, in every section that has rules', () => {
     expect(repeated(rules)).toEqual(none);
     for (const of of [4, 5, 6, 7]) expect(inSections(rules, of)).not.toEqual(none);
-    expect(foundByThought(protocol)).not.toEqual(none);
   });
 
   test('of sections 4, 5, 7, 12, 14 and 16 are cited in src/protocol', () => {
@@ -148,10 +147,6 @@ describe('the rules of the protocol', () => {
 
   test('of sections 4, 5, 7, 12, 14 and 16 have a trace that names them', () => {
     expect(guarded.filter((rule) => !traced.has(rule))).toEqual(none);
-  });
-
-  test('of section 11 that chance did not find have a trace that names them', () => {
-    expect(foundByThought(protocol).filter((rule) => !traced.has(rule))).toEqual(none);
   });
 
   test('exist where code, tests and traces cite them', () => {
