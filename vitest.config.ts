@@ -37,6 +37,13 @@ const config: ViteUserConfig = defineConfig({
     unstubEnvs: true,
     testTimeout: 60_000,
     hookTimeout: 60_000,
+    // `npm run coverage` writes coverage/index.html. It sees only what a test imports from `src`.
+    // Code that runs in a child process, in a browser or from the bundle counts as not run.
+    coverage: {
+      include: ['src/**/*.{ts,tsx}'],
+      reporter: ['text-summary', 'html', 'json'],
+      reportOnFailure: true,
+    },
     projects: projects.flatMap(([project]) =>
       [false, true].flatMap((isolate) => {
         const own = files.filter((file) => file.project === project && file.isolate === isolate);
