@@ -43,11 +43,6 @@ export class MachineClock {
     return wallAtZeroMs + (trueUs + this.#offsetUs) / 1_000;
   }
 
-  /** How far the wall clock is ahead, in milliseconds. */
-  get offsetMs(): number {
-    return this.#offsetUs / 1_000;
-  }
-
   /** Whether the monotonic clock is stopped. */
   get isFrozen(): boolean {
     return this.#freezes.size > 0;
