@@ -1,0 +1,16 @@
+/** The options of a drawn plan are checked. */
+
+import { expect, test } from 'vitest';
+import { type DrawOptions, drawPlan } from '../../../src/sim/deprecated/draw-plan.ts';
+
+test.each<[unknown, RegExp]>([
+  [null, /the options must be an object, received null/],
+  [{ voter: 3 }, /the options must be among .*voters, received "voter"/],
+  [{ voters: 0 }, /voters must be a whole number from 1 to \d+, received 0/],
+  [{ strategy: 'toString' }, /strategy must be one of .*, received "toString"/],
+  [{ faults: ['acquire'] }, /faults must be a list of kinds of faults/],
+])('the options %j are refused', (options, message) => {
+  const draw = () => drawPlan(1, options as DrawOptions);
+  expect(draw).toThrow(TypeError);
+  expect(draw).toThrow(message);
+});

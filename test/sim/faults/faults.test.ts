@@ -1,0 +1,27 @@
+/** Faults that a swarm seldom draws have their effect, and end. */
+
+import { expect, test } from 'vitest';
+import { runSim, swarm } from '../../../src/sim/index.ts';
+
+test('a strobe sets a wall clock ahead and back, and leaves it right', async () => {
+  const nodes = [{ id: 'a', disk: true }];
+  const faults = swarm({ kinds: ['strobe'], for: 1_000 });
+  await runSim({ nodes, faults, peer: { lease: 1_000 } }, async (sim) => {
+    const { clock } = sim.node('a');
+    const offset = () => Math.round((clock.wall - clock.monotonic) / 10);
+    const offsets = [offset()];
+    while (sim.now < 10_000) {
+      await sim.sleep(20);
+      if (offset() !== offsets.at(-1)) offsets.push(offset());
+    }
+    expect(offsets.filter((each) => each === offsets[0]).length).toBeGreaterThan(2);
+    expect(offsets.at(-1)).toBe(offsets[0]);
+  });
+});
+
+test('a guest with other options is refused by all voters', async () => {
+  const faults = swarm({ kinds: [], guests: true, for: 500 });
+  const options = { faults, seeds: 6, peer: { lease: 1_000 } };
+  const { effects } = await runSim(options, (sim) => sim.sleep(5_000));
+  expect(effects['peers refused for their options']).toBeGreaterThan(0);
+});

@@ -1,0 +1,71 @@
+/** A program can use a recorded peer, and its locks, in place of the real ones. */
+
+import { expect, test, vi } from 'vitest';
+import { LockLostError } from '../../../src/peer/index.ts';
+import { checkHistory, HistoryRecorder, recordPeer } from '../../../src/sim/index.ts';
+import { meshOfThree } from '../../support/world.ts';
+
+async function recordedMesh() {
+  const mesh = await meshOfThree();
+  let moment = 0;
+  const recorder = new HistoryRecorder({ now: () => ++moment });
+  return { ...mesh, recorder, recorded: recordPeer(mesh.a, recorder) };
+}
+
+test('tryAcquireAny records the name that it got, and a refusal', async () => {
+  const { world, b, recorded, recorder } = await recordedMesh();
+  await world.run(recordPeer(b, recorder).acquire('x'));
+  expect((await world.run(recorded.tryAcquireAny(['x', 'y'])))?.name).toBe('y');
+  expect(await world.run(recorded.tryAcquireAny(['x', 'y']))).toBeNull();
+  expect(linesOf(recorder)).toEqual(['acquire x ok', 'try y ok', 'try x busy', 'try y busy']);
+  expect(checkHistory(recorder.operations, { model: 'fenced', strict: true }).verdict).toBe('ok');
+});
+
+test('tryAcquire of a semaphore records its permit, and a refusal', async () => {
+  const { world, recorded, recorder } = await recordedMesh();
+  const pool = recorded.semaphore('pool', 1);
+  const permit = await world.run(pool.tryAcquire());
+  expect(permit?.slot).toBe(0);
+  expect(await world.run(pool.tryAcquire())).toBeNull();
+  await world.run(permit?.release());
+  expect(linesOf(recorder)).toEqual(['try pool#0 ok', 'try pool#0 busy', 'release pool#0 ok']);
+});
+
+test('a recorded lock shows the values, the signals and the loss of the real lock', async () => {
+  const { world, a, recorded } = await recordedMesh();
+  const acquire = vi.spyOn(a, 'acquire');
+  const lock = await world.run(recorded.acquire('x'));
+  const real = await acquire.mock.results[0]?.value;
+  for (const key of ['acquiredAt', 'contended', 'deadline', 'signal', 'token'] as const) {
+    expect(lock[key], key).toBe(real[key]);
+  }
+  expect(() => lock.throwIfLost()).not.toThrow();
+  world.network.cut('a', 'b', 'c');
+  await world.advance(10_000);
+  expect(() => lock.throwIfLost()).toThrow(LockLostError);
+});
+
+test.each(['page', 'query', 'ready', 'runCoordinator', 'schedule', 'setSecureContext'] as const)(
+  '%s reaches the real peer',
+  async (method) => {
+    const { a, recorded } = await recordedMesh();
+    const result = method === 'setSecureContext' ? undefined : Symbol('result');
+    const real = vi.spyOn(a, method).mockReturnValue(result as never);
+    expect(Reflect.apply(recorded[method], recorded, ['argument'])).toBe(result);
+    expect(real).toHaveBeenCalledExactlyOnceWith('argument');
+  },
+);
+
+test('a recorded peer has the url of the real peer, and closes it when disposed', async () => {
+  const { world, a, recorded } = await recordedMesh();
+  expect(recorded.url).toBe(a.url);
+  await world.run(recorded[Symbol.asyncDispose]());
+  expect(a.status().state).toBe('closed');
+});
+
+function linesOf({ operations }: HistoryRecorder): string[] {
+  return operations.map(
+    ({ op, names, result }) =>
+      `${op} ${names.map((it) => (typeof it === 'string' ? it : it.name))} ${result}`,
+  );
+}
