@@ -136,7 +136,8 @@ describe('a scenario that hangs', () => {
       await sim.until(() => !lock.held, { what: 'the lock is lost' });
     });
     expect(failure).toMatchObject({ source: 'hang', cause: { code: 'ERR_SIM_HANG' } });
-    const here = String.raw`since [\d.]+ ms \(test/sim/scenario/sim-waiting\.test\.ts:\d+:\d+\)`;
+    const file = String.raw`test/sim/scenario/sim-waiting\.long\.test\.ts`;
+    const here = String.raw`since [\d.]+ ms \(${file}:\d+:\d+\)`;
     const expected = [
       `the scenario waits at "claim failed" of b, passing 2, ${here}`,
       `the scenario waits until the lock is lost, ${here}`,
@@ -187,7 +188,7 @@ describe('a scenario that hangs', () => {
     expect(failure).toMatchObject({ source: 'hang', cause: { code: 'ERR_SIM_HANG' } });
     expect(failure.message).toContain('a received more than 20000 calls while no time passed');
     expect(failure.message).toMatch(
-      /last at test\/sim\/sim-waiting\.test\.ts:\d+:\d+\. Sleep before/,
+      /last at test\/sim\/scenario\/sim-waiting\.long\.test\.ts:\d+:\d+\. Sleep before/,
     );
   });
 
