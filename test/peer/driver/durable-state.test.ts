@@ -45,7 +45,7 @@ describe('a state file', () => {
     expect(await load(disk)).toMatchObject({ incarnation: 5, mark: 2 });
   });
 
-  test('of the first release is read, and has an owner from then on', async () => {
+  test('of 0.1.0 (7da2199) is read, and has an owner from then on', async () => {
     const disk = new Disk();
     disk.bytes = encode({ version: 1, incarnation: 5, mark: 7 });
     const state = await load(disk);
@@ -54,13 +54,13 @@ describe('a state file', () => {
     await expect(load(disk, 'b')).rejects.toThrow('peer a of mesh orders');
   });
 
-  test('can be read by the first release', async () => {
+  test('can be read by 0.1.0 (7da2199)', async () => {
     const decoded = decode((await used()).bytes ?? new Uint8Array());
     const content = { version: 1, incarnation: 1_000_000_000_000_000, mark: 7_000 };
     expect(decoded).toMatchObject({ ok: true, value: content });
   });
 
-  test('has the checksum that the second release verifies', async () => {
+  test('has the checksum that 0.1.0 (40e1636) verifies', async () => {
     const text = '[1000000000000000,7000,"peer a of mesh orders"]';
     const checksum = createHash('sha256').update(text).digest('base64');
     expect(decode((await used()).bytes ?? new Uint8Array())).toMatchObject({ value: { checksum } });

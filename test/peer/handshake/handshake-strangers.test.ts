@@ -39,7 +39,7 @@ describe('a replayed handshake', () => {
     expect(far.receive(forged)).toMatchObject({ objection: { code: 'secret' } });
   });
 
-  test('does not let what is proved be changed', () => {
+  test('refuses a changed greeting', () => {
     for (const index of [0, 1]) {
       const near = new DiallerHandshake(options('a'), b);
       const far = new ListenerHandshake(options('b'));

@@ -86,6 +86,7 @@ test('a callback that hangs keeps only its own lock', async () => {
   await world.run(a.acquire('plain'));
   void a.close();
   await world.run(b.acquire(['obeys', 'plain']));
+  expect(await world.run(b.tryAcquire('x'))).toBeNull();
 });
 
 test('the other callers of the closing peer do not get the lock', async () => {

@@ -236,7 +236,11 @@ describe('WebSocketTransport with TLS', () => {
     const mute = socketTo(listener);
     await once(mute, 'connect');
     const closed = once(mute.resume(), 'close');
-    await setImmediate();
+    const events = new Recorder();
+    const connection = new WebSocketTransport({ tls }).dial(listener.url);
+    connection.attach(events);
+    await events.until('open');
+    connection.destroy('Test over');
     await listener.close();
     await closed;
   });

@@ -53,7 +53,7 @@ test('a RELEASE takes the place of the COMMIT that has not left yet', () => {
   expect(left(commit, other, release)).toEqual([release, other]);
 });
 
-test('a RELEASE comes after what was prepared again meanwhile: else that would live on', () => {
+test('a RELEASE follows a repeated PREPARE, so no entry is left', () => {
   expect(left(commit, prepare, release)).toEqual([commit, prepare, release]);
 });
 

@@ -98,7 +98,7 @@ test('a thousand tries for one name cost few looks each, in any order of tickets
   expect(rig.looks).toBeLessThan(2_000 * 200);
 });
 
-test('no try waits for what is held, whatever came, moved and went', () => {
+test('no non-blocking claim waits behind a holder, after any sequence of messages', () => {
   let refused = 0;
   fc.assert(
     fc.property(anySteps, fc.nat(3), (steps, least) => {

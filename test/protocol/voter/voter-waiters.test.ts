@@ -70,7 +70,7 @@ describe('With 10,000 waiters', () => {
     expect(looks).toBeLessThan(20 * 40);
   });
 
-  test('those who come late cost few looks, and pass who has no vote without asking', () => {
+  test('a late claim passes entries without a vote in few steps, and sends no INQUIRE', () => {
     const crowd = crowdOf(10_000);
     const looks = crowd.looksOf(() => {
       for (let late = 0; late < 100; late += 1) crowd.join('exclusive', 5_000);
@@ -82,7 +82,7 @@ describe('With 10,000 waiters', () => {
     expect(back).toBeLessThan(100);
   });
 
-  test('of the first come only those with votes are asked to give way, whatever comes', () => {
+  test('only waiters with a vote receive INQUIRE', () => {
     const crowd = new Crowd();
     const looks = crowd.looksOf(() => {
       // Each has the smallest ticket so far.
@@ -98,7 +98,7 @@ describe('With 10,000 waiters', () => {
     expect(votes.length).toBeLessThan(9 * 9);
   });
 
-  test('the first that comes late has each of those with votes asked once', () => {
+  test('a late claim with the oldest ticket sends one INQUIRE to each waiter with a vote', () => {
     const crowd = crowdOf(100);
     crowd.join('exclusive', 1_000);
     crowd.giveAllBack();

@@ -81,7 +81,7 @@ describe('runSim() refuses', () => {
     ],
     ['faults that are none', { faults: 'many' }, 'plan must be an object, received "many"'],
     ['a token that is none', { replay: 'seed 7' }, 'the token must come from a failure report'],
-    ['a token of the third release', { replay: 'sim1-v3-00000000-1' }, 'another version'],
+    ['a token of 0.1.0 (4c293409)', { replay: 'sim1-v3-00000000-1' }, 'another version'],
     ['a token of another version', { replay: 'sim1-00000000-1' }, 'another version of lockmesh'],
     [
       'a token of other options',

@@ -70,7 +70,7 @@ describe('a trace', () => {
   });
 });
 
-describe('a story', () => {
+describe('a timeline', () => {
   test('has who held what, until when, and why no longer', () => {
     const { holds, lanes, resources } = timelineOf(trace);
     expect(resources).toEqual(['x', 'y<b>']);
