@@ -212,6 +212,7 @@ describe('documents', () => {
     'CHANGELOG.md',
     'SECURITY.md',
     'CONTRIBUTING.md',
+    'test/README.md',
     ...filesIn('docs', '.md'),
   ];
 
