@@ -217,7 +217,7 @@ export function describeFailure(failure: Failure): string {
     case 'busy':
     case 'no-quorum':
     case 'overloaded':
-      return `reason=${failure.reason} ${describeStanding(failure.standing)}`;
+      return `reason=${failure.reason} ${describeWaitReport(failure.standing)}`;
     case 'deadlock':
       return `reason=${failure.reason} ${failure.cycle.map(describeHop).join('; ')}`;
     case 'claims-max':
@@ -271,7 +271,7 @@ function describeSight(sight: RoundInfo, show: ShowStamp): string {
   return `${id}: ${describeResources(resources)} ${state} token=${show(token)}`;
 }
 
-function describeStanding({ voters, holders: known, ahead }: WaitReport): string {
+function describeWaitReport({ voters, holders: known, ahead }: WaitReport): string {
   const answers = voters.map(({ voter, answer }) => `${voter}:${answer}`).join(' ');
   const names = known.map(({ peer, heldForMs }) =>
     heldForMs === null ? peer : `${peer} for ${heldForMs}`,

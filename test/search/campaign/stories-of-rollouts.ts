@@ -166,7 +166,7 @@ function onDisks(hasDisk: boolean, mesh: Partial<PlanMesh> = {}): Setting {
   return { mesh: { ...near, prepareTimeoutMs: 400, hasDisk, ...mesh }, spares: 3 };
 }
 
-/** One rollout. Some runs then go back to the first release. */
+/** One rollout. Some runs then go back to the old options. */
 function to(change: Change, setting: Setting): Story {
   return story(setting, async (operator) => {
     const release = { ...operator.first, ...change };
@@ -370,7 +370,7 @@ async function startMixed(operator: Operator): Promise<void> {
   operator.reach('a cold start with mixed options ended', isMixed);
 }
 
-/** The first release must stay in force for some leases, and grant locks. */
+/** The old options must stay in force for some leases, and grant locks. */
 async function requireNoChange(operator: Operator, wishes: readonly Release[]): Promise<void> {
   const { assumptions, run } = operator;
   await operator.until('a node is not ready', () => {
