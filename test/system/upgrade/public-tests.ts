@@ -29,7 +29,7 @@ export function publicTests(root: string): Map<string, string[]> {
   const read = (path: string): string => readFileSync(join(root, path), 'utf8');
   const needs = new Map<string, string[]>();
   const tests = new Map<string, string[]>();
-  for (const test of [...sourcesIn(root, 'examples'), ...sourcesIn(root, 'test')]) {
+  for (const test of ['bench', 'examples', 'test'].flatMap((folder) => sourcesIn(root, folder))) {
     if (!test.endsWith('.test.ts')) continue;
     const reached = new Set([test]);
     for (const path of reached) {

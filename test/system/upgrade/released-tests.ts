@@ -16,7 +16,7 @@ const runMsMax = 1_200_000;
 
 const config = `export default {
   test: {
-    include: ['{examples,test}/**/*.test.ts'],
+    include: ['{bench,examples,test}/**/*.test.ts'],
     maxWorkers: 3,
     reporters: [${JSON.stringify(join(import.meta.dirname, 'results-reporter.js'))}],
     testTimeout: 120_000,
