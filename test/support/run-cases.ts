@@ -1,6 +1,6 @@
 /** The flags and the main loop of a program that has named cases. */
 
-import { existsSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
 import { type ParseArgsConfig, parseArgs } from 'node:util';
 
 interface Case {
@@ -17,6 +17,7 @@ export interface Selection {
 
 /** For `parseArgs`. Each program with cases has these flags. */
 export const selectionFlags = {
+  help: { type: 'boolean' },
   list: { type: 'boolean' },
   only: { type: 'string', multiple: true },
 } as const;
@@ -33,11 +34,11 @@ export function readFlags(usage = '', own: ParseArgsConfig['options'] = {}): Fla
   try {
     const { positionals: nodes, values } = parseArgs({
       allowPositionals: usage.includes('NODE'),
-      options: { ...own, ...selectionFlags, help: { type: 'boolean' } },
+      options: { ...own, ...selectionFlags },
     });
-    if (values.help) print([help]);
-    const missing = nodes.find((node) => !existsSync(node));
-    if (missing !== undefined) throw new Error(`"${missing}" is not the path of a Node program`);
+    if (values.help) printAndExit([help]);
+    const missing = nodes.find((node) => !isNode(node));
+    if (missing !== undefined) throw new Error(`"${missing}" is not a Node program`);
     return { ...values, nodes };
   } catch (error) {
     return refuse(`${(error as Error).message}\n${help}`);
@@ -47,15 +48,20 @@ export function readFlags(usage = '', own: ParseArgsConfig['options'] = {}): Fla
 /**
  * Applies `--only`, which may be given several times. With `--list`, it prints the selected names,
  * and ends the process.
+ *
+ * @param hint says where the program has more names
  */
 export function select<Item extends { readonly name: string }>(
   items: readonly Item[],
   { list, only = [''] }: Selection,
+  hint = '',
 ): Item[] {
   const unknown = only.find((text) => !items.some(({ name }) => name.includes(text)));
-  if (unknown !== undefined) refuse(`--only "${unknown}" matches no name. --list shows the names`);
+  if (unknown !== undefined) {
+    refuse(`--only "${unknown}" matches no name. Copy a part of one from --list. ${hint}`.trim());
+  }
   const selected = items.filter(({ name }) => only.some((text) => name.includes(text)));
-  return list ? print(selected.map(({ name }) => name)) : selected;
+  return list ? printAndExit(selected.map(({ name }) => name)) : selected;
 }
 
 /** Marks a case that makes network namespaces. A plain user's run skips it, and says so. */
@@ -85,9 +91,13 @@ export async function runCases(cases: Cases, selection: Selection): Promise<neve
   process.exit(); // a failed case leaves timers
 }
 
-function print(lines: readonly string[]): never {
+export function printAndExit(lines: readonly string[]): never {
   console.log(lines.join('\n'));
   process.exit(0);
+}
+
+export function isNode(path: string): boolean {
+  return /^v\d/.test(spawnSync(path, ['--version'], { encoding: 'utf8' }).stdout);
 }
 
 function refuse(message: string): never {

@@ -65,7 +65,7 @@ describe('a handshake', () => {
     ['differ', ['one secret'], ['other secret']],
     ['are missing here', [], ['other secret']],
     ['are missing there', ['one secret'], []],
-  ])('fails when the secrets %s, and tells no more than that', (_, ours, theirs) => {
+  ])('refuses a wrong secret, and tells no more, if the secrets %s', (_, ours, theirs) => {
     const { dialler, listener, fromDialler } = meet({ secrets: ours }, { secrets: theirs });
     const reason = { state: 'refused', objection: { code: 'secret' }, authenticated: false };
     expect(dialler).toMatchObject({ ...reason, byUs: true });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { unprovenEnds } from '../../support/machine/unproven-ends.ts';
 import { projectRoot } from '../../support/project-root.ts';
-import { select, selectionFlags } from '../../support/run-cases.ts';
+import { printAndExit, select, selectionFlags } from '../../support/run-cases.ts';
 import { ofDiscovery, ofFixedVoters, runsOf } from '../campaign/stories.ts';
 import { type Bug, bugNamed, bugs, onWindows } from './bugs.ts';
 import { plant } from './plant.ts';
@@ -13,10 +13,11 @@ import { playCase, withBuild } from './real-processes.ts';
 import { type Finding, type Run, search } from './search.ts';
 import { Thread } from './thread.ts';
 
-process.once('uncaughtException', ({ message }) => {
-  const usage = `npm run bugs -- [--list] [--only TEXT]… [--workers N] [NAME…]
+const usage = `Usage: npm run bugs -- [--list] [--only TEXT]… [--workers N] [NAME…]
        npm run bugs -- --search [--seeds N] [--story TEXT] NAME…`;
-  console.error(`${message}\nUsage: ${usage}`);
+
+process.once('uncaughtException', ({ message }) => {
+  console.error(`${message}\n${usage}`);
   process.exit(2);
 });
 
@@ -30,6 +31,7 @@ const { values: flags, positionals: names } = parseArgs({
     workers: { type: 'string', default: '2' },
   },
 });
+if (flags.help) printAndExit([usage]);
 const campaign = 'test/search/campaign/failure-of.ts';
 const traces = 'test/search/bugs/failing-trace.ts';
 const seedsFile = join(projectRoot(), 'test/search/bugs/seeds.json');

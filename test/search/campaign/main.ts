@@ -13,7 +13,7 @@ import {
   type Trace,
   traceToHtml,
 } from '../../../src/sim/index.ts';
-import { select, selectionFlags } from '../../support/run-cases.ts';
+import { printAndExit, select, selectionFlags } from '../../support/run-cases.ts';
 import { rolloutGoals } from './operator.ts';
 import { permitGoals } from './permits.ts';
 import { readerGoal } from './readers.ts';
@@ -31,6 +31,7 @@ const underFaultMin = 0.2;
 const goals = [...goalNames, ...permitGoals, ...rolloutGoals, readerGoal];
 
 const flags = readFlags();
+if (flags.help) printAndExit([usage]);
 const problems = flags.seed === undefined ? await campaign() : await explain(flags.seed);
 for (const problem of problems) console.log(problem);
 process.exitCode = problems.length > 0 ? 1 : 0;
@@ -57,7 +58,8 @@ async function campaign(): Promise<readonly string[]> {
   const count = flags.seeds === undefined ? undefined : skipped + countOf('seeds');
   const stories = flags.discovery ? ofDiscovery : ofFixedVoters;
   const all = [...stories].map(([name, story]) => ({ name, story }));
-  const selected = new Map(select(all, flags).map(({ name, story }) => [name, story]));
+  const hint = `There are other stories ${flags.discovery ? 'without' : 'with'} --discovery.`;
+  const selected = new Map(select(all, flags, hint).map(({ name, story }) => [name, story]));
   const chosen = runsOf(selected, '', count);
   if (chosen.length <= skipped) refuse(`One round has only ${chosen.length} runs: add --seeds`);
   const names = chosen.slice(skipped).values();

@@ -5,7 +5,7 @@
 
 import { parseArgs } from 'node:util';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
-import { select, selectionFlags } from '../../support/run-cases.ts';
+import { printAndExit, select, selectionFlags } from '../../support/run-cases.ts';
 import { Cores } from './cores.ts';
 import { optionsOf, type Scope } from './scope.ts';
 import { largeScopes, releaseScopes } from './scopes.ts';
@@ -19,12 +19,14 @@ interface Job {
 }
 
 const usage = 'Flags: [--list] [--only TEXT]… [--workers 2] [--states 30000000] [SCOPE…]';
+const large = `These large scopes run only as SCOPE: ${largeScopes.map(({ name }) => name)}`;
 
 if (isMainThread) main();
 else work(workerData);
 
 function main(): void {
   const { positionals, values } = readFlags();
+  if (values.help) printAndExit([usage, large]);
   for (const [flag, value] of Object.entries({ states: values.states, workers: values.workers })) {
     if (!/^[1-9]\d*$/.test(value)) refuse(`--${flag} must be a positive integer, not ${value}`);
   }

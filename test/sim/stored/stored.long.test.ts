@@ -167,7 +167,7 @@ test.each([
 });
 
 test('a replay token of wire 2 is refused with the reason, and nothing runs', async () => {
-  // The first two releases print this token if the scenario throws with these options.
+  // 7da2199 and 40e1636 print this token if the scenario throws with these options.
   const options = { peer: { lease: 1_000 }, faults: sim.swarm({ for: 3_000 }) };
   const replay = 'sim1-c1fd45cc-1-0';
   const running = sim.runSim({ ...options, replay }, () => expect.fail('the scenario ran'));

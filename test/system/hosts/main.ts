@@ -11,7 +11,7 @@ import { asRoot, type Cases, readFlags, runCases } from '../../support/run-cases
 import { hosts } from './hosts.ts';
 import { checkInstances } from './instances.ts';
 
-const flags = readFlags('[NODE]');
+const flags = readFlags('[NODE]\nNODE is the path of Node 24 or newer.');
 
 function newNode(): string {
   const node = resolve(flags.nodes[0] ?? process.execPath);

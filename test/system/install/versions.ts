@@ -43,7 +43,7 @@ const cases = [
   { name: 'other clients: pnpm, Yarn and older npm', use: useOtherClients },
   { name: 'a git URL with pnpm and npm', use: installFromGit },
 ];
-const flags = readFlags('NODE');
+const flags = readFlags('NODE\nNODE is the path of Node 24.');
 const selected = select(cases, flags);
 const node = flags.nodes[0] ?? fail('Pass the path of Node 24: npm run test:versions -- NODE');
 

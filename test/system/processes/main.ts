@@ -1,10 +1,9 @@
 /** `npm run faults`: real processes under faults. See docs/internals/faults.md. */
 
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
-import { select, selectionFlags } from '../../support/run-cases.ts';
+import { isNode, printAndExit, select, selectionFlags } from '../../support/run-cases.ts';
 import type { Case } from './case.ts';
 import { changes } from './changes.ts';
 import { discoveryCases } from './discovery/cases.ts';
@@ -51,7 +50,6 @@ The suites from discovery to crowd make network namespaces, so they need root on
 const options = {
   ...selectionFlags,
   defaults: { type: 'boolean' },
-  help: { type: 'boolean' },
   little: { type: 'boolean' },
   seconds: { type: 'string' },
   seed: { type: 'string', default: String(randomInt(1e6)) },
@@ -80,18 +78,12 @@ process.exit(); // a failed run leaves timers
 function readFlags(): { runs: Case[]; seed: number; suite: string } {
   const { positionals: nodes, values } = parseArgs({ allowPositionals: true, options });
   const { defaults, help, little, suite, trace, verbose } = values;
-  if (help) {
-    console.log(usage);
-    process.exit();
-  }
+  if (help) printAndExit([usage]);
   const seed = wholeNumber('--seed', values.seed, [0, 2 ** 32 - 1]);
   const secondsText = values.seconds ?? { kinds: '4', soak: '1800' }[suite] ?? '60';
   const seconds = wholeNumber('--seconds', secondsText, [1, suite === 'soak' ? 7_200 : 600]);
   assert(nodes.length <= 5, `Give at most five Node programs, received ${nodes.length}`);
-  for (const node of nodes) {
-    const { stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' });
-    assert(/^v\d/.test(stdout), `"${node}" is not a Node program`);
-  }
+  for (const node of nodes) assert(isNode(node), `"${node}" is not a Node program`);
   const discovers = /^(discovery|ordinary-day|set-ups|kubernetes|crowd|soak)$/.test(suite);
   assert(trace === undefined || !discovers, `The suite ${suite} records no trace. Remove --trace`);
   const real = (each: MeshCase): Case => {
@@ -115,7 +107,7 @@ function readFlags(): { runs: Case[]; seed: number; suite: string } {
   ]);
   const runs = suites.get(suite);
   assert(runs, `--suite must be one of ${[...suites.keys()].join(', ')}, received "${suite}"`);
-  return { runs: select(runs, values), seed, suite };
+  return { runs: select(runs, values, 'Each --suite has its own cases.'), seed, suite };
 }
 
 function wholeNumber(flag: string, text: string, [min, max]: [number, number]): number {

@@ -44,7 +44,10 @@ const today: Version = {
   entry: fileURLToPath(new URL('../../../src/peer/index.js', import.meta.url)),
 };
 
-const flags = readFlags('[--rollouts]', { rollouts: { type: 'boolean' } });
+const flags = readFlags(
+  '[--rollouts]\n--rollouts runs only the changes of options, in all variants.',
+  { rollouts: { type: 'boolean' } },
+);
 const early = releases.filter(({ canDiscover }) => !canDiscover);
 const builds = new Map<Release, Promise<BuiltRelease>>();
 const cases: Cases = {};

@@ -8,7 +8,9 @@ import { releases } from '../../support/released.ts';
 import { type Cases, readFlags, runCases } from '../../support/run-cases.ts';
 import { checkTests } from './released-tests.ts';
 
-const flags = readFlags('[--file TEXT]', { file: { type: 'string', default: '' } });
+const flags = readFlags('[--file TEXT]\n--file selects the tests of a release by their paths.', {
+  file: { type: 'string', default: '' },
+});
 const cases: Cases = {};
 for (const release of releases) {
   cases[`${release.commit}: its examples and public tests pass`] = async () => {
