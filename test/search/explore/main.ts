@@ -33,6 +33,7 @@ function main(): void {
   const chosen = select(
     positionals.length > 0 ? positionals.map(findScope) : releaseScopes,
     values,
+    large,
   );
   const families = [...new Set(chosen.map(familyOf))];
   const job: Job = {
