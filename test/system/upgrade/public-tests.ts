@@ -38,6 +38,8 @@ export function publicTests(root: string): Map<string, string[]> {
       needs.set(path, needed);
       for (const next of needed) if (existsSync(join(root, next))) reached.add(next);
     }
+    // Such a test builds releases from the Git history, which an unpacked release lacks.
+    if (reached.has('test/support/released.ts')) continue;
     const files = [...reached];
     if (files.some((path) => path.startsWith('src/') && !entryAt(path))) continue;
     if (files.some((path) => entryAt(path) || namesPackage.test(read(path))))
