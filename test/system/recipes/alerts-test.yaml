@@ -1,5 +1,5 @@
 # For `promtool test rules`. In each test, the alert fires for peer a, and not for peer b.
-rule_files: [../../examples/monitoring/alerts.yaml]
+rule_files: [../../../examples/monitoring/alerts.yaml]
 tests:
   - interval: 1m
     input_series:
