@@ -1,0 +1,59 @@
+/** The record of a job's last run (rule 15.7). */
+
+import {
+  anyOf,
+  isAmount,
+  isText,
+  isTime,
+  objectOf,
+  oneOf,
+  orAbsent,
+  orNull,
+  type Shape,
+} from '../options/shapes.ts';
+
+/** `completed`: node-cron does not tell whether the work has thrown. */
+export type RunOutcome = 'succeeded' | 'failed' | 'completed';
+
+export interface RunEnd {
+  readonly outcome: RunOutcome;
+  readonly afterMs: number;
+  /** The start of the message, if an attempt of a schedule has failed. */
+  readonly error?: string | undefined;
+}
+
+export interface LastRun {
+  readonly peer: string;
+  /** The due time or the start of the text; `null` for a fire without either. */
+  readonly fire: number | string | null;
+  /** By the wall clock of `peer`. */
+  readonly startedAt: number;
+  /** `null` until the run has reported its end. */
+  readonly end: RunEnd | null;
+  /** The name of the lock that is held while the work runs. */
+  readonly lock: string;
+  /** The longest of the recent times between two fires; `null` if it is not known. */
+  readonly intervalMs: number | null;
+  /** Only a schedule writes these three. `next` is the due time after `fire`. */
+  readonly attempt?: number | undefined;
+  readonly retries?: number | undefined;
+  readonly next?: number | undefined;
+}
+
+export const isLastRun: Shape<LastRun> = objectOf<LastRun>({
+  peer: isText,
+  fire: orNull(anyOf<number | string>(isAmount, isText)),
+  startedAt: isTime,
+  end: orNull(
+    objectOf<RunEnd>({
+      outcome: oneOf('succeeded', 'failed', 'completed'),
+      afterMs: isAmount,
+      error: orAbsent(isText),
+    }),
+  ),
+  lock: isText,
+  intervalMs: orNull(isAmount),
+  attempt: orAbsent(isAmount),
+  retries: orAbsent(isAmount),
+  next: orAbsent(isAmount),
+});
