@@ -4,12 +4,14 @@
  */
 
 import type { DiscoverySource, SourceAnswer } from '../../peer/runtime/discovery-source.ts';
+import type { Directory } from '../../peer/runtime/runtime.ts';
 import type { Transport } from '../../peer/runtime/transport.ts';
 import { Folder } from './folder.ts';
 import type { Kernel } from './kernel.ts';
 import type { Network } from './network.ts';
 import { SimPod } from './pods.ts';
 import { Stream } from './random.ts';
+import { RunFiles } from './run-files.ts';
 import type { Actor } from './schedule.ts';
 
 export interface DiscoverySetting {
@@ -37,6 +39,7 @@ type ClockedActor = Actor & { wall(): number };
 export interface Equipment {
   readonly transport: Transport;
   readonly discovery?: DiscoverySource;
+  readonly runDirectory?: Directory;
 }
 
 /** A fault of the answers in one zone, or in all zones if `zone` is `null`. */
@@ -59,6 +62,8 @@ const clusterAddress = `10.96.0.12:${port}`;
 const answerUs = 500;
 
 export class Discovery {
+  /** Used only in single-host mode. */
+  readonly runFiles: RunFiles;
   readonly #world: DiscoveryWorld;
   readonly #setting: DiscoverySetting;
   readonly #chance: Stream;
@@ -76,6 +81,7 @@ export class Discovery {
   #serial = 0;
 
   constructor(world: DiscoveryWorld, setting: DiscoverySetting) {
+    this.runFiles = new RunFiles(world.kernel);
     this.#world = world;
     this.#setting = setting;
     this.#chance = Stream.of(world.seed, 'discovery');
@@ -158,7 +164,8 @@ export class Discovery {
       showsOwnEnd: true,
     };
     const inner = network.transport(process, `ws://${file}`);
-    return { transport: folder.transportOf(process, file, inner), discovery };
+    const runDirectory = this.runFiles.directoryOf(process);
+    return { transport: folder.transportOf(process, file, inner), discovery, runDirectory };
   }
 
   /** Gives a process an answer, a moment later. `null` is a failure. */

@@ -1,7 +1,13 @@
 /** One process, the simulated `Runtime` of a peer. After its death, none of its tasks run. */
 
 import type { DiscoverySource } from '../../peer/runtime/discovery-source.ts';
-import type { Runtime, StepWatcher, Storage, Timer } from '../../peer/runtime/runtime.ts';
+import type {
+  Directory,
+  Runtime,
+  StepWatcher,
+  Storage,
+  Timer,
+} from '../../peer/runtime/runtime.ts';
 import type { Transport } from '../../peer/runtime/transport.ts';
 import { runOn } from '../guards/guards.ts';
 import type { Equipment } from './discovery.ts';
@@ -34,6 +40,7 @@ export class Process implements Runtime, Actor {
   readonly transport: Transport;
   readonly discovery: DiscoverySource | undefined;
   readonly storage: Storage | null;
+  readonly runDirectory: Directory | undefined;
   readonly watcher: StepWatcher;
   readonly hasUniqueIds: boolean;
   readonly timeOrigin: number;
@@ -70,7 +77,8 @@ export class Process implements Runtime, Actor {
     this.#kernel = setup.kernel;
     this.#chance = setup.chance;
     this.storage = setup.disk?.storageOf(this) ?? null;
-    const { discovery, transport } = setup.equip(this);
+    const { discovery, runDirectory, transport } = setup.equip(this);
+    this.runDirectory = runDirectory;
     this.transport = transport;
     this.discovery = discovery;
   }

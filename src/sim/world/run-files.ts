@@ -1,0 +1,82 @@
+/**
+ * The simulated directory of saved job runs (rule 15.20). Each call is a task, so a process can
+ * crash or pause between any two calls, and between creating a file and writing it.
+ */
+
+import type { Directory } from '../../peer/runtime/runtime.ts';
+import type { Kernel } from './kernel.ts';
+import type { Actor } from './schedule.ts';
+
+export type FileCall = 'list' | 'read' | 'create' | 'write' | 'flush' | 'remove';
+
+const callUs = 20;
+const flushUs = 5_000;
+
+export class RunFiles {
+  /** The text of each file, by its subdirectory and its name. All processes share them. */
+  readonly contents: Map<string, Map<string, string>> = new Map();
+  /** Called when a process begins a call, which takes effect a moment later. */
+  onCall: (actor: Actor, call: FileCall, name: string) => void = () => {};
+  readonly #kernel: Kernel;
+
+  constructor(kernel: Kernel) {
+    this.#kernel = kernel;
+  }
+
+  /** The directory as one process sees it. */
+  directoryOf(actor: Actor): Directory {
+    const later = <T>(call: FileCall, name: string, act: (place: Place) => T): Promise<T> => {
+      this.onCall(actor, call, name);
+      return this.#later(actor, call, () => act(this.#locate(name)));
+    };
+    return {
+      path: 'runs',
+      list: (name) =>
+        later('list', name, ({ files }) => [...(name ? files : this.contents).keys()]),
+      read: (name) => later('read', name, read),
+      create: async (name, text) => {
+        if (!(await later('create', name, (place) => this.#create(place)))) return false;
+        // A write to a deleted file succeeds, and is lost.
+        await later('write', name, ({ file, files }) => files.has(file) && files.set(file, text));
+        return true;
+      },
+      flush: (name) => later('flush', name, (place) => void read(place)),
+      remove: (name) => later('remove', name, ({ file, files }) => void files.delete(file)),
+      removeDirectory: (name) =>
+        later('remove', name, ({ files }) => {
+          if (files.size === 0) this.contents.delete(name);
+        }),
+    };
+  }
+
+  #locate(name: string): Place {
+    const [parent = '', file = ''] = name.split('/');
+    return { parent, file, files: this.contents.get(parent) ?? new Map() };
+  }
+
+  #create({ file, files, parent }: Place): boolean {
+    if (files.has(file)) return false;
+    this.contents.set(parent, files.set(file, ''));
+    return true;
+  }
+
+  #later<T>(actor: Actor, call: FileCall, act: () => T): Promise<T> {
+    const delayUs = call === 'flush' ? flushUs : callUs;
+    return new Promise<void>((run) => {
+      this.#kernel.after(delayUs, { kind: 'disk', actor, detail: call, run });
+    }).then(act);
+  }
+}
+
+interface Place {
+  readonly parent: string;
+  readonly file: string;
+  /** The files in `parent`. */
+  readonly files: Map<string, string>;
+}
+
+function read({ file, files }: Place): string {
+  const text = files.get(file);
+  if (text === undefined) throw Object.assign(new Error('no such file'), { code: 'ENOENT' });
+  return text;
+}
