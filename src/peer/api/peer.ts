@@ -15,7 +15,7 @@ import type {
 } from './lock.ts';
 import type { TlsOptions } from './options.ts';
 import type { PageHandler, PageOptions } from './page.ts';
-import type { Schedule, ScheduledRun, ScheduleOptions } from './schedule.ts';
+import type { RunnableSchedule, ScheduledRun, ScheduleOptions } from './schedule.ts';
 import type { Semaphore } from './semaphore.ts';
 import type {
   RunCoordinator,
@@ -206,13 +206,13 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Runs `work` on one instance at each due time. Make the same call on every instance.
    *
    * Without `retries`, a due time starts at most once. With them, it is tried until it succeeds,
-   * all attempts have failed, or the next due time comes. Both need the mesh's records, which end
-   * when all instances stop, and clocks that differ by less than an hour.
+   * all attempts have failed, or the next due time comes. Both need clocks that differ by less than
+   * an hour, and the record of the last run. In single-host mode, that record is saved to disk.
+   * Across hosts, it is lost when all instances stop.
    *
-   * The work holds the lock `name`, which no two runs hold at once. To run the job by hand, call
-   * its work in `locks.request(name, …)`. After a long run or an outage, only the latest due time
-   * runs. A failed attempt gives the warning `job-failed`, and rejects nothing. The instance with
-   * the fastest clock tends to get the runs.
+   * The work holds the lock `name`, which no two runs hold at once. After a long run or an outage,
+   * only the latest due time runs. A failed attempt emits the warning `job-failed`, and rejects
+   * nothing. The instance with the fastest clock tends to get the runs.
    *
    * @param when a cron text of five fields, or of six that begin with the second. Or an interval
    * of 100 or more whole milliseconds, whose due times are its multiples since 1970
@@ -231,7 +231,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
     when: string | number,
     work: (run: ScheduledRun) => unknown,
     options?: ScheduleOptions,
-  ): Schedule;
+  ): RunnableSchedule;
 
   /**
    * Returns a function that runs `work` at most once for each fire, on one of the instances that

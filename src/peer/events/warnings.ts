@@ -32,10 +32,13 @@ export class Warner {
   }
 
   warn(warning: PeerWarning, level: 'warn' | 'error' = 'warn'): void {
-    const { type, message, peer, cause } = warning;
+    const { type, message, peer, cause, job, due, attempt } = warning;
     const fields = {
       type,
       ...(peer && { other: peer }),
+      ...(job !== undefined && { job }),
+      ...(due && { due: due.toISOString() }),
+      ...(attempt && { attempt }),
       ...(cause !== undefined && { err: cause }),
     };
     this.#log.write(level, message, fields);
@@ -143,7 +146,7 @@ export function nestedWarning({ wanted, held, inner, outer, isOwn }: NestedCall)
 export function singletonWarning(name: string, cause: unknown): PeerWarning {
   const why = messageOf(cause);
   const message = `Singleton ${JSON.stringify(name)} failed, and will run again soon: ${why}`;
-  return { type: 'singleton', message, cause };
+  return { type: 'singleton', message, cause, job: name };
 }
 
 export function stateFileWarning(cause: unknown): PeerWarning {

@@ -3,7 +3,7 @@
 import { OverloadedError } from '../api/errors.ts';
 import type { PeerWarning } from '../api/events.ts';
 import { describeNames, describeValue, messageOf } from '../api/words.ts';
-import { isoOf } from '../runtime/iso-time.ts';
+import { dateOf, isoOf } from '../runtime/iso-time.ts';
 import { pageBytesMax, pagesMax } from './due-times.ts';
 import type { JobFire } from './fire.ts';
 
@@ -23,14 +23,14 @@ const skippedBecause: Readonly<Record<Skip, string>> = {
 
 export function skippedWarning(job: string, fire: JobFire, reason: Skip): PeerWarning {
   const message = `Skipped ${describeFire(job, fire)}: ${skippedBecause[reason]}`;
-  return { type: 'job-skipped', message };
+  return { type: 'job-skipped', message, ...fieldsOf(job, fire) };
 }
 
 export function lateWarning(job: string, fire: JobFire, ms: number): PeerWarning {
   const message =
     `Started ${describeFire(job, fire)} ${ms} ms after its call. If this repeats, the job falls ` +
     'behind. Check the load of the instances and the network, or schedule the job less often.';
-  return { type: 'job-late', message };
+  return { type: 'job-late', message, ...fieldsOf(job, fire) };
 }
 
 export function noRoomError(job: string, fire: JobFire): OverloadedError {
@@ -47,7 +47,7 @@ export function futureWarning(job: string, fire: JobFire): PeerWarning {
     `This instance was called for ${describeFire(job, fire)}, which is over an hour in the ` +
     'future. A later call with this time may be skipped. Pass the time at which the fire was ' +
     'due, in milliseconds since 1970.';
-  return { type: 'job-time', message };
+  return { type: 'job-time', message, ...fieldsOf(job, fire) };
 }
 
 export function ownClockWarning(job: string): PeerWarning {
@@ -55,7 +55,7 @@ export function ownClockWarning(job: string): PeerWarning {
     `The instances call job ${describeNames([job])} with different times, as new Date() gives, ` +
     'or only some pass a time. This peer skips one call for each recent run of another instance. ' +
     'On all instances, pass the time at which the fire was due, a text for each fire, or nothing.';
-  return { type: 'job-time', message };
+  return { type: 'job-time', message, job };
 }
 
 export function unsharedWarning(name: string, cause: unknown): PeerWarning {
@@ -94,6 +94,10 @@ export function forgottenWarning(voters: readonly string[]): PeerWarning {
     `The mesh may have lost records of jobs in the restart of ${voters.join(', ')}. A recent ` +
     'fire or runOnce may run again. Use three or more voters, and restart one at a time.';
   return { type: 'records', message };
+}
+
+function fieldsOf(job: string, fire: JobFire): Pick<PeerWarning, 'due' | 'job'> {
+  return fire.kind === 'time' ? { job, due: dateOf(fire.value) } : { job };
 }
 
 function describeFire(job: string, fire: JobFire): string {

@@ -3,6 +3,7 @@
 import {
   anyOf,
   isAmount,
+  isFlag,
   isText,
   isTime,
   objectOf,
@@ -20,6 +21,8 @@ export interface RunEnd {
   readonly afterMs: number;
   /** The start of the message, if an attempt of a schedule has failed. */
   readonly error?: string | undefined;
+  /** Set if a full shutdown interrupted the attempt. `afterMs` is then 0. */
+  readonly isDurationUnknown?: boolean | undefined;
 }
 
 export interface LastRun {
@@ -34,10 +37,15 @@ export interface LastRun {
   readonly lock: string;
   /** The longest of the recent times between two fires; `null` if it is not known. */
   readonly intervalMs: number | null;
-  /** Only a schedule writes these three. `next` is the due time after `fire`. */
+  /** Only a schedule writes the remaining fields. `next` is the due time after `fire`. */
   readonly attempt?: number | undefined;
   readonly retries?: number | undefined;
   readonly next?: number | undefined;
+  readonly retryDelayMs?: number | undefined;
+  /** How many attempts at this due time `close()` has interrupted (rule 15.21). */
+  readonly interruptions?: number | undefined;
+  /** Whether this attempt was read from its file, after a full shutdown (rule 15.20). */
+  readonly isRestored?: boolean | undefined;
 }
 
 export const isLastRun: Shape<LastRun> = objectOf<LastRun>({
@@ -49,6 +57,7 @@ export const isLastRun: Shape<LastRun> = objectOf<LastRun>({
       outcome: oneOf('succeeded', 'failed', 'completed'),
       afterMs: isAmount,
       error: orAbsent(isText),
+      isDurationUnknown: orAbsent(isFlag),
     }),
   ),
   lock: isText,
@@ -56,4 +65,7 @@ export const isLastRun: Shape<LastRun> = objectOf<LastRun>({
   attempt: orAbsent(isAmount),
   retries: orAbsent(isAmount),
   next: orAbsent(isAmount),
+  retryDelayMs: orAbsent(isAmount),
+  interruptions: orAbsent(isAmount),
+  isRestored: orAbsent(isFlag),
 });

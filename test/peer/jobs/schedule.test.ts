@@ -57,7 +57,9 @@ describe('a due time', () => {
     await mesh.world.advance(4_000);
     expect(starts).toEqual(['5#1 at 5', '20#1 at 22', '25#1 at 25']);
     const message = expect.stringMatching(/from \S+00:00:10.* with \S+00:00:20/);
-    expect(warnings()).toEqual([{ type: 'job-skipped', message }]);
+    expect(warnings()).toEqual([
+      { type: 'job-skipped', message, job: 'job', due: new Date(zero + 10_000) },
+    ]);
   });
 
   test('lets the event loop turn first, if the last run has blocked it until then', async () => {
@@ -117,7 +119,8 @@ describe('a failed attempt', () => {
     const { warnings } = scheduleOn(mesh, 5_000, { work: () => Promise.reject(cause) });
     await mesh.world.advance(7_000);
     const message = expect.stringContaining(`has failed: ${text}. No attempt`);
-    expect(warnings()).toEqual([{ type: 'job-failed', message, cause }]);
+    const fields = { job: 'job', due: new Date(zero + 5_000), attempt: 1 };
+    expect(warnings()).toEqual([{ type: 'job-failed', message, cause, ...fields }]);
   });
 
   test('gives way to the next due time', async () => {

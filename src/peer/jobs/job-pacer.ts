@@ -1,0 +1,65 @@
+/**
+ * Spreads the schedules of one peer over event-loop turns. Otherwise, jobs that are due together
+ * would block the application's requests and the peer's keep-alives (rule 15.24).
+ */
+
+import { Table } from '../../protocol/collections/table.ts';
+import type { Runtime } from '../runtime/runtime.ts';
+
+/** Later stages go first, so that a job spends little of its `maxHold` in a queue. */
+const stages = ['work', 'read', 'claim'] as const;
+
+type Stage = (typeof stages)[number];
+
+/** Quick stages share a turn, so that their messages share a frame. */
+const slotsMax = 96;
+
+/** No stage begins after a turn has lasted this long. */
+const turnMsMax = 5;
+
+export class JobPacer {
+  readonly #runtime: Runtime;
+  readonly #queues = stages.map(() => new Table<number, () => void>());
+  #lastId = 0;
+  #isScheduled = false;
+
+  constructor(runtime: Runtime) {
+    this.#runtime = runtime;
+  }
+
+  /** Resolves when the caller may begin that stage. */
+  admit(stage: Stage): Promise<void> {
+    return new Promise((resolve) => {
+      this.#queues[stages.indexOf(stage)]?.set(++this.#lastId, resolve);
+      this.#scheduleTurn();
+    });
+  }
+
+  /** Microtasks run between two slots, so each slot sees how long the earlier ones took. */
+  #scheduleTurn(): void {
+    if (this.#isScheduled) return;
+    const waiting = this.#queues.reduce((sum, { size }) => sum + size, 0);
+    const slots = Math.min(waiting * stages.length, slotsMax);
+    this.#isScheduled = slots > 0;
+    let deadline: number | undefined;
+    for (let slot = 1; slot <= slots; slot++) {
+      this.#runtime.endOfTurn(() => {
+        const now = this.#runtime.monotonic();
+        deadline ??= now + turnMsMax;
+        if (now < deadline) this.#admitNext();
+        if (slot < slots) return;
+        this.#isScheduled = false;
+        this.#scheduleTurn();
+      });
+    }
+  }
+
+  #admitNext(): void {
+    const queue = this.#queues.find(({ size }) => size > 0);
+    const id = queue?.firstKey();
+    if (id === undefined) return;
+    queue?.delete(id)?.();
+    // The simulator must learn that a promise has settled.
+    this.#runtime.watcher?.onSent?.();
+  }
+}

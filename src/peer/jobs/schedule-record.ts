@@ -1,0 +1,81 @@
+/** Reads and writes the last run of one schedule: at the voters, and in its file if it has one. */
+
+import type { HeldLock } from '../locks/held-lock.ts';
+import { dayMs } from './job-record.ts';
+import type { LastRun } from './last-run.ts';
+import type { Situation } from './next-step.ts';
+import { keptMs } from './record-access.ts';
+import { recordName } from './record-names.ts';
+import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
+
+const oldVoters = 'too many voters run a lockmesh that keeps no records. Upgrade all instances';
+
+export class ScheduleRecord {
+  /** The run that this peer last read from the file, or passed to `save`. */
+  saved: LastRun | null = null;
+  readonly #context: ScheduleContext;
+  readonly #job: ScheduledJob;
+  readonly #name: string;
+
+  constructor(context: ScheduleContext, job: ScheduledJob) {
+    this.#context = context;
+    this.#job = job;
+    this.#name = recordName('last', job.name);
+  }
+
+  /** Fills `saved` for the tools, without the lock. @returns whether a file was unreadable */
+  async preload(): Promise<boolean> {
+    const { pacer, savedRuns } = this.#context;
+    if (savedRuns === null) return false;
+    await pacer.admit('claim');
+    let isUnreadable = false;
+    const file = await savedRuns.load(this.#job.name, () => {
+      isUnreadable = true;
+    });
+    this.saved ??= file?.run ?? null;
+    return isUnreadable;
+  }
+
+  /** Released peers save nothing, so the voters' record outranks the file (rule 15.20). */
+  async read(lock: HeldLock, signal: AbortSignal): Promise<Pick<Situation, 'ageMs' | 'last'>> {
+    const { records, runtime, savedRuns } = this.#context;
+    const file = savedRuns && (await savedRuns.load(this.#job.name));
+    this.saved = file?.run ?? null;
+    const { outcome, record } = await records.read(lock, this.#name, signal);
+    if (outcome !== 'ok') throw records.noQuorumError(lock, oldVoters);
+    if (record !== null) return { last: JSON.parse(record.value), ageMs: record.ageMs };
+    if (!file?.run) return { last: null, ageMs: 0 };
+    // The backoff must also pass if the clock was set back.
+    const ageMs = Math.abs(runtime.wall() - file.savedAt);
+    return { last: { ...file.run, isRestored: true }, ageMs };
+  }
+
+  /** The voters keep the record until a day after the next due time, and then as history. */
+  async write(lock: HeldLock, run: LastRun | null): Promise<void> {
+    const { records, runtime } = this.#context;
+    const now = runtime.wall();
+    const untilNextMs = Math.max(this.#job.timetable(now).next - now, run?.intervalMs ?? 0);
+    const keepMs = keptMs(untilNextMs + dayMs);
+    const content = { value: JSON.stringify(run), keepMs, isHistory: true };
+    const { outcome } = await records.writeThroughClose(lock, this.#name, content);
+    if (outcome !== 'ok') throw records.noQuorumError(lock, oldVoters);
+  }
+
+  /** Saves a run that the file lacks. Call `read` first, under the same lock. Never rejects. */
+  async save(lock: HeldLock, run: LastRun | null): Promise<void> {
+    const { savedRuns } = this.#context;
+    if (savedRuns === null) return;
+    if (isSameAttempt(run, this.saved) && run?.end?.outcome === this.saved?.end?.outcome) return;
+    this.saved = run;
+    await savedRuns.save(this.#job.name, run, () => this.isWritable(lock));
+  }
+
+  /** Unlike `lock.held`, this stays true while a closing peer waits for the work (rule 15.17). */
+  isWritable({ grant }: HeldLock): boolean {
+    return grant.owner.held.has(grant.id) && this.#context.core.driver.holds(grant.claim);
+  }
+}
+
+export function isSameAttempt(one: LastRun | null, other: LastRun | null): boolean {
+  return one?.peer === other?.peer && one?.fire === other?.fire && one?.attempt === other?.attempt;
+}

@@ -1,0 +1,224 @@
+/**
+ * Carries out the step that `nextStep` chooses, under the lock of one schedule.
+ *
+ *     read the last run ──an attempt is due──▶ write ─▶ save ─▶ work ─▶ save ─▶ write the outcome
+ */
+
+import { unreachable } from '../../protocol/model/assert.ts';
+import type { HeldLock } from '../locks/held-lock.ts';
+import { dateOf } from '../runtime/iso-time.ts';
+import type { LastRun } from './last-run.ts';
+import { type Attempt, type AttemptStep, attemptsAllowed, nextStep } from './next-step.ts';
+import { whileOverdue } from './overdue.ts';
+import { isSameAttempt, type ScheduleRecord } from './schedule-record.ts';
+import {
+  delayedWarning,
+  describeFailure,
+  failedWarning,
+  hungWarning,
+  interruptedError,
+  missedWarning,
+  postponedWarning,
+} from './schedule-warnings.ts';
+import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
+
+/** A call of `job.run()`. */
+export interface ManualRun {
+  /** Set once the work has settled, or has lost its lock. */
+  result?: Promise<unknown>;
+}
+
+/** One hold of the job's lock. */
+export interface Hold {
+  readonly lock: HeldLock;
+  /** Aborts when the schedule stops. */
+  readonly stop: AbortSignal;
+  readonly calledAt: number;
+  readonly manual: ManualRun | null;
+}
+
+/** The schedule takes its next step after `ms`, or at the due time `until` if that is earlier. */
+export interface Sleep {
+  readonly ms: number;
+  readonly until: number;
+}
+
+/** Maximum stored length of an error message. */
+const errorMax = 200;
+
+const never = Number.POSITIVE_INFINITY;
+
+export class ScheduleRunner {
+  readonly #context: ScheduleContext;
+  readonly #job: ScheduledJob;
+  readonly #record: ScheduleRecord;
+  /** The last attempt of this instance, with an outcome that the record may lack. */
+  #unrecorded: Attempt | null = null;
+
+  constructor(context: ScheduleContext, job: ScheduledJob, record: ScheduleRecord) {
+    this.#context = context;
+    this.#job = job;
+    this.#record = record;
+  }
+
+  async step(hold: Hold): Promise<Sleep> {
+    const { pacer, runtime, warner } = this.#context;
+    const { calledAt, lock, manual, stop } = hold;
+    await pacer.admit('read');
+    stop.throwIfAborted();
+    const { ageMs, last } = await this.#record.read(lock, stop);
+    stop.throwIfAborted();
+    const now = runtime.wall();
+    const { due, next: until } = this.#job.timetable(now);
+    const step = nextStep({
+      last,
+      ageMs,
+      now,
+      due,
+      calledAt,
+      policy: this.#job,
+      prefersOthers: this.#prefersOthers(last),
+      isManual: manual !== null,
+    });
+    switch (step.type) {
+      case 'sleep':
+        // The file lacks this run if a released peer made it, or if the disk was full.
+        await this.#record.save(lock, last);
+        return { ms: step.ms, until };
+      case 'postponed':
+        warner.warnSeldom(postponedWarning(step.by), 'postponed');
+        return { ms: never, until };
+      case 'record-end':
+        await this.#recordEnd(lock, this.#withEnd(hold, step.of, ageMs));
+        return { ms: 0, until };
+      case 'attempt': {
+        const { end } = await this.#attempt(hold, last, this.#createAttempt(step, now));
+        return { ms: end?.outcome === 'failed' ? 0 : never, until };
+      }
+      default:
+        return unreachable(step);
+    }
+  }
+
+  #prefersOthers(last: LastRun | null): boolean {
+    const { core, options } = this.#context;
+    if (last?.peer !== options.id || last.end?.outcome !== 'failed') return false;
+    return core.driver.linkStatus().some(({ state }) => state === 'up');
+  }
+
+  #createAttempt({ attempt, due, interruptions, retries }: AttemptStep, now: number): Attempt {
+    const { name, retryDelayMs, timetable } = this.#job;
+    const { next } = timetable(Math.max(due, now));
+    return {
+      peer: this.#context.options.id,
+      fire: due,
+      startedAt: Math.floor(now),
+      end: null,
+      lock: name,
+      intervalMs: next - due,
+      attempt,
+      retries,
+      next,
+      retryDelayMs,
+      interruptions,
+    };
+  }
+
+  /** The write comes before the work, so that no crash can hide an attempt (rule 15.14). */
+  async #attempt(hold: Hold, last: LastRun | null, run: Attempt): Promise<Attempt> {
+    const { lock, manual, stop } = hold;
+    await this.#record.write(lock, run);
+    await this.#context.pacer.admit('work');
+    if (run.attempt === 1 && manual === null) this.#reportDelay(hold, last, run);
+    if (!stop.aborted) await this.#record.save(lock, run);
+    if (stop.aborted) {
+      // A different instance must find this attempt unused (rule 15.17).
+      await this.#record.save(lock, last);
+      await this.#record.write(lock, last);
+      throw stop.reason;
+    }
+    lock.throwIfLost();
+    const ended = await this.#work(hold, run);
+    this.#unrecorded = ended;
+    // Without the lock, the next holder records the failure.
+    if (ended.end?.outcome === 'failed' && !this.#record.isWritable(lock)) return ended;
+    await this.#recordEnd(lock, ended);
+    return ended;
+  }
+
+  /** Resolves as soon as the lock is lost, even if the work continues. */
+  async #work(hold: Hold, run: Attempt): Promise<Attempt> {
+    const { calls, life, runtime, warner } = this.#context;
+    const { work } = this.#job;
+    const { attempt, fire, next } = run;
+    const startedMs = runtime.monotonic();
+    const tookMs = (): number => Math.round(runtime.monotonic() - startedMs);
+    const result = calls.scope.run(hold.lock, ({ signal, token }) => {
+      return work({ due: dateOf(fire), attempt, signal, token });
+    });
+    const reminder = whileOverdue(runtime, next, () => warner.warn(hungWarning(run)));
+    try {
+      await result;
+      return { ...run, end: { outcome: 'succeeded', afterMs: tookMs() } };
+    } catch (error) {
+      // Work may also fail during the drain, because the application is shutting down (15.21).
+      const interruptions = (run.interruptions ?? 0) + (life.state === 'open' ? 0 : 1);
+      const failed = { ...run, interruptions };
+      const message = this.#reportFailure(hold, failed, error);
+      return { ...failed, end: { outcome: 'failed', afterMs: tookMs(), error: message } };
+    } finally {
+      reminder.cancel();
+      if (hold.manual !== null) hold.manual.result = result;
+    }
+  }
+
+  /** An attempt has failed, unless this instance or the file knows its outcome. */
+  #withEnd(hold: Hold, run: Attempt, ageMs: number): LastRun {
+    const known = [this.#unrecorded, this.#record.saved].find((each) => {
+      return each?.end && isSameAttempt(each, run);
+    });
+    if (known) return known;
+    const cause = interruptedError(run.peer, this.#job.maxHoldMs < never);
+    const error = this.#reportFailure(hold, run, cause);
+    // The age of a restored attempt includes the downtime.
+    const duration = run.isRestored ? { afterMs: 0, isDurationUnknown: true } : { afterMs: ageMs };
+    return { ...run, end: { outcome: 'failed', ...duration, error } };
+  }
+
+  /** The file comes first, because all voters may be shutting down (rule 15.20). */
+  async #recordEnd(lock: HeldLock, ended: LastRun): Promise<void> {
+    await this.#record.save(lock, ended);
+    await this.#record.write(lock, ended);
+    this.#unrecorded = null;
+    this.#context.runtime.meter?.onFire(this.#job.name, ended.end?.outcome ?? 'failed');
+  }
+
+  /** @returns the error message for the record */
+  #reportFailure({ calledAt }: Hold, run: Attempt, error: unknown): string {
+    const { runtime, warner } = this.#context;
+    const policy = this.#job;
+    const restored = { ...run, isRestored: true };
+    const allowed = {
+      now: attemptsAllowed(run, { calledAt, policy }),
+      afterRestart: attemptsAllowed(restored, { calledAt: runtime.wall(), policy }),
+    };
+    warner.warn(failedWarning(run, allowed, error), 'error');
+    return describeFailure(error, errorMax);
+  }
+
+  #reportDelay({ calledAt }: Hold, last: LastRun | null, run: Attempt): void {
+    const { mesh, runtime, warner } = this.#context;
+    const { name, timetable } = this.#job;
+    const { fire: due, startedAt } = run;
+    const expected = last?.next ?? due;
+    // The last run may have had a different cron expression.
+    const missed = expected < due ? timetable(expected - 1).next : due;
+    if (last !== null && missed < due) {
+      warner.warnSeldom(missedWarning(name, missed, due), name);
+      const wasRunning = last.startedAt + (last.end?.afterMs ?? 0) > missed;
+      runtime.meter?.onFire(name, wasRunning ? 'overlap' : 'too-old');
+    } else if (due > calledAt && startedAt - due > mesh.options.leaseMs) {
+      warner.warnSeldom(delayedWarning(run));
+    }
+  }
+}

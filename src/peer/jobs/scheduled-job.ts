@@ -1,0 +1,22 @@
+/** What the parts of one schedule share. */
+
+import type { ScheduledRun } from '../api/schedule.ts';
+import type { JobPacer } from './job-pacer.ts';
+import type { RunPolicy } from './next-step.ts';
+import type { JobContext } from './record-access.ts';
+import type { SavedRuns } from './saved-runs.ts';
+import type { Timetable } from './timetable.ts';
+
+/** The validated arguments of `peer.schedule`. */
+export interface ScheduledJob extends RunPolicy {
+  readonly name: string;
+  readonly work: (run: ScheduledRun) => unknown;
+  readonly timetable: Timetable;
+  readonly maxHoldMs: number;
+}
+
+export interface ScheduleContext extends JobContext {
+  readonly pacer: JobPacer;
+  /** `null` unless the peer is in single-host mode. */
+  readonly savedRuns: SavedRuns | null;
+}
