@@ -9,6 +9,7 @@ import { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
 import type {
   Collector,
+  Directory,
   Runtime,
   StepWatcher,
   Storage,
@@ -26,6 +27,7 @@ interface PendingTimer {
 /** What is particular to the machine of one peer. */
 export interface Place {
   readonly storage?: Storage | null;
+  readonly runDirectory?: Directory;
   /** How far ahead its wall clock is of the others'. */
   readonly wallOffsetMs?: number;
   /** Sees the steps of its cores. */
@@ -55,6 +57,7 @@ export class World {
     return {
       transport: this.network.join(machine),
       storage,
+      runDirectory: place.runDirectory,
       watcher,
       collector,
       lonePeers: null,

@@ -1,42 +1,11 @@
 /** `peer.schedule` on the manual clock. The campaign adds deploys, pauses and foundings. */
 
-import { describe, expect, test } from 'vitest';
-import type { Peer } from '../../../src/peer/api/peer.ts';
-import type { ScheduledRun, ScheduleOptions } from '../../../src/peer/api/schedule.ts';
-import { gate, untilAborted, warningsOf } from '../../support/waiting.ts';
-import { isSettled, meshOf, meshOfThree, onePeer, type World } from '../../support/world.ts';
+import { describe, expect, test, vi } from 'vitest';
+import { describeFailure } from '../../../src/peer/jobs/schedule-warnings.ts';
+import { gate, untilAborted } from '../../support/waiting.ts';
+import { isSettled, meshOf, meshOfThree, onePeer } from '../../support/world.ts';
 import { due as zero } from './job-world.ts';
-
-const hour = 3_600_000;
-
-type Work = (run: ScheduledRun, peer: Peer) => unknown;
-
-/** Schedules one job on all peers. A start reads `DUE#ATTEMPT at TIME`, in seconds. */
-function scheduleOn(
-  mesh: { world: World; peers?: readonly Peer[]; peer?: Peer },
-  when: string | number,
-  { work = () => {}, ...options }: ScheduleOptions & { work?: Work } = {},
-) {
-  const { world, peers = mesh.peer ? [mesh.peer] : [] } = mesh;
-  const starts: string[] = [];
-  const heard = peers.map(warningsOf);
-  const seconds = (time: number): number => Math.round((time - zero) / 1_000);
-  const jobs = peers.map((peer) => {
-    const noted = (run: ScheduledRun): unknown => {
-      starts.push(
-        `${seconds(+run.due)}#${run.attempt} at ${seconds(world.wallAtZero + world.now)}`,
-      );
-      return work(run, peer);
-    };
-    return peer.schedule('job', when, noted, options);
-  });
-  const warnings = () => heard.flat().filter(({ type }) => type.startsWith('job-'));
-  const stop = () => Promise.all(jobs.map((job) => job.stop()));
-  return { jobs, starts, stop, warnings };
-}
-
-const error = new Error('The database is away');
-const fail = () => Promise.reject(error);
+import { error, fail, hour, scheduleOn, type Work } from './schedule-on.ts';
 
 describe('a due time', () => {
   test('runs on one of three instances, and warns of nothing', async () => {
@@ -112,6 +81,8 @@ describe('a failed attempt', () => {
     ['No such table', { message: 'No such table' }],
     ['RangeError', new RangeError()],
     ['busy', 'busy'],
+    ['fetch failed: The database is away', new Error('fetch failed', { cause: error })],
+    ['Sorry: busy', new Error('Sorry: busy', { cause: 'busy' })],
     ['the work threw undefined', undefined],
     ['the work threw an object', Object.create(null)],
   ])('is described as: %s', async (text, cause) => {
@@ -121,6 +92,43 @@ describe('a failed attempt', () => {
     const message = expect.stringContaining(`has failed: ${text}. No attempt`);
     const fields = { job: 'job', due: new Date(zero + 5_000), attempt: 1 };
     expect(warnings()).toEqual([{ type: 'job-failed', message, cause, ...fields }]);
+  });
+
+  test('keeps its cause in the record, also beside a long message', () => {
+    const long = new Error('x'.repeat(1_000), { cause: error });
+    expect(describeFailure(long, 200)).toBe(`${'x'.repeat(178)}: The database is away`);
+  });
+
+  test('is retried after retryDelay, which scales the whole backoff', async () => {
+    const mesh = await onePeer();
+    const { starts } = scheduleOn(mesh, hour, {
+      catchUp: hour,
+      retries: 4,
+      retryDelay: 10_000,
+      work: fail,
+    });
+    await mesh.world.advance(900_000);
+    expect(starts).toEqual([1, 11, 51, 211, 811].map((at, n) => `0#${n + 1} at ${at}`));
+  });
+
+  test('is retried on a different instance', async () => {
+    const { world, a, b } = await meshOfThree();
+    const runners: string[] = [];
+    const work: Work = (_, { id }) => runners.push(id) && fail();
+    scheduleOn({ world, peers: [a, b] }, hour, { catchUp: hour, retries: 2, work });
+    await world.advance(6_000);
+    expect(runners).toEqual(['a', 'b', 'a']);
+  });
+
+  test('does not count if close() has interrupted it', async () => {
+    const mesh = await meshOf(['a', 'm', 'n'], { lease: 1_000 });
+    const work: Work = ({ signal }, peer) => Promise.race([untilAborted(signal), peer.close()]);
+    const options = { catchUp: hour, retries: 1 };
+    scheduleOn({ ...mesh, peers: [mesh.m, mesh.n] }, hour, { ...options, work });
+    await mesh.world.advance(3_000);
+    const { starts } = scheduleOn({ ...mesh, peers: [mesh.a] }, hour, { ...options, work: fail });
+    await mesh.world.advance(10_000);
+    expect(starts).toEqual(['0#3 at 5', '0#4 at 6']);
   });
 
   test('gives way to the next due time', async () => {
@@ -162,6 +170,60 @@ describe('a failed attempt', () => {
     const { starts } = scheduleOn(mesh, 60_000, { catchUp: hour, retries });
     await mesh.world.advance(50_000);
     expect([old.starts, starts]).toEqual([['60#1 at 60'], later]);
+  });
+});
+
+test.each([
+  [{ retries: 1 }, 599_000, 1],
+  [{ retries: 1 }, 600_000, 0],
+  [{ retries: 1, catchUp: 0 }, 5, 0],
+  [{}, 5, 0],
+])('with %j, a reload %d ms after the due time starts %d runs', async (options, lateMs, count) => {
+  const mesh = await onePeer();
+  const old = scheduleOn(mesh, hour, { catchUp: hour });
+  await mesh.world.settle();
+  await old.stop();
+  await mesh.world.advance(hour + lateMs - 1_000);
+  const { starts } = scheduleOn(mesh, hour, options);
+  await mesh.world.advance(30_000);
+  expect(starts).toHaveLength(count);
+});
+
+describe('a job warns', () => {
+  test('if a run still blocks it a minute after the next due time', async () => {
+    const mesh = await meshOf(['a', 'b'], { lease: 600_000 });
+    const { warnings } = scheduleOn(mesh, 10_000, { work: () => gate().opened });
+    await mesh.world.advance(78_000);
+    expect(warnings()).toEqual([]);
+    await mesh.world.advance(2_000);
+    const fields = { type: 'job-late', job: 'job', due: new Date(zero + 10_000) };
+    expect(warnings()).toEqual([
+      { ...fields, attempt: 1, message: expect.stringContaining('Set maxHold') },
+      { ...fields, message: expect.stringContaining('still waiting for its lock') },
+    ]);
+  });
+
+  test('if a clock that was ahead has postponed it', async () => {
+    const mesh = await onePeer();
+    mesh.world.wallAtZero += hour / 2;
+    const { warnings } = scheduleOn(mesh, 60_000);
+    await mesh.world.advance(60_000);
+    mesh.world.wallAtZero -= hour / 2;
+    await mesh.world.advance(60_000);
+    const message = expect.stringMatching(/postponed until \S+00:32:00/);
+    expect(warnings()).toMatchObject([{ type: 'job-late', message }]);
+  });
+
+  test('in the log, with its name, due time and attempt as fields', async () => {
+    const logger = { debug() {}, info() {}, warn() {}, error: vi.fn() };
+    const mesh = await onePeer({ logger });
+    scheduleOn(mesh, 5_000, { work: fail });
+    await mesh.world.advance(5_000);
+    expect(logger.error.mock.lastCall?.[0]).toMatchObject({
+      job: 'job',
+      due: '2026-01-01T00:00:05.000Z',
+      attempt: 1,
+    });
   });
 });
 
@@ -278,6 +340,8 @@ test.each<[unknown, object, string]>([
   ['0 3 * * *', { timezone: 'Berlin' }, "such as 'Europe/Berlin'"],
   [hour, { timeZone: 'UTC' }, 'perhaps timezone'],
   [hour, { retries: 0.5 }, 'retries must'],
+  [hour, { retryDelay: '5s' }, 'retryDelay must'],
+  [hour, { retryDelay: Infinity }, 'retryDelay must'],
   [hour, { maxHold: 0 }, 'Cannot schedule: maxHold'],
   [hour, { catchUp: true }, 'catchUp must'],
   [hour, {}, 'has a schedule of that name'],

@@ -1,0 +1,26 @@
+/** The pacer on the real event loop, with a manual clock. */
+
+import { expect, test } from 'vitest';
+import { JobPacer } from '../../../src/peer/jobs/job-pacer.ts';
+import { World } from '../../support/world.ts';
+
+test.each([
+  [100, 1],
+  [0, 48],
+])('of jobs that block for %d ms, at most %d share a turn', async (ms, expected) => {
+  const world = new World();
+  const pacer = new JobPacer({ ...world.runtime('a'), endOfTurn: setImmediate });
+  const counts = { holding: 0, inTurn: 0, inTurnMax: 0 };
+  const job = async () => {
+    await pacer.admit('claim');
+    // No job holds its lock while it waits for the work of another.
+    expect(++counts.holding).toBe(1);
+    await pacer.admit('work');
+    counts.holding--;
+    counts.inTurnMax = Math.max(counts.inTurnMax, ++counts.inTurn);
+    world.stall(ms);
+    setImmediate(() => counts.inTurn--);
+  };
+  await Promise.all(Array.from({ length: 200 }, job));
+  expect(counts.inTurnMax).toBe(expected);
+});

@@ -1,0 +1,153 @@
+/** Saved runs in a real directory, on the manual clock. Each start follows a full shutdown. */
+
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, test, vi } from 'vitest';
+import type { ScheduleOptions } from '../../../src/peer/api/schedule.ts';
+import { RunDirectory } from '../../../src/peer/runtime/run-directory.ts';
+import { isWindows } from '../../support/systems.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { gate } from '../../support/waiting.ts';
+import { onePeer } from '../../support/world.ts';
+import { fail, hour, scheduleOn, type Work } from './schedule-on.ts';
+
+const hang = () => gate().opened;
+
+function host() {
+  const runDirectory = new RunDirectory(temporaryFolder());
+  const { path } = runDirectory;
+  const flush = vi.spyOn(runDirectory, 'flush');
+  let clockMs = 0;
+  /** Runs an hourly job for a minute. The peer is then abandoned, as in a crash. */
+  const start = async (options: ScheduleOptions & { work?: Work } = {}, mesh = 'billing') => {
+    const { peer, world } = await onePeer({ mesh }, { runDirectory });
+    world.wallAtZero += clockMs;
+    clockMs += 60_000;
+    const job = scheduleOn({ peer, world }, hour, { catchUp: hour, ...options });
+    await world.advance(59_000);
+    for (const { value } of flush.mock.results)
+      await value.catch(() => {}).then(() => world.settle());
+    return job;
+  };
+  const pass = (ms: number) => {
+    clockMs += ms;
+  };
+  const files = () =>
+    readdirSync(path).flatMap((hash) =>
+      readdirSync(join(path, hash)).map((name) => join(path, hash, name)),
+    );
+  return { files, flush, pass, path, start };
+}
+
+test('a finished run is not repeated, and leaves one file', async () => {
+  const { files, start } = host();
+  expect((await start()).starts).toEqual(['0#1 at 1']);
+  const { starts, warnings } = await start();
+  expect([starts, warnings()]).toEqual([[], []]);
+  expect(files()).toHaveLength(1);
+});
+
+test.each([
+  [{ catchUp: undefined, retries: 0 }, 1],
+  [{ catchUp: undefined, retries: 2 }, 3],
+  [{ retries: 0 }, 2],
+  [{ retries: 1 }, 3],
+])('with %j, a job that crashes every process gets %d attempts', async (options, count) => {
+  const { pass, start } = host();
+  pass(hour - 30_000);
+  const { starts } = await start({ ...options, catchUp: 0, work: hang });
+  for (let restart = 0; restart < 4; restart++)
+    starts.push(...(await start({ ...options, work: hang })).starts);
+  expect(starts).toEqual(['3600#1 at 3600', '3600#2 at 3632', '3600#3 at 3695'].slice(0, count));
+});
+
+test('the warnings announce the extra attempt of catchUp', async () => {
+  const { start } = host();
+  await start({ work: hang });
+  const { warnings } = await start({ work: fail });
+  expect(warnings().map(({ message }) => message)).toEqual([
+    expect.stringMatching(/^Attempt 1 of 2 .* Another attempt follows/),
+    expect.stringMatching(/^Attempt 2 of 2 .* No attempt is left\./),
+  ]);
+});
+
+test('the backoff continues through restarts', async () => {
+  const { start } = host();
+  const options = { retries: 1, retryDelay: 150_000 };
+  await start({ ...options, work: fail });
+  expect((await start(options)).starts).toEqual([]);
+  expect((await start(options)).starts).toEqual(['0#2 at 151']);
+});
+
+test.skipIf(isWindows)('only the user can read the files', async () => {
+  const { files, path, start } = host();
+  await start();
+  const [file = ''] = files();
+  const modes = [path, dirname(file), file].map((each) => statSync(each).mode & 0o777);
+  expect(modes).toEqual([0o700, 0o700, 0o600]);
+});
+
+test('a file of format 1 is read', async () => {
+  const { path, start } = host();
+  const directory = join(path, 'df9867ff9d6a162b9bde0872cde2ffec');
+  mkdirSync(directory, { recursive: true });
+  const run =
+    '"peer":"a","fire":1767225600000,"startedAt":1767225600001,"end":null,"lock":"job",' +
+    '"intervalMs":3600000,"attempt":3,"retries":1,"next":1767229200000,"interruptions":2';
+  writeFileSync(join(directory, '7'), `{"version":1,"savedAt":1767225600002,"run":{${run}}}\n`);
+  expect((await start({ catchUp: 0, retries: 1 })).starts).toEqual(['0#4 at 2']);
+});
+
+test.each<[string, (text: string) => string]>([
+  ['truncated', (text) => text.slice(0, 50)],
+  ['expected format version 1, received 2', (text) => text.replace('"version":1', '"version":2')],
+  ['invalid fields', (text) => text.replace('"next"', '"nxt"')],
+])('an unreadable file causes a warning, and is replaced: %s', async (why, damage) => {
+  const { files, start } = host();
+  await start();
+  const [file = ''] = files();
+  writeFileSync(file, damage(readFileSync(file, 'utf8')));
+  const warning = { type: 'records', message: expect.stringContaining(why) };
+  expect((await start({ catchUp: 0 })).warnings()).toMatchObject([warning]);
+  expect((await start()).starts).toHaveLength(1);
+  expect((await start()).warnings()).toEqual([]);
+});
+
+test('after a crash during a save, the previous file counts', async () => {
+  const { files, start } = host();
+  await start();
+  writeFileSync(join(dirname(files()[0] ?? ''), '10'), '');
+  expect((await start()).starts).toEqual([]);
+});
+
+test('a job runs while it cannot be saved, and saves resume afterwards', async () => {
+  const { files, path, start } = host();
+  writeFileSync(path, '');
+  const { starts, warnings } = await start();
+  expect(starts).toHaveLength(1);
+  expect(warnings().at(-1)?.message).toMatch(/^Cannot save the last run of job "job"/);
+  rmSync(path);
+  await start();
+  expect(files()).toHaveLength(1);
+});
+
+test('while flushes fail, the last flushed file stays, and files do not pile up', async () => {
+  const { files, flush, pass, start } = host();
+  await start();
+  const flushed = files();
+  flush.mockRejectedValue(new Error('EIO'));
+  pass(hour);
+  await start({ retries: 2, work: fail });
+  expect(files()).toEqual([...flushed, expect.any(String)]);
+});
+
+test.each([
+  [35, 2],
+  [36, 1],
+])('%d days after a job was removed, a new job leaves %d directories', async (days, count) => {
+  const { pass, path, start } = host();
+  await start();
+  pass(days * 24 * hour);
+  await start({}, 'a-different-mesh');
+  expect(readdirSync(path)).toHaveLength(count);
+});
