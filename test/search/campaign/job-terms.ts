@@ -18,6 +18,8 @@ export type JobGoal =
   | 'a new instance caught up'
   | 'a new instance continued a due time'
   | 'a record from a wrong clock was ignored'
+  | 'a paused writer resumed after a later save'
+  | 'a run was restored beside a truncated file'
   | 'a stop took an attempt back'
   | 'an attempt began beside paused work'
   | 'an attempt followed a crash'

@@ -9,11 +9,13 @@
 import type { ScheduledRun } from '../../../src/peer/api/schedule.ts';
 import type { Attempt } from '../../../src/peer/jobs/next-step.ts';
 import { recordName } from '../../../src/peer/jobs/record-names.ts';
+import { peerParts } from '../../../src/peer/peer-parts.ts';
 import type { SimProcess } from '../../../src/sim/index.ts';
 import type { Claim, CoreView } from '../../../src/sim/model/core-view.ts';
 import { runStateOfSim } from '../../../src/sim/scenario/sim.ts';
 import { isAlive, reach } from './job-terms.ts';
 import type { JudgedRun } from './judged-run.ts';
+import { SavedRunCheck } from './saved-run-check.ts';
 
 export const periodMs = 60_000;
 
@@ -25,11 +27,16 @@ const sleepMs = 10_000;
 /** A second after an error (rule 15.19), and one for the messages. */
 const promptMs = 2_000;
 
+/** Rules 15.16, 15.21 and 15.22. */
+const graceMs = 600_000;
+const freeInterruptionsMax = 5;
+const headStartMs = 500;
+
 export interface Settings {
   /** The job is due at this second of each minute. */
   readonly second: number;
   readonly retries: number;
-  readonly catchUp: number;
+  readonly catchUp: number | undefined;
   readonly maxHold: number | undefined;
 }
 
@@ -59,13 +66,16 @@ export class ScheduleCheck {
   mayLoseRecord = true;
   readonly #run: JudgedRun;
   readonly #name: string;
+  readonly #saved: SavedRunCheck;
   readonly #callers = new Map<string, Caller>();
   readonly #starts: Start[] = [];
   /** So many of the starts came before the record was last lost. */
   #forgotten = 0;
   /** What a quorum has last had. */
   #record: Attempt | null = null;
-  /** When each text of the record was first written, in true time. */
+  /** Whether the voters had no record, so that `#record` is that of the file. */
+  #isFromFile = false;
+  /** When each start and each outcome was first written, in true time. */
   readonly #writtenAt = new Map<string, number>();
   #harmedUntil = 0;
   /** A closing peer does not release the lock of work that hangs, so that lock must expire. */
@@ -74,6 +84,7 @@ export class ScheduleCheck {
   constructor(run: JudgedRun, name: string, onAttempt: (process: SimProcess) => void) {
     this.#run = run;
     this.#name = name;
+    this.#saved = new SavedRunCheck(run, name);
     const model = runStateOfSim.get(run.sim)?.judge?.model;
     if (model === undefined) throw new Error('A story of schedules needs the checks');
     const callerOf = ({ host }: CoreView): Caller | undefined => this.#callers.get(host.name);
@@ -86,11 +97,11 @@ export class ScheduleCheck {
       const caller = callerOf(core);
       if (caller === undefined || call.name !== recordName('last', name)) return;
       calls.set(core, call.claim);
-      if (call.type === 'read' || this.#writtenAt.has(call.value)) return;
-      this.#writtenAt.set(call.value, run.sim.now);
-      const written: Attempt | null = JSON.parse(call.value);
-      if (written?.end) this.#onEnd(written);
-      else if (written) {
+      const written: Attempt | null = call.type === 'read' ? null : JSON.parse(call.value);
+      if (written === null || this.#writtenAt.has(keyOf(written))) return;
+      this.#writtenAt.set(keyOf(written), run.sim.now);
+      if (written.end) this.#onEnd(written);
+      else {
         this.#onAttempt(caller, written);
         onAttempt(caller.process);
       }
@@ -104,8 +115,14 @@ export class ScheduleCheck {
       losses = effects.of('records lost in a founding') + effects.of('records lost with a quorum');
       const caller = callerOf(core);
       if (caller === undefined || calls.get(core) !== output.claim) return;
-      if (losses > before && this.mayLoseRecord) this.#onLoss();
-      this.#onRecord(caller, output.record && JSON.parse(output.record.value));
+      const record: Attempt | null = output.record
+        ? JSON.parse(output.record.value)
+        : this.#saved.restore();
+      this.#isFromFile = record !== null && output.record === null;
+      // The file makes up for a lost record, so that loss excuses nothing.
+      if (losses > before && this.mayLoseRecord && !this.#isFromFile) this.#onLoss();
+      if (record?.end) this.#saved.require(record);
+      this.#onRecord(caller, record);
     });
   }
 
@@ -152,6 +169,7 @@ export class ScheduleCheck {
     this.#check('lock', !this.#starts.some((it) => this.#works(it)), `${what} beside another run`);
     const isWritten = this.#record?.fire === due && this.#record.attempt === attempt;
     this.#check('once', isWritten, `${what} before a quorum has it`);
+    this.#saved.require(this.#record);
     const earlier = this.#starts.slice(this.#forgotten).findLast((it) => +it.due === due);
     this.#check('once', attempt > (earlier?.attempt ?? 0), `${what} again`);
     this.#check('once', !peer.status().state.startsWith('clos'), `${what} after close()`);
@@ -169,6 +187,7 @@ export class ScheduleCheck {
   /** Fails the run if an instance is idle for too long beside an open due time. Call it often. */
   look(): void {
     const { sim } = this.#run;
+    this.#saved.look();
     const isBusy = this.#starts.some((start) => {
       const { maxHold = Infinity, process } = start.caller;
       const hangs = start.state === 'working' && start.signal.aborted;
@@ -200,13 +219,13 @@ export class ScheduleCheck {
     if (last === null || last.fire < due) {
       return due > caller.owesAfter || this.#catchesUp(caller, due) ? 0 : Infinity;
     }
-    const hasRetry = last.attempt <= Math.min(last.retries, caller.retries);
+    const hasRetry = last.attempt < attemptsOf(caller, last);
     if (last.end === null && due > caller.owesAfter) return 0;
     if (!hasRetry || last.end?.outcome === 'succeeded') return Infinity;
     // A new instance looks at doubling intervals whether an older one has begun (rule 15.16).
     if (due <= caller.owesAfter && caller.seen !== null && caller.seen < due)
       return Math.max(sleepMs, (caller.process.wall() - caller.calledAt) / 2);
-    return last.end === null ? 0 : pauseAfter(last);
+    return last.end === null ? 0 : pauseAfter(last) + headStartOf(caller, last);
   }
 
   #onAttempt(caller: Caller, { attempt, fire, retries }: Attempt): void {
@@ -215,7 +234,8 @@ export class ScheduleCheck {
     const what = `${caller.process.id} writes attempt ${attempt} of ${fire}`;
     this.#check('once', fire === dueOf(caller), `${what}, which is not the latest due time`);
     const allowed = Math.min(caller.retries, last?.fire === fire ? last.retries : Infinity);
-    this.#check('once', attempt <= allowed + 1, `${what}, with ${allowed} retries`);
+    const attemptsMax = last?.fire === fire ? attemptsOf(caller, last) : allowed + 1;
+    this.#check('once', attempt <= attemptsMax, `${what}, with ${allowed} retries`);
     this.#check('done', retries >= allowed, `${what}, with ${retries} of ${allowed} retries`);
     reach(sim, 'a record from a wrong clock was ignored', last !== this.#record);
     if (last === null || last.fire < fire) {
@@ -228,9 +248,12 @@ export class ScheduleCheck {
     const follows = last.fire === fire && last.attempt === attempt - 1;
     const text = JSON.stringify(last);
     this.#check('once', follows && last.end?.outcome === 'failed', `${what} after ${text}`);
-    const ms = sim.now - (this.#writtenAt.get(text) ?? sim.now);
+    const ms = this.#isFromFile
+      ? Math.abs(caller.process.wall() - (this.#saved.latest()?.savedAt ?? 0))
+      : sim.now - (this.#writtenAt.get(keyOf(last)) ?? sim.now);
+    const pauseMs = pauseAfter(last) + headStartOf(caller, last);
     // Clocks drift by up to 1 %, and ages are rounded.
-    this.#check('once', ms > 0.98 * pauseAfter(last), `${what} only ${ms} ms after a failure`);
+    this.#check('once', ms > 0.98 * pauseMs, `${what} only ${ms} ms after a failure`);
   }
 
   /** Only a fault may use up an attempt that has not started, or hide a success. */
@@ -240,7 +263,7 @@ export class ScheduleCheck {
       return +it.due === fire && it.attempt === attempt && it.caller.process.peer.id === peer;
     });
     const state = start?.state ?? 'not started';
-    const begunAt = this.#writtenAt.get(JSON.stringify({ ...run, end: null })) ?? Infinity;
+    const begunAt = this.#writtenAt.get(keyOf({ ...run, end: null })) ?? Infinity;
     const mayFail = state === 'working' || begunAt < this.#harmedUntil;
     const isTrue = end?.outcome === state || (end?.outcome === 'failed' && mayFail);
     this.#check('done', isTrue, `attempt ${attempt} of ${fire} is ${end?.outcome}, but ${state}`);
@@ -258,13 +281,16 @@ export class ScheduleCheck {
   }
 
   #onLoss(): void {
+    this.#saved.require(null);
     this.#forgotten = this.#starts.length;
     for (const caller of this.#callers.values()) caller.lostUpTo = caller.seen ?? 0;
   }
 
   #catchesUp(caller: Caller, due: number): boolean {
     const agoMs = caller.calledAt - due;
-    return agoMs >= 0 && agoMs < caller.catchUp && (this.#recordFor(caller)?.next ?? due) <= due;
+    const last = this.#recordFor(caller);
+    const agoMsMax = caller.catchUp ?? (caller.retries > 0 && last !== null ? graceMs : 0);
+    return agoMs >= 0 && agoMs < agoMsMax && (last?.next ?? due) <= due;
   }
 
   #recordFor({ process }: Caller): Attempt | null {
@@ -290,6 +316,25 @@ function dueOf({ process, second }: Caller): number {
   return Math.floor((process.wall() - offsetMs) / periodMs) * periodMs + offsetMs;
 }
 
-function pauseAfter({ attempt }: Attempt): number {
-  return Math.min(1_000 * 4 ** (attempt - 1), 60_000);
+function keyOf({ attempt, end, fire, peer, startedAt }: Attempt): string {
+  return JSON.stringify([peer, fire, attempt, startedAt, end]);
+}
+
+function attemptsOf({ calledAt, catchUp = 0, retries }: Caller, last: Attempt): number {
+  const allowed = Math.min(retries, last.retries);
+  const isOwed = last.isRestored === true && catchUp > 0 && calledAt - last.fire < catchUp;
+  return 1 + allowed + (allowed > 0 ? freeAttemptsOf(last) : 0) + Number(isOwed);
+}
+
+function freeAttemptsOf({ interruptions = 0 }: Attempt): number {
+  return Math.min(interruptions, freeInterruptionsMax);
+}
+
+function pauseAfter(last: Attempt): number {
+  return Math.min(1_000 * 4 ** Math.max(0, last.attempt - freeAttemptsOf(last) - 1), 60_000);
+}
+
+function headStartOf({ process: { peer } }: Caller, last: Attempt): number {
+  const links = peerParts.get(peer)?.core.driver.linkStatus() ?? [];
+  return last.peer === peer.id && links.some(({ state }) => state === 'up') ? headStartMs : 0;
 }

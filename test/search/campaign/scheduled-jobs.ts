@@ -10,8 +10,8 @@ import { periodMs, ScheduleCheck, type Settings } from './schedule-check.ts';
 export type Moment = 'write' | 'work' | 'end';
 
 const jobs: Readonly<Record<string, Settings>> = {
-  plain: { second: 0, retries: 0, catchUp: 0, maxHold: undefined },
-  retried: { second: 0, retries: 2, catchUp: 0, maxHold: 8_000 },
+  plain: { second: 0, retries: 0, catchUp: undefined, maxHold: undefined },
+  retried: { second: 0, retries: 2, catchUp: undefined, maxHold: 8_000 },
   'caught-up': { second: 0, retries: 2, catchUp: 45_000, maxHold: 8_000 },
 };
 

@@ -1,11 +1,14 @@
 /** Stories of `peer.schedule`. Their faults aim at the runs, and schedule-check.ts judges them. */
 
 import type { SimNode } from '../../../src/sim/index.ts';
+import type { FileCall } from '../../../src/sim/world/run-files.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
-import type { JobGoal } from './job-terms.ts';
+import { type JobGoal, reach } from './job-terms.ts';
 import type { Run } from './run.ts';
+import { runFilesOf } from './saved-run-check.ts';
 import { ScheduledJobs } from './scheduled-jobs.ts';
 import { close } from './stories-of-ordinary-days.ts';
+import { singleJobs } from './stories-of-single-jobs.ts';
 import { calm, crash, cut, type Story, threeWithClocks } from './story.ts';
 
 const folder = { source: 'folder' } as const;
@@ -79,6 +82,7 @@ export const deployedSchedules: Readonly<Record<string, DeployedStory>> = {
   'schedule-late-successor': {
     ...deployed('a new instance continued a due time', [1], async (run, jobs) => {
       const old = run.pick('voter');
+      jobs.release = { catchUp: 0 };
       jobs.jump(old, -5_000);
       await jobs.atSecond(old, 56);
       run.deployment.add({ boot: 250 });
@@ -87,6 +91,38 @@ export const deployedSchedules: Readonly<Record<string, DeployedStory>> = {
     }),
     discovery: folder,
   },
+  'schedule-crashes-in-a-save': {
+    ...deployed('a run was restored beside a truncated file', [1, 1, 2, 3], async (run, jobs) => {
+      await atFileCall(run, jobs, ['create', 'write', 'write', 'flush', 'remove']);
+      const ms = run.ms(1, 20);
+      jobs.harm(ms);
+      for (const node of run.deployment.instances) run.crash(node, ms);
+    }),
+    discovery: folder,
+  },
+  'schedule-paused-writers': {
+    ...deployed('a paused writer resumed after a later save', [3], async (run, jobs) => {
+      const { sim } = run;
+      const { name, node } = await atFileCall(run, jobs, [
+        'list',
+        'list',
+        'create',
+        'write',
+        'remove',
+      ]);
+      const files = () =>
+        [...(runFilesOf(sim)?.contents.get(name.slice(0, 32))?.keys() ?? [])].join();
+      const before = files();
+      const ms = sim.random.pick([3_000, 14_000, 25_000, 70_000]);
+      jobs.harm(ms);
+      node.pause(ms);
+      await sim.sleep(ms - 1);
+      reach(sim, 'a paused writer resumed after a later save', files() !== before);
+      await run.pass(1);
+    }),
+    discovery: folder,
+  },
+  ...singleJobs,
 };
 
 export const storiesOfSchedules: Readonly<Record<string, Story>> = {
@@ -163,6 +199,25 @@ function fixed(goal: JobGoal, story: (run: Run, jobs: ScheduledJobs) => Promise<
 async function victim({ deployment, sim }: DeployedRun, jobs: ScheduledJobs): Promise<SimNode> {
   const runner = await jobs.at();
   return sim.random.pick([runner, ...deployment.voters.slice(0, 1)]);
+}
+
+/** Waits until an instance has begun one of these calls, which has not taken effect yet. */
+async function atFileCall(
+  { sim }: DeployedRun,
+  jobs: ScheduledJobs,
+  calls: readonly FileCall[],
+): Promise<{ name: string; node: SimNode }> {
+  const files = runFilesOf(sim);
+  if (files === undefined) throw new Error('The story needs single-host mode');
+  const wanted = sim.random.pick(calls);
+  await jobs.at();
+  const hit = await new Promise<{ name: string; node: SimNode }>((resolve) => {
+    files.onCall = (actor, call, name) => {
+      if (call === wanted) resolve({ name, node: sim.node(actor.name) });
+    };
+  });
+  await sim.sleep(0);
+  return hit;
 }
 
 async function kill(run: DeployedRun, jobs: ScheduledJobs): Promise<void> {

@@ -1,0 +1,74 @@
+/**
+ * `schedule-saved`: in single-host mode, the job's file has the latest attempt that has started,
+ * and its outcome once the voters have that. A full shutdown at any moment therefore loses neither.
+ */
+
+import type { Attempt } from '../../../src/peer/jobs/next-step.ts';
+import type { Sim } from '../../../src/sim/index.ts';
+import { runStateOfSim } from '../../../src/sim/scenario/sim.ts';
+import type { RunFiles } from '../../../src/sim/world/run-files.ts';
+import { reach } from './job-terms.ts';
+import type { JudgedRun } from './judged-run.ts';
+
+export interface SavedAttempt {
+  readonly savedAt: number;
+  readonly run: Attempt | null;
+}
+
+/** `undefined` unless the simulation is in single-host mode. */
+export function runFilesOf(sim: Sim): RunFiles | undefined {
+  const state = runStateOfSim.get(sim);
+  return state?.options.discovery?.source === 'folder' ? state.discovery?.runFiles : undefined;
+}
+
+export class SavedRunCheck {
+  readonly #run: JudgedRun;
+  readonly #name: string;
+  #files: ReadonlyMap<string, string> | undefined;
+  /** The file must have this run, or a later one. */
+  #required: Attempt | null = null;
+
+  constructor(run: JudgedRun, name: string) {
+    this.#run = run;
+    this.#name = name;
+  }
+
+  /** The complete file with the highest number. */
+  latest(): SavedAttempt | null {
+    this.#files ??= [...(runFilesOf(this.#run.sim)?.contents.values() ?? [])].find((files) => {
+      return [...files.values()].some((text) => text.includes(`"lock":"${this.#name}"`));
+    });
+    const files = [...(this.#files ?? [])].sort(([one], [other]) => Number(other) - Number(one));
+    const text = files.find(([, text]) => text !== '')?.[1];
+    return text === undefined ? null : JSON.parse(text);
+  }
+
+  /** What an instance must use when the voters have no record. */
+  restore(): Attempt | null {
+    const run = this.latest()?.run;
+    if (!run) return null;
+    const isTorn = [...(this.#files?.values() ?? [])].includes('');
+    reach(this.#run.sim, 'a run was restored beside a truncated file', isTorn);
+    return { ...run, isRestored: true };
+  }
+
+  require(run: Attempt | null): void {
+    if (runFilesOf(this.#run.sim) === undefined) return;
+    this.#required = run;
+    this.look();
+  }
+
+  look(): void {
+    const required = this.#required;
+    if (required === null) return;
+    const saved = this.latest()?.run;
+    if (saved && compare(saved, required) >= 0) return;
+    const what = `has ${JSON.stringify(saved)} instead of ${JSON.stringify(required)}`;
+    this.#run.check('schedule-saved', false, `The file of job ${this.#name} ${what}`);
+  }
+}
+
+function compare(one: Attempt, other: Attempt): number {
+  const byEnd = Number(one.end !== null) - Number(other.end !== null);
+  return one.fire - other.fire || one.attempt - other.attempt || byEnd;
+}
