@@ -21,6 +21,10 @@ export interface Release {
   readonly canTakeOver: boolean;
   /** Whether its `discover` takes `kubernetes:`. */
   readonly canAskKubernetes: boolean;
+  /** Whether every survivor carries its locks into a new mesh in single-host mode (rule 13.17). */
+  readonly canCarryLocks: boolean;
+  /** Whether its peers on macOS write and read `NAME.held`, which proves an exit. */
+  readonly hasHeldFile: boolean;
   /** The folder of ids.ts, input.ts and output.ts. */
   readonly model: string;
   /** The folder of events.ts. */
@@ -42,6 +46,8 @@ export const releases: readonly Release[] = [
     canDiscover: false,
     canTakeOver: false,
     canAskKubernetes: false,
+    canCarryLocks: false,
+    hasHeldFile: false,
     model: 'src/protocol',
     api: 'src/peer',
     // What examples/simulate.ts prints has the wording of messages, which may change. And leader.ts
@@ -54,6 +60,8 @@ export const releases: readonly Release[] = [
     canDiscover: false,
     canTakeOver: false,
     canAskKubernetes: false,
+    canCarryLocks: false,
+    hasHeldFile: false,
     model: 'src/protocol/model',
     api: 'src/peer/api',
     skipped: [],
@@ -64,6 +72,8 @@ export const releases: readonly Release[] = [
     canDiscover: true,
     canTakeOver: false,
     canAskKubernetes: false,
+    canCarryLocks: false,
+    hasHeldFile: false,
     model: 'src/protocol/model',
     api: 'src/peer/api',
     skipped: [],
@@ -74,6 +84,20 @@ export const releases: readonly Release[] = [
     canDiscover: true,
     canTakeOver: true,
     canAskKubernetes: true,
+    canCarryLocks: false,
+    hasHeldFile: false,
+    model: 'src/protocol/model',
+    api: 'src/peer/api',
+    skipped: [],
+  },
+  {
+    commit: 'ff235ef4',
+    canReport: true,
+    canDiscover: true,
+    canTakeOver: true,
+    canAskKubernetes: true,
+    canCarryLocks: true,
+    hasHeldFile: true,
     model: 'src/protocol/model',
     api: 'src/peer/api',
     skipped: [],

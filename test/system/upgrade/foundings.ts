@@ -25,6 +25,7 @@ interface Founding {
   readonly keepsLocks?: true;
 }
 
+/** The results with a release whose peers do not carry their locks. */
 const foundings: readonly Founding[] = [
   { peers: ['new holder', 'old waiter', 'new holder'], keepsLocks: true },
   { peers: ['new holder', 'old holder', 'new holder'] },
@@ -33,8 +34,13 @@ const foundings: readonly Founding[] = [
   { peers: ['new holder', 'old holder', 'new holder'], killsFounder: true },
 ];
 
-export async function requireFoundings({ entry }: BuiltRelease): Promise<void> {
-  for (const founding of foundings) {
+/** If all peers carry their locks, none is lost, and no holder delays the opening for a kill. */
+const foundingsWithCarry: readonly Founding[] = foundings
+  .filter(({ killsFounder }) => !killsFounder)
+  .map(({ peers }) => ({ peers, keepsLocks: true }));
+
+export async function requireFoundings({ canCarryLocks, entry }: BuiltRelease): Promise<void> {
+  for (const founding of canCarryLocks ? foundingsWithCarry : foundings) {
     await using machine = new Machine();
     await Rivals.run(machine, leaseOf(founding), (rivals) => play(rivals, founding, entry));
   }
@@ -66,7 +72,7 @@ async function play(rivals: Rivals, founding: Founding, library: string): Promis
   });
   const title = `${peers.join(', ')}${killsFounder ? ', whose founder is killed' : ''}`;
   console.log(`${losers.length} locks lost in a founding of ${title}`);
-  if (keepsLocks) assert.equal(losers.length, 0, 'An old peer without a lock must cost no lock');
+  if (keepsLocks) assert.equal(losers.length, 0, 'Every survivor must keep its lock');
 }
 
 async function killFounder(

@@ -30,19 +30,23 @@ const kills: readonly Kill[] = [
   { peers: ['new', 'old'], killed: 0, waits: 'a lease', losesLocks: true },
 ];
 
-/** On macOS, no release has a held file, or reads one. */
+/** The results on macOS with a release that has no held file. */
 const killsOnMacOs: readonly Kill[] = [
   { peers: ['new', 'old'], killed: 1, waits: 'a lease' },
   { peers: ['old', 'new'], killed: 1, waits: 'a lease' },
   { peers: ['old', 'new'], killed: 0, waits: 'a moment' },
 ];
 
-export async function requireKills({ canTakeOver, entry }: BuiltRelease): Promise<void> {
+export async function requireKills(release: BuiltRelease): Promise<void> {
+  const { canTakeOver, entry, hasHeldFile } = release;
   for (const kill of kills) {
     const { peers, killed } = kill;
     await play(canTakeOver ? { peers, killed, waits: 'a moment' } : kill, entry);
   }
-  for (const kill of killsOnMacOs) await play({ ...kill, system: 'macOS' }, entry);
+  for (const kill of killsOnMacOs) {
+    const waits = hasHeldFile ? 'a moment' : kill.waits;
+    await play({ ...kill, waits, system: 'macOS' }, entry);
+  }
 }
 
 async function play(kill: Kill, library: string): Promise<void> {
