@@ -10,7 +10,7 @@ import { protocolVersions } from '../../protocol/wire/version.ts';
 import type { LinkReport, PeerCounts, PeerReport } from './report.ts';
 
 /** A test compares this with package.json, which a user's bundle cannot read. */
-export const packageVersion = '0.3.0';
+export const packageVersion = '0.4.0';
 
 export function ownReport(parts: PeerParts): PeerReport {
   const { core, durable, journal, options, peer, runtime } = parts;
