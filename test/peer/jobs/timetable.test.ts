@@ -1,6 +1,7 @@
 /** The due times of a schedule, also in the nights in which clocks change. */
 
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { ambiguityOf } from '../../../src/peer/jobs/cron-dialects.ts';
 import { timetableOf } from '../../../src/peer/jobs/timetable.ts';
 
 function dueTimes(when: string | number, zone: string | undefined, from: string, count: number) {
@@ -51,4 +52,157 @@ test.each([
       }
     }
   }
+});
+
+const newYork = 'America/New_York';
+const lordHowe = 'Australia/Lord_Howe';
+const santiago = 'America/Santiago';
+
+/** Checks consecutive due times, given in UTC as prefixes of `MM-DDThh:mm:ss`. */
+function expectDue(when: string, zone: string | undefined, from: string, expected: string): void {
+  const wanted = expected.split(' ');
+  const shown = dueTimes(when, zone, from, wanted.length).map((time, at) => {
+    return new Date(time).toISOString().slice(5).slice(0, wanted[at]?.length);
+  });
+  expect(shown).toEqual(wanted);
+}
+
+describe('when daylight saving time starts or ends', () => {
+  test.each([
+    ['0 2,14 * * *', berlin, '2026-03-28T23:00Z', '03-29T01:00 03-29T12:00'],
+    ['0 2,14 * * *', berlin, '2026-10-24T23:00Z', '10-25T00:00 10-25T13:00'],
+    ['0 2,14 * * ? *', berlin, '2026-10-24T23:00Z', '10-25T00:00 10-25T13:00'],
+    ['15,45 2 * * *', berlin, '2026-10-25', '10-25T00:15 10-25T00:45 10-26T01:15'],
+    ['30 1-3 * * *', newYork, '2026-03-08', '03-08T06:30 03-08T07:00 03-08T07:30'],
+    ['30 1-3 * * *', newYork, '2026-11-01', '11-01T05:30 11-01T07:30 11-01T08:30'],
+    ['0 0,12 * * *', santiago, '2026-09-06', '09-06T04:00 09-06T15:00'],
+    ['0 11,23 * * *', santiago, '2026-04-05', '04-05T02:00 04-05T15:00'],
+    ['15 2,14 * * *', lordHowe, '2026-10-03T12:00Z', '10-03T15:30 10-04T03:15'],
+    ['45 1,13 * * *', lordHowe, '2026-04-04T12:00Z', '04-04T14:45 04-05T03:15'],
+  ])('each fixed time of %j in %s after %s is due once', expectDue);
+
+  test('fixed times that move to the same instant share one run', () => {
+    expectDue('0,30 2,3 * * *', berlin, '2026-03-29', '03-29T01:00 03-29T01:30 03-30T00:00');
+  });
+
+  test.each(['30 * * * *', '30 0-23 * * *', '30 0-11,12-23 * * *', '30 0/1 * * ? *'])(
+    '%j stays hourly',
+    (when) => {
+      expectDue(when, berlin, '2026-03-29', '03-29T00:30 03-29T01:30 03-29T02:30');
+      expectDue(when, berlin, '2026-10-25', '10-25T00:30 10-25T01:30 10-25T02:30');
+    },
+  );
+
+  test.each([
+    [berlin, '2026-03-29T01:00Z'],
+    [berlin, '2026-10-25T01:00Z'],
+    [newYork, '2026-03-08T07:00Z'],
+    [newYork, '2026-11-01T06:00Z'],
+    [santiago, '2026-09-06T04:00Z'],
+    [santiago, '2026-04-05T03:00Z'],
+    [lordHowe, '2026-10-03T15:30Z'],
+    [lordHowe, '2026-04-04T15:00Z'],
+  ])('in %s around %s, each instant lies between consecutive due times', (zone, change) => {
+    const changeAt = Date.parse(change);
+    const from = new Date(changeAt - 86_400_000).toISOString();
+    for (const when of ['0 2,14 * * *', '0,45 23,0-3 * * *', '15,45 0,2 * * *', '5/30 1,2 * * *']) {
+      const times = dueTimes(when, zone, from, 24);
+      for (let minutes = -75; minutes <= 75; minutes += 15) {
+        const instant = changeAt + minutes * 60_000;
+        for (const now of [instant - 1, instant]) {
+          const at = times.findIndex((time) => time > now);
+          const span = { due: times[at - 1], next: times[at] };
+          expect(timetableOf(when, zone, now)(now), `${when} at ${now}`).toEqual(span);
+        }
+      }
+    }
+  });
+});
+
+const thursday = '2026-01-01';
+
+test.each([
+  ['0 0/5 * * * *', '01-01T00:05:00 01-01T00:10:00'],
+  ['7/30 * * * *', '01-01T00:07 01-01T00:37 01-01T01:07'],
+  ['0 9 2/20 2/6 *', '02-02 02-22 08-02'],
+])('the step in %j counts from its start', (when, expected) => {
+  expectDue(when, undefined, thursday, expected);
+});
+
+test.each([
+  ['0 9 * * ? *', '01-01T09:00:00 01-02T09:00:00'],
+  [' 45\t3  ? * * *\n', '01-01T03:45:00 01-02T03:45:00'],
+  ['0 23-1 ? * 6 *', '01-02T00 01-02T01 01-02T23 01-09T00'],
+  ['0 9 ? * 1 *', '01-04 01-11'],
+  ['0 9 ? * 1,7 *', '01-03 01-04 01-10'],
+  ['0 9 ? * 2-6 *', '01-01 01-02 01-05'],
+  ['0 9 ? * 7-2 *', '01-03 01-04 01-05 01-10'],
+  ['0 9 ? * 2-6/2 *', '01-02 01-05 01-07 01-09'],
+  ['0 9 ? * 2/3 *', '01-01 01-05 01-08'],
+  ['0 9 ? * */3 *', '01-03 01-04 01-07'],
+  ['0 9 ? * MON-FRI *', '01-01 01-02 01-05'],
+  ['0 9 ? * sat-sun,3 *', '01-03 01-04 01-06 01-10'],
+  ['0 9 ? * L *', '01-03 01-10'],
+  ['0 9 ? * 6L *', '01-30 02-27'],
+  ['0 9 ? * FRIL *', '01-30 02-27'],
+  ['0 9 ? * 3#2 *', '01-13 02-10'],
+  ['0 9 ? JUL SUN#1 *', '07-05 07-04'],
+  ['0 9 L * ? *', '01-31 02-28'],
+  ['0 9 LW * ? *', '01-30 02-27'],
+  ['0 9 3W * ? *', '01-02 02-03'],
+])('the AWS expression %j is due at %s', (when, expected) => {
+  expectDue(when, undefined, thursday, expected);
+});
+
+test.each(['0 20 4 ? * 1', '20 4 ? * 1', '0 20 4 5,12 * ?', '20 4 5,12 * ?'])(
+  '%j is not read as an AWS expression',
+  (when) => expectDue(when, undefined, thursday, '01-05T04:20:00 01-12T04:20:00'),
+);
+
+test.each([
+  ['0 9 * * ? 2030', 'the year must be *'],
+  ['0 9 ? * 2 2026-2030', 'the year must be *'],
+  ['0 9 * * ? */2', 'the year must be *'],
+  ['0 9 ? * * MON', 'the year must be *'],
+  ['0 9 ? * ? *', 'only one field may be ?'],
+  ['0 0 9 ? ? *', 'only one field may be ?'],
+  ['0 9 ? * 0 *', 'dayOfWeek: 0'],
+  ['0 9 ? * 8 *', 'dayOfWeek: 8'],
+  ['0 25-2 * * ? *', 'larger'],
+  ['60/5 * * * *', 'minute: 60'],
+  ['cron(0 9 * * ? *)', 'without cron( )'],
+  ['TZ=Europe/Berlin 0 9 * * *', 'the timezone option'],
+  [' CRON_TZ=UTC 0 0 9 * * *', 'the timezone option'],
+  ['CRON_TZ=UTC @daily', 'the timezone option'],
+])('%j is rejected: %s', (when, words) => {
+  const call = () => timetableOf(when, undefined, 0);
+  expect(call).toThrow(TypeError);
+  expect(call).toThrow(words);
+});
+
+describe('a numeric weekday beside ?', () => {
+  test.each([
+    ['0 0 9 ? * 2', '2 as Tuesday', 'TUE', 'MON'],
+    ['0 9 ? * 1-5', '1 as Monday and 5 as Friday', 'MON-FRI', 'SUN-THU'],
+    ['0 0 9 ? * WED,7', '7 as Sunday', 'WED,SUN', 'WED,SAT'],
+    ['0 0 9 ? * 6#3', '6 as Saturday', 'SAT#3', 'FRI#3'],
+    ['0 0 9 ? * 6L', '6 as Saturday', 'SATL', 'FRIL'],
+    ['0 0 9 ? * 2/3', '2 as Tuesday', 'TUE/3', 'MON/3'],
+    ['0 0 9 ? * 7/2', '7 as Sunday', 'SUN', 'SAT'],
+    ['0 0 9 ? * 0-7', '0 as Sunday and 7 as Sunday', 'SUN-SAT', undefined],
+  ])('in %j is reported: %s', (when, reading, names, quartzNames) => {
+    const message = ambiguityOf(when);
+    expect(message).toContain(`reads ${reading},`);
+    expect(message).toContain(`as ${names} to keep`);
+    expect(message?.match(/as (\S+) for the Quartz/)?.[1]).toBe(quartzNames);
+    const rewritten = when.replace(/\S+$/, names);
+    expect(ambiguityOf(rewritten)).toBeNull();
+    const times = dueTimes(when, undefined, thursday, 8);
+    expect(dueTimes(rewritten, undefined, thursday, 8)).toEqual(times);
+  });
+
+  test.each(['0 9 * * 1', '0 9 ? * 2 *', '0 0 9 1 * ?', '0 0 9 ? * */2', '@daily', 60_000, null])(
+    'is not reported for %j',
+    (when) => expect(ambiguityOf(when)).toBeNull(),
+  );
 });

@@ -1,0 +1,94 @@
+/** The differences between the cron expressions of Unix, Spring, Quartz and AWS EventBridge. */
+
+import { describeValue } from '../api/words.ts';
+import { refuse } from '../options/checks.ts';
+
+export interface CronExpression {
+  /** Five fields, six that begin with the second, or a nickname such as `@daily`. */
+  readonly pattern: string;
+  /** The number of Sunday in the weekday field. */
+  readonly sunday: 0 | 1;
+}
+
+const act = 'schedule';
+
+/** croner would also take a date, or a field for the year. Such a schedule would end. */
+const cronShape = /^(@\w+|[^\s:]+(\s+[^\s:]+){4,5})$/;
+
+/** A number after `#` or `/` is a count, not a weekday. */
+const weekdayNumber = /(?<![#/\d])\d+/g;
+
+const weekdays = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'];
+
+/**
+ * Detects the dialect. croner checks the values of the fields later.
+ *
+ * @throws `TypeError` if `when` has no supported form
+ */
+export function expressionOf(when: unknown): CronExpression {
+  const pattern = typeof when === 'string' ? when.trim() : '';
+  if (/^(CRON_)?TZ=/i.test(pattern)) {
+    refuse(act, 'use the timezone option instead of a TZ= or CRON_TZ= prefix', when);
+  }
+  if (pattern.startsWith('cron(')) refuse(act, 'write an AWS expression without cron( )', when);
+  if (!cronShape.test(pattern)) {
+    const what = "a cron text of five or six fields, such as '0 3 * * *', or a number of ms";
+    refuse(act, `when must be ${what}`, when);
+  }
+  const fields = pattern.split(/\s+/);
+  return isAws(fields) ? fromAws(fields) : { pattern, sunday: 0 };
+}
+
+/** AWS requires `?` as the day or the weekday. Other dialects have the hour and the month there. */
+function isAws(fields: readonly string[]): boolean {
+  return fields.length === 6 && (fields[2] === '?' || fields[4] === '?');
+}
+
+function fromAws(fields: readonly string[]): CronExpression {
+  const [minute, hour = '', day, month, weekday = '', year] = fields;
+  const reject = (rule: string): never => {
+    const layout = 'the AWS format (minute hour day month weekday year)';
+    const what = `? as the third or fifth of six fields selects ${layout}, where ${rule}`;
+    return refuse(act, what, fields.join(' '));
+  };
+  if (year !== '*') reject('the year must be * because a schedule has no end date');
+  if (fields.filter((field) => field === '?').length > 1) reject('only one field may be ?');
+
+  // croner lacks two AWS forms: hours that wrap around midnight, and L alone for Saturday.
+  const hours = hour.split(',').map((range) => {
+    const [, from, to] = /^(\d+)-(\d+)$/.exec(range) ?? [];
+    return Number(from) > Number(to) ? `${from}-23,0-${to}` : range;
+  });
+  const pattern = [minute, hours.join(','), day, month, weekday.replace(/^L$/i, 'SAT')].join(' ');
+  return { pattern, sunday: 1 };
+}
+
+/**
+ * Quartz and Spring both use `?`, but weekday 1 is Sunday in Quartz and Monday in Spring.
+ *
+ * @param when a value that `timetableOf` has accepted
+ * @returns the text of a warning, or `null` if the weekday is unambiguous
+ */
+export function ambiguityOf(when: unknown): string | null {
+  if (typeof when !== 'string' || !when.includes('?')) return null;
+  // The last field is the weekday, except in an AWS expression, where it is always `*`.
+  const field = when.trim().split(/\s+/).at(-1) ?? '';
+  const numbers = [...new Set(field.match(weekdayNumber)?.map(Number))];
+  if (numbers.length === 0) return null;
+  const reading = numbers.map((number) => `${number} as ${weekdays[number % 7]}`).join(' and ');
+  // Quartz has no weekday 0.
+  const quartz = numbers.includes(0) ? '' : `, or as ${withNames(field, 1)} for the Quartz meaning`;
+  return (
+    `The weekday in ${describeValue(when)} is ambiguous: lockmesh reads ${reading}, ` +
+    'as Spring does, but Quartz numbers Sunday as 1. ' +
+    `Write the weekday as ${withNames(field, 0)} to keep this meaning${quartz}.`
+  );
+}
+
+function withNames(field: string, sunday: CronExpression['sunday']): string {
+  // In SUN-SUN and SUN/2, croner would read the name as 0 instead of 7.
+  const equivalent = field.replaceAll('0-7', '0-6').replace(/(?<!-)7\/\d+/g, '7');
+  return equivalent.replace(weekdayNumber, (number) => {
+    return weekdays[(Number(number) - sunday) % 7]?.slice(0, 3).toUpperCase() ?? number;
+  });
+}
