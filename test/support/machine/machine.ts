@@ -15,6 +15,8 @@ import type { MacOs } from './as-macos.ts';
 import type { HolderCalls } from './holder-program.ts';
 
 interface HolderOptions extends Pick<PeerOptions, 'discover' | 'discoveryDelay' | 'lease'> {
+  /** The path of the trace file. */
+  readonly trace?: string;
   /** The file that exports `createPeer`. */
   readonly library?: string;
   readonly system?: MacOs;

@@ -1,0 +1,85 @@
+/**
+ * `npm run record-release -- COMMIT` builds the package of a release, and uses it to record the
+ * files that stored.long.test.ts reads. It prints the entry to add to that test.
+ */
+
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { unpack as decode } from 'msgpackr';
+import type * as AdapterCore from '../../../src/sim/adapter-core.ts';
+import type * as Simulator from '../../../src/sim/index.ts';
+import { projectRoot } from '../../support/project-root.ts';
+import { releases, run, unpack } from '../../support/released.ts';
+import { printAndExit } from '../../support/run-cases.ts';
+import { recordFixedVoters, recordSimulation, recordSingleHost } from './scenarios.ts';
+
+const usage = 'Usage: npm run record-release -- COMMIT, as listed in test/support/released.ts';
+const [commit, ...extra] = process.argv.slice(2);
+if (commit === '--help') printAndExit([usage]);
+const release = releases.find((it) => it.commit === commit);
+if (release === undefined || extra.length > 0) reject(usage);
+const target = join(projectRoot(), 'test/sim/stored', release.commit);
+if (existsSync(target)) reject(`${target} exists. The files of a release are recorded only once.`);
+
+const sources = await unpack(release);
+await run(
+  'npm',
+  ['ci', '--include=dev', '--ignore-scripts', '--prefer-offline', '--no-audit'],
+  sources,
+);
+await run('npm', ['run', 'prepack'], sources);
+const build = join(sources, 'dist/package');
+const load = createRequire(join(build, 'index.cjs'));
+const sim: typeof Simulator = load('./sim.cjs');
+const { drawPlan }: typeof AdapterCore = load('./adapter-core.cjs');
+
+const { history, state, trace } = await recordFixedVoters(load('./index.cjs'), sim);
+const singleHost = await recordSingleHost(build);
+const files = {
+  'a.state': state,
+  'folder.ndjson.gz': gzipSync(singleHost.trace),
+  'history.ndjson': history,
+  'peers.ndjson.gz': gzipSync(trace),
+  'plan.json.gz': gzipSync(JSON.stringify(drawPlan(1, {}))),
+  'simulation.ndjson.gz': gzipSync(await recordSimulation(sim)),
+};
+const { format, grants } = summaryOf(trace);
+const folder = summaryOf(singleHost.trace);
+const { incarnation, mark, kept } = decode(state);
+const { leaseMs, members, voters } = JSON.parse(kept).state.configuration;
+const entry = {
+  commit,
+  format,
+  grants,
+  state: { incarnation, mark, kept: { state: { configuration: { leaseMs, members, voters } } } },
+  more: [
+    {
+      name: 'folder',
+      grants: folder.grants,
+      holders: singleHost.holders.join(''),
+      processes: folder.processes,
+    },
+  ],
+};
+
+mkdirSync(target);
+for (const [name, content] of Object.entries(files)) writeFileSync(join(target, name), content);
+console.log(`Wrote ${target}. Add this entry to \`releases\` in stored.long.test.ts:`);
+console.dir(entry, { depth: null });
+
+/** What the release finds in its own trace. Later versions must find the same. */
+function summaryOf(text: string) {
+  const events = sim.readTrace(text);
+  const { findings, grants } = sim.checkTrace(events);
+  assert.deepEqual(findings, []);
+  const starts = events.filter((event) => event.type === 'start');
+  return { format: starts[0]?.version, grants, processes: starts.map((it) => it.process).sort() };
+}
+
+function reject(message: string): never {
+  console.error(message);
+  process.exit(2);
+}
