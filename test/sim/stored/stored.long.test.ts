@@ -1,6 +1,6 @@
 /**
  * What users stored with a release still opens. Each folder has files that its commit wrote, so
- * never write them again with a later version.
+ * never write them again with a later version. record.ts writes them for a new release.
  */
 
 import { readFileSync } from 'node:fs';
@@ -60,6 +60,36 @@ const releases = [
           survivor,
           `${survivor}#2`,
           `${survivor}#3`,
+        ],
+      },
+    ],
+  },
+  {
+    commit: 'ff235ef4',
+    format: 3,
+    grants: 12,
+    state: {
+      incarnation: 387370039912631,
+      mark: 387370065051732,
+      kept: {
+        state: {
+          configuration: { leaseMs: 2000, members: true, voters: ['a', 'b', 'c'] },
+        },
+      },
+    },
+    more: [
+      {
+        name: 'folder',
+        grants: 5,
+        holders: 'vm-fd6cb75db6vm-8f9ea230f7vm-98f4ab4efcvm-8f9ea230f7',
+        processes: [
+          'vm-8f9ea230f7',
+          'vm-8f9ea230f7#2',
+          'vm-8f9ea230f7#3',
+          'vm-98f4ab4efc',
+          'vm-98f4ab4efc#2',
+          'vm-fd6cb75db6',
+          'vm-fd6cb75db6#2',
         ],
       },
     ],
@@ -157,11 +187,15 @@ describe.each(releases)('what $commit stored', ({ commit, format, grants, more =
 });
 
 test.each([
-  ['peers', 'peek'],
-  ['folder', 'carry'],
-  ['folder', 'peer-ended'],
-])('the trace of %s that d64ef6bf stored has the input %s', (name, input) => {
-  const bytes = readFileSync(new URL(`d64ef6bf/${name}.ndjson.gz`, import.meta.url));
+  ['peers', 'd64ef6bf', 'peek'],
+  ['folder', 'd64ef6bf', 'carry'],
+  ['folder', 'd64ef6bf', 'peer-ended'],
+  ['peers', 'ff235ef4', 'peek'],
+  ['folder', 'ff235ef4', 'carry'],
+  ['folder', 'ff235ef4', 'peer-ended'],
+  ['folder', 'ff235ef4', 'open'],
+])('the trace of %s that %s stored has the input %s', (name, commit, input) => {
+  const bytes = readFileSync(new URL(`${commit}/${name}.ndjson.gz`, import.meta.url));
   const trace = sim.readTrace(String(gunzipSync(bytes)));
   expect(trace.map((event) => event.type === 'step' && event.input.type)).toContain(input);
 });
