@@ -58,7 +58,7 @@ function runNode(file: string, code: string, args = [file]) {
 /** The first pattern that matches a block of TypeScript says which test runs it. */
 const kinds = Object.entries({
   // test/system/recipes has the real packages, and gives the work a chance to go wrong.
-  recipes: /'(fastify|prom-client)'|catchUp|const run =|runOnce/,
+  recipes: /'(fastify|prom-client)'|FROM billed|const run =|runOnce/,
   unit: /'vitest'/,
   program: /\b(createPeer|runSim)\(/,
   page: /peer\.page\(/,

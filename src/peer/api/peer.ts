@@ -214,10 +214,11 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * only the latest due time runs. A failed attempt emits the warning `job-failed`, and rejects
    * nothing. The instance with the fastest clock tends to get the runs.
    *
-   * @param when a cron text of five fields, or of six that begin with the second. Or an interval
-   * of 100 or more whole milliseconds, whose due times are its multiples since 1970
-   * @throws `TypeError` for an invalid argument, a text that is never due, or a name that this peer
-   * already schedules; {@link PeerClosedError}
+   * @param when a cron expression of five fields, or of six that start with the second. Six fields
+   * with `?` as the third or fifth are read as in AWS EventBridge. Or an interval of 100 or more
+   * whole milliseconds, whose due times are its multiples since 1970
+   * @throws `TypeError` for an invalid argument, an expression that is never due, or a name that
+   * this peer already schedules; {@link PeerClosedError}
    * @example
    * ```ts
    * const job = peer.schedule('nightly', '0 3 * * *', ({ signal }) => work({ signal }), {

@@ -25,7 +25,7 @@ interface Note {
   readonly pid: number;
 }
 
-const sample = (): string => snippet('jobs.md', '## After a full stop');
+const sample = (): string => snippet('jobs.md', '## Full shutdowns across hosts');
 
 /** Each step takes a further lock, and is one transaction. The pool ends as that of an ORM does. */
 function providerOf({ access }: Database): string {
