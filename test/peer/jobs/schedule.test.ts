@@ -215,7 +215,9 @@ describe('a job warns', () => {
   });
 
   test('if its weekday is ambiguous', async () => {
-    const { warnings } = scheduleOn(await onePeer(), '0 0 9 ? * 2');
+    const mesh = await onePeer();
+    const { warnings } = scheduleOn(mesh, '0 0 9 ? * 2');
+    await mesh.world.settle();
     const message = expect.stringContaining('Tuesday');
     expect(warnings()).toEqual([{ type: 'job-time', job: 'job', message }]);
   });
