@@ -79,3 +79,12 @@ test.each([
 ])('the moment %s reads as %s', (at, text) => {
   expect(formatMoment(Date.parse(at), Date.parse('2026-03-04T08:00'))).toBe(text);
 });
+
+test('one long name is printed in full, and does not widen the other rows', async () => {
+  const { world, view, peer } = await stoppedJobs();
+  const name = 'x'.repeat(200);
+  await world.run(peer.singleton(name, () => {}, { per: 'fire' })());
+  const list = textOf(await world.run(listJobs(view, {})));
+  expect(list).toContain('\nreport  -');
+  expect(list).toContain(`\n${name}  -`);
+});
