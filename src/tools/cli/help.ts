@@ -131,7 +131,7 @@ It takes no lock, and changes nothing. The worst fault comes first.
 
 Signs:
   ✕  a fault that does harm now
-  !  a fault that will do harm later
+  !  a fault that will do harm later, or a failed or overdue job
   ?  a note, such as an unchecked peer, a voter that does not vote yet, a
      change that is under way, or links that are not sealed
   ✓  a check that passed on all peers. If a peer did not report, only the list
@@ -144,7 +144,7 @@ With --discover:
   - If no peer answers, doctor still prints the faults of the list.
 
 Exit codes:
-  0  no fault was found
+  0  no fault was found. A failed or overdue job does not count as a fault
   1  a fault was found, with ✕ or !
 ${failures}
 

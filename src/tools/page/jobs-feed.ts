@@ -4,7 +4,7 @@ import { printable } from '../../peer/api/printable.ts';
 import { messageOf } from '../../peer/api/words.ts';
 import type { MeshView } from '../observer/observer.ts';
 import type { JobReport, JobsReport } from '../observer/report.ts';
-import { describeJobs, jobCells, noEndMeans } from '../report/job-rows.ts';
+import { describeJobs, describeTrouble, jobCells, noEndMeans } from '../report/job-rows.ts';
 import { describeUnanswered } from '../report/summary.ts';
 import { formatCount } from '../report/text.ts';
 import { SharedAnswers } from './shared-answers.ts';
@@ -44,7 +44,7 @@ export class JobsFeed {
   async card(search: string): Promise<Jobs | null> {
     const all = this.#all;
     if (all === null || all.total === 0) return null;
-    const head = { summary: describeJobs(all), alarm: describeOverdue(all) };
+    const head = { summary: describeJobs(all), alarm: describeTrouble(all) };
     try {
       const found = await this.#search(search.toLowerCase(), all);
       const shown = found.jobs.slice(0, rowsMax);
@@ -83,9 +83,3 @@ const healthOf: Readonly<Record<JobReport['outcome'], Health | null>> = {
   failed: 'bad',
   unreported: 'warning',
 };
-
-function describeOverdue({ jobs, truncated }: JobsReport): string | null {
-  const { length } = jobs.filter(({ overdue }) => overdue);
-  const least = truncated && length === jobs.length ? 'At least ' : '';
-  return length === 0 ? null : `${least}${formatCount(length, 'job is', 'jobs are')} overdue.`;
-}

@@ -31,7 +31,7 @@ export interface Snapshot extends Overview {
 export interface Jobs {
   /** Counts all jobs, whatever the search is, like `alarm`. */
   readonly summary: string;
-  /** Says how many jobs are overdue; `null` if there are none. */
+  /** Says how many jobs are overdue or have failed; `null` if there are none. */
   readonly alarm: string | null;
   readonly rows: readonly JobRow[];
   /** Says what the rows leave out. It may be empty. */

@@ -56,6 +56,20 @@ export function hasFailed({ outcome, retrying }: JobReport): boolean {
   return !retrying && (outcome === 'failed' || outcome === 'unreported');
 }
 
+/** `1 job is overdue and 2 jobs have failed.`; `null` if no job is in trouble. */
+export function describeTrouble({ jobs, truncated }: JobsReport): string | null {
+  const troubled = jobs.filter(isTroubled);
+  if (troubled.length === 0) return null;
+  const overdue = troubled.filter((job) => job.overdue).length;
+  const failed = troubled.length - overdue;
+  const counts = [
+    overdue > 0 && `${formatCount(overdue, 'job is', 'jobs are')} overdue`,
+    failed > 0 && `${formatCount(failed, 'job has', 'jobs have')} failed`,
+  ];
+  const least = truncated && troubled.length === jobs.length ? 'At least ' : '';
+  return `${least}${counts.filter(Boolean).join(' and ')}.`;
+}
+
 /** `12 jobs: 1 overdue and 2 failed.` */
 export function describeJobs({ jobs, total, truncated }: JobsReport): string {
   const counts = {

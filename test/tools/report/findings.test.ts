@@ -202,10 +202,17 @@ test('a reason from another peer cannot control the terminal', () => {
   expect(fault?.what).toContain('\\x1b[2J\\x0a✓ fine');
 });
 
+async function jobs() {
+  return { at: 0, from: 'a', jobs: [], total: 0, truncated: false, unanswered: [] };
+}
+
 test.each(['silent', 'too-old', 'unasked'] as const)(
   'no check passes if c is %s',
   async (missing) => {
-    const { lines, json } = await doctor({ report: async () => reportWith({ c: { missing } }) });
+    const { lines, json } = await doctor({
+      jobs,
+      report: async () => reportWith({ c: { missing } }),
+    });
     expect(JSON.stringify(lines)).not.toMatch(/✓|Nothing to mend/);
     expect(lines).toContainEqual(expect.stringMatching(/^\? c /));
     expect(json).toMatchObject({ unchecked: [{ peer: 'c', reason: missing }] });
@@ -213,7 +220,10 @@ test.each(['silent', 'too-old', 'unasked'] as const)(
 );
 
 test('a fault fails its own check, and no other', async () => {
-  const { lines } = await doctor({ report: async () => reportWith({ b: stalled(14_000, 0) }) });
+  const { lines } = await doctor({
+    jobs,
+    report: async () => reportWith({ b: stalled(14_000, 0) }),
+  });
   expect(JSON.stringify(lines)).toContain('✓ The clocks');
   expect(JSON.stringify(lines)).not.toContain('✓ No event loop');
 });
@@ -222,7 +232,7 @@ test.each([
   ['first', { b: diskFull }],
   ['second', { b: diskFull, c: diskFull }],
 ])('the next step is the %s fault, which is the cause', async (which, changes) => {
-  const { lines } = await doctor({ report: async () => reportWith(changes) });
+  const { lines } = await doctor({ jobs, report: async () => reportWith(changes) });
   expect(JSON.stringify(lines)).toContain(`Mend the ${which} fault`);
 });
 

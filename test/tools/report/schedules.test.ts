@@ -4,6 +4,7 @@ import { Registry } from 'prom-client';
 import { expect, onTestFinished, test } from 'vitest';
 import { observerMark } from '../../../src/peer/connections/observer-gate.ts';
 import type { PeerOptions } from '../../../src/peer/index.ts';
+import { doctor } from '../../../src/tools/cli/doctor.ts';
 import { listJobs, showJob } from '../../../src/tools/cli/jobs.ts';
 import type { Answer } from '../../../src/tools/cli/output.ts';
 import { registerMetrics } from '../../../src/tools/metrics/index.ts';
@@ -135,4 +136,35 @@ test('the answer of an older voter counts, and hides no field of a schedule', as
   };
   const report = await world.run(observePeer(b).jobs());
   expect(report).toMatchObject({ jobs: [{ attempt: 1, next }], unanswered: [] });
+});
+
+test('doctor and the dashboard report failed and overdue jobs, and doctor exits with 0', async () => {
+  const { world, b, view } = await setUp();
+  const stopped = b.schedule('backup', hour, () => {}, atOnce);
+  b.schedule('healthy', hour, () => {}, atOnce);
+  await world.advance(100);
+  expect(textOf(await world.run(doctor(view)))).toMatch(/^Nothing to mend/);
+  b.schedule('mail', hour, fail);
+  await world.run(stopped.stop(), 170_000);
+  const answer = await world.run(doctor(view));
+  const alarm = '1 job is overdue and 1 job has failed.';
+  expect(textOf(answer)).toContain(`Found no fault in the mesh. 4 of 4 peers answered. ${alarm}`);
+  expect(textOf(answer)).toContain('! Job backup is overdue.');
+  expect(textOf(answer)).toMatch(/! Job mail has failed\..*\n {2}Error: disk\\x1b/);
+  expect(answer).toMatchObject({
+    exitCode: 0,
+    json: { faults: [], jobs: [{ name: 'backup' }, { name: 'mail' }] },
+  });
+  const feed = new JobsFeed(view);
+  await world.run(feed.refresh());
+  expect(await feed.card('healthy')).toMatchObject({ alarm });
+});
+
+test('doctor says so if it cannot read the jobs', async () => {
+  const { world, view } = await setUp();
+  const answer = await world.run(
+    doctor({ ...view, jobs: () => Promise.reject(new Error('busy')) }),
+  );
+  expect(answer).toMatchObject({ exitCode: 0, json: { jobs: null } });
+  expect(textOf(answer)).toMatch(/^Found no fault so far.*\? Jobs were not checked\. busy/s);
 });

@@ -51,10 +51,11 @@ export function Failure({ snapshot, failure }: Latest) {
 
 export function titleOf({ snapshot, failure }: Latest, isPaused: boolean): string {
   if (snapshot === null) return 'lockmesh';
-  const { faults, health, mesh, worst } = snapshot;
+  const { faults, health, jobs, mesh, worst } = snapshot;
   const title = `${mesh} · lockmesh`;
   if (isPaused) return `Paused: ${title}`;
   if (failure !== null) return `✕ Stopped: ${title}`;
   if (health === 'bad') return `✕ ${title}`;
-  return health === 'warning' || faults.length > 0 || worst?.isStuck ? `! ${title}` : title;
+  const hasWarning = health === 'warning' || faults.length > 0 || worst?.isStuck || jobs?.alarm;
+  return hasWarning ? `! ${title}` : title;
 }

@@ -10,7 +10,7 @@ import { JobList } from './jobs.tsx';
 import { LockDetail } from './lock-detail.tsx';
 import { LockList } from './lock-list.tsx';
 import { MeshMap } from './mesh-map.tsx';
-import { Findings, Summary } from './summary.tsx';
+import { Findings, JobAlarm, Summary } from './summary.tsx';
 import { useSnapshot } from './use-snapshot.ts';
 import { Voters } from './voters.tsx';
 
@@ -39,6 +39,7 @@ function Page() {
           <div class={failure === null ? 'board' : 'board stale'}>
             <Summary {...snapshot} />
             <Findings {...snapshot} />
+            <JobAlarm {...snapshot} />
             <div class="columns">
               <div class="column">
                 <section class="card" aria-label="Chosen lock">

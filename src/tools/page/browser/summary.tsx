@@ -6,7 +6,7 @@ import { Sign } from './sign.tsx';
 
 const findingsMax = 4;
 
-export function Summary({ jobs, ...overview }: Snapshot) {
+export function Summary(overview: Overview) {
   const { health, headline, votes, epoch, wait, worst, held, waiting, rates, isPartial } = overview;
   const format = (count: number): string => count.toLocaleString('en-US') + (isPartial ? '+' : '');
   const rate = rates.at(-1);
@@ -26,7 +26,6 @@ export function Summary({ jobs, ...overview }: Snapshot) {
               <a href={linkTo(worst.key)}>{worst.name}</a> {worst.waiting}
             </p>
           )}
-          {jobs?.alarm && <p class="warning">{jobs.alarm}</p>}
         </div>
       </div>
       <dl>
@@ -63,6 +62,18 @@ function Trend({ rates }: Pick<Overview, 'rates'>) {
       {rates.length > 1 && <polygon points={`0,22 ${points} 72,22`} />}
       <polyline points={points} />
     </svg>
+  );
+}
+
+export function JobAlarm({ jobs }: Snapshot) {
+  if (!jobs?.alarm) return null;
+  return (
+    <div class="notice warning">
+      <Sign health="warning" />
+      <p>
+        <b>{jobs.alarm}</b> See the job list below, or run <code>npx lockmesh jobs</code>.
+      </p>
+    </div>
   );
 }
 
