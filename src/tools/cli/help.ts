@@ -88,25 +88,27 @@ is named cron:NAME. A schedule also shows its next due time and its attempt,
 and "jobs NAME" shows its error.
 
 Outcomes:
-  running    the run holds its lock, also for up to a lease after a crash
-  succeeded  the work has returned
-  failed     the work has thrown, or the attempt of a schedule was cut
-  completed  the run has ended. node-cron does not report whether it failed
-  no end     the process crashed or closed, or the run lost its lock. The fire
-             does not run again, except in a schedule with retries
-  overdue    a schedule has not started a minute after its next due time. Any
-             other job last started over 1.1 intervals plus one minute ago. Its
-             interval is the longest of the last 8 gaps between runs, so a
-             longer pause of your schedule also counts as overdue
+  no run yet  an instance has the schedule, and no run of it is known
+  running     the run holds its lock, also for up to a lease after a crash
+  succeeded   the work has returned
+  failed      the work has thrown, or the attempt of a schedule was cut
+  completed   the run has ended. node-cron does not report whether it failed
+  no end      the process crashed or closed, or the run lost its lock. The fire
+              does not run again, except in a schedule with retries
+  overdue     a schedule has not started a minute after its next due time. Any
+              other job last started over 1.1 intervals plus one minute ago. Its
+              interval is the longest of the last 8 gaps between runs, so a
+              longer pause of your schedule also counts as overdue
 
 The voters keep the last runs in memory, for up to 35 days and for about 20,000
 jobs (a fifth of limits.recordsMax). A job that runs less often than daily
-counts twice. The list is empty after all peers have stopped.
+counts twice. After a full shutdown, only the last runs of schedules in
+single-host mode remain.
 
 Exit codes:
   0  locks are granted. Without a name, a failed job also gives 0
-  1  a quorum is missing. Or the named job is unknown or overdue, or its last
-     run failed or has no end, and no retry is expected
+  1  a quorum is missing. Or the named job has no known run or is overdue, or
+     its last run failed or has no end, and no retry is expected
 ${failures}
 
 ${seeStatus}`;

@@ -16,17 +16,21 @@ export function jobsReader({
   mesh,
   options,
   peer,
+  runtime,
 }: PeerParts): () => Promise<JobsReport | null> {
   let reading: Promise<JobsReport | null> | undefined;
   return async () => {
     const isVoter = mesh.options.voters.includes(options.id);
-    if (!isVoter || core.driver.node.records.names().length === 0) return null;
+    const hasRecords = core.driver.node.records.names().length > 0;
+    // In single-host mode, any peer may have a saved run from before a full shutdown.
+    if (!isVoter || !(hasRecords || runtime.runDirectory)) return null;
     reading ??= observePeer(peer)
       .jobs({ limit: jobsMax })
       .catch(() => null)
       .finally(() => {
         reading = undefined;
       });
-    return await reading;
+    const report = await reading;
+    return hasRecords || report?.total ? report : null;
   };
 }

@@ -105,7 +105,7 @@ export interface MeshView {
    */
   locks(options?: LocksOptions): Promise<LocksReport>;
   /**
-   * Lists the last run of each job.
+   * Lists the last run of each job, and the schedules that have not run yet.
    *
    * @example
    * ```ts

@@ -44,7 +44,8 @@ export class Pacer {
     const { name, limit } = question.selection;
     if (question.type === 'jobs') {
       // One such question must not make the peer decline the next question.
-      const { length } = driver.node.records.names();
+      const schedules = [...this.#parts.schedules.all()];
+      const length = Math.max(driver.node.records.names().length, schedules.length);
       return Math.min(burstMs, 10 + length / 25 + Math.min(limit, length) / 20);
     }
     const { entries } = driver.sizes;

@@ -45,9 +45,9 @@ export type MeshQuestion =
 export type Question =
   | MeshQuestion
   | { readonly type: 'steal'; readonly name: string; readonly waitMs: number }
-  | { readonly type: 'own' | 'clock' | 'steal-time' }
+  | { readonly type: 'own' | 'clock' | 'steal-time' | 'schedules-digest' | 'job-names' }
   | { readonly type: 'probes'; readonly waitMs: number }
-  | { readonly type: 'runs' | 'semaphores'; readonly selection: Selection }
+  | { readonly type: 'runs' | 'schedules' | 'semaphores'; readonly selection: Selection }
   | {
       readonly type: 'queues';
       readonly selection: Selection;
@@ -89,9 +89,9 @@ export const isQuestion: Shape<Question> = anyOf<Question>(
   objectOf({ type: oneOf('mesh'), probe: isFlag, waitMs: isWait }),
   objectOf({ type: oneOf('locks', 'jobs'), selection: isSelection, waitMs: isWait }),
   objectOf({ type: oneOf('steal'), name: isShort, waitMs: isWait }),
-  objectOf({ type: oneOf('own', 'clock', 'steal-time') }),
+  objectOf({ type: oneOf('own', 'clock', 'steal-time', 'schedules-digest', 'job-names') }),
   objectOf({ type: oneOf('probes'), waitMs: isWait }),
-  objectOf({ type: oneOf('runs', 'semaphores'), selection: isSelection }),
+  objectOf({ type: oneOf('runs', 'schedules', 'semaphores'), selection: isSelection }),
   objectOf({ type: oneOf('queues'), selection: isSelection, described: orAbsent(isDescribed) }),
   objectOf({ type: oneOf('permits'), semaphores: isSemaphores }),
   objectOf({ type: oneOf('claims', 'named-runs'), names: listOf(isShort) }),

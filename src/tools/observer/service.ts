@@ -18,13 +18,14 @@ import { reportMesh } from './mesh-report.ts';
 import { listClaims } from './own-claims.ts';
 import { listPermits, listSemaphores } from './own-permits.ts';
 import { ownReport } from './own-report.ts';
+import { digestSchedules, listSchedules } from './own-schedules.ts';
 import { ownQuestion, Pacer } from './pacer.ts';
 import { probeVoters } from './probes.ts';
 import type { MeshQuestion, Question } from './questions.ts';
 import { isJobsReport, isLocksReport, isMeshReport } from './report-shapes.ts';
 import { steal, stealTimeOf } from './steal.ts';
 import { listQueues } from './voter-queues.ts';
-import { hasLock, listNamedRuns, listRuns } from './voter-runs.ts';
+import { hasLock, listJobNames, listNamedRuns, listRuns } from './voter-runs.ts';
 
 const linkLimits = { partBytes: 32 * 1024, receivedBytesMax: messageBytesMax, questionsMax: 128 };
 const observerLimits = { partBytes: 512 * 1024, receivedBytesMax: 16 * 1024, questionsMax: 8 };
@@ -159,6 +160,12 @@ export class Service implements ObserverService {
         return listRuns(this.#parts, question.selection);
       case 'named-runs':
         return listNamedRuns(this.#parts, question.names);
+      case 'job-names':
+        return listJobNames(this.#parts);
+      case 'schedules-digest':
+        return digestSchedules(this.#parts);
+      case 'schedules':
+        return listSchedules(this.#parts, question.selection);
       case 'locked': {
         const { queues } = this.#parts.core.driver.node.tables;
         const { names, tokens } = question;

@@ -4,7 +4,16 @@ import { printable } from '../../peer/api/printable.ts';
 import { messageOf } from '../../peer/api/words.ts';
 import type { MeshView } from '../observer/observer.ts';
 import type { JobReport, JobsReport } from '../observer/report.ts';
-import { describeJobs, describeTrouble, jobCells, noEndMeans } from '../report/job-rows.ts';
+import {
+  countJobs,
+  describeJobs,
+  describeTrouble,
+  hasRun,
+  jobCells,
+  type ListedJob,
+  listedJobs,
+  noEndMeans,
+} from '../report/job-rows.ts';
 import { describeUnanswered } from '../report/summary.ts';
 import { formatCount } from '../report/text.ts';
 import { SharedAnswers } from './shared-answers.ts';
@@ -33,7 +42,7 @@ export class JobsFeed {
     if (performance.now() < this.#restsUntil) return;
     try {
       this.#all = await this.#view.jobs({ limit });
-      this.#restsUntil = performance.now() + Math.min(restMsMax, this.#all.total);
+      this.#restsUntil = performance.now() + Math.min(restMsMax, countJobs(this.#all));
       this.#failure = null;
     } catch (error) {
       this.#failure = `This list is out of date. ${messageOf(error)}`;
@@ -43,17 +52,19 @@ export class JobsFeed {
   /** `null` if no job is known. */
   async card(search: string): Promise<Jobs | null> {
     const all = this.#all;
-    if (all === null || all.total === 0) return null;
+    if (all === null || countJobs(all) === 0) return null;
     const head = { summary: describeJobs(all), alarm: describeTrouble(all) };
     try {
       const found = await this.#search(search.toLowerCase(), all);
-      const shown = found.jobs.slice(0, rowsMax);
+      const total = countJobs(found);
+      const shown = listedJobs(found).slice(0, rowsMax);
       const note = [
-        found.total === 0 && `No known job has "${search}" in its name.`,
-        found.total > shown.length &&
-          `${shown.length} of ${formatCount(found.total, 'job')}, those in trouble first. ` +
+        total === 0 && `No known job has "${search}" in its name.`,
+        total > shown.length &&
+          `${shown.length} of ${formatCount(total, 'job')}, those in trouble first. ` +
             'Search for the rest.',
-        shown.some(({ outcome }) => outcome === 'unreported') && `No end: ${noEndMeans}.`,
+        shown.filter(hasRun).some(({ outcome }) => outcome === 'unreported') &&
+          `No end: ${noEndMeans}.`,
         this.#failure ?? describeUnanswered(found, 'jobs'),
       ];
       const rows = shown.map((job) => describeRow(job, found.at));
@@ -65,13 +76,17 @@ export class JobsFeed {
 
   async #search(search: string, all: JobsReport): Promise<JobsReport> {
     if (search === '') return all;
-    if (all.truncated) return this.#searches.get(search, () => this.#view.jobs({ search, limit }));
-    const jobs = all.jobs.filter(({ name }) => name.toLowerCase().includes(search));
-    return { ...all, jobs, total: jobs.length };
+    if (listedJobs(all).length < countJobs(all))
+      return this.#searches.get(search, () => this.#view.jobs({ search, limit }));
+    const matches = ({ name }: ListedJob): boolean => name.toLowerCase().includes(search);
+    const jobs = all.jobs.filter(matches);
+    const planned = all.planned?.filter(matches);
+    return { ...all, jobs, total: jobs.length, planned, plannedTotal: planned?.length };
   }
 }
 
-function describeRow(job: JobReport, at: number): JobRow {
+function describeRow(job: ListedJob, at: number): JobRow {
+  if (!hasRun(job)) return { ...jobCells(job, at), health: null, isOverdue: false };
   const health = job.retrying ? 'warning' : healthOf[job.outcome];
   return { ...jobCells(job, at), health, isOverdue: job.overdue };
 }

@@ -39,7 +39,7 @@ export interface Jobs {
 }
 
 export interface JobRow extends JobCells {
-  /** Of the last run; `null` while it works. */
+  /** Of the last run; `null` while it works, and before the first run. */
   readonly health: Health | null;
   readonly isOverdue: boolean;
 }

@@ -2,7 +2,7 @@
 
 import { printable, printableName } from '../../peer/api/printable.ts';
 import { describeList } from '../../peer/api/words.ts';
-import type { JobReport, JobsReport } from '../observer/report.ts';
+import type { JobReport, JobsReport, PlannedJob } from '../observer/report.ts';
 import { formatCount, formatDuration, formatMoment } from './text.ts';
 
 export interface JobCells {
@@ -21,7 +21,34 @@ export interface JobCells {
 
 export const noEndMeans = 'the process crashed or closed, or the run lost its lock';
 
-export function jobCells(job: JobReport, at: number): JobCells {
+export type ListedJob = JobReport | PlannedJob;
+
+export function hasRun(job: ListedJob): job is JobReport {
+  return 'outcome' in job;
+}
+
+/** New jobs come before healthy ones, so that a short list shows what was just deployed. */
+export function listedJobs({ jobs, planned = [] }: JobsReport): ListedJob[] {
+  return [...jobs.filter(isTroubled), ...planned, ...jobs.filter((job) => !isTroubled(job))];
+}
+
+export function countJobs({ total, plannedTotal = 0 }: JobsReport): number {
+  return total + plannedTotal;
+}
+
+const noRun = {
+  fire: '-',
+  started: '-',
+  peer: '-',
+  took: '-',
+  outcome: 'no run yet',
+  interval: '-',
+  error: '',
+};
+
+export function jobCells(job: ListedJob, at: number): JobCells {
+  if (!hasRun(job))
+    return { ...noRun, name: printableName(job.name), next: formatMoment(job.next, at) };
   const { fire, intervalMs, outcome, startedAt } = job;
   const tookMs = outcome === 'running' ? at - startedAt : job.tookMs;
   return {
@@ -71,7 +98,9 @@ export function describeTrouble({ jobs, truncated }: JobsReport): string | null 
 }
 
 /** `12 jobs: 1 overdue and 2 failed.` */
-export function describeJobs({ jobs, total, truncated }: JobsReport): string {
+export function describeJobs(report: JobsReport): string {
+  const { jobs, truncated } = report;
+  const total = countJobs(report);
   const counts = {
     overdue: jobs.filter(({ overdue }) => overdue),
     failed: jobs.filter(({ outcome }) => outcome === 'failed'),

@@ -14,6 +14,7 @@ import { describeRow } from '../../../src/tools/page/locks.ts';
 import { explainLock } from '../../../src/tools/report/explain-lock.ts';
 import { lockRows } from '../../../src/tools/report/lock-rows.ts';
 import { describeLongestWait } from '../../../src/tools/report/summary.ts';
+import { formatMoment } from '../../../src/tools/report/text.ts';
 import { observedMesh } from '../../support/observed-mesh.ts';
 import { errorOf } from '../../support/waiting.ts';
 
@@ -167,4 +168,19 @@ test('doctor says so if it cannot read the jobs', async () => {
   );
   expect(answer).toMatchObject({ exitCode: 0, json: { jobs: null } });
   expect(textOf(answer)).toMatch(/^Found no fault so far.*\? Jobs were not checked\. busy/s);
+});
+
+test('a job that only a member has is listed with its next run before its first run', async () => {
+  const { world, m, next, view } = await setUp();
+  m.schedule('mail', hour, () => {});
+  const time = formatMoment(next, next - 100_000);
+  const list = textOf(await world.run(listJobs(view, {})));
+  expect(list).toMatch(new RegExp(`^1 job\\..*\nmail [ -]+ no run yet +${time}\n`, 's'));
+  const one = await world.run(showJob(view, 'mail'));
+  expect(textOf(one)).toContain(`The next due time is ${time}.`);
+  expect(one.exitCode).toBe(1);
+  const feed = new JobsFeed(view);
+  await world.run(feed.refresh());
+  expect(await feed.card('MA')).toMatchObject({ rows: [{ name: 'mail', next: time }], note: '' });
+  expect(await feed.card('other')).toMatchObject({ rows: [] });
 });
