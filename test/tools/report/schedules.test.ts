@@ -9,6 +9,7 @@ import { listJobs, showJob } from '../../../src/tools/cli/jobs.ts';
 import type { Answer } from '../../../src/tools/cli/output.ts';
 import { registerMetrics } from '../../../src/tools/metrics/index.ts';
 import { observePeer } from '../../../src/tools/observer/index.ts';
+import { describeRun } from '../../../src/tools/observer/voter-runs.ts';
 import { JobsFeed } from '../../../src/tools/page/jobs-feed.ts';
 import { describeRow } from '../../../src/tools/page/locks.ts';
 import { explainLock } from '../../../src/tools/report/explain-lock.ts';
@@ -183,4 +184,12 @@ test('a job that only a member has is listed with its next run before its first 
   await world.run(feed.refresh());
   expect(await feed.card('MA')).toMatchObject({ rows: [{ name: 'mail', next: time }], note: '' });
   expect(await feed.card('other')).toMatchObject({ rows: [] });
+});
+
+test('a run that a long outage has interrupted is shown as retrying during its backoff', () => {
+  const end = { outcome: 'failed', afterMs: 0, isDurationUnknown: true } as const;
+  const run = { peer: 'a', fire: 0, startedAt: 0, end, lock: 'mail', intervalMs: hour, next: hour };
+  const known = { ...run, attempt: 1, retries: 1, job: 'mail', token: 1, isLocked: false };
+  expect(describeRun({ ...known, ageMs: 500 }, hour / 2).retrying).toBe(true);
+  expect(describeRun({ ...known, ageMs: 90_000 }, hour / 2).retrying).toBe(false);
 });
