@@ -63,14 +63,31 @@ export interface DiscoveryFlags extends Omit<ServiceFlags, 'suite' | 'measures' 
   readonly measures: readonly DiscoveryMeasure[];
 }
 
-export type Flags = SpeedFlags | ServiceFlags | DiscoveryFlags | ScaleFlags | PermitFlags;
+/** What schedules cost when they are due together. */
+export interface ScheduleFlags extends CommonFlags {
+  readonly suite: 'schedules';
+  readonly quick: boolean;
+  /** Numbers of jobs. */
+  readonly measures: readonly string[];
+}
 
-const suitesText = 'speed, service, permits, discovery or scale';
+export type Flags =
+  | SpeedFlags
+  | ServiceFlags
+  | DiscoveryFlags
+  | ScaleFlags
+  | PermitFlags
+  | ScheduleFlags;
+
+const scheduleCounts = ['2000', '20000'];
+
+const suitesText = 'speed, service, permits, schedules, discovery or scale';
 
 export const usage: string = `Usage: npm run bench -- [options]
   --suite NAME     speed, what a lock costs in hot loops (the default, with the next two),
                    service, what it costs at 50 a second in fresh processes,
                    permits, what a semaphore costs,
+                   schedules, what jobs cost when they are due together,
                    discovery, what a mesh with discover costs, or
                    scale, what it costs where a lock stays, and where there are many
   --json           end with a line of JSON
@@ -78,6 +95,7 @@ export const usage: string = `Usage: npm run bench -- [options]
   --measures A,B   only these; of speed: ${measureNames.join(', ')};
                    of service: ${serviceSettings.join(', ')};
                    of permits: ${permitMeasures.join(', ')};
+                   of schedules: ${scheduleCounts.join(', ')};
                    of discovery: ${discoveryMeasures.join(', ')};
                    of scale: ${scaleMeasures.join(', ')}
   --quick          a short run, with unreliable figures; not of scale
@@ -125,6 +143,12 @@ export function parseFlags(args: readonly string[]): Flags {
   if (suite === 'permits') {
     refuse(suite, { '--systems': values.systems });
     const measures = namesIn('measures', values.measures, permitMeasures) ?? permitMeasures;
+    return { suite, ...common, quick, measures };
+  }
+  if (suite === 'schedules') {
+    refuse(suite, { '--systems': values.systems });
+    const known = quick ? ['200'] : scheduleCounts;
+    const measures = namesIn('measures', values.measures, known) ?? known;
     return { suite, ...common, quick, measures };
   }
   if (suite !== 'speed') {

@@ -9,6 +9,7 @@ import { runDiscovery } from './discovery/suite.ts';
 import { type Flags, parseFlags, usage } from './flags.ts';
 import { runPermits } from './permits/suite.ts';
 import { runScale } from './scale/suite.ts';
+import { runSchedules } from './schedules/suite.ts';
 import { runService } from './service/suite.ts';
 import { runSpeed } from './speed.ts';
 import type { Stage } from './stage.ts';
@@ -45,6 +46,8 @@ function runSuite(stage: Stage): Promise<object> {
       return runDiscovery(flags, stage);
     case 'scale':
       return runScale(flags, stage);
+    case 'schedules':
+      return runSchedules(flags, stage);
     case 'permits':
       return runPermits(flags, stage);
   }

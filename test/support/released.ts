@@ -154,6 +154,11 @@ export async function build(release: Release): Promise<BuiltRelease> {
   // A release that bundles msgpackr has it among its development dependencies.
   const codec = 'node_modules/msgpackr';
   if (!existsSync(join(folder, codec))) symlinkSync(join(root, codec), join(folder, codec));
+  return { ...release, folder, entry: await bundlePeer(folder) };
+}
+
+/** Bundles the sources in `folder` into its `dist/peer`. @returns the path of the entry point */
+export async function bundlePeer(folder: string): Promise<string> {
   await bundle({
     cwd: folder,
     input: './src/peer/index.ts',
@@ -162,7 +167,7 @@ export async function build(release: Release): Promise<BuiltRelease> {
     transform: { target: 'node20.19' },
     output: { dir: 'dist/peer' },
   });
-  return { ...release, folder, entry: join(folder, 'dist/peer/index.js') };
+  return join(folder, 'dist/peer/index.js');
 }
 
 async function requireHistory(root: string, commit: string): Promise<void> {
