@@ -12,6 +12,7 @@ import { times } from './discovery/fleet.ts';
 import { deployments } from './discovery/kubernetes.ts';
 import { ordinaryDay } from './discovery/ordinary-day.ts';
 import { setUps } from './discovery/set-ups.ts';
+import { jobWeek } from './job-week.ts';
 import { manyJobs } from './many-jobs.ts';
 import { Mesh, type MeshCase } from './mesh.ts';
 import { randomFaults } from './random-faults.ts';
@@ -27,7 +28,7 @@ Usage: npm run faults -- [FLAG…] [NODE…]
                   kinds: all kinds of lock, without faults
                   scenarios: single faults with a known outcome
                   changes: all kinds of lock, while the voters change 100 times
-                  jobs: 5,000 jobs that are due at once, through a restart
+                  jobs: a week of README's job, and 5,000 jobs that are due at once
                   scale: large meshes, simulated and real
                   discovery: instances that come and go, behind a real DNS server
                   ordinary-day: deploys, pauses and NAT, which must not stop the mesh
@@ -62,7 +63,8 @@ try {
   const { runs, seed, suite } = readFlags();
   console.log(`Suite ${suite}, seed ${seed}`);
   // These suites mostly wait for leases, so several cases run at a time.
-  const length = { scenarios: 4, discovery: 4, 'ordinary-day': 5, 'set-ups': 4 }[suite] ?? 1;
+  const length =
+    { jobs: 2, scenarios: 4, discovery: 4, 'ordinary-day': 5, 'set-ups': 4 }[suite] ?? 1;
   const light = runs.filter(({ isHeavy }) => !isHeavy);
   const lanes = Array.from({ length }, async () => {
     for (let run = light.shift(); run !== undefined; run = light.shift()) await perform(run);
@@ -96,7 +98,7 @@ function readFlags(): { runs: Case[]; seed: number; suite: string } {
     ['kinds', [real(crowd(seconds, Math.max(3, nodes.length)))]],
     ['scenarios', scenarios.map(real)],
     ['changes', [real(changes(little ? 10 : 100))]],
-    ['jobs', [real(manyJobs)]],
+    ['jobs', [jobWeek(1), jobWeek(2), { ...real(manyJobs), isHeavy: true }]],
     ['scale', [...simulatedScale(size), ...realScale(size).map(real)]],
     ['discovery', discoveryCases(plan)],
     ['ordinary-day', ordinaryDay(plan)],

@@ -1,0 +1,113 @@
+/** README's nightly job must complete once in each of seven nights, each with a different event. */
+
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { JobService } from '../../support/machine/job-service.ts';
+import type { Case } from './case.ts';
+import { withCleanUp } from './clean-up.ts';
+
+/** Begins just before the due time, with `count` ready instances. */
+type Night = (service: JobService, count: number) => Promise<void>;
+
+const hourMs = 3_600_000;
+
+const nights: Readonly<Record<string, Night>> = {
+  async 'a restart after the run'(service, count) {
+    service.runClock();
+    await service.waitFor('completed');
+    await service.stop('close');
+    service.runClock(hourMs);
+    await service.start(count);
+  },
+
+  async 'a rolling deploy during the run'(service) {
+    service.work = 'hang';
+    service.runClock();
+    await service.waitFor('started');
+    await service.roll();
+    await service.waitFor('aborted');
+    service.completeWork();
+  },
+
+  async 'a restart of all instances during the run'(service, count) {
+    service.work = 'hang';
+    service.runClock();
+    await service.waitFor('started');
+    await service.stop('close');
+    await service.waitFor('aborted');
+    service.completeWork();
+    await service.start(count);
+  },
+
+  async 'a crash during the run'(service) {
+    service.work = 'hang';
+    service.runClock();
+    const { instance } = await service.waitFor('started');
+    await service.stop('kill', [instance]);
+    assert.equal(service.events('aborted').length, 0, 'The run stopped before the crash');
+    service.completeWork();
+    await service.start(1);
+  },
+
+  'a short reboot at the due time': outage('close', 120_000),
+
+  'an outage of four hours': outage('kill', 4 * hourMs),
+
+  async 'a failing night, then a fix and a restart'(service, count) {
+    service.work = 'fail';
+    service.runClock();
+    await service.waitFor('failed', 1 + (service.job.options.retries ?? 0));
+    // A failure during `close()` would count as an interruption, and earn a free attempt.
+    await service.settle();
+    await service.stop('close');
+    service.completeWork();
+    service.runClock(6 * hourMs);
+    await service.start(count);
+  },
+};
+
+function outage(how: 'close' | 'kill', ms: number): Night {
+  return async (service, count) => {
+    await service.stop(how);
+    assert.equal(service.events('started').length, 0, 'The run started before the outage');
+    service.runClock(ms);
+    await service.start(count);
+  };
+}
+
+export function jobWeek(count: number): Case {
+  return {
+    name: `a week of README's job on ${count} ${count === 1 ? 'instance' : 'instances'}`,
+    run: () => {
+      // In /tmp, because the path of a socket must be short.
+      const directory = mkdtempSync('/tmp/lockmesh-');
+      return withCleanUp(
+        () => rmSync(directory, { recursive: true, force: true }),
+        () => JobService.run(directory, (service) => playWeek(service, count)),
+      );
+    },
+  };
+}
+
+async function playWeek(service: JobService, count: number): Promise<string> {
+  const dueTimes = new Map<string, number>();
+  for (const [name, play] of Object.entries(nights)) {
+    service.nextNight();
+    dueTimes.set(name, service.due);
+    await service.start(count);
+    await play(service, count).catch((error) => assert.fail(`In ${name}: ${error.stack}`));
+    await service.waitFor('completed').catch(() => {}); // a lost run is counted below
+    await service.settle();
+    await service.stop('close');
+  }
+  const results = [...dueTimes].map(([name, due]) => {
+    return { name, runs: service.events('completed', due).length };
+  });
+  const completed = results.filter(({ runs }) => runs > 0).length;
+  const repeated = results.reduce((sum, { runs }) => sum + runs, 0) - completed;
+  const lost = results.length - completed;
+  const summary = `${completed} completed, ${repeated} repeated, ${lost} lost`;
+  const details = results.map(({ name, runs }) => `${runs} completed: ${name}`);
+  assert(completed === 7 && repeated === 0, [summary, ...details, ...service.warnings].join('\n'));
+  return summary;
+}
