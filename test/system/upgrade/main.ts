@@ -25,6 +25,7 @@ import { requirePrograms, requireTypes } from './programs.ts';
 import { requireReports } from './reports.ts';
 import { requireRollouts } from './rollout.ts';
 import { requireRoundTrip, ways } from './round-trip.ts';
+import { requireSavedRuns } from './saved-runs.ts';
 import { requireSemaphore } from './semaphore.ts';
 
 type Version = Pick<BuiltRelease, 'canReport' | 'commit' | 'entry'>;
@@ -76,6 +77,8 @@ function addCases(release: Release): void {
         await requireFleets(await built(release), isInFolder);
       });
     }
+    // The last release that saves no runs.
+    if (release.commit === 'ff235ef4') add('saved runs work beside its peers', requireSavedRuns);
     add('kills of either version in a folder', requireKills);
     add('foundings of either version in a folder', requireFoundings);
     add("its programs fit today's types", requireTypes);

@@ -1,0 +1,31 @@
+/** Saved runs work in a directory that is shared with released peers (rule 15.20). */
+
+import assert from 'node:assert/strict';
+import { pathToFileURL } from 'node:url';
+import { JobService } from '../../support/machine/job-service.ts';
+import { type BuiltRelease, temporaryFolder } from '../../support/released.ts';
+
+export function requireSavedRuns({ entry }: BuiltRelease): Promise<void> {
+  const released = pathToFileURL(entry).href;
+  return JobService.run(temporaryFolder(), async (service) => {
+    const requireOneRun = async (after: string): Promise<void> => {
+      await service.settle();
+      assert.equal(service.events('started').length, 1, `The run was repeated after ${after}`);
+    };
+    // In the second night, the release starts beside `runs`, and the saved run becomes outdated.
+    for (const night of ['first', 'second']) {
+      service.nextNight();
+      await service.start(2, released);
+      service.runClock();
+      await service.waitFor('completed');
+      await service.roll();
+      await requireOneRun(`the ${night} upgrade`);
+
+      await service.stop('close');
+      await service.start(2);
+      await requireOneRun(`the ${night} full shutdown`);
+      await service.stop('close');
+    }
+    assert.deepEqual(service.warnings, []);
+  });
+}
