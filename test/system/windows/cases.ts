@@ -3,6 +3,13 @@
 import { badInput } from './bad-input.ts';
 import { ends, type MachineCases } from './ends.ts';
 import { programs } from './programs.ts';
+import { savedRuns } from './saved-runs.ts';
 import { survivors } from './survivors.ts';
 
-export const cases: MachineCases = { ...badInput, ...ends, ...survivors, ...programs };
+export const cases: MachineCases = {
+  ...badInput,
+  ...ends,
+  ...survivors,
+  ...savedRuns,
+  ...programs,
+};
