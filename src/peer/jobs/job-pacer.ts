@@ -12,10 +12,10 @@ const stages = ['work', 'read', 'claim'] as const;
 type Stage = (typeof stages)[number];
 
 /** Quick stages share a turn, so that their messages share a frame. */
-const slotsMax = 96;
+const slotsMax = 48;
 
 /** No stage begins after a turn has lasted this long. */
-const turnMsMax = 5;
+const turnMsMax = 10;
 
 export class JobPacer {
   readonly #runtime: Runtime;

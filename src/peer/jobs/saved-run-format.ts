@@ -1,10 +1,14 @@
-/** The contents of a saved run's file. docs/internals/formats.md describes them. */
+/** The lines of a job's run log. docs/internals/formats.md describes them. */
 
 import { describeValue } from '../api/words.ts';
 import { isCount, isTime, objectOf, orNull } from '../options/shapes.ts';
 import { isLastRun, type LastRun } from './last-run.ts';
 
 export interface SavedRun {
+  /** One more than that of the latest line that the writer read under the job's lock. */
+  readonly sequence: number;
+  /** The token of that lock. It only breaks ties, because a full shutdown can set tokens back. */
+  readonly token: number;
   /** By the wall clock. */
   readonly savedAt: number;
   /** `null` if the job's first attempt was withdrawn (rule 15.17). */
@@ -21,28 +25,44 @@ const hasAttemptFields = objectOf({
 });
 
 const isSavedRun = objectOf<SavedRun>({
+  sequence: isCount,
+  token: isCount,
   savedAt: isTime,
   run: orNull((run): run is LastRun => {
     return isLastRun(run) && (run.attempt === undefined || hasAttemptFields(run));
   }),
 });
 
-export function formatSavedRun({ savedAt, run }: SavedRun): string {
-  return `${JSON.stringify({ version, savedAt, run })}\n`;
+export function formatSavedRun({ sequence, token, savedAt, run }: SavedRun): string {
+  return `${JSON.stringify({ version, sequence, token, savedAt, run })}\n`;
 }
 
-/** @throws `Error` that says what is wrong with the file, without quoting the run */
-export function parseSavedRun(text: string): SavedRun {
-  let value: { readonly version?: unknown };
-  try {
-    // `trim` also removes the byte order mark that an editor may add.
-    value = Object(JSON.parse(text.trim()));
-  } catch {
-    throw new Error('the file is truncated or is not valid JSON');
+/**
+ * The valid line with the highest sequence, then the highest token, then the last position.
+ *
+ * @param onError learns what is wrong with a line. The error never quotes the run
+ */
+export function latestSavedRun(text: string, onError: (error: Error) => void): SavedRun | null {
+  const lines: Pick<SavedRun, 'sequence' | 'token'>[] = [];
+  const truncated = 'the file is truncated or is not valid JSON';
+  const invalid = 'the file has missing or invalid fields';
+  // An append would continue an unfinished line.
+  if (!text.endsWith('\n')) onError(new Error(truncated));
+  // `trim` also removes the byte order mark that an editor may add.
+  for (const line of text.trim().split('\n')) {
+    try {
+      const value = JSON.parse(line);
+      if (value?.version !== version) {
+        const received = describeValue(value?.version);
+        onError(new Error(`expected format version ${version}, received ${received}`));
+      } else if (isCount(value.sequence) && isCount(value.token)) lines.push(value);
+      else onError(new Error(invalid));
+    } catch {
+      onError(new Error(truncated));
+    }
   }
-  if (value.version !== version) {
-    throw new Error(`expected format version ${version}, received ${describeValue(value.version)}`);
-  }
-  if (!isSavedRun(value)) throw new Error('the file has missing or invalid fields');
-  return value;
+  lines.sort((one, other) => one.sequence - other.sequence || one.token - other.token);
+  const latest = lines.findLast(isSavedRun);
+  if (latest !== lines.at(-1)) onError(new Error(invalid));
+  return latest ?? null;
 }

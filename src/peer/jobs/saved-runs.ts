@@ -1,7 +1,7 @@
 /**
- * Keeps the last run of each schedule through a full shutdown, as `runs/HASH/NUMBER`. The highest
- * readable number counts. No file is ever overwritten, so neither a crash nor a paused writer can
- * damage a later run. A disk error causes a warning, and never stops a job (rule 15.20).
+ * Keeps the last run of each schedule through a full shutdown, in an append-only log named
+ * `runs/HASH/NUMBER`. Nothing is overwritten, so neither a crash nor a paused writer can damage a
+ * later run. A disk error causes a warning, and never stops a job (rule 15.20).
  */
 
 import { createHash } from 'node:crypto';
@@ -10,23 +10,35 @@ import type { PeerContext } from '../driver/peer-context.ts';
 import type { Directory } from '../runtime/runtime.ts';
 import { dayMs } from './job-record.ts';
 import type { LastRun } from './last-run.ts';
-import { formatSavedRun, parseSavedRun, type SavedRun } from './saved-run-format.ts';
-import { unreadableWarning, unsavedWarning } from './schedule-warnings.ts';
+import { formatSavedRun, latestSavedRun, type SavedRun } from './saved-run-format.ts';
+import { unsavedWarning } from './schedule-warnings.ts';
+
+/** A longer file is rotated. With one more attempt, it fills about a disk block. */
+const fileLengthMax = 3_200;
+
+/** A flush costs as much as a run. In a larger burst, the operating system flushes the appends. */
+const unflushedMax = 100;
 
 /** A job that is overdue by this time counts as removed. */
 const removedAfterMs = 35 * dayMs;
 
-/** A paused writer may take the next number first. */
-const savesMax = 5;
+/** The files of one job, as one read found them. */
+export interface RunLog {
+  readonly hash: string;
+  readonly latest: SavedRun | null;
+  /** The file to append to. */
+  readonly target: number;
+  /** The existing files, in descending order. */
+  readonly numbers: readonly number[];
+  readonly unreadable: { readonly path: string; readonly error: unknown } | null;
+}
 
 /** A file, and the older files that it replaces once it is flushed. */
 interface Unflushed {
   readonly job: string;
-  readonly number: number;
+  readonly target: number;
   readonly older: readonly number[];
 }
-
-type OnUnreadable = (file: string, error: unknown) => void;
 
 export class SavedRuns {
   readonly #context: PeerContext;
@@ -35,54 +47,79 @@ export class SavedRuns {
   readonly #unflushed = new Map<string, Unflushed>();
   #isFlushing = false;
   #unswept: string[] = [];
+  #listedAt = Number.NEGATIVE_INFINITY;
 
   constructor(context: PeerContext, directory: Directory) {
     this.#context = context;
     this.#directory = directory;
   }
 
-  /** @param onUnreadable replaces the warning. Without the lock, a save may be in progress */
-  load(job: string, onUnreadable?: OnUnreadable): Promise<SavedRun | null> {
-    const warn: OnUnreadable = (file, error) => {
-      const warning = unreadableWarning(job, `${this.#directory.path}/${file}`, error);
-      this.#context.warner.warnSeldom(warning, 'unreadable');
+  hashOf(job: string): string {
+    const names = JSON.stringify([this.#context.options.mesh.name, job]);
+    return createHash('sha256').update(names).digest('hex').slice(0, 32);
+  }
+
+  /** Never rejects. */
+  async read(hash: string): Promise<RunLog> {
+    let unreadable: RunLog['unreadable'] = null;
+    let name = hash;
+    const onError = (error: unknown): void => {
+      unreadable ??= { path: `${this.#directory.path}/${name}`, error };
     };
-    return this.#read(this.#hashOf(job), onUnreadable ?? warn);
-  }
-
-  /** @param isHeld whether this peer still holds the job's lock */
-  async save(job: string, run: LastRun | null, isHeld: () => boolean): Promise<void> {
-    const hash = this.#hashOf(job);
-    const text = formatSavedRun({ savedAt: Math.floor(this.#context.runtime.wall()), run });
+    let numbers: number[] = [];
     try {
-      for (let count = 0; count < savesMax; count++) {
-        const older = await this.#numbersIn(hash);
-        // The lock is checked after the listing, which therefore has no file of a later holder.
-        // However long this process pauses now, that holder's number will be the highest.
-        if (!isHeld()) return;
-        const number = (older[0] ?? 0) + 1;
-        if (!(await this.#directory.create(`${hash}/${number}`, text))) continue;
-        this.#unflushed.set(hash, { job, number, older });
-        if (!this.#isFlushing) void this.#flushAll();
-        if (older.length === 0) this.#sweep().catch(ignore);
-        return;
-      }
-      throw new Error(`the next file in ${hash} already exists. Delete that directory`);
+      const names = (await this.#directory.list(hash)).filter((it) => /^[1-9]\d{0,14}$/.test(it));
+      numbers = names.map(Number).sort((one, other) => other - one);
     } catch (error) {
-      this.#warnUnsaved(job, error);
+      onError(error);
     }
+    let target = (numbers[0] ?? 0) + 1;
+    let latest: SavedRun | null = null;
+    for (const number of numbers) {
+      name = `${hash}/${number}`;
+      try {
+        const text = await this.#directory.read(name);
+        latest = latestSavedRun(text, onError);
+        // A full or damaged file stays so. No later holder appends to it, so it can be deleted.
+        const hasRoom = text === '' || (unreadable === null && text.length < fileLengthMax);
+        // A sweep may be about to delete an abandoned file.
+        if (hasRoom && number === numbers[0] && !this.#isAbandoned(latest)) target = number;
+      } catch (error) {
+        onError(error);
+      }
+      if (latest !== null) break;
+    }
+    return { hash, latest, target, numbers, unreadable };
   }
 
-  async #read(hash: string, onUnreadable: OnUnreadable): Promise<SavedRun | null> {
-    const numbers = await this.#numbersIn(hash).catch((error) => onUnreadable(hash, error));
-    for (const number of numbers ?? []) {
-      try {
-        return parseSavedRun(await this.#directory.read(`${hash}/${number}`));
-      } catch (error) {
-        onUnreadable(`${hash}/${number}`, error);
-      }
+  /**
+   * Never rejects. However long this process pauses, its line cannot outrank that of a later
+   * holder, who has read at least the same `sequence`, and has a greater token.
+   *
+   * @param log must have been read while `lock` was held
+   */
+  async save(
+    log: RunLog,
+    lock: { name: string; token: number },
+    run: LastRun | null,
+  ): Promise<void> {
+    const { hash, latest, numbers, target } = log;
+    const { name: job, token } = lock;
+    const sequence = (latest?.sequence ?? 0) + 1;
+    const savedAt = Math.floor(this.#context.runtime.wall());
+    const line = formatSavedRun({ sequence, token, savedAt, run });
+    try {
+      if (target !== numbers[0]) await this.#directory.createDirectory(hash);
+      await this.#directory.append(`${hash}/${target}`, line);
+    } catch (error) {
+      return this.#warnUnsaved(job, error);
     }
-    return null;
+    const older = numbers.filter((number) => number < target);
+    if (older.length > 0 || this.#unflushed.size < unflushedMax) {
+      this.#unflushed.set(hash, { job, target, older });
+      if (!this.#isFlushing) void this.#flushAll();
+    }
+    if (numbers.length === 0 && run?.end) this.#sweep().catch(ignore);
   }
 
   /**
@@ -91,11 +128,11 @@ export class SavedRuns {
    */
   async #flushAll(): Promise<void> {
     this.#isFlushing = true;
-    for (const [hash, { job, number, older }] of this.#unflushed) {
+    for (const [hash, { job, older, target }] of this.#unflushed) {
       if (this.#context.life.state === 'closed') break;
       this.#unflushed.delete(hash);
       try {
-        await this.#directory.flush(`${hash}/${number}`);
+        await this.#directory.flush(`${hash}/${target}`);
         await this.#remove(hash, older);
       } catch (error) {
         // A later holder has already replaced the file.
@@ -111,36 +148,29 @@ export class SavedRuns {
   /** Each new job checks two others, so the files of removed jobs cannot pile up. */
   async #sweep(): Promise<void> {
     const { runtime } = this.#context;
-    if (this.#unswept.length === 0) {
+    if (this.#unswept.length === 0 && runtime.monotonic() > this.#listedAt + dayMs) {
+      this.#listedAt = runtime.monotonic();
       const hashes = (await this.#directory.list('')).filter((name) => /^[\da-f]{32}$/.test(name));
       // Short-lived processes must not all check the same two.
       const start = Math.floor(runtime.random() * hashes.length);
       this.#unswept = [...hashes.slice(start), ...hashes.slice(0, start)];
     }
     for (const hash of this.#unswept.splice(-2)) {
-      // Listed before the read, so that a run that is saved meanwhile stays.
-      const numbers = await this.#numbersIn(hash);
-      const saved = await this.#read(hash, ignore);
-      if (!saved || runtime.wall() < (saved.run?.next ?? saved.savedAt) + removedAfterMs) continue;
+      const { latest, numbers } = await this.read(hash);
+      if (!this.#isAbandoned(latest)) continue;
       await this.#remove(hash, numbers);
       await this.#directory.removeDirectory(hash);
     }
   }
 
+  #isAbandoned(saved: SavedRun | null): boolean {
+    if (saved === null) return false;
+    return this.#context.runtime.wall() > (saved.run?.next ?? saved.savedAt) + removedAfterMs;
+  }
+
   /** A file may be in use, for example by a virus scanner. The next save tries again. */
   async #remove(hash: string, numbers: readonly number[]): Promise<void> {
     for (const number of numbers) await this.#directory.remove(`${hash}/${number}`).catch(ignore);
-  }
-
-  /** In descending order. */
-  async #numbersIn(hash: string): Promise<number[]> {
-    const names = (await this.#directory.list(hash)).filter((name) => /^[1-9]\d{0,14}$/.test(name));
-    return names.map(Number).sort((one, other) => other - one);
-  }
-
-  #hashOf(job: string): string {
-    const names = JSON.stringify([this.#context.options.mesh.name, job]);
-    return createHash('sha256').update(names).digest('hex').slice(0, 32);
   }
 
   #warnUnsaved(job: string, error: unknown): void {

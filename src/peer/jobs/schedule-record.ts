@@ -6,6 +6,8 @@ import type { LastRun } from './last-run.ts';
 import type { Situation } from './next-step.ts';
 import { keptMs } from './record-access.ts';
 import { recordName } from './record-names.ts';
+import type { RunLog } from './saved-runs.ts';
+import { unreadableWarning } from './schedule-warnings.ts';
 import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
 
 const oldVoters = 'too many voters run a lockmesh that keeps no records. Upgrade all instances';
@@ -16,11 +18,15 @@ export class ScheduleRecord {
   readonly #context: ScheduleContext;
   readonly #job: ScheduledJob;
   readonly #name: string;
+  readonly #hash: string;
+  /** The files as they were read under the lock with this token. */
+  #held: { readonly token: number; readonly log: RunLog } | null = null;
 
   constructor(context: ScheduleContext, job: ScheduledJob) {
     this.#context = context;
     this.#job = job;
     this.#name = recordName('last', job.name);
+    this.#hash = context.savedRuns?.hashOf(job.name) ?? '';
   }
 
   /** Fills `saved` for the tools, without the lock. @returns whether a file was unreadable */
@@ -28,18 +34,23 @@ export class ScheduleRecord {
     const { pacer, savedRuns } = this.#context;
     if (savedRuns === null) return false;
     await pacer.admit('claim');
-    let isUnreadable = false;
-    const file = await savedRuns.load(this.#job.name, () => {
-      isUnreadable = true;
-    });
-    this.saved ??= file?.run ?? null;
-    return isUnreadable;
+    const { latest, unreadable } = await savedRuns.read(this.#hash);
+    this.saved ??= latest?.run ?? null;
+    return unreadable !== null;
   }
 
   /** Released peers save nothing, so the voters' record outranks the file (rule 15.20). */
   async read(lock: HeldLock, signal: AbortSignal): Promise<Pick<Situation, 'ageMs' | 'last'>> {
-    const { records, runtime, savedRuns } = this.#context;
-    const file = savedRuns && (await savedRuns.load(this.#job.name));
+    const { records, runtime, savedRuns, warner } = this.#context;
+    const log = savedRuns && (await savedRuns.read(this.#hash));
+    // After this check, the log cannot contain a line of a later holder.
+    lock.throwIfLost();
+    this.#held = log && { token: lock.token, log };
+    if (log?.unreadable) {
+      const { error, path } = log.unreadable;
+      warner.warnSeldom(unreadableWarning(this.#job.name, path, error), 'unreadable');
+    }
+    const file = log?.latest;
     this.saved = file?.run ?? null;
     const { outcome, record } = await records.read(lock, this.#name, signal);
     if (outcome !== 'ok') throw records.noQuorumError(lock, oldVoters);
@@ -62,12 +73,13 @@ export class ScheduleRecord {
   }
 
   /** Saves a run that the file lacks. Call `read` first, under the same lock. Never rejects. */
-  async save(lock: HeldLock, run: LastRun | null): Promise<void> {
+  save(lock: HeldLock, run: LastRun | null): Promise<void> | undefined {
     const { savedRuns } = this.#context;
-    if (savedRuns === null) return;
-    if (isSameAttempt(run, this.saved) && run?.end?.outcome === this.saved?.end?.outcome) return;
+    if (savedRuns === null || this.#held?.token !== lock.token) return undefined;
+    if (isSameAttempt(run, this.saved) && run?.end?.outcome === this.saved?.end?.outcome)
+      return undefined;
     this.saved = run;
-    await savedRuns.save(this.#job.name, run, () => this.isWritable(lock));
+    return savedRuns.save(this.#held.log, lock, run);
   }
 
   /** Unlike `lock.held`, this stays true while a closing peer waits for the work (rule 15.17). */

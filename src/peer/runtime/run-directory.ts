@@ -16,7 +16,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { dirname, join, sep } from 'node:path';
+import { join, sep } from 'node:path';
 import { codeOf } from '../api/words.ts';
 import type { Directory } from './runtime.ts';
 
@@ -41,30 +41,19 @@ export class RunDirectory implements Directory {
     return readFileSync(this.#pathOf(name), 'utf8');
   }
 
-  async create(name: string, text: string): Promise<boolean> {
-    const path = this.#pathOf(name);
-    let file: number;
-    try {
-      // The parent is never created here, because only discovery checks its owner and its mode.
-      if (!existsSync(dirname(path))) {
-        if (!existsSync(this.path)) mkdirSync(this.path, 0o700);
-        mkdirSync(dirname(path), 0o700);
+  /** The parent is never created here, because only discovery checks its owner and its mode. */
+  async createDirectory(name: string): Promise<void> {
+    for (const path of [this.path, this.#pathOf(name)]) {
+      try {
+        if (!existsSync(path)) mkdirSync(path, 0o700);
+      } catch (error) {
+        if (codeOf(error) !== 'EEXIST') throw error;
       }
-      file = openSync(path, 'wx', 0o600);
-    } catch (error) {
-      if (codeOf(error) === 'EEXIST') return false;
-      throw error;
     }
-    try {
-      writeFileSync(file, text);
-      return true;
-    } catch (error) {
-      // A full disk must not collect empty files.
-      unlinkSync(path);
-      throw error;
-    } finally {
-      closeSync(file);
-    }
+  }
+
+  async append(name: string, text: string): Promise<void> {
+    writeFileSync(this.#pathOf(name), text, { encoding: 'utf8', flag: 'a', mode: 0o600 });
   }
 
   async flush(name: string): Promise<void> {

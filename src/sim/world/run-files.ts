@@ -34,11 +34,14 @@ export class RunFiles {
       list: (name) =>
         later('list', name, ({ files }) => [...(name ? files : this.contents).keys()]),
       read: (name) => later('read', name, read),
-      create: async (name, text) => {
-        if (!(await later('create', name, (place) => this.#create(place)))) return false;
-        // A write to a deleted file succeeds, and is lost.
-        await later('write', name, ({ file, files }) => files.has(file) && files.set(file, text));
-        return true;
+      // A simulated subdirectory appears with its first file.
+      createDirectory: async () => {},
+      append: async (name, text) => {
+        await later('create', name, (place) => this.#create(place));
+        await later('write', name, ({ file, files }) => {
+          // A write to a deleted file succeeds, and is lost.
+          if (files.has(file)) files.set(file, `${files.get(file)}${text}`);
+        });
       },
       flush: (name) => later('flush', name, (place) => void read(place)),
       remove: (name) => later('remove', name, ({ file, files }) => void files.delete(file)),
@@ -54,10 +57,8 @@ export class RunFiles {
     return { parent, file, files: this.contents.get(parent) ?? new Map() };
   }
 
-  #create({ file, files, parent }: Place): boolean {
-    if (files.has(file)) return false;
-    this.contents.set(parent, files.set(file, ''));
-    return true;
+  #create({ file, files, parent }: Place): void {
+    if (!files.has(file)) this.contents.set(parent, files.set(file, ''));
   }
 
   #later<T>(actor: Actor, call: FileCall, act: () => T): Promise<T> {

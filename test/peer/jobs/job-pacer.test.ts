@@ -6,7 +6,7 @@ import { World } from '../../support/world.ts';
 
 test.each([
   [100, 1],
-  [0, 48],
+  [0, 24],
 ])('of jobs that block for %d ms, at most %d share a turn', async (ms, expected) => {
   const world = new World();
   const pacer = new JobPacer({ ...world.runtime('a'), endOfTurn: setImmediate });

@@ -79,6 +79,13 @@ test('the backoff continues through restarts', async () => {
   expect((await start(options)).starts).toEqual(['0#2 at 151']);
 });
 
+test('a log is rotated, so many attempts leave one small file', async () => {
+  const { files, start } = host();
+  await start({ retries: 29, retryDelay: 10, work: fail });
+  expect(files().map((file) => statSync(file).size <= 4_096)).toEqual([true]);
+  expect((await start({ retries: 29, retryDelay: 0 })).starts).toEqual(['0#31 at 61']);
+});
+
 test.skipIf(isWindows)('only the user can read the files', async () => {
   const { files, path, start } = host();
   await start();
@@ -87,21 +94,29 @@ test.skipIf(isWindows)('only the user can read the files', async () => {
   expect(modes).toEqual([0o700, 0o700, 0o600]);
 });
 
-test('a file of format 1 is read', async () => {
+test('format 1 is read, and the late lines of paused writers do not count', async () => {
   const { path, start } = host();
   const directory = join(path, 'df9867ff9d6a162b9bde0872cde2ffec');
   mkdirSync(directory, { recursive: true });
   const run =
     '"peer":"a","fire":1767225600000,"startedAt":1767225600001,"end":null,"lock":"job",' +
     '"intervalMs":3600000,"attempt":3,"retries":1,"next":1767229200000,"interruptions":2';
-  writeFileSync(join(directory, '7'), `{"version":1,"savedAt":1767225600002,"run":{${run}}}\n`);
+  const lines = [
+    `{"version":1,"sequence":5,"token":20,"savedAt":1767225600002,"run":{${run}}}\n`,
+    '{"version":1,"sequence":5,"token":19,"savedAt":1767225600003,"run":null}\n',
+    '{"version":1,"sequence":4,"token":21,"savedAt":1767225600004,"run":null}\n',
+  ];
+  writeFileSync(join(directory, '7'), lines.join(''));
   expect((await start({ catchUp: 0, retries: 1 })).starts).toEqual(['0#4 at 2']);
 });
 
 test.each<[string, (text: string) => string]>([
   ['truncated', (text) => text.slice(0, 50)],
-  ['expected format version 1, received 2', (text) => text.replace('"version":1', '"version":2')],
-  ['invalid fields', (text) => text.replace('"next"', '"nxt"')],
+  [
+    'expected format version 1, received 2',
+    (text) => text.replaceAll('"version":1', '"version":2'),
+  ],
+  ['invalid fields', (text) => text.replaceAll('"next"', '"nxt"')],
 ])('an unreadable file causes a warning, and is replaced: %s', async (why, damage) => {
   const { files, start } = host();
   await start();
@@ -113,7 +128,7 @@ test.each<[string, (text: string) => string]>([
   expect((await start()).warnings()).toEqual([]);
 });
 
-test('after a crash during a save, the previous file counts', async () => {
+test('after a crash during a rotation, the previous file counts', async () => {
   const { files, start } = host();
   await start();
   writeFileSync(join(dirname(files()[0] ?? ''), '10'), '');
@@ -137,7 +152,7 @@ test('while flushes fail, the last flushed file stays, and files do not pile up'
   const flushed = files();
   flush.mockRejectedValue(new Error('EIO'));
   pass(hour);
-  await start({ retries: 2, work: fail });
+  await start({ retries: 20, retryDelay: 10, work: fail });
   expect(files()).toEqual([...flushed, expect.any(String)]);
 });
 

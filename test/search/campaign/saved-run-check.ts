@@ -11,6 +11,8 @@ import { reach } from './job-terms.ts';
 import type { JudgedRun } from './judged-run.ts';
 
 export interface SavedAttempt {
+  readonly sequence: number;
+  readonly token: number;
   readonly savedAt: number;
   readonly run: Attempt | null;
 }
@@ -25,6 +27,7 @@ export class SavedRunCheck {
   readonly #run: JudgedRun;
   readonly #name: string;
   #files: ReadonlyMap<string, string> | undefined;
+  readonly #parsed = new Map<string, SavedAttempt[]>();
   /** The file must have this run, or a later one. */
   #required: Attempt | null = null;
 
@@ -33,21 +36,30 @@ export class SavedRunCheck {
     this.#name = name;
   }
 
-  /** The complete file with the highest number. */
+  /** The complete line with the highest sequence, then token, in any file. */
   latest(): SavedAttempt | null {
     this.#files ??= [...(runFilesOf(this.#run.sim)?.contents.values() ?? [])].find((files) => {
       return [...files.values()].some((text) => text.includes(`"lock":"${this.#name}"`));
     });
-    const files = [...(this.#files ?? [])].sort(([one], [other]) => Number(other) - Number(one));
-    const text = files.find(([, text]) => text !== '')?.[1];
-    return text === undefined ? null : JSON.parse(text);
+    const lines = [...(this.#files?.values() ?? [])].flatMap((text) => {
+      const parsed =
+        this.#parsed.get(text) ??
+        text
+          .split('\n')
+          .slice(0, -1)
+          .map((it) => JSON.parse(it));
+      this.#parsed.set(text, parsed);
+      return parsed;
+    });
+    lines.sort((one, other) => one.sequence - other.sequence || one.token - other.token);
+    return lines.at(-1) ?? null;
   }
 
   /** What an instance must use when the voters have no record. */
   restore(): Attempt | null {
     const run = this.latest()?.run;
     if (!run) return null;
-    const isTorn = [...(this.#files?.values() ?? [])].includes('');
+    const isTorn = [...(this.#files?.values() ?? [])].some((text) => !text.endsWith('\n'));
     reach(this.#run.sim, 'a run was restored beside a truncated file', isTorn);
     return { ...run, isRestored: true };
   }

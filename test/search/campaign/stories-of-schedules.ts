@@ -93,7 +93,11 @@ export const deployedSchedules: Readonly<Record<string, DeployedStory>> = {
   },
   'schedule-crashes-in-a-save': {
     ...deployed('a run was restored beside a truncated file', [1, 1, 2, 3], async (run, jobs) => {
-      await atFileCall(run, jobs, ['create', 'write', 'write', 'flush', 'remove']);
+      const call = run.sim.random.pick<FileCall>(['create', 'write', 'write', 'flush']);
+      const [hash = '', file = ''] = (await atFileCall(run, jobs, [call])).name.split('/');
+      const files = runFilesOf(run.sim)?.contents.get(hash);
+      // A torn line also makes the next save rotate the file, so later crashes hit rotations.
+      if (call === 'write') files?.set(file, `${files.get(file)}{"version":1,"seq`);
       const ms = run.ms(1, 20);
       jobs.harm(ms);
       for (const node of run.deployment.instances) run.crash(node, ms);
@@ -105,13 +109,13 @@ export const deployedSchedules: Readonly<Record<string, DeployedStory>> = {
       const { sim } = run;
       const { name, node } = await atFileCall(run, jobs, [
         'list',
-        'list',
+        'read',
         'create',
         'write',
-        'remove',
+        'flush',
       ]);
       const files = () =>
-        [...(runFilesOf(sim)?.contents.get(name.slice(0, 32))?.keys() ?? [])].join();
+        [...(runFilesOf(sim)?.contents.get(name.slice(0, 32))?.values() ?? [])].join();
       const before = files();
       const ms = sim.random.pick([3_000, 14_000, 25_000, 70_000]);
       jobs.harm(ms);
