@@ -1,4 +1,4 @@
-/** The job check of `lockmesh doctor`. A failed job is not a mesh fault, so it sets no exit code. */
+/** The job check of `doctor`. A failed job is not a mesh fault, and sets no exit code. */
 
 import { messageOf } from '../../peer/api/words.ts';
 import type { MeshView } from '../observer/observer.ts';

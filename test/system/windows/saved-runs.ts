@@ -1,6 +1,8 @@
 /** Saved runs on Windows, which has its own rules for flushing and deleting files. */
 
 import assert from 'node:assert/strict';
+import { appendFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { JobService } from '../../support/machine/job-service.ts';
 import { until } from '../../support/until.ts';
 import type { MachineCases } from './ends.ts';
@@ -15,20 +17,22 @@ export const savedRuns: MachineCases = {
       await service.waitFor('started');
       await service.stop('kill');
       assert.deepEqual(service.files(), ['1']);
+      // A torn line forces a rotation, which flushes the new file and deletes this one.
+      const [hash = ''] = readdirSync(join(folder, 'runs'));
+      appendFileSync(join(folder, 'runs', hash, '1'), '{');
 
       service.completeWork();
       await service.start(1);
       // Without the file, `catchUp` would start attempt 1 again.
       assert.equal((await service.waitFor('completed')).attempt, 2);
-      // Each attempt saves its start and its outcome.
-      await until('only the last file is left', () => service.files().join() === '4');
+      await until('only the last file is left', () => service.files().join() === '2');
       await service.stop('kill');
 
       await service.start(1);
       await service.settle();
       await service.stop('close');
       assert.equal(service.events('started').length, 2, 'The finished run was repeated');
-      // The only warning reports the interrupted attempt.
-      assert.match(service.warnings.join('\n'), /^job-failed: .*$/);
+      // The only warnings report the torn line and the interrupted attempt.
+      assert.match(service.warnings.join('\n'), /^records: .* truncated .*\njob-failed: .*$/);
     }),
 };

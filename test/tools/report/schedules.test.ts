@@ -140,7 +140,7 @@ test('the answer of an older voter counts, and hides no field of a schedule', as
   expect(report).toMatchObject({ jobs: [{ attempt: 1, next }], unanswered: [] });
 });
 
-test('doctor and the dashboard report failed and overdue jobs, and doctor exits with 0', async () => {
+test('doctor and the dashboard report failed and overdue jobs, with exit code 0', async () => {
   const { world, b, view } = await setUp();
   const stopped = b.schedule('backup', hour, () => {}, atOnce);
   b.schedule('healthy', hour, () => {}, atOnce);
