@@ -181,7 +181,10 @@ export class WebSocketTransport implements Transport {
     const options = { host, port, lookup: findHost, autoSelectFamilyAttemptTimeout: attemptMs };
     if (!isTls) return connect(options);
     const servername = this.#options.servername ?? (isIP(host) ? '' : host);
-    return connectTls({ ...options, ...(this.#tls && secureOptions(this.#tls)), servername });
+    const secure = this.#tls && secureOptions(this.#tls);
+    // The application may set NODE_TLS_REJECT_UNAUTHORIZED=0 for a different service.
+    const verification = secure?.ca !== undefined && { rejectUnauthorized: true };
+    return connectTls({ ...options, ...secure, ...verification, servername });
   }
 
   #frameOptions(): FrameOptions {

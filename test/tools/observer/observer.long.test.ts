@@ -134,6 +134,16 @@ test('a mesh with certificates needs a certificate from the observer', async () 
   expect(await errorOf(observe({ url }))).toMatchObject({ fault: 'tls' });
 });
 
+test('NODE_TLS_REJECT_UNAUTHORIZED=0 does not disable the check against tls.ca', async () => {
+  vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const cert = textOf('test/support/certificates/cert.pem');
+  const tls = { ca: cert, cert, key: textOf('test/support/certificates/key.pem') };
+  const { url } = await start({ tls });
+  const ca = textOf('test/support/certificates/server-cert.pem');
+  expect(await errorOf(observe({ url, tls: { ...tls, ca } }))).toMatchObject({ fault: 'tls' });
+});
+
 test.each([
   [{ url: [] }, 'url must be at least one url'],
   [{ url: 'http://127.0.0.1' }, 'url must be a url such as'],
