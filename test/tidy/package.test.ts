@@ -60,6 +60,11 @@ describe('package.json', () => {
     expect(manifest.peerDependenciesMeta).toEqual(optional);
   });
 
+  test('allows only patch releases of the tested ws, whose private parts lockmesh uses', () => {
+    const [major, minor] = JSON.parse(textOf('node_modules/ws/package.json')).version.split('.');
+    expect(manifest.dependencies.ws).toContain(`~${major}.${minor}.`);
+  });
+
   test('has the version of the lock file, and of each tarball in the manual', () => {
     expect(JSON.parse(textOf('package-lock.json')).version).toBe(version);
     const manual = ['README.md', ...filesIn('docs', '.md')].map(textOf).join('');

@@ -20,7 +20,7 @@ const { dependencies } = JSON.parse(readFileSync(join(projectRoot(), 'package.js
 
 /** The newest ws is not pinned, because new users get it. */
 const plain = { name: 'plain', packages: [] };
-const oldWs = { name: 'old-ws', packages: [`ws@${dependencies.ws.replace('^', '')}`] };
+const oldWs = { name: 'old-ws', packages: [`ws@${dependencies.ws.replace('~', '')}`] };
 const tools = {
   name: 'tools',
   packages: [
