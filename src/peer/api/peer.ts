@@ -316,9 +316,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * So the work must be safe to repeat. If it uses up a refresh token, and crashes before it saves
    * the next token, you must authorize again.
    *
-   * If a result has fields or methods that are not enumerable, the callers that wait on this
-   * instance share the original object. Later callers and other instances get only the enumerable
-   * data. The `warning` `run-once` reports that.
+   * The callers that wait on this instance also get a result's non-enumerable properties, each in
+   * its own copy. If one of those is a method or a getter, they share the original object. Later
+   * callers and other instances get only the enumerable data, as the warning `run-once` reports.
    *
    * A result travels to other peers. It can stay in their memory for up to 35 days after a renewal.
    * The page, the commands and traces never show a result.

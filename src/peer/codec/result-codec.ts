@@ -68,20 +68,6 @@ function isSameDate(value: unknown, copy: unknown): boolean {
   return isBare && value.getTime() === copy.getTime();
 }
 
-/** The path of the first field that no copy has, because it is not enumerable, or has a symbol. */
-export function hiddenIn(value: unknown, path: string = 'result'): string | null {
-  const hasEntries = types.isMap(value) || types.isSet(value);
-  if (!hasEntries && !types.isDate(value) && !isPlain(value)) return null;
-  for (const key of Reflect.ownKeys(value)) {
-    if (key === 'length' && Array.isArray(value)) continue;
-    const isSent = typeof key === 'string' && {}.propertyIsEnumerable.call(value, key);
-    const inner = `${path}.${String(key)}`;
-    const hidden = isSent ? hiddenIn(Reflect.get(value, key), inner) : inner;
-    if (hidden !== null) return hidden;
-  }
-  return hasEntries ? hiddenIn([...value], path) : null;
-}
-
 /** A subclass, or a field beside the entries, would be lost. */
 function isCollection(value: unknown): value is Iterable<unknown> {
   if (typeof value !== 'object' || value === null) return false;
@@ -90,7 +76,7 @@ function isCollection(value: unknown): value is Iterable<unknown> {
   );
 }
 
-function isPlain(value: unknown): value is Readonly<Record<string, unknown>> {
+export function isPlain(value: unknown): value is Readonly<Record<string, unknown>> {
   if (typeof value !== 'object' || value === null) return false;
   // A test runner may give each file its own `Object`.
   const prototype: unknown = Object.getPrototypeOf(value);

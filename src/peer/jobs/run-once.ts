@@ -11,7 +11,8 @@ import type { Peeked } from '../../protocol/model/output.ts';
 import { compareVersions } from '../../protocol/model/record.ts';
 import { LockLostError, type NoQuorumError } from '../api/errors.ts';
 import type { Lock } from '../api/lock.ts';
-import { decodeResult, encodeResult, hiddenIn } from '../codec/result-codec.ts';
+import { copyWithHidden, hiddenIn } from '../codec/hidden-properties.ts';
+import { decodeResult, encodeResult } from '../codec/result-codec.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import { type ClaimRequest, maxHoldOf } from '../locks/lock-request.ts';
 import { lockName, msOf, nameOf, optionsOf, requireWork, signalOf } from '../options/checks.ts';
@@ -36,8 +37,8 @@ interface Call {
 interface Result {
   /** As the work has returned it, if it has run here. */
   readonly value?: unknown;
-  /** Each other caller decodes its own copy; `null` if a copy would lack something. */
-  text: string | null;
+  /** Returns the value for each other caller: its own copy, if one can be made. */
+  share: () => unknown;
   /** By the monotonic clock. */
   readonly endedAt: number;
   readonly keepMs: number;
@@ -47,7 +48,7 @@ interface Result {
 interface Claimants {
   count: number;
   /** The last result of this peer of which the record has only a part. */
-  whole: { readonly token: number; readonly value: unknown } | null;
+  whole: { readonly token: number; readonly share: Result['share'] } | null;
 }
 
 interface Follower {
@@ -111,8 +112,8 @@ export class RunOnce {
     if (kept !== null) return decodeResult(kept);
     // A caller with locks needs its own claim, or no probe would find its deadlock (section 9).
     const isAlone = life.state !== 'open' || request.holding?.length;
-    const { text, value } = await (isAlone ? this.#lead(call) : this.#join(call));
-    return call.lock !== null || text === null ? value : decodeResult(text);
+    const { share, value } = await (isAlone ? this.#lead(call) : this.#join(call));
+    return call.lock === null ? share() : value;
   }
 
   #callOf(given: unknown, work: (lock: Lock) => unknown, options: unknown): Call {
@@ -200,29 +201,28 @@ export class RunOnce {
     const ageMs = latest === null ? 0 : records.ageAt(call.start, latest);
     if (record && isFresh(call, record, ageMs)) {
       const { whole } = claimants;
-      const text = whole?.token === record.token ? null : record.value;
-      return { value: whole?.value, text, endedAt: call.start.at - ageMs, keepMs: record.keepMs };
+      const share = whole?.token === record.token ? whole.share : () => decodeResult(record.value);
+      return { share, endedAt: call.start.at - ageMs, keepMs: record.keepMs };
     }
     call.signal?.throwIfAborted();
     call.lock = lock;
     const value = await calls.scope.run(lock, call.work);
     // A waiter may have called at this same reading of the clock.
     const endedAt = runtime.monotonic() + 0.001;
-    const result: Result = { value, text: null, endedAt, keepMs: call.keepMs };
+    const result: Result = { value, share: () => value, endedAt, keepMs: call.keepMs };
     // The replaced result would come back from a peer's copy, if it outlived this one.
     const isHistory = !!record && (record.isHistory || record.keepMs - record.ageMs > call.keepMs);
     // The work has run, so its caller gets the result whatever happens here.
     try {
       const text = encodeResult(value);
-      const hidden = hiddenIn(value);
-      // A method may know its object by identity, so the waiters here get no copy.
-      if (hidden === null) result.text = text;
-      else claimants.whole = { token: lock.token, value };
+      const [hidden] = hiddenIn(value);
+      result.share = hidden ? shareWithHidden(value) : () => decodeResult(text);
+      if (hidden) claimants.whole = { token: lock.token, share: result.share };
       if (lock.grant.state === 'released') throw new Error('the work has released its lock');
       const content = { value: text, keepMs: call.keepMs, isHistory };
       const { outcome } = await records.write(lock, call.recordName, content);
       if (outcome === 'old-voters') throw this.#oldVotersError(lock);
-      if (hidden !== null) warner.warnSeldom(hiddenWarning(call.name, hidden), call.name);
+      if (hidden) warner.warnSeldom(hiddenWarning(call.name, hidden.path), call.name);
     } catch (error) {
       warner.warnSeldom(unsharedWarning(call.name, error), call.name);
     }
@@ -278,6 +278,14 @@ export class RunOnce {
     const why = 'too many voters run an older lockmesh, which keeps no results. Upgrade them first';
     return this.#context.records.noQuorumError(lock, why);
   }
+}
+
+function shareWithHidden(value: unknown): Result['share'] {
+  // A method may know its object by identity, so the waiters get no copy.
+  if ([...hiddenIn(value)].some(({ isMethod }) => isMethod)) return () => value;
+  // The first caller may change the original before the others have their copies.
+  const snapshot = copyWithHidden(value);
+  return () => copyWithHidden(snapshot);
 }
 
 function isFresh({ keepMs }: Call, result: Pick<Result, 'keepMs'>, ageMs: number): boolean {

@@ -311,6 +311,29 @@ test('waiters on the instance keep what is not enumerable, and others get the da
   ]);
 });
 
+test.each(['meta', Symbol('meta')])('each waiter gets its own copy of a hidden %s', async (key) => {
+  const { world, a } = await meshOfThree();
+  const rowsOf = () => [{ at: new Date(0), tags: new Set(['a']), bytes: Buffer.from('a') }];
+  const metaOf = () => [{ parse: String }];
+  const query = vi.fn(() => Object.defineProperty(rowsOf(), key, { value: metaOf() }));
+  const lock = await world.run(a.acquire('outer'));
+  const calls = [[], [], [], [lock]].map(async (holding) => {
+    const rows = await a.runOnce('x', query, { holding, keep: 1_000 });
+    expect([...rows]).toEqual(rowsOf());
+    expect(Object.getOwnPropertyDescriptor(rows, key)).toMatchObject({
+      enumerable: false,
+      value: metaOf(),
+    });
+    const row = rows.pop();
+    row?.at.setTime(1);
+    row?.tags.clear();
+    row?.bytes.fill(0);
+    Reflect.get(rows, key).pop();
+  });
+  await world.run(Promise.all(calls));
+  expect(query).toHaveBeenCalledOnce();
+});
+
 test.each([{ recordsMax: 20 }, { recordBytesMax: 80_000 }])(
   'results leave room for jobs, and a voter warns before it is full (%o)',
   async (limits) => {
