@@ -85,6 +85,8 @@ export interface TlsOptions {
   /**
    * The authorities that must have signed the certificates of both sides. With `ca`, peers that
    * dial must show a certificate, too, so `cert` must allow client and server authentication.
+   * With `ca`, certificates are verified even if `NODE_TLS_REJECT_UNAUTHORIZED` is 0.
+   *
    * Without `ca`, only the certificates of listeners are checked, by the authorities that Node
    * comes with, and a `secret` is needed. `NODE_EXTRA_CA_CERTS` adds authorities, and the flag
    * `--use-openssl-ca` takes those of the system.
@@ -353,6 +355,9 @@ export interface PeerOptions {
   readonly listen?: ListenAddress | ListenServer | undefined;
   /**
    * Where to log: a logger of pino or winston, or one with their methods, or `false` for silence.
+   *
+   * The field `err` has only an error's type, code, message and stack, and those of its causes,
+   * each truncated. `warning` listeners get the original error as `cause`.
    *
    * @default pino, warnings and errors, to stderr
    */

@@ -23,7 +23,7 @@ export function describeValue(value: unknown): string {
   if (Array.isArray(value)) return `an array of ${value.length}`;
   if (typeof value === 'function') return 'a function';
   if (typeof value === 'object' && value !== null) return 'an object';
-  return String(value);
+  return truncate(String(value), 60);
 }
 
 /** Tests by fields, because under Jest an error that Node makes is no instance of `Error`. */
@@ -42,9 +42,24 @@ export function codeOf(error: unknown): unknown {
   return isError(error) && 'code' in error ? error.code : undefined;
 }
 
-/** The message of any thrown value. */
+/** Maximum length of an error message that another message quotes. */
+const messageMax = 2_000;
+
+/** The message of any thrown value. It never shows other contents, which may be secret. */
 export function messageOf(error: unknown): string {
-  return isError(error) ? error.message : String(error);
+  try {
+    const message: unknown = typeof error === 'string' ? error : Object(error).message;
+    return typeof message === 'string' ? truncate(message, messageMax) : describeValue(error);
+  } catch {
+    // A getter of the application has thrown.
+    return 'an unreadable object';
+  }
+}
+
+export function truncate(text: string, lengthMax: number): string {
+  if (text.length <= lengthMax) return text;
+  // The cut must not split a surrogate pair.
+  return `${text.slice(0, lengthMax - 1).replace(/\p{Cs}$/u, '')}…`;
 }
 
 /** `900 ms`, `7.5 s`, `12 s`. */

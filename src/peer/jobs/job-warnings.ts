@@ -2,7 +2,7 @@
 
 import { OverloadedError } from '../api/errors.ts';
 import type { PeerWarning } from '../api/events.ts';
-import { describeNames, describeValue, messageOf } from '../api/words.ts';
+import { describeNames, describeValue, messageOf, truncate } from '../api/words.ts';
 import { dateOf, isoOf } from '../runtime/iso-time.ts';
 import { pageBytesMax, pagesMax } from './due-times.ts';
 import type { JobFire } from './fire.ts';
@@ -66,7 +66,7 @@ export function unsharedWarning(name: string, cause: unknown): PeerWarning {
 }
 
 export function hiddenWarning(name: string, path: string): PeerWarning {
-  const cause = new Error(`${path} is not enumerable, or its key is a symbol`);
+  const cause = new Error(`${truncate(path, 200)} is not enumerable, or its key is a symbol`);
   const message =
     `Cannot share all of the result of ${describeNames([name])}: ${cause.message}. Only the ` +
     'callers that have waited on this instance get that field. Return plain data.';

@@ -6,7 +6,7 @@
 
 import { nameBytesMax } from '../../protocol/model/resources.ts';
 import { ConfigError } from '../api/errors.ts';
-import { describeValue } from '../api/words.ts';
+import { describeValue, truncate } from '../api/words.ts';
 
 /** Options with unchecked values. */
 export type RawOptions = Readonly<Record<string, unknown>>;
@@ -193,7 +193,7 @@ function unknownOption(field: string, name: string, known: readonly string[]): C
   const close = nearest(name, known);
   const all = `it should be one of ${known.join(', ')}`;
   const hint = close === undefined ? all : `perhaps ${close} was meant`;
-  const message = `Cannot create peer: ${path} is an unknown option, ${hint}`;
+  const message = `Cannot create peer: ${truncate(path, 100)} is an unknown option, ${hint}`;
   return new ConfigError(message, { field: path });
 }
 

@@ -8,6 +8,7 @@ import pino from 'pino';
 import { describe, expect, test, vi } from 'vitest';
 import { createLogger, transports } from 'winston';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
+import { messageOf } from '../../../src/peer/api/words.ts';
 import { Log } from '../../../src/peer/events/log.ts';
 import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
 import { RateLimit } from '../../../src/peer/runtime/rate-limit.ts';
@@ -36,7 +37,7 @@ describe('Log', () => {
     expect(JSON.parse(lines[0] ?? '')).toMatchObject({
       msg: shown,
       from: [{ [shown]: shown }],
-      err: { type: 'TypeError', names: [shown], stack: expect.stringContaining(`${shown}\n `) },
+      err: { type: 'TypeError', stack: expect.stringContaining(`${shown}\n `) },
     });
     expect(lines.map((line) => /^[ -~\n]+$/.test(line))).toEqual([true, true]);
     expect([err.message, err.names]).toEqual([raw, [raw]]);
@@ -46,6 +47,62 @@ describe('Log', () => {
     const [error, err] = [vi.fn(), new Error('plain', { cause: new Error('too') })];
     new Log({ debug() {}, info() {}, warn() {}, error }, {}).write('error', 'Failed', { err });
     expect(error.mock.calls[0]?.[0].err).toBe(err);
+  });
+
+  const config = { headers: { Authorization: 'Bearer hunter2' } };
+  const httpError = Object.assign(new Error('Status 500'), { code: 'ERR_BAD_RESPONSE', config });
+  class Serialized extends Error {
+    toJSON() {
+      return config;
+    }
+  }
+
+  /** The line of pino, and those of loggers that inspect or serialize their fields. */
+  function linesFor(err: unknown): string[] {
+    const lines: string[] = [];
+    const warn = (...line: unknown[]) =>
+      lines.push(inspect(line, { depth: null }), JSON.stringify(line));
+    const plain = { debug() {}, info() {}, warn, error() {} };
+    for (const logger of [pino({}, { write: (line) => lines.push(line) }), plain]) {
+      new Log(logger, {}).write('warn', messageOf(err), { err });
+    }
+    expect(lines).toHaveLength(3);
+    return lines;
+  }
+
+  test.each<[string, unknown]>([
+    ['an error', httpError],
+    ['a cause', new Error('Sync failed', { cause: httpError })],
+    ['a cause that is no error', new Error('Sync failed', { cause: config })],
+    ['an aggregate', new AggregateError([httpError])],
+    ['a list of invalid values', Object.assign(new Error('Invalid'), { errors: ['hunter2'] })],
+    ['a code that is an object', Object.assign(new Error('Invalid'), { code: config })],
+    ['an error with toJSON', new Serialized('Status 500')],
+    ['a plain object', { message: 'Status 500', config }],
+    ['an array', ['hunter2']],
+    ['an object without a prototype', Object.assign(Object.create(null), config)],
+    ['an object whose getters throw', new Proxy(config, { get: () => expect.unreachable() })],
+  ])('omits the data that is attached to %s', (_, err) => {
+    expect(linesFor(err).join()).not.toContain('hunter2');
+  });
+
+  test('keeps the type, code, message and stack of an error and its cause', () => {
+    const err = Object.assign(new TypeError('Sync failed', { cause: httpError }), { code: 7 });
+    expect(JSON.parse(linesFor(err)[0] ?? '').err).toEqual({
+      type: 'TypeError',
+      code: 7,
+      message: 'Sync failed: Status 500',
+      stack: expect.stringMatching(/logging.test.ts.*caused by: .*ERR_BAD_RESPONSE.*logging.test/s),
+    });
+  });
+
+  test('truncates huge and circular errors, and keeps their stack frames', () => {
+    const text = '<td>\u202e</td>\n'.repeat(100_000);
+    const err = Object.assign(new Error(text), { code: text });
+    Object.assign(err, { cause: err, errors: Array(1_000).fill(err) });
+    for (const line of [...linesFor(err), ...linesFor(text)])
+      expect(line.length).toBeLessThan(40_000);
+    expect(linesFor(err)[0]).toContain('logging.test.ts');
   });
 
   test('goes on when the logger throws', () => {
