@@ -205,7 +205,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   /**
    * Runs `work` on one instance at each due time. Make the same call on every instance.
    *
-   * Without `retries`, a due time starts at most once. With them, it is tried until it succeeds,
+   * By default, a due time starts at most once. With `retries`, it is tried until it succeeds,
    * all attempts have failed, or the next due time comes. Both need clocks that differ by less than
    * an hour, and the record of the last run. In single-host mode, that record is saved to disk.
    * Across hosts, it is lost when all instances stop.

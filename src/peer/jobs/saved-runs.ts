@@ -97,12 +97,13 @@ export class SavedRuns {
    * holder, who has read at least the same `sequence`, and has a greater token.
    *
    * @param log must have been read while `lock` was held
+   * @returns whether the line was written
    */
   async save(
     log: RunLog,
     lock: { name: string; token: number },
     run: LastRun | null,
-  ): Promise<void> {
+  ): Promise<boolean> {
     const { hash, latest, numbers, target } = log;
     const { name: job, token } = lock;
     const sequence = (latest?.sequence ?? 0) + 1;
@@ -112,7 +113,8 @@ export class SavedRuns {
       if (target !== numbers[0]) await this.#directory.createDirectory(hash);
       await this.#directory.append(`${hash}/${target}`, line);
     } catch (error) {
-      return this.#warnUnsaved(job, error);
+      this.#warnUnsaved(job, error);
+      return false;
     }
     const older = numbers.filter((number) => number < target);
     if (older.length > 0 || this.#unflushed.size < unflushedMax) {
@@ -120,6 +122,7 @@ export class SavedRuns {
       if (!this.#isFlushing) void this.#flushAll();
     }
     if (numbers.length === 0 && run?.end) this.#sweep().catch(ignore);
+    return true;
   }
 
   /**

@@ -12,9 +12,13 @@ import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
 
 const oldVoters = 'too many voters run a lockmesh that keeps no records. Upgrade all instances';
 
+const saveAgainMsMax = 600_000;
+
 export class ScheduleRecord {
-  /** The run that this peer last read from the file, or passed to `save`. */
+  /** The run that this peer last read from the file, or saved. */
   saved: LastRun | null = null;
+  /** How many saves in a row have failed. */
+  #failedSaves = 0;
   readonly #context: ScheduleContext;
   readonly #job: ScheduledJob;
   readonly #name: string;
@@ -73,13 +77,21 @@ export class ScheduleRecord {
   }
 
   /** Saves a run that the file lacks. Call `read` first, under the same lock. Never rejects. */
-  save(lock: HeldLock, run: LastRun | null): Promise<void> | undefined {
+  async save(lock: HeldLock, run: LastRun | null): Promise<void> {
     const { savedRuns } = this.#context;
-    if (savedRuns === null || this.#held?.token !== lock.token) return undefined;
-    if (isSameAttempt(run, this.saved) && run?.end?.outcome === this.saved?.end?.outcome)
-      return undefined;
-    this.saved = run;
-    return savedRuns.save(this.#held.log, lock, run);
+    if (savedRuns === null || this.#held?.token !== lock.token) return;
+    const hasRun = isSameAttempt(run, this.saved) && run?.end?.outcome === this.saved?.end?.outcome;
+    if (hasRun || (await savedRuns.save(this.#held.log, lock, run))) {
+      this.saved = run;
+      this.#failedSaves = 0;
+    } else this.#failedSaves += 1;
+  }
+
+  /** When to retry a failed save, so that a brief disk error does not outlast the next restart. */
+  get saveAgainMs(): number {
+    return this.#failedSaves === 0
+      ? Infinity
+      : Math.min(500 * 2 ** this.#failedSaves, saveAgainMsMax);
   }
 
   /** Unlike `lock.held`, this stays true while a closing peer waits for the work (rule 15.17). */

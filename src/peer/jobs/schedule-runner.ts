@@ -79,12 +79,13 @@ export class ScheduleRunner {
       policy: this.#job,
       prefersOthers: this.#prefersOthers(last),
       isManual: manual !== null,
+      isUnsaved: this.#record.saved?.end === null,
     });
     switch (step.type) {
       case 'sleep':
         // The file lacks this run if a released peer made it, or if the disk was full.
         await this.#record.save(lock, last);
-        return { ms: step.ms, until };
+        return { ms: Math.min(step.ms, this.#record.saveAgainMs), until };
       case 'postponed':
         warner.warnSeldom(postponedWarning(step.by), 'postponed');
         return { ms: never, until };
@@ -93,7 +94,7 @@ export class ScheduleRunner {
         return { ms: 0, until };
       case 'attempt': {
         const { end } = await this.#attempt(hold, last, this.#createAttempt(step, now));
-        return { ms: end?.outcome === 'failed' ? 0 : never, until };
+        return { ms: end?.outcome === 'failed' ? 0 : this.#record.saveAgainMs, until };
       }
       default:
         return unreachable(step);

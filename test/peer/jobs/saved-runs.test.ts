@@ -17,6 +17,7 @@ function host() {
   const runDirectory = new RunDirectory(temporaryFolder());
   const { path } = runDirectory;
   const flush = vi.spyOn(runDirectory, 'flush');
+  const append = vi.spyOn(runDirectory, 'append');
   let clockMs = 0;
   /** Runs an hourly job for a minute. The peer is then abandoned, as in a crash. */
   const start = async (options: ScheduleOptions & { work?: Work } = {}, mesh = 'billing') => {
@@ -36,7 +37,7 @@ function host() {
     readdirSync(path).flatMap((hash) =>
       readdirSync(join(path, hash)).map((name) => join(path, hash, name)),
     );
-  return { files, flush, pass, path, start };
+  return { append, files, flush, pass, path, start };
 }
 
 test('a finished run is not repeated, and leaves one file', async () => {
@@ -144,6 +145,21 @@ test('a job runs while it cannot be saved, and saves resume afterwards', async (
   rmSync(path);
   await start();
   expect(files()).toHaveLength(1);
+});
+
+test('a failed save is retried, so a brief disk error repeats no run', async () => {
+  const { append, start } = host();
+  await start({ work: () => void append.mockRejectedValueOnce(new Error('ENOSPC')) });
+  expect((await start()).starts).toEqual([]);
+});
+
+test('a run that crashed its process is retried only once the disk is writable', async () => {
+  const { append, start } = host();
+  await start({ work: hang });
+  append.mockRejectedValue(new Error('EROFS'));
+  expect((await start()).starts).toEqual([]);
+  append.mockReset().mockRejectedValueOnce(new Error('EROFS'));
+  expect((await start()).starts).toEqual(['0#2 at 131']);
 });
 
 test('while flushes fail, the last flushed file stays, and files do not pile up', async () => {

@@ -2,6 +2,7 @@
 
 import { peerParts } from '../../../src/peer/peer-parts.ts';
 import type { DeployedStory } from './deployed-run.ts';
+import { runFilesOf } from './saved-run-check.ts';
 
 const onOneHost = { discovery: { source: 'folder' }, holdsNothing: true, isBrief: true } as const;
 
@@ -16,8 +17,15 @@ export const singleJobs: Readonly<Record<string, DeployedStory>> = {
     async play(run) {
       const node = run.pick('voter');
       const closes = run.sim.random.chance(0.5);
-      const expected = closes ? 8 : 3;
+      const fillsDisk = !closes && run.sim.random.chance(0.5);
+      const expected = closes ? 8 : fillsDisk ? 1 : 3;
       let starts = 0;
+      const files = runFilesOf(run.sim);
+      if (files && fillsDisk) {
+        files.onCall = (_, call) => {
+          if (call === 'write' && starts > 0) throw new Error('no space left on device');
+        };
+      }
       run.deployment.run(({ peer, sleep }) => {
         const options = { catchUp: once, retries: 1, retryDelay: 100 };
         const job = peer.schedule(
