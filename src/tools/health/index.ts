@@ -1,5 +1,5 @@
 /**
- * Answers the probes `/livez` and `/readyz`, in node:http, Express and Fastify.
+ * Answers the probes `/livez`, `/readyz` and `/joined`, in node:http, Express and Fastify.
  *
  * @module lockmesh/health
  */
@@ -17,6 +17,16 @@ export type HealthHandler = (
   response: ServerResponse | { readonly raw: ServerResponse; hijack(): unknown },
   next?: () => void,
 ) => void;
+
+/** Options of {@link healthHandler}. */
+export interface HealthOptions {
+  /**
+   * Whether to answer `/joined` too. Otherwise, that path is left to your application.
+   *
+   * @default false
+   */
+  readonly joined?: boolean | undefined;
+}
 
 /**
  * Makes a handler that answers `/livez` and `/readyz` with 200 or 503, by `peer.health()`. An
@@ -37,10 +47,11 @@ export type HealthHandler = (
  * - `closing`, `closed`: your code has called `close()`.
  * - `a fault closed the peer`: only a restart helps.
  *
- * A new instance has the `state` `starting`. So an update also waits for it if your own probe
- * accepts both `ready` and `unready` in `peer.status().state`.
+ * With `joined: true`, `/joined` answers with `peer.status().state`: 200 for `ready` and `unready`,
+ * otherwise 503. Use it as the readiness probe: an update waits for each new instance, and a lost
+ * quorum does not take your service down. Fixed voters need `/readyz` instead.
  *
- * @throws `TypeError` if `peer` is not a peer
+ * @throws `TypeError` if `peer` is not a peer, or `joined` is not a boolean
  * @example
  * ```ts
  * import { createServer } from 'node:http';
@@ -52,13 +63,20 @@ export type HealthHandler = (
  * console.log(response.status); // => 200
  * ```
  */
-export function healthHandler(peer: Peer): HealthHandler {
+export function healthHandler(peer: Peer, options?: HealthOptions): HealthHandler {
   if (typeof peer?.health !== 'function') {
     const wanted = 'the result of await createPeer()';
     throw new TypeError(`Cannot answer probes: pass ${wanted}, received ${describeValue(peer)}`);
   }
+  const joined = options?.joined ?? false;
+  if (typeof joined !== 'boolean') {
+    const received = describeValue(joined);
+    throw new TypeError(`Cannot answer probes: joined must be a boolean, received ${received}`);
+  }
+  const paths = joined ? ['/livez', '/readyz', '/joined'] : ['/livez', '/readyz'];
   return ({ method = '', url = '' }, response, next) => {
-    const [status, text] = answer(peer, method, url);
+    const [path = ''] = url.split('?', 1);
+    const [status, text] = paths.includes(path) ? answer(peer, method, path) : [404, 'not found'];
     if (status === 404 && next !== undefined) return next();
     if ('hijack' in response) response.hijack();
     const raw = 'hijack' in response ? response.raw : response;
@@ -71,10 +89,12 @@ export function healthHandler(peer: Peer): HealthHandler {
   };
 }
 
-function answer(peer: Peer, method: string, url: string): [status: number, text: string] {
-  const [path] = url.split('?', 1);
-  if (path !== '/livez' && path !== '/readyz') return [404, 'not found'];
+function answer(peer: Peer, method: string, path: string): [status: number, text: string] {
   if (method !== 'GET' && method !== 'HEAD') return [405, 'use GET'];
+  if (path === '/joined') {
+    const { state } = peer.status();
+    return [state === 'ready' || state === 'unready' ? 200 : 503, state];
+  }
   const { live, message, ready } = peer.health();
   if (path === '/readyz') return [ready ? 200 : 503, message];
   return live ? [200, 'live'] : [503, message];

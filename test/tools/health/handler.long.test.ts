@@ -40,14 +40,30 @@ async function clientOf(server: Server) {
 
 test.each(Object.entries(servers))('in %s, only /readyz needs a quorum', async (_name, make) => {
   const { world, a, b, c } = await meshOfThree();
-  const ask = await clientOf(await make(healthHandler(a)));
+  const ask = await clientOf(await make(healthHandler(a, { joined: true })));
   expect(await ask('/readyz?verbose')).toBe('200 ready');
+  expect(await ask('/joined')).toBe('200 ready');
   expect(await ask('/readyz', 'HEAD')).toBe('200');
   expect(await ask('/readyz', 'POST')).toBe('405 use GET');
   await world.run(Promise.all([b.close(), c.close()]));
   expect(await ask('/readyz')).toBe('503 1 of 3 voters vote, 2 must');
   expect(await ask('/livez')).toBe('200 live');
   expect(await ask('/app')).toBe('200 app');
+  expect(await ask('/joined')).toBe('200 unready');
+  await world.run(a.close());
+  expect(await ask('/joined')).toBe('503 closed');
+});
+
+test('by default, /joined is left to the application', async () => {
+  const health = healthHandler((await onePeer()).peer);
+  const app = express().use(health, (_request, response) => response.send('app'));
+  const ask = await clientOf(createServer(app));
+  expect(await ask('/joined')).toBe('200 app');
+});
+
+test('a value of joined that is not a boolean is rejected', async () => {
+  const { peer } = await onePeer();
+  expect(() => healthHandler(peer, { joined: 'no' as never })).toThrow('must be a boolean');
 });
 
 test('without next, other paths are not found', async () => {
