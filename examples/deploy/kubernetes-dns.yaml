@@ -116,6 +116,7 @@ spec:
             failureThreshold: 60
           livenessProbe: # ignores the quorum, because restarts would prolong an outage
             httpGet: { path: /livez, port: 3000 }
+            terminationGracePeriodSeconds: 1 # a hung process cannot handle SIGTERM
           readinessProbe: # a rollout waits for the peer, and the Service outlasts a lost quorum
             httpGet: { path: /joined, port: 3000 }
             periodSeconds: 2

@@ -113,6 +113,7 @@ spec:
             requests: { cpu: 250m, memory: 256Mi }
           livenessProbe:
             httpGet: { path: /livez, port: 3000 }
+            terminationGracePeriodSeconds: 1 # a hung process cannot handle SIGTERM
           readinessProbe: # the budget and an update must count only voters that vote
             httpGet: { path: /readyz, port: 3000 }
             periodSeconds: 2

@@ -12,10 +12,6 @@ peer.on('close', (error) => {
 });
 
 async function answer({ method, url }) {
-  if (url === '/joined') {
-    const { state } = peer.status(); // unlike /readyz, this probe outlasts a lost quorum
-    return [state === 'ready' || state === 'unready' ? 200 : 503, state];
-  }
   if (method !== 'POST' || url !== '/pay') return [404, 'not found'];
   let failure = [503, 'try again later'];
   try {
@@ -36,7 +32,7 @@ async function serve(request, response) {
   response.writeHead(status).end(`${text}\n`);
 }
 
-const health = healthHandler(peer); // answers /livez and /readyz
+const health = healthHandler(peer, { joined: true }); // answers /livez, /readyz and /joined
 const server = createServer((request, response) => {
   health(request, response, () => serve(request, response));
 });
