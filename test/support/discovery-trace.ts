@@ -15,6 +15,7 @@
  *     extra a6                            a6 is a second address of a
  *     start a portless · start a old      a has no address; a is of 0.1.0 (4c293409)
  *     start a advertise=b · start a two   a names the address of b; a has the addresses a and a6
+ *     interfaces a lo a                   a now has the addresses lo and a
  *     start a dns · start a foreign       a has a name as its source; a also refuses other sources
  *     fail a [no] · lookups a             a's look-ups fail; prints their times, and a's address
  *     unlink a · relink a                 a's socket file is deleted, and refuses; or it is back
@@ -113,6 +114,7 @@ class Player {
     } else if (command === 'start') this.#start(id, option('clock', 0), words);
     else if (command === 'fail') set({ fails: more !== 'no' });
     else if (command === 'unlink' || command === 'relink') set({ refuses: command === 'unlink' });
+    else if (command === 'interfaces') set({ addresses: words.slice(1) });
     else if (command === 'lookups') this.#printLookUps(id);
     else if (command === 'leave') set({ isLeaving: true });
     else if (command === 'nolinks') set({ hasNoLinks: more !== 'no' });

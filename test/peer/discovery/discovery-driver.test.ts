@@ -1,11 +1,11 @@
-/** A source may doubt that other instances can find this peer. */
+/** What a peer learns from its source about whether other instances can find it. */
 
 import { expect, test, vi } from 'vitest';
 import { MeshPeer } from '../../../src/peer/mesh-peer.ts';
 import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
 import { peerId } from '../../../src/protocol/model/ids.ts';
 import { World } from '../../support/world.ts';
-import { delay, foundingMs, lease } from './mesh-world.ts';
+import { delay, foundingMs, lease, Service, votersOf } from './mesh-world.ts';
 
 test('the doubt of a source gives one warning, and the peer still forms its mesh', async () => {
   const world = new World();
@@ -23,3 +23,26 @@ test('the doubt of a source gives one warning, and the peer still forms its mesh
   expect(list.mock.calls.length).toBeGreaterThan(1);
   expect(messages).toEqual([doubt]);
 });
+
+test.each([[['127.0.0.1:7400']], [['127.0.0.1:7400', '[::1]:7400']]])(
+  'a member that joined with only %j takes over the vote once its network is back',
+  async (loopback) => {
+    const service = new Service();
+    const { interfaces, listed, world } = service;
+    const [voter] = await service.form('a');
+    interfaces.set('b', loopback);
+    const starting = service.start('b');
+    listed.delete('b');
+    const member = await starting;
+    const lock = await world.run(member.acquire('x'), foundingMs);
+    await world.advance(2 * lease);
+    interfaces.set('b', [...loopback, 'b:7400']);
+    listed.add('b');
+    await world.advance(2 * lease);
+    expect(member.status().discovery?.address).toBe('b:7400');
+    await world.run(voter.close(), lease);
+    await world.advance(2 * lease);
+    expect(votersOf(member)).toEqual([member.id]);
+    expect(lock.signal.aborted).toBe(false);
+  },
+);

@@ -24,6 +24,8 @@ export class Service {
   readonly world: World = new World();
   /** The machines that discovery lists. */
   readonly listed: Set<string> = new Set();
+  /** Overrides the addresses that a machine finds on its network interfaces. */
+  readonly interfaces: Map<string, readonly string[]> = new Map();
   readonly warnings: PeerWarning[] = [];
   readonly #options: PeerOptions;
   /** The id on each machine. */
@@ -41,7 +43,7 @@ export class Service {
     const id = peerId(`${machine}${++this.#starts}`);
     const discovery = {
       list: async () => ({ list: [...this.listed].map((name) => `${name}:7400`) }),
-      addressesOf: () => [`${machine}:7400`],
+      addressesOf: () => this.interfaces.get(machine) ?? [`${machine}:7400`],
     };
     this.listed.add(machine);
     const resolved = resolveOptions(all, () => ({ id, zone: machine }));
