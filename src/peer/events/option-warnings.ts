@@ -17,6 +17,7 @@ export function warnOfOptions(
 ): void {
   const { listen, mesh, secrets, tls } = resolved;
   if (lacksDiscover(given)) warn(aloneWarning('voters' in given ? 'voters' : 'discover'));
+  if (usesSwarmDns(resolved)) warn(swarmWarning);
   if (secrets.some(isUnparsed)) warn(secretFormatWarning);
   if (mesh.voters.length > 1 && mesh.voters.includes(defaultId)) warn(defaultIdWarning);
   // A listener proves that it knows each secret before the client proves anything.
@@ -43,6 +44,22 @@ function aloneWarning(option: 'discover' | 'voters'): PeerWarning {
       "peer must run alone, set id: 'local' and voters: { local: '' }.",
   };
 }
+
+function usesSwarmDns({ discovery }: ResolvedOptions): boolean {
+  if (discovery?.source.kind !== 'name') return false;
+  const { name } = discovery.source;
+  // A Kubernetes Service may be named `tasks` too.
+  return name.startsWith('tasks.') && name.split('.')[2] !== 'svc';
+}
+
+const swarmWarning: PeerWarning = {
+  type: 'isolated',
+  message:
+    'The option discover looks like a Docker Swarm name (tasks.SERVICE). Swarm drops unreachable ' +
+    'tasks from DNS, so one network partition can give a lock two holders. Multi-node Swarm is ' +
+    'unsupported. Pin all tasks to one node, and set discover to a directory on a named volume: ' +
+    'see docs/deploy.md.',
+};
 
 /** Whether `optionsFromEnv` would take other secrets from this text. */
 function isUnparsed(secret: string): boolean {
