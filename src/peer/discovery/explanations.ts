@@ -164,7 +164,12 @@ const eitherSide = 'Either side may be wrong. If one side grants locks, correct 
 
 /** By the code of the fault. A peer cannot tell which side has the intended options. */
 const mismatchCures: ReadonlyMap<unknown, string> = new Map([
-  ['secret', `Compare the secret on both sides. ${eitherSide}`],
+  [
+    'secret',
+    'That peer may belong to a different environment, such as staging. If so, keep the secrets ' +
+      'different, and give each environment its own discover value. If not, one secret is wrong. ' +
+      `Compare the secret on both sides. ${eitherSide}`,
+  ],
   ['mesh', `Compare the options mesh and discover on both sides. ${eitherSide}`],
   [
     'tls',

@@ -190,7 +190,9 @@ function describeVersion({ id, versions }: Pick<Greeting, 'id' | 'versions'>): s
 const detailByCode: Partial<Record<RefusalCode, string>> = {
   'wrong-peer':
     'The other side has the id of this peer, or expected another peer. Check the ids and the urls',
-  secret: 'The other side reports that the secrets differ. Set the same secret on both',
+  secret:
+    'The other side reports that the secrets differ. Set the same secret on both, unless it ' +
+    'belongs to a different environment, such as staging',
   version: 'The other side reports no common protocol version. Upgrade the older peer',
 };
 

@@ -227,7 +227,10 @@ function describeSecret(found: Case): Description {
     peer,
     what: `${odd} ${odd === peer ? 'has' : 'have'} ${secret} ${others}.`,
     // Without the secret, a client can claim any id.
-    mend: isKnown ? mend : `Check that this address is yours. ${mend}`,
+    mend: isKnown
+      ? mend
+      : 'That peer may belong to a different environment, such as staging. ' +
+        `Check that this address is yours. ${mend}`,
   };
 }
 

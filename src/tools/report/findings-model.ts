@@ -44,8 +44,10 @@ export const findingKinds = [
    */
   'options',
   /**
-   * A peer has another `secret`, or only one side has a secret. If one side grants locks, correct
-   * the other. Any client can claim an id, so check the address first.
+   * A peer has another `secret`, or only one side has a secret. If it belongs to a different
+   * environment, such as staging, keep the secrets different, and separate the addresses.
+   * Otherwise, if one side grants locks, correct the other. Any client can claim an id, so check
+   * the address first.
    *
    * Your shell may have the variables of the wrong instance. So with `--discover`, the command
    * blames a peer for its secret or options only if the other side has a quorum.

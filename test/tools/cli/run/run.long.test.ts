@@ -185,7 +185,7 @@ test('without --timeout, it waits two minutes for a mesh, and longer for a holde
 });
 
 test.each([
-  [1, ['--secret', 'another secret of some length'], /Compare the secret/],
+  [1, ['--secret', 'another secret of some length'], /staging.*Compare the secret/s],
   [2, ['--mesh', 'shop'], /belongs to mesh lockmesh.*Compare the options mesh/],
 ])('%i calls with %j end, because they would block a founding', async (count, flags, why) => {
   const env = inFolder();
