@@ -34,8 +34,8 @@ spec:
           livenessProbe:
             httpGet: { path: /livez, port: 3000 }
             terminationGracePeriodSeconds: 1 # a hung process cannot handle SIGTERM
-          readinessProbe:
-            httpGet: { path: /readyz, port: 3000 }
+          readinessProbe: # a rollout waits for the peer, and the Service outlasts a lost quorum
+            httpGet: { path: /joined, port: 3000 }
             periodSeconds: 2
           lifecycle:
             preStop: # requests still arrive while the pod is removed from the Service

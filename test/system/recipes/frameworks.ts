@@ -65,7 +65,7 @@ export function inFastify(): Promise<void> {
     // libraries/migrations.ts runs this recipe with the real umzug.
     recipes.write('app.ts', 'export const umzug = { on(..._: unknown[]) {}, async up() {} };');
     await compileFolder(recipes);
-    await serveAndStop(recipes, { args: ['main.js'], probe: '/readyz', end: 0 });
+    await serveAndStop(recipes, { args: ['main.js'], probe: '/joined', end: 0 });
   });
 }
 
@@ -74,7 +74,6 @@ export function inExpress(): Promise<void> {
     symlinkSync(join(installed, 'express'), join(recipes.folder, 'node_modules/express'));
     const statement = /^const server = createServer\(.*?^\}\);$/ms;
     edit(recipes, 'server.mjs', [statement, blocksOf('Express').join('')]);
-    await serveAndStop(recipes, { args: ['server.mjs'], probe: '/readyz', end: 0 });
     await serveAndStop(recipes, { args: ['server.mjs'], probe: '/joined', end: 0 });
   });
 }

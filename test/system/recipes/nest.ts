@@ -49,7 +49,7 @@ export function inNest(type: 'module' | 'commonjs'): Promise<void> {
   return withPm2(async (recipes) => {
     writeProject(recipes, type);
     console.log(`NestJS as ${type}: ${await underPm2(recipes)}`);
-    await serveAndStop(recipes, { args: ['dist/main.js'], probe: '/readyz', end: 0 });
+    await serveAndStop(recipes, { args: ['dist/main.js'], probe: '/joined', end: 0 });
     await inTestingModule(recipes);
   }, nestPackages);
 }
