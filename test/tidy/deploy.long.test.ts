@@ -3,15 +3,18 @@
  * test/system/recipes gives those files to the real tools.
  */
 
+import { once } from 'node:events';
 import { expect, test } from 'vitest';
+import { createPeer } from '../../src/peer/create-peer.ts';
 import { freePorts } from '../support/free-ports.ts';
 import { filesIn, textOf } from '../support/sources.ts';
+import { until } from '../support/until.ts';
 import { edit } from '../system/recipes/frameworks.ts';
-import { answers, pay, Recipes, terminate } from '../system/recipes/recipes.ts';
+import { answers, pay, Recipes, secret, terminate } from '../system/recipes/recipes.ts';
 import { snippetsOf } from './snippets.ts';
 
 const deploy = snippetsOf('docs/deploy.md', textOf('docs/deploy.md'));
-const [serve = '', bundle = '', ...otherCommands] = deploy
+const [serve = '', rollingUpdate = '', bundle = '', ...otherCommands] = deploy
   .filter(({ language }) => language === 'sh')
   .map(({ code }) => code);
 
@@ -29,6 +32,11 @@ test('deploy.md quotes whole files, or lines of a manifest', () => {
 test('deploy.md shows the banner with which test/system/install bundles', () => {
   const [, banner = 'no banner in deploy.md'] = /--banner:js="(.+)"/.exec(bundle) ?? [];
   expect(textOf('test/system/install/main.ts')).toContain(banner);
+});
+
+test('the rolling update of deploy.md doubles the containers of compose.yaml', () => {
+  const [, scale] = /scale: (\d+)/.exec(textOf('examples/deploy/compose.yaml')) ?? [];
+  expect(rollingUpdate).toContain(`--scale billing=${2 * Number(scale)} `);
 });
 
 test('deploy.md names the file that `npm pack` writes', () => {
@@ -50,12 +58,52 @@ test('the server of deploy.md pays, admits an unknown outcome, and ends on SIGTE
     edit(recipes, file, ['sleep(100', 'sleep(faults.length > 0 ? 0 : 60_000']);
     const child = recipes.start([file], { ...env, ...own });
     const origin = `http://127.0.0.1:${port}`;
-    await answers(`${origin}/readyz`);
+    await answers(`${origin}/joined`);
     expect(await pay(origin)).toBeLessThan(await pay(origin));
     for (const expected of ['503 try again later\n', '500 the outcome is unknown\n']) {
       const response = await fetch(`${origin}/pay`, { method: 'POST' });
       expect(`${response.status} ${await response.text()}`).toBe(expected);
     }
     await terminate(child);
+  });
+});
+
+const handler = deploy.find(({ code }) => code.includes('uncaughtException'))?.code;
+
+test.concurrent.each([
+  { fault: 'throw error', hasHandler: true },
+  { fault: 'Promise.reject(error)', hasHandler: true },
+  { fault: 'throw error', hasHandler: false },
+])('after $fault in the only voter, locks survive with the handler: $hasHandler', async (row) => {
+  const [voterPort = 0, port = 0] = await freePorts(2);
+  const host = '127.0.0.1';
+  const list = [`${host}:${voterPort}`, `${host}:${port}`];
+  const options = { discoveryDelay: 0, lease: 4_000, logger: false, secret } as const;
+  const program = `
+    import { createPeer } from 'lockmesh';
+    const options = ${JSON.stringify({ ...options, listen: { host, port: voterPort } })};
+    const peer = await createPeer({ ...options, discover: () => ['${list[0]}'] });
+    ${row.hasHandler ? handler : ''}
+    const error = 'an intended crash';
+    process.on('SIGUSR2', () => { ${row.fault}; });
+    await peer.acquire('voter');
+    console.log('holds');`;
+  await Recipes.use([], async (recipes) => {
+    recipes.write('voter.mjs', program);
+    const voter = recipes.start(['voter.mjs']);
+    await until('the voter holds its lock', () => Boolean(voter.stdout?.read()));
+    await using peer = await createPeer({
+      ...options,
+      discover: () => list,
+      listen: { host, port },
+    });
+    await peer.ready();
+    const lock = await peer.acquire('survivor');
+    expect(peer.status().voters).toMatchObject([{ self: false }]);
+    voter.kill('SIGUSR2');
+    expect(await once(voter, 'exit')).toEqual([1, null]);
+    list.shift();
+    await peer.acquire('voter');
+    expect(lock.signal.aborted).toBe(!row.hasHandler);
   });
 });

@@ -59,6 +59,8 @@ function runNode(file: string, code: string, args = [file]) {
 const kinds = Object.entries({
   // test/system/recipes has the real packages, and gives the work a chance to go wrong.
   recipes: /'(fastify|prom-client)'|FROM billed|const run =|runOnce/,
+  // deploy.long.test.ts crashes a process that has this handler.
+  crash: /uncaughtException/,
   unit: /'vitest'/,
   program: /\b(createPeer|runSim)\(/,
   page: /peer\.page\(/,
