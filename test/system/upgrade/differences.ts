@@ -23,6 +23,9 @@ type Kind =
   // These have no entry: no public test of a release expects the old wait, or sets both ports.
   | 'a shorter wait after an exit during a file operation'
   | 'the port of the API from KUBERNETES_SERVICE_PORT'
+  // These have no entry: no public test disables certificate checks, or reads a logged error.
+  | 'a CA that is always checked'
+  | 'a logged error without its attached data'
   | 'superseded by a later release';
 
 export interface Difference {
