@@ -4,7 +4,8 @@ import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { textOf } from './sources.ts';
 
-const { scripts } = JSON.parse(textOf('package.json'));
+// `record-release` takes a commit, and has no cases.
+const { 'record-release': _, ...scripts } = JSON.parse(textOf('package.json')).scripts;
 const programs = Object.values(scripts).flatMap((line) => `${line}`.match(/dist\/test\S+/) ?? []);
 
 const run = (...args: string[]) => spawnSync(process.execPath, args, { encoding: 'utf8' });
