@@ -1,10 +1,9 @@
-/** Docker Compose reads its files. The services run as local processes, voters through updates. */
+/** Compose reads the file for fixed voters, which then run through updates as local processes. */
 
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { containersOf } from './containers.ts';
 import { answers, type Environment, pay, Recipes, secret } from './recipes.ts';
-import { runReplicas } from './replicas.ts';
 
 interface Service {
   readonly environment: Environment;
@@ -20,9 +19,6 @@ export function withCompose(): Promise<void> {
       recipes.read('compose-voters.yaml').replace('restart:', 'restarts:'),
     );
     await assert.rejects(parse('wrong.yaml'), /restarts/);
-
-    const { billing } = JSON.parse((await parse('compose.yaml')).stdout).services;
-    await runReplicas(recipes, { name: 'billing', count: billing.scale, env: billing.environment });
 
     const { services } = JSON.parse((await parse('compose-voters.yaml')).stdout);
     const declared = Object.entries<Service>(services).map(([host, { environment, volumes }]) => {

@@ -34,8 +34,7 @@ const cases = {
   'PM2 reloads a cluster, runs the voters of its recipe, and gives them a new secret': underPm2,
   'the manifests fit the schema of Kubernetes, and their pods start and update':
     asRoot(onKubernetes),
-  'Compose reads its files, and the voters survive a new secret and a lost disk':
-    asRoot(withCompose),
+  'the fixed voters of Compose survive a new secret and a lost disk': withCompose,
   'the recipe for Fastify takes locks, and finishes its requests at a stop': inFastify,
   'the recipe for Express does the same': inExpress,
   'the recipe for NestJS does the same, runs a job once, and ends its test': () => inNest('module'),

@@ -40,14 +40,22 @@ interface Excuses {
 
 export class Logbook {
   readonly folder: string;
+  /** By the name of the lock. */
+  readonly lastGrants: Map<string, { readonly page: Page; readonly at: number }> = new Map();
   readonly #patienceMs: number;
+  readonly #isAlive: (pid: number) => boolean;
   readonly #record = new RunRecord();
   readonly #files = new Map<number, { descriptor: number; rest: string; page: Page }>();
   readonly #fires = new Set<string>();
   readonly #meshes = new Set<number>();
   #failure: unknown;
 
-  constructor(parent: string, patienceMs: number) {
+  constructor(
+    parent: string,
+    patienceMs: number,
+    isAlive: (pid: number) => boolean = (pid) => existsSync(`/proc/${pid}`),
+  ) {
+    this.#isAlive = isAlive;
     this.folder = join(parent, 'logbook');
     this.#patienceMs = patienceMs;
     mkdirSync(this.folder);
@@ -62,7 +70,7 @@ export class Logbook {
   /** The processes that run, and whose peers are open. */
   running(): Page[] {
     return this.#read().filter(({ pid, view }) => {
-      return view?.state !== 'closed' && existsSync(`/proc/${pid}`);
+      return view?.state !== 'closed' && this.#isAlive(pid);
     });
   }
 
@@ -105,6 +113,12 @@ export class Logbook {
       const works = (it: Page) => Math.min(it.home.at, it.calledAt, it.grants.at(-1) ?? 0) > since;
       return this.#fires.size > 0 && this.running().every(works);
     });
+  }
+
+  /** Waits for two more runs of a job. */
+  scheduleRuns(): Promise<void> {
+    const { size } = this.#fires;
+    return this.until('the schedule runs', () => this.#fires.size >= size + 2);
   }
 
   /** Waits until `count` processes, all but `absent`, form one mesh with the right voters. */
@@ -244,7 +258,13 @@ export class Logbook {
   #enter(page: Page, entry: Entry): void {
     if (entry.type === 'operation') {
       this.#record.operations.push(entry.operation);
-      if (entry.operation.op === 'acquire') page.grants.push(entry.at);
+      if (entry.operation.op !== 'acquire') return;
+      page.grants.push(entry.at);
+      for (const name of entry.operation.names.filter((it) => typeof it === 'string')) {
+        // The files are not read in the order of their lines' times.
+        if (entry.at > (this.lastGrants.get(name)?.at ?? 0))
+          this.lastGrants.set(name, { page, at: entry.at });
+      }
     } else if (entry.type === 'view') {
       const { id, foundedAt } = entry.view;
       assert.equal(id, page.view?.id ?? id, 'A peer has changed its id');

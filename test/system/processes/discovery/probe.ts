@@ -49,15 +49,18 @@ export type Load = 'idle' | 'light' | 'work';
 export class Probe {
   readonly #peer: Peer;
   readonly #folder: string;
+  readonly #pid: number;
   readonly #file: number;
   #lastHold = 0;
   #lastView = '';
   #stoppedAt = Infinity;
 
-  constructor(peer: Peer, folder: string) {
+  /** @param pid in a container, any unique number */
+  constructor(peer: Peer, folder: string, pid: number = process.pid) {
+    this.#pid = pid;
     this.#peer = peer;
     this.#folder = folder;
-    this.#file = openSync(join(folder, `${process.pid}`), 'a');
+    this.#file = openSync(join(folder, `${this.#pid}`), 'a');
     peer.on('warning', ({ type, message }) => this.#note({ type: 'warning', code: type, message }));
     peer.on('lost', (_, { reason, message }) =>
       this.#note({ type: 'loss', code: reason, message }),
@@ -78,7 +81,7 @@ export class Probe {
   /** Takes one lock, and then only reports its view, so rarely that the processor time is small. */
   async idle(): Promise<void> {
     setInterval(() => this.#look(), 2_000).unref();
-    await this.#hold(await this.#peer.acquire(`home of ${process.pid}`), () => false);
+    await this.#hold(await this.#peer.acquire(`home of ${this.#pid}`), () => false);
   }
 
   /** Works until SIGINT or SIGTERM. Waiting calls begin before the peer is ready. */
@@ -92,7 +95,7 @@ export class Probe {
     });
     await peer.ready().catch(() => {}); // it has closed
     this.#repeat('tryAcquire', 50, async () => {
-      const lock = await peer.tryAcquire(`only for ${process.pid}`);
+      const lock = await peer.tryAcquire(`only for ${this.#pid}`);
       if (lock === null) throw Object.assign(new Error('A free lock was busy'), { code: 'busy' });
       await this.#hold(lock, () => false);
     });
@@ -108,10 +111,31 @@ export class Probe {
     this.#keepHome(drainMs);
     this.#tryHomes(1_000);
     this.#repeat('acquire', 100, async () => {
-      await this.#hold(await this.#peer.acquire(`only for ${process.pid}`), () => false);
+      await this.#hold(await this.#peer.acquire(`only for ${this.#pid}`), () => false);
     });
     this.#schedule('once', () => 'the only fire');
     this.#schedule('each second', () => Math.floor(Date.now() / 1_000) * 1_000);
+  }
+
+  /** Takes free locks, competes for one that its holder keeps, and has two schedules. */
+  service(): void {
+    const peer = this.#peer;
+    this.#keepHome(0);
+    this.#tryHomes(1_000);
+    this.#repeat('acquire', 100, async () => {
+      await this.#hold(await peer.acquire(`only for ${this.#pid}`), () => false);
+    });
+    const lead = (signal: AbortSignal, lock: Lock) => this.#hold(lock, () => !signal.aborted);
+    peer.singleton('leader', lead, { per: 'always' });
+    for (const [job, intervalMs] of Object.entries({ once: 1e12, 'each second': 1_000 })) {
+      const options = { catchUp: job === 'once' ? intervalMs : 0 };
+      peer.schedule(
+        job,
+        intervalMs,
+        ({ due }) => this.#note({ type: 'run', job, due: +due }),
+        options,
+      );
+    }
   }
 
   #schedule(job: string, dueNow: () => number | string): void {
@@ -126,7 +150,7 @@ export class Probe {
   #keepHome(drainMs: number): void {
     setInterval(() => this.#look(), 100).unref();
     this.#repeat('acquire', 200, async () => {
-      const lock = await this.#peer.acquire(`home of ${process.pid}`);
+      const lock = await this.#peer.acquire(`home of ${this.#pid}`);
       await this.#hold(lock, () => {
         const leftMs = Math.min(lock.deadline - Date.now(), Number.MAX_SAFE_INTEGER);
         if (lock.held) this.#note({ type: 'home', leftMs });
@@ -157,7 +181,7 @@ export class Probe {
 
   /** Records moments at which the lock was certainly held, as ../holder.ts does. */
   async #hold(lock: Lock, goesOn: () => boolean, stepMs = 100): Promise<void> {
-    const hold = `${process.pid}.${++this.#lastHold}`;
+    const hold = `${this.#pid}.${++this.#lastHold}`;
     const record = (rest: Pick<HistoryOperation, 'op' | 'result' | 'token'>): boolean => {
       const at = now();
       if (!lock.held) return false;

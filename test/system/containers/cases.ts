@@ -1,0 +1,12 @@
+/** The cases of the container suite. Kubernetes comes last, because its daemons keep running. */
+
+import type { Cases } from '../../support/run-cases.ts';
+import { composeEvents, untouchedCompose, withoutVolume } from './compose.ts';
+import { kubernetesEvents } from './kubernetes.ts';
+
+export const cases: Cases = {
+  'the untouched Compose recipe takes a lock, and passes doctor': untouchedCompose,
+  'two containers without a volume warn, and their overlap is detected': withoutVolume,
+  'Compose has no overlap through deploys, crashes and a network fault': composeEvents,
+  'Kubernetes has no overlap through deploys, crashes and a hung voter': kubernetesEvents,
+};

@@ -1,0 +1,92 @@
+/** The shipped Kubernetes manifest. Only the probe's volume is added. */
+
+import { appendFileSync, writeFileSync } from 'node:fs';
+import { startCluster } from './cluster.ts';
+import { Service } from './service.ts';
+import { sh } from './shell.ts';
+
+const calm = { cost: 'some locks', count: 3, gap: 5 } as const;
+const outage = { cost: 'the mesh', count: 3, gap: 45 } as const;
+
+const scale = (count: number) => sh(`kubectl scale deploy/billing --replicas=${count}`);
+
+export function kubernetesEvents(): Promise<void> {
+  return Service.use(async (service) => {
+    await sh('docker build --tag billing:1 .');
+    appendFileSync('server.mjs', '// A new release\n');
+    await sh('docker build --tag billing:2 .');
+    await startCluster(['billing:1', 'billing:2']);
+    const secret = '"$(docker run --rm billing:1 npx lockmesh keygen)"';
+    await sh(`kubectl create secret generic billing --from-literal=LOCKMESH_SECRET=${secret}`);
+    mountProbe(service);
+    try {
+      await deploy(service);
+      await injectFaults(service);
+    } catch (error) {
+      console.log(await sh('kubectl get pods && kubectl events --types=Warning'));
+      throw error;
+    }
+    console.log(service.logbook.judge());
+  });
+}
+
+function mountProbe({ mount }: Service): void {
+  const spec = {
+    volumes: [{ name: 'probe', hostPath: { path: mount } }],
+    containers: [{ name: 'billing', volumeMounts: [{ name: 'probe', mountPath: '/probe' }] }],
+  };
+  const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'billing' } };
+  const patches = [{ patch: JSON.stringify({ ...deployment, spec: { template: { spec } } }) }];
+  writeFileSync('kustomization.yaml', JSON.stringify({ resources: ['kubernetes.yaml'], patches }));
+}
+
+async function deploy(service: Service): Promise<void> {
+  await service.step('a cold start', outage, () => sh('kubectl apply --kustomize .'));
+  await service.step('scaling to five and back', calm, async () => {
+    await scale(5);
+    await service.logbook.settled(5);
+    await scale(3);
+  });
+  await service.step('a voter is evicted', calm, () => evictVoter(service));
+  await service.step('a new image', calm, async () => {
+    await sh('kubectl set image deploy/billing billing=billing:2');
+    await sh('kubectl rollout status deploy/billing');
+  });
+}
+
+/** The kubelet delays a container's second restart, so each fault hits containers without one. */
+async function injectFaults(service: Service): Promise<void> {
+  const { logbook } = service;
+  const fresh = logbook.running();
+  await service.step('a holder is killed', calm, () => service.crashLeader(15));
+  await service.step('two of three crash', outage, () =>
+    service.crash(logbook.running().filter((page) => fresh.includes(page))),
+  );
+  await service.step('two pods replace the others', { ...calm, count: 2 }, async () => {
+    await scale(2);
+    for (const pod of (await sh('kubectl get pods --output=name')).split('\n')) {
+      await logbook.settled(2);
+      await sh(`kubectl delete --ignore-not-found ${pod}`);
+    }
+  });
+  await service.step('the voter of two crashes', { ...outage, count: 2 }, () => {
+    return service.crash(logbook.voters());
+  });
+  // The pod's own grace period would add 60 s.
+  await service.step('the voter of two hangs', { ...outage, count: 2, gap: 70 }, () => {
+    return service.crash(logbook.voters(), 'SIGSTOP');
+  });
+}
+
+async function evictVoter(service: Service): Promise<void> {
+  const name = service.voter();
+  const eviction = JSON.stringify({
+    apiVersion: 'policy/v1',
+    kind: 'Eviction',
+    metadata: { name },
+  });
+  await sh("kubectl wait pdb/billing --for=jsonpath='{.status.disruptionsAllowed}'=1");
+  const path = `/api/v1/namespaces/default/pods/${name}/eviction`;
+  await sh(`echo '${eviction}' | kubectl create --raw ${path} --filename -`);
+  await sh(`kubectl wait pod/${name} --for=delete --timeout=90s`);
+}
