@@ -22,12 +22,15 @@ const unflushedMax = 100;
 /** A job that is overdue by this time counts as removed. */
 const removedAfterMs = 35 * dayMs;
 
+/** These errors do not show that a file is damaged. */
+const transientCodes: readonly unknown[] = ['EBUSY', 'EMFILE', 'ENFILE', 'ENOMEM'];
+
 /** The files of one job, as one read found them. */
 export interface RunLog {
   readonly hash: string;
   readonly latest: SavedRun | null;
-  /** The file to append to. */
-  readonly target: number;
+  /** The file to append to; `null` if an error hides which file the other holders use. */
+  readonly target: number | null;
   /** The existing files, in descending order. */
   readonly numbers: readonly number[];
   readonly unreadable: { readonly path: string; readonly error: unknown } | null;
@@ -72,8 +75,9 @@ export class SavedRuns {
       numbers = names.map(Number).sort((one, other) => other - one);
     } catch (error) {
       onError(error);
+      return { hash, latest: null, target: null, numbers, unreadable };
     }
-    let target = (numbers[0] ?? 0) + 1;
+    let target: number | null = (numbers[0] ?? 0) + 1;
     let latest: SavedRun | null = null;
     for (const number of numbers) {
       name = `${hash}/${number}`;
@@ -86,6 +90,7 @@ export class SavedRuns {
         if (hasRoom && number === numbers[0] && !this.#isAbandoned(latest)) target = number;
       } catch (error) {
         onError(error);
+        if (transientCodes.includes(codeOf(error))) target = null;
       }
       if (latest !== null) break;
     }
@@ -110,6 +115,7 @@ export class SavedRuns {
     const savedAt = Math.floor(this.#context.runtime.wall());
     const line = formatSavedRun({ sequence, token, savedAt, run });
     try {
+      if (target === null) throw log.unreadable?.error;
       if (target !== numbers[0]) await this.#directory.createDirectory(hash);
       await this.#directory.append(`${hash}/${target}`, line);
     } catch (error) {

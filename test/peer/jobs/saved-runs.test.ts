@@ -37,7 +37,7 @@ function host() {
     readdirSync(path).flatMap((hash) =>
       readdirSync(join(path, hash)).map((name) => join(path, hash, name)),
     );
-  return { append, files, flush, pass, path, start };
+  return { append, files, flush, pass, path, runDirectory, start };
 }
 
 test('a finished run is not repeated, and leaves one file', async () => {
@@ -160,6 +160,15 @@ test('a run that crashed its process is retried only once the disk is writable',
   expect((await start()).starts).toEqual([]);
   append.mockReset().mockRejectedValueOnce(new Error('EROFS'));
   expect((await start()).starts).toEqual(['0#2 at 131']);
+});
+
+test('a run is saved in order although the directory was briefly unreadable', async () => {
+  const { pass, runDirectory, start } = host();
+  await start({ retries: 2, work: fail });
+  pass(hour);
+  vi.spyOn(runDirectory, 'list').mockRejectedValueOnce(new Error('EMFILE'));
+  expect((await start()).starts).toHaveLength(1);
+  expect((await start()).starts).toEqual([]);
 });
 
 test('while flushes fail, the last flushed file stays, and files do not pile up', async () => {
