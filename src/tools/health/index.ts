@@ -7,6 +7,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Peer } from '../../peer/api/peer.ts';
 import { describeValue } from '../../peer/api/words.ts';
+import { flagOf, optionsOf } from '../../peer/options/checks.ts';
 
 /**
  * A request listener of node:http, a middleware of Express, and an `onRequest` hook of Fastify.
@@ -51,7 +52,7 @@ export interface HealthOptions {
  * otherwise 503. Use it as the readiness probe: an update waits for each new instance, and a lost
  * quorum does not take your service down. Fixed voters need `/readyz` instead.
  *
- * @throws `TypeError` if `peer` is not a peer, or `joined` is not a boolean
+ * @throws `TypeError` if `peer` is not a peer, or for an invalid option
  * @example
  * ```ts
  * import { createServer } from 'node:http';
@@ -68,11 +69,10 @@ export function healthHandler(peer: Peer, options?: HealthOptions): HealthHandle
     const wanted = 'the result of await createPeer()';
     throw new TypeError(`Cannot answer probes: pass ${wanted}, received ${describeValue(peer)}`);
   }
-  const joined = options?.joined ?? false;
-  if (typeof joined !== 'boolean') {
-    const received = describeValue(joined);
-    throw new TypeError(`Cannot answer probes: joined must be a boolean, received ${received}`);
-  }
+  const act = 'answer probes';
+  // `peers.map(healthHandler)` passes an index.
+  const known = optionsOf(typeof options === 'number' ? undefined : options, act, ['joined']);
+  const joined = flagOf(known.joined ?? false, 'joined', act);
   const paths = joined ? ['/livez', '/readyz', '/joined'] : ['/livez', '/readyz'];
   return ({ method = '', url = '' }, response, next) => {
     const [path = ''] = url.split('?', 1);

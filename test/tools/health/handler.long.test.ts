@@ -61,9 +61,11 @@ test('by default, /joined is left to the application', async () => {
   expect(await ask('/joined')).toBe('200 app');
 });
 
-test('a value of joined that is not a boolean is rejected', async () => {
+test('invalid options are rejected', async () => {
   const { peer } = await onePeer();
-  expect(() => healthHandler(peer, { joined: 'no' as never })).toThrow('must be a boolean');
+  expect(() => healthHandler(peer, { joined: 'no' as never })).toThrow('joined must be');
+  expect(() => healthHandler(peer, { join: true } as never)).toThrow('perhaps joined');
+  expect(() => healthHandler(peer, true as never)).toThrow(TypeError);
 });
 
 test('without next, other paths are not found', async () => {
