@@ -18,7 +18,9 @@ export function describeNames(names: readonly string[]): string {
 /** Describes a value briefly for a message. Never pass a secret. */
 export function describeValue(value: unknown): string {
   if (typeof value === 'string') {
-    return printable(JSON.stringify(value.slice(0, 60))) + (value.length > 60 ? '…' : '');
+    // A connection string may be passed by mistake, with its password.
+    const text = value.slice(0, messageMax).replace(/(:\/\/[^\s/:]*:)\S+@/g, '$1…@');
+    return printable(JSON.stringify(text.slice(0, 60))) + (text.length > 60 ? '…' : '');
   }
   if (Array.isArray(value)) return `an array of ${value.length}`;
   if (typeof value === 'function') return 'a function';

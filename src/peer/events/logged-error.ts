@@ -64,10 +64,11 @@ function reduce(error: Error & Record<string, unknown>, budget: Budget): Error {
 /** The stack keeps its own line breaks, but not those of the message. */
 function stackOf({ message, stack }: Error, shownMessage: string): string {
   if (typeof stack !== 'string') return '';
-  const short = truncate(
-    stack.replace(message, () => shownMessage),
-    lengthsMax.stack,
-  );
+  // The application may have replaced the message, for example to redact it.
+  const current = stack.includes(message)
+    ? stack.replace(message, () => shownMessage)
+    : [shownMessage, ...(stack.match(/^ +at .*/gm) ?? [])].join('\n');
+  const short = truncate(current, lengthsMax.stack);
   return truncate(short.replace(/[^\n]+/g, printable), lengthsMax.stack);
 }
 

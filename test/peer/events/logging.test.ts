@@ -79,6 +79,7 @@ describe('Log', () => {
     ['a code that is an object', Object.assign(new Error('Invalid'), { code: config })],
     ['an error with toJSON', new Serialized('Status 500')],
     ['a plain object', { message: 'Status 500', config }],
+    ['a redacted message', Object.assign(new Error('Redacted'), { stack: 'Error: hunter2' })],
     ['an array', ['hunter2']],
     ['an object without a prototype', Object.assign(Object.create(null), config)],
     ['an object whose getters throw', new Proxy(config, { get: () => expect.unreachable() })],
@@ -148,6 +149,11 @@ test('errors and warnings escape a name in their message, but not in their field
   void errorOf(peer.locks.request(`b${name}`, () => peer.acquire(`b${name}`, { timeout: 9_000 })));
   await world.advance(9_000);
   expect(warnings).toMatchObject([{ message }]);
+});
+
+test.each(['discover', 'listen'])('an invalid %s error omits its password', (key) => {
+  const options = { [key]: 'redis://app:hunter2@cache:6379' };
+  expect(() => resolveOptions(options)).toThrow('"redis://app:…@cache:6379"');
 });
 
 describe('RateLimit', () => {
