@@ -14,7 +14,8 @@ import { answers, pay, Recipes, secret, terminate } from '../system/recipes/reci
 import { snippetsOf } from './snippets.ts';
 
 const deploy = snippetsOf('docs/deploy.md', textOf('docs/deploy.md'));
-const [serve = '', rollingUpdate = '', bundle = '', ...otherCommands] = deploy
+// test/system/containers runs the rolling update.
+const [serve = '', _rollingUpdate, bundle = '', ...otherCommands] = deploy
   .filter(({ language }) => language === 'sh')
   .map(({ code }) => code);
 
@@ -32,11 +33,6 @@ test('deploy.md quotes whole files, or lines of a manifest', () => {
 test('deploy.md shows the banner with which test/system/install bundles', () => {
   const [, banner = 'no banner in deploy.md'] = /--banner:js="(.+)"/.exec(bundle) ?? [];
   expect(textOf('test/system/install/main.ts')).toContain(banner);
-});
-
-test('the rolling update of deploy.md doubles the containers of compose.yaml', () => {
-  const [, scale] = /scale: (\d+)/.exec(textOf('examples/deploy/compose.yaml')) ?? [];
-  expect(rollingUpdate).toContain(`--scale billing=${2 * Number(scale)} `);
 });
 
 test('deploy.md names the file that `npm pack` writes', () => {
