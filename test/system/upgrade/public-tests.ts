@@ -52,6 +52,8 @@ export function publicTests(root: string): Map<string, string[]> {
 function neededBy(path: string, text: string): string[] {
   const code = text.replace(/^(import|export) type (\{[^}]*\}|[\w* ]+) from .*/gm, '');
   const imported = ts.preProcessFile(code).importedFiles.map(({ fileName }) => fileName);
+  // A test that mocks an internal module depends on it, as if it imported it.
+  imported.push(...(code.match(/(?<=vi\.mock\(')[^']+/g) ?? []));
   const beside = [...imported, ...(code.match(/(?<=new URL\(')[\w./-]+\.js(?=')/g) ?? [])];
   return [
     ...beside.flatMap((name) => (name.startsWith('.') ? join(dirname(path), name) : [])),
