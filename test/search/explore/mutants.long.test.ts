@@ -7,7 +7,8 @@ import { bugNamed, bugs } from '../bugs/bugs.ts';
 import { plant } from '../bugs/plant.ts';
 import { Thread } from '../bugs/thread.ts';
 import { mutants } from './mutants.ts';
-import { type Result, search } from './search.ts';
+import { search } from './search.ts';
+import type { Result } from './traverse.ts';
 
 test('each bug that is planted for the explorer has a scope', () => {
   const planted = bugs.filter(({ check }) => check === 'explorer').map(({ name }) => name);

@@ -10,8 +10,9 @@ import { Cores } from './cores.ts';
 import type { Mesh } from './mesh.ts';
 import { change, claim, recordClaims, type Scope, scope } from './scope.ts';
 import { releaseScopes } from './scopes.ts';
-import { type Result, search } from './search.ts';
+import { search } from './search.ts';
 import { StateTable } from './state-table.ts';
+import type { Result } from './traverse.ts';
 
 test.each([
   ['input-before-time', 'held-and-paused', 'is valid, but was lapsed'],
