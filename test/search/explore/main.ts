@@ -6,23 +6,30 @@
 import { parseArgs } from 'node:util';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { printAndExit, select, selectionFlags } from '../../support/run-cases.ts';
+import { loadDiscovery } from './bootstrap/discoveries.ts';
+import type { BootstrapScope } from './bootstrap/scope.ts';
+import { bootstrapScopes } from './bootstrap/scopes.ts';
+import { searchBootstrap } from './bootstrap/search.ts';
 import { Cores } from './cores.ts';
 import { optionsOf, type Scope } from './scope.ts';
 import { largeScopes, releaseScopes } from './scopes.ts';
 import { search } from './search.ts';
 
+type AnyScope = Scope | BootstrapScope;
+
 interface Job {
-  readonly scopes: readonly Scope[];
+  readonly scopes: readonly AnyScope[];
   readonly statesMax: number;
   /** One word that all threads share: the index of the next scope. */
   readonly next: Int32Array;
 }
 
+const defaultScopes: readonly AnyScope[] = [...releaseScopes, ...bootstrapScopes];
 const usage = 'Flags: [--list] [--only TEXT]… [--workers 2] [--states 30000000] [SCOPE…]';
 const large = `These large scopes run only as SCOPE: ${largeScopes.map(({ name }) => name)}`;
 
 if (isMainThread) main();
-else work(workerData);
+else await work(workerData);
 
 function main(): void {
   const { positionals, values } = readFlags();
@@ -31,7 +38,7 @@ function main(): void {
     if (!/^[1-9]\d*$/.test(value)) refuse(`--${flag} must be a positive integer, not ${value}`);
   }
   const chosen = select(
-    positionals.length > 0 ? positionals.map(findScope) : releaseScopes,
+    positionals.length > 0 ? positionals.map(findScope) : defaultScopes,
     values,
     large,
   );
@@ -66,7 +73,7 @@ function readFlags() {
   }
 }
 
-function work({ scopes, statesMax, next }: Job): void {
+async function work({ scopes, statesMax, next }: Job): Promise<void> {
   let family = '';
   let cores = new Cores();
   for (;;) {
@@ -75,7 +82,10 @@ function work({ scopes, statesMax, next }: Job): void {
     if (familyOf(scope) !== family) cores = new Cores();
     family = familyOf(scope);
     const startedAt = performance.now();
-    const { states, failure, path } = search(scope, { cores, statesMax });
+    const { states, failure, path } =
+      'platform' in scope
+        ? searchBootstrap(scope, await loadDiscovery(), statesMax)
+        : search(scope, { cores, statesMax });
     const seconds = ((performance.now() - startedAt) / 1_000).toFixed(1);
     const verdict = failure === null ? 'complete' : `FAILED: ${failure}`;
     const summary = `${scope.name.padEnd(28)} ${states} states, ${seconds} s, ${verdict}`;
@@ -85,12 +95,13 @@ function work({ scopes, statesMax, next }: Job): void {
 }
 
 /** The scopes of a family differ only in their faults, so they share many states of cores. */
-function familyOf(scope: Scope): string {
+function familyOf(scope: AnyScope): string {
+  if ('platform' in scope) return 'bootstrap';
   return JSON.stringify([optionsOf(scope, 0), scope.claims]);
 }
 
-function findScope(name: string): Scope {
-  const scopes = [...releaseScopes, ...largeScopes];
+function findScope(name: string): AnyScope {
+  const scopes = [...defaultScopes, ...largeScopes];
   const names = scopes.map((scope) => scope.name);
   return scopes[names.indexOf(name)] ?? refuse(`Unknown scope ${name}. Use: ${names.join(', ')}`);
 }

@@ -1,0 +1,58 @@
+/** The mutants of bootstrap that the model checker kills, each with a scope that does so. */
+
+import { type Bug, bugNamed, parseBug } from '../../bugs/bugs.ts';
+import type { BootstrapScope } from './scope.ts';
+import { bootstrapScopes } from './scopes.ts';
+
+export interface Mutant {
+  readonly name: string;
+  /** Absent if the scope itself mutates the modelled driver. */
+  readonly bug?: Bug;
+  readonly scopes: readonly BootstrapScope[];
+}
+
+const plantedByScope = {
+  holders: ['opens-before-settled', 'founder-ignores-other-holders'],
+  'late-report': [
+    'opens-without-last-answers',
+    'founds-before-all-resign',
+    'founder-keeps-its-clock',
+  ],
+  'hidden-voter': ['last-answers-before-last-list', 'founds-without-a-last-list'],
+  'vote-relay': ['last-list-before-an-end'],
+  'dns-partition': ['each-peer-founds', 'clear-without-following'],
+  'dns-young-voter': [
+    'silence-counts-as-ended',
+    'founds-without-the-delay',
+    'no-peer-resigns',
+    'clear-with-a-mesh',
+    'clear-outlasts-the-wait',
+  ],
+  'dns-young-holder': ['founds-without-the-lease'],
+  'dns-vote-moves': ['past-quorum-is-ignored'],
+  'dns-voter-crash': ['end-in-a-mesh-is-ignored'],
+};
+
+/** The model does not run the real driver, so this makes the same mistake in `Discovery`. */
+const joinCarriesLocks = parseBug(`join-becomes-follow: check explorer, rules 13.17
+A peer carries its locks into every mesh that it joins.
+@ src/protocol/discovery/membership.ts
+- return [join];
++ return [{ ...join, type: 'follow' }];`);
+
+export const mutants: readonly Mutant[] = [
+  ...Object.entries(plantedByScope).flatMap(([scope, names]) =>
+    names.map((name) => ({ name, bug: bugNamed(name), scopes: [scopeNamed(scope)] })),
+  ),
+  { name: joinCarriesLocks.name, bug: joinCarriesLocks, scopes: [scopeNamed('late-report')] },
+  {
+    name: 'model-repeats-origin',
+    scopes: [{ ...scopeNamed('second-announcement'), repeatsOrigin: true }],
+  },
+];
+
+function scopeNamed(suffix: string): BootstrapScope {
+  const scope = bootstrapScopes.find(({ name }) => name === `bootstrap-${suffix}`);
+  if (scope === undefined) throw new RangeError(`No scope is named bootstrap-${suffix}`);
+  return scope;
+}

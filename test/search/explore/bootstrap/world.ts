@@ -1,0 +1,313 @@
+/**
+ * Runs the real `Discovery` of each peer over a model of its driver and core. A modelled mesh has
+ * one voter, which stands for a quorum: it may report no quorum, and still serve a member.
+ */
+
+import type {
+  DiscoveryInput,
+  DiscoveryOutput,
+  OwnState,
+} from '../../../../src/protocol/discovery/own-state.ts';
+import type { FoundedMesh, Report } from '../../../../src/protocol/discovery/report.ts';
+import { unreachable } from '../../../../src/protocol/model/assert.ts';
+import { peerId, stamp } from '../../../../src/protocol/model/ids.ts';
+import { Violation } from '../callers.ts';
+import { Numbering } from '../numbering.ts';
+import { State } from '../state.ts';
+import { type Code, Discoveries, type Transition } from './discoveries.ts';
+import { Peer, stages } from './peer.ts';
+import { type BootstrapScope, budgetNames, type Goal, type Timing, timings } from './scope.ts';
+
+const oldOrigin = 1;
+const oldToken = 1;
+
+/** One `OwnState`, with the cached results for each state of `Discovery`. */
+interface View {
+  readonly own: OwnState;
+  readonly reports: Map<number, number>;
+  /** The outer key is the input. */
+  readonly transitions: Map<string, Map<number, Transition>>;
+}
+
+export class World {
+  readonly scope: BootstrapScope;
+  readonly timing: Timing;
+  readonly state: State = new State();
+  readonly peers: readonly Peer[];
+  /** How much of each budget is spent, in the order of `budgetNames`. */
+  readonly spent: Int32Array = this.state.reserve(budgetNames.length);
+  readonly reports: Numbering<Report> = new Numbering();
+  /** The goals that any path has reached. */
+  readonly reached: Set<Goal> = new Set();
+  onOutput: ((peer: Peer, output: DiscoveryOutput) => void) | undefined;
+  readonly #code: Code;
+  readonly #discoveries: Discoveries;
+  readonly #views = new Numbering<View>();
+
+  constructor(scope: BootstrapScope, code: Code, discoveries: Discoveries = new Discoveries()) {
+    const { active = 'a', peers: kinds, unlisted = '' } = scope;
+    this.scope = scope;
+    const timing = timings[scope.platform];
+    this.timing = { ...timing, delayMs: scope.delayMs ?? timing.delayMs };
+    this.#code = code;
+    this.#discoveries = discoveries;
+    this.peers = kinds.map((_, index) => new Peer(this.state, index, kinds.length, active));
+    for (const peer of this.peers) {
+      if (kinds[peer.index] === 'later') continue;
+      this.start(peer);
+      if (!unlisted.includes(peer.id)) this.publish(peer);
+      if (!this.#isSurvivor(peer)) continue;
+      peer.enter(oldOrigin, 1, kinds.indexOf('voter'));
+      peer.set('clock', oldToken);
+      if (kinds[peer.index] === 'holder') this.grant(peer);
+      this.setQuorum(peer, true);
+      this.setQuorum(peer, false);
+    }
+  }
+
+  get now(): number {
+    return (this.spent[budgetNames.indexOf('beats')] ?? 0) * this.timing.beatMs;
+  }
+
+  start(peer: Peer): void {
+    const { delayMs, leaseMs } = this.timing;
+    const { Discovery, folder, network } = this.#code;
+    const platform = this.scope.platform === 'dns' ? network : folder;
+    const options = { id: peer.id, startedAt: peer.index, delayMs, leaseMs, platform };
+    const discovery = new Discovery(this.#discoveries.constant(options), this.now);
+    peer.set('discovery', this.#discoveries.add(discovery));
+    peer.set('isRunning', 1);
+    peer.set('hasStarted', 1);
+    if (this.scope.platform === 'dns') peer.set('listingDeadline', this.now + delayMs);
+    else this.publish(peer);
+    this.wake(peer);
+  }
+
+  /** Adds the peer to the list. */
+  publish(peer: Peer): void {
+    peer.set('isListed', 1);
+    peer.set('listingDeadline', 0);
+  }
+
+  /** Grants or renews a lock. */
+  grant(peer: Peer): void {
+    peer.set('lock', peer.get('origin'));
+    // In single-host mode no lock expires, because an exited voter may count as renewing it.
+    if (this.scope.platform === 'dns') peer.set('lockDeadline', this.now + this.timing.leaseMs);
+  }
+
+  setQuorum(peer: Peer, hasQuorum: boolean): void {
+    peer.set('hasQuorum', Number(hasQuorum));
+    this.wake(peer);
+  }
+
+  /** Whether the mesh of this peer is open, and still has its voter. */
+  isServed(peer: Peer): boolean {
+    return this.peers.some((other) => other.isVoter && other.get('origin') === peer.get('origin'));
+  }
+
+  isAnnounced(peer: Peer): boolean {
+    return peer.has('isRunning') && this.reports.at(this.reportOf(peer)).isFounding;
+  }
+
+  isInDelay(peer: Peer): boolean {
+    if (!peer.has('isRunning') || !this.reports.at(this.reportOf(peer)).leads) return false;
+    return this.#discoveries.at(peer.get('discovery')).wait?.code === 'discovery-delay';
+  }
+
+  idsIn(bits: number): readonly Peer['id'][] {
+    return this.peers.filter(({ bit }) => bits & bit).map(({ id }) => id);
+  }
+
+  /** @returns a number in `reports` */
+  reportOf(peer: Peer): number {
+    const { own, reports } = this.#viewOf(peer);
+    const key = peer.get('discovery');
+    let number = reports.get(key);
+    if (number === undefined) {
+      const discovery = this.#discoveries.at(key);
+      const report = { ...discovery.report(own), wait: null };
+      number = this.reports.numberOf(JSON.stringify(report), () =>
+        this.#discoveries.constant(report),
+      );
+      reports.set(key, number);
+    }
+    return number;
+  }
+
+  /** @param isLate whether the report is from a time when its sender had a quorum */
+  hear(peer: Peer, number: number, isLate = false): void {
+    this.step(peer, `asked ${number} ${isLate}`, () => {
+      let report = this.reports.at(number);
+      if (isLate) report = { ...report, hasQuorum: true, leads: false, list: [] };
+      // A passive peer asks no one, so addresses would only multiply its states.
+      if (!peer.isActive) report = { ...report, address: null, list: [] };
+      return { type: 'asked', report: this.#discoveries.constant(report) };
+    });
+  }
+
+  wake(peer: Peer): void {
+    this.step(peer, 'wake', () => ({ type: 'wake' }));
+  }
+
+  /** @param inputKey identifies the input, which is created only if the step is new */
+  step(peer: Peer, inputKey: string, input: () => DiscoveryInput): void {
+    const { own, transitions } = this.#viewOf(peer);
+    let known = transitions.get(inputKey);
+    if (known === undefined) {
+      known = new Map();
+      transitions.set(inputKey, known);
+    }
+    const key = peer.get('discovery');
+    let transition = known.get(key);
+    if (transition === undefined) {
+      transition = this.#discoveries.step(key, input(), own);
+      known.set(key, transition);
+    }
+    peer.set('discovery', transition.next);
+    const before = peer.get('origin');
+    const hadQuorum = peer.has('hasQuorum');
+    for (const output of transition.outputs) this.#perform(peer, output);
+    if (peer.get('origin') !== before || peer.has('hasQuorum') !== hadQuorum) this.wake(peer);
+  }
+
+  #perform(peer: Peer, output: DiscoveryOutput): void {
+    this.onOutput?.(peer, output);
+    if ('clock' in output) peer.set('clock', Math.max(peer.get('clock'), output.clock));
+    switch (output.type) {
+      case 'list':
+        if (peer.isActive) peer.set('lookUp', stages.requested);
+        return;
+      case 'ask':
+        peer.stages[this.#indexOf(output.address)] = stages.requested;
+        return;
+      case 'resign':
+        peer.dropLock();
+        return peer.enter(0, 0, 0);
+      case 'join':
+        peer.dropLock();
+        return this.#join(peer, output.mesh);
+      case 'follow':
+        return this.#join(peer, output.mesh);
+      case 'gather':
+        return this.#createMesh(peer);
+      case 'found':
+        peer.dropLock();
+        this.#createMesh(peer);
+        return this.#open(peer);
+      case 'open':
+        return this.#open(peer);
+      // The model has no records. A late report can cause the warning without a split brain.
+      case 'survivor-ended':
+      case 'two-meshes':
+        return;
+      default:
+        return unreachable(output);
+    }
+  }
+
+  #join(peer: Peer, { state }: FoundedMesh): void {
+    if (state.origin === oldOrigin && peer.get('origin') > oldOrigin) {
+      this.reached.add('return to the old mesh');
+    }
+    if (state.origin === oldOrigin && peer.isActive) {
+      this.reached.add('bootstrapping peer joins the old mesh');
+    }
+    peer.enter(state.origin, state.epoch, this.#indexOf(state.configuration.voters[0]));
+    if (peer.isVoter) throw new Violation(`${peer.id} rejoins as a voter, without its votes`);
+    if (peer.has('lock') && this.isServed(peer)) {
+      throw new Violation(`${peer.id} carries a lock into a mesh that is already open`);
+    }
+  }
+
+  #createMesh(peer: Peer): void {
+    if (peer.has('meshesCreated')) this.reached.add('second announcement');
+    const count = this.scope.repeatsOrigin ? 1 : peer.get('meshesCreated') + 1;
+    const origin = oldOrigin + count * this.peers.length + peer.index;
+    peer.set('meshesCreated', count);
+    peer.enter(origin, 1, peer.index);
+    peer.set('isGathering', 1);
+    // A new core knows only its own lock, even if its origin was used before.
+    for (const other of this.peers) if (other.get('lock') === origin) other.set('lock', oldOrigin);
+    if (peer.has('lock')) this.grant(peer);
+  }
+
+  #open(peer: Peer): void {
+    for (const other of this.peers) {
+      if (other === peer || !other.has('isRunning')) continue;
+      if (other.isVoter) throw new Violation(`${peer.id} opens beside the voter ${other.id}`);
+      if (other.has('lock') && other.get('lock') !== peer.get('origin')) {
+        throw new Violation(`${peer.id} opens without the lock of ${other.id}`);
+      }
+      if (this.#isSurvivor(other) && peer.get('clock') < oldToken) {
+        throw new Violation(`${peer.id} opens with a clock below the tokens of ${other.id}`);
+      }
+      if (other.has('lock')) this.reached.add('opens with a carried lock');
+      if (!other.has('isListed')) this.reached.add('opens beside an unlisted peer');
+    }
+    this.reached.add(`${peer.id} opens`);
+    for (const [index, name] of budgetNames.entries()) {
+      if (this.spent[index] === this.scope.budgets[name])
+        this.reached.add(`opens after all ${name}`);
+    }
+    peer.set('isGathering', 0);
+    peer.set('gathered', 0);
+    peer.set('hasQuorum', 1);
+    peer.set('clock', oldToken);
+  }
+
+  #isSurvivor({ index }: Peer): boolean {
+    const kind = this.scope.peers[index];
+    return kind !== 'new' && kind !== 'later';
+  }
+
+  #indexOf(id: string | undefined): number {
+    return this.peers.findIndex((peer) => peer.id === id);
+  }
+
+  #viewOf(peer: Peer): View {
+    const moments = (this.scope.budgets.beats ?? 0) + 1;
+    const key =
+      (peer.coreKey * this.peers.length + peer.index) * moments + this.now / this.timing.beatMs;
+    const create = (): View => ({
+      own: this.#ownStateOf(peer),
+      reports: new Map(),
+      transitions: new Map(),
+    });
+    return this.#views.at(this.#views.numberOf(key, create));
+  }
+
+  #ownStateOf(peer: Peer): OwnState {
+    return this.#discoveries.constant<OwnState>({
+      now: this.now,
+      wall: this.now,
+      addresses: [peer.id],
+      phase: 'open',
+      isHidden: false,
+      mesh: peer.has('origin') ? this.#meshOf(peer) : null,
+      hasQuorum: peer.has('hasQuorum'),
+      clock: stamp(peer.get('clock')),
+      holdsLocks: peer.has('lock'),
+      gathered: this.idsIn(peer.get('gathered')),
+      linked: new Set(),
+      linkedIds: new Set(),
+    });
+  }
+
+  #meshOf(peer: Peer): FoundedMesh {
+    const voters = [this.peers[peer.get('voter')]?.id ?? peerId('exited')];
+    const configuration = {
+      voters,
+      addresses: voters,
+      quorum: 1,
+      replicas: 1,
+      members: true,
+      allowSteal: false,
+      maxClockDrift: 0,
+      leaseMs: this.timing.leaseMs,
+    };
+    const origin = peer.get('origin');
+    const state = { origin, epoch: peer.get('epoch'), configuration, ballot: 0, target: null };
+    return { foundedAt: 0, state: this.#discoveries.constant(state) };
+  }
+}
