@@ -20,6 +20,7 @@ const plantedByScope = {
   ],
   'hidden-voter': ['last-answers-before-last-list', 'founds-without-a-last-list'],
   'vote-relay': ['last-list-before-an-end'],
+  'resigned-voter': ['resigned-voter-returns'],
   'dns-partition': ['each-peer-founds', 'clear-without-following'],
   'dns-young-voter': [
     'silence-counts-as-ended',
@@ -47,7 +48,7 @@ export const mutants: readonly Mutant[] = [
   { name: joinCarriesLocks.name, bug: joinCarriesLocks, scopes: [scopeNamed('late-report')] },
   {
     name: 'model-repeats-origin',
-    scopes: [{ ...scopeNamed('second-announcement'), repeatsOrigin: true }],
+    scopes: [{ ...scopeNamed('twice'), repeatsOrigin: true }],
   },
 ];
 

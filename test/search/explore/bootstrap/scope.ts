@@ -53,6 +53,8 @@ export interface BootstrapScope {
   readonly slowMax?: number;
   /** `discoveryDelay`, in place of the value in `timings`. A multiple of the beat. */
   readonly delayMs?: number;
+  /** By default, a path with only one active peer ends when that peer opens its mesh. */
+  readonly continuesAfterOpening?: boolean;
   /** The first actions, separated by commas. */
   readonly prelude?: string;
   readonly goals: readonly Goal[];

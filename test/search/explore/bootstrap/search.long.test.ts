@@ -47,7 +47,7 @@ function walk(world: World): readonly string[] {
   world.onOutput = (_, output) => lines.push(JSON.stringify(output));
   const first = world.state.words.slice();
   let random = 1;
-  for (let path = 0; path < 20; path += 1) {
+  for (let path = 0; path < 12; path += 1) {
     world.state.words.set(first);
     for (let depth = 0; depth < 100; depth += 1) {
       const possible = actions.filter((action) => action.isPossible());

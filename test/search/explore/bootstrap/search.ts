@@ -23,7 +23,7 @@ export function searchBootstrap(scope: BootstrapScope, code: Code, statesMax: nu
     words: world.state.words,
     actions,
     prelude: stepsNamed(scope.prelude?.split(/,\s*/) ?? [], actions),
-    choose: (possible) => (isOver() ? [] : possible),
+    choose: (possible) => (!scope.continuesAfterOpening && isOver() ? [] : possible),
     missedGoals: () => scope.goals.filter((goal) => !world.reached.has(goal)),
     describePath: (names) => describePath(new World(scope, code), names),
   };
