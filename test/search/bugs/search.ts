@@ -22,7 +22,8 @@ export interface Finding {
 const othersMax = 20;
 
 /** The errors of code that no longer fits its surroundings. A wrapped error has lost its name. */
-const stale = /TypeError|ReferenceError|is not (a function|defined|iterable)|Cannot \w+ properties/;
+export const stale: RegExp =
+  /TypeError|ReferenceError|is not (a function|defined|iterable)|Cannot \w+ properties/;
 
 export async function search(
   check: string,

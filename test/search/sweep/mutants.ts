@@ -1,0 +1,39 @@
+/** Measures the strength of the sweep by running it against mutants. */
+
+import { type Bug, bugs } from '../bugs/bugs.ts';
+import { plant } from '../bugs/plant.ts';
+import { type Failure, stale } from '../bugs/search.ts';
+import { Thread } from '../bugs/thread.ts';
+import { failureOf } from './sweep.ts';
+
+const safetyChecks = [
+  'carry',
+  'deadline',
+  'exclusion',
+  'leases',
+  'one-mesh',
+  'recovery',
+  'told-first',
+  'tokens',
+];
+
+export const safetyMutants: readonly Bug[] = bugs.filter(({ check, rules }) => {
+  return safetyChecks.includes(check) && rules.some((rule) => rule.startsWith('13.'));
+});
+
+/** The first failure that the mutant causes. Any check counts, not only the declared one. */
+export async function findKiller(bug: Bug, selected: readonly string[]): Promise<Failure | null> {
+  const thread = new Thread('test/search/sweep/sweep.ts', plant(bug));
+  try {
+    for (const series of selected) {
+      const failure = await thread.call<Failure | null>('failureOf', [series]);
+      if (failure === null) continue;
+      if (stale.test(failure.message)) throw new Error(`${bug.name} is stale: ${failure.message}`);
+      if ((await failureOf(series)) === null) return failure;
+      throw new Error(`${series} also fails without ${bug.name}`);
+    }
+    return null;
+  } finally {
+    await thread.close();
+  }
+}
