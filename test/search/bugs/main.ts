@@ -1,4 +1,4 @@
-/** `npm run bugs`: shows that the campaign, a trace or real processes find each planted bug. */
+/** `npm run bugs`: shows that a simulation, a trace or real processes find each planted bug. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,6 +7,7 @@ import { unprovenEnds } from '../../support/machine/unproven-ends.ts';
 import { projectRoot } from '../../support/project-root.ts';
 import { printAndExit, select, selectionFlags } from '../../support/run-cases.ts';
 import { ofDiscovery, ofFixedVoters, runsOf } from '../campaign/stories.ts';
+import { allSeries } from '../sweep/sweep.ts';
 import { type Bug, bugNamed, bugs, onWindows } from './bugs.ts';
 import { plant } from './plant.ts';
 import { playCase, withBuild } from './real-processes.ts';
@@ -32,7 +33,7 @@ const { values: flags, positionals: names } = parseArgs({
   },
 });
 if (flags.help) printAndExit([usage]);
-const campaign = 'test/search/campaign/failure-of.ts';
+const campaign = 'test/search/bugs/failing-run.ts';
 const traces = 'test/search/bugs/failing-trace.ts';
 const seedsFile = join(projectRoot(), 'test/search/bugs/seeds.json');
 const searchedCount = flags.search ? countOf('seeds') : 0;
@@ -92,7 +93,9 @@ function seedsOf(bug: Bug): readonly string[] {
   const isOfDiscovery =
     bug.rules.some((rule) => rule.startsWith('13') || rule === '14.7') ||
     runsOf(ofFixedVoters, flags.story).length === 0;
-  const searched = runsOf(isOfDiscovery ? ofDiscovery : ofFixedVoters, flags.story, searchedCount);
+  const runs = runsOf(isOfDiscovery ? ofDiscovery : ofFixedVoters, flags.story, searchedCount);
+  const series = flags.search && isOfDiscovery ? allSeries : [];
+  const searched = [...runs, ...series.filter((name) => name.includes(flags.story))];
   return recorded === undefined ? searched : [recorded, ...searched];
 }
 

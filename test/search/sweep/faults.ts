@@ -18,7 +18,7 @@ export interface Fault {
   /** Whether it may cost a running process its locks in single-host mode. */
   readonly outlastsLease?: true;
   /** Resolves when the fault is over. */
-  inject(target: Target): Promise<unknown> | void;
+  inject(target: Target): Promise<void> | void;
 }
 
 export type Faults = Readonly<Record<string, Fault>>;

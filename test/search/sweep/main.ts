@@ -73,7 +73,7 @@ async function replay(run: string): Promise<void> {
 async function tryMutants(): Promise<void> {
   for (const bug of names.length > 0 ? names.map(bugNamed) : safetyMutants) {
     const killer = await findKiller(bug, selected);
-    const result = killer ? `killed (${killer.check}) by ${killer.message}` : 'missed';
+    const result = killer ? `killed (${killer.check}) by ${killer.run}` : 'missed';
     console.log(`${bug.name.padEnd(34)} ${result}`);
   }
 }

@@ -2,9 +2,10 @@
 
 import { type Bug, bugs } from '../bugs/bugs.ts';
 import { plant } from '../bugs/plant.ts';
-import { type Failure, stale } from '../bugs/search.ts';
+import { stale } from '../bugs/search.ts';
 import { Thread } from '../bugs/thread.ts';
-import { failureOf } from './sweep.ts';
+import { play } from './play.ts';
+import type { FailedRun } from './sweep.ts';
 
 const safetyChecks = [
   'carry',
@@ -22,15 +23,15 @@ export const safetyMutants: readonly Bug[] = bugs.filter(({ check, rules }) => {
 });
 
 /** The first failure that the mutant causes. Any check counts, not only the declared one. */
-export async function findKiller(bug: Bug, selected: readonly string[]): Promise<Failure | null> {
+export async function findKiller(bug: Bug, selected: readonly string[]): Promise<FailedRun | null> {
   const thread = new Thread('test/search/sweep/sweep.ts', plant(bug));
   try {
     for (const series of selected) {
-      const failure = await thread.call<Failure | null>('failureOf', [series]);
+      const failure = await thread.call<FailedRun | null>('failureOf', [series]);
       if (failure === null) continue;
       if (stale.test(failure.message)) throw new Error(`${bug.name} is stale: ${failure.message}`);
-      if ((await failureOf(series)) === null) return failure;
-      throw new Error(`${series} also fails without ${bug.name}`);
+      if ((await play(failure.run)).failure === null) return failure;
+      throw new Error(`${failure.run} also fails without ${bug.name}`);
     }
     return null;
   } finally {

@@ -11,6 +11,10 @@ export interface Verdict {
   readonly failure: Failure | null;
 }
 
+export interface FailedRun extends Failure {
+  readonly run: string;
+}
+
 /** Each is named `SCOPE/FAULT`. */
 export const allSeries: readonly string[] = scopes.flatMap(({ name, source }) => {
   return Object.keys(source.faults).map((fault) => `${name}/${fault}`);
@@ -48,10 +52,10 @@ export async function* faultPairs(
   }
 }
 
-/** The first failure of a series. `npm run bugs` calls this in a thread that has a mutant. */
-export async function failureOf(series: string): Promise<Failure | null> {
+/** The first run of a series that fails. A thread with a mutant calls this. */
+export async function failureOf(series: string): Promise<FailedRun | null> {
   for await (const { failure, run } of singleFaults(series)) {
-    if (failure !== null) return { ...failure, message: `${run}: ${failure.message}` };
+    if (failure !== null) return { ...failure, run };
   }
   return null;
 }

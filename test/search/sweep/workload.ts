@@ -1,4 +1,4 @@
-/** What the applications do during a sweep. Each held lock has waiters on the other nodes. */
+/** What the applications do during a sweep. They hold locks, and wait for each other's. */
 
 import { type Lock, type Peer, PeerClosedError } from '../../../src/peer/index.ts';
 import type { SimNode } from '../../../src/sim/index.ts';
@@ -26,7 +26,12 @@ export class Workload extends JudgedRun {
     const holders = this.sim.deployment.instances;
     for (const { id, peer } of holders) {
       const own = await peer.acquire([`own-${id}`, `second-${id}`]);
-      this.#held.set(peer, [own, await peer.acquire('shared', { mode: 'shared' })]);
+      const shared = await peer.acquire('shared', { mode: 'shared' });
+      // A carry must preserve a token from a cached range, a maxHold and a downgrade.
+      const cached = await peer.acquire(`cached-${id}`, { linger: 1_000 });
+      const downgraded = await peer.acquire(`downgraded-${id}`, { maxHold: 600_000 });
+      await downgraded.downgrade();
+      this.#held.set(peer, [own, shared, cached, downgraded]);
       await this.#runOnce(peer);
       this.#witnesses.add(peer);
     }
