@@ -19,7 +19,7 @@ interface Line {
   readonly reports: ReportCodec;
 }
 
-/** An address is silent if it takes longer to connect, or to answer. */
+/** An address is unresponsive if it takes longer to answer. */
 const timeoutMs = 5_000;
 
 /** The asking side closes an unused connection. The other side waits twice as long. */
@@ -133,7 +133,12 @@ export class Questions {
   async #dial(address: string): Promise<Line> {
     const { options, runtime } = this.#context;
     const url = urlAt(address, this.#context);
-    const dial = new Dial(url, { runtime, secrets: options.secrets, timeoutMs, role: 'seeker' });
+    const dial = new Dial(url, {
+      runtime,
+      secrets: options.secrets,
+      timeoutMs: options.discovery?.platform.dialTimeoutMs ?? timeoutMs,
+      role: 'seeker',
+    });
     const line = { dial, reports: new ReportCodec(address) };
     this.#lines.set(address, line);
     this.#expiries.set(dial, Infinity);

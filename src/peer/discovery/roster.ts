@@ -12,6 +12,7 @@ import {
 } from '../../protocol/discovery/choice.ts';
 import { type Departure, leavesAt } from '../../protocol/discovery/hand-over.ts';
 import type { Note } from '../../protocol/discovery/report.ts';
+import { stepMsAfter } from '../../protocol/discovery/step-time.ts';
 import type { MeshOptions } from '../../protocol/model/configuration.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import { messageOf } from '../api/words.ts';
@@ -52,9 +53,8 @@ const abandonMs = 100;
 /** From the listing of a peer to its next look-up. */
 const listingMs = 1_000;
 
-/** For how long a founder expects the next script to end, and all of them (rule 13.17). */
-const scriptMs = 250;
-const scriptsMsMax = 3_000;
+/** A new mesh waits for scripts to exit for this many steps, and for at most a lease (13.17). */
+const scriptStepsMax = 12;
 
 /** The address refuses, another process has it, or the voter has resigned. */
 const endings: readonly string[] = ['connection-refused', 'wrong-peer', 'mesh'];
@@ -270,6 +270,8 @@ export class Roster {
     const { core, mesh, settings } = this.#context;
     if (!settings.platform.carriesLocks || mesh.state.epoch !== 1) return -Infinity;
     if (![...this.ids].some((id) => core.driver.node.hasEntriesOf(id))) return -Infinity;
+    const scriptMs = stepMsAfter(this.#openedAtMs - this.#epoch.atMs);
+    const scriptsMsMax = Math.min(scriptStepsMax * scriptMs, mesh.options.leaseMs);
     const calmAtMs = Math.max(this.#openedAtMs, this.#unlinkedAtMs) + scriptMs;
     return Math.min(calmAtMs, this.#openedAtMs + scriptsMsMax);
   }

@@ -39,6 +39,9 @@ export interface Causes {
 /** Only time counts, not failed calls, so a service that retries does not fill its log. */
 const warnAfterMs = [2_500, 60_000, 600_000] as const;
 
+/** Many processes may start at once on one host. Discovery warns of real faults much earlier. */
+const singleHostStartMs = 30_000;
+
 export class Readiness {
   readonly #context: SharedContext;
   readonly #causes: Causes;
@@ -54,7 +57,7 @@ export class Readiness {
   constructor(context: SharedContext, causes: Causes) {
     this.#context = context;
     this.#causes = causes;
-    this.#onNoQuorum();
+    this.#onNoQuorum(context.options.discovery?.source.kind === 'folder' ? singleHostStartMs : 0);
   }
 
   /** `starting` until the peer is ready for the first time. */
@@ -121,12 +124,16 @@ export class Readiness {
     });
   }
 
-  #onNoQuorum(): void {
+  #onNoQuorum(quietMsMin = 0): void {
     if (this.#reminder !== null || this.#hasFailed) return;
     const { runtime } = this.#context;
     const [firstMs, ...later] = warnAfterMs;
     // A flapping quorum causes no more lines than a missing quorum.
-    const quietMs = Math.max(firstMs, this.#warnedAtMs + later[0] - runtime.monotonic());
+    const quietMs = Math.max(
+      firstMs,
+      quietMsMin,
+      this.#warnedAtMs + later[0] - runtime.monotonic(),
+    );
     this.#reminder = new Reminder(runtime, [quietMs, ...later], () => this.#warn());
   }
 

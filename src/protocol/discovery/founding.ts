@@ -28,9 +28,11 @@ import type { PeerId, Stamp } from '../model/ids.ts';
 import { type Contact, isListed, type Question } from './contacts.ts';
 import type { DiscoveryOptions } from './own-state.ts';
 import { byPlaceInLine, type Report, type Result, showsEnd, type Wait } from './report.ts';
+import { stepMsAfter } from './step-time.ts';
 import { Survivors } from './survivors.ts';
 
 interface Announcement {
+  readonly at: number;
   /** Since when no peer has reported a mesh; `null` while one does. */
   resignedAt: number | null;
   /** When it first lacked only the claims of some peers. */
@@ -40,6 +42,8 @@ interface Announcement {
     readonly serial: number;
     /** Of the arrival of that list. A folder's last answers must be later. */
     listedSerial: number | null;
+    /** The addresses that were not awaited before that list. */
+    added: ReadonlySet<string>;
   } | null;
 }
 
@@ -50,7 +54,7 @@ export interface Survey {
   readonly serial: number;
   /** The serial of the look-up that gave the list. */
   readonly listSerial: number;
-  /** All contacts, except this peer. */
+  /** The result of `selectAwaited`, for all contacts except this peer. */
   readonly contacts: readonly Contact[];
   readonly stopped: readonly string[];
   /** The addresses whose refusal a restart may explain. */
@@ -69,9 +73,8 @@ export type Progress =
 
 const asking: Progress = { step: 'wait', wait: { code: 'asking' }, until: Infinity };
 
-/** How long a founder waits for the link of a peer without a lock, and how often it looks. */
-const linkMs = 250;
-const linkPollMs = 10;
+/** How often a bootstrapping peer checks for links, while it waits for claims. */
+const linkPolls = 25;
 
 /** How many of the refusing addresses a message names. */
 const namedMax = 3;
@@ -90,6 +93,8 @@ export class Founding {
    */
   readonly #clear = new Map<string, 'refused' | 'followed'>();
   readonly #survivors = new Survivors();
+  /** In single-host mode: the addresses at the first list of this wait, or at its last list. */
+  #awaited: ReadonlySet<string> | null = null;
   #clock: Stamp = noStamp;
   #leaseMs = 0;
 
@@ -104,6 +109,29 @@ export class Founding {
 
   get begunAt(): number {
     return this.#begun?.at ?? Infinity;
+  }
+
+  /**
+   * Chooses the contacts of a survey. In single-host mode, a process that starts during the wait
+   * counts only from the last list on, which shows all that run. A stream of scripts would
+   * otherwise outrun a busy peer forever (rule 13.17).
+   */
+  selectAwaited(
+    contacts: readonly Contact[],
+    listSerial: number,
+    serial: number,
+  ): readonly Contact[] {
+    if (!this.#options.platform.carriesLocks || listSerial === 0) return contacts;
+    const addresses = contacts.map(({ address }) => address);
+    const done = this.#announcement?.done;
+    if (done?.listedSerial === null && listSerial > done.serial) {
+      // During a slow lookup, an unlisted voter may pass its vote to a peer that has answered.
+      done.listedSerial = serial;
+      done.added = new Set(addresses.filter((address) => !this.#awaited?.has(address)));
+      this.#awaited = new Set(addresses);
+    }
+    this.#awaited ??= new Set(addresses);
+    return contacts.filter((it) => this.#awaited?.has(it.address) || it.report?.isFounding);
   }
 
   /** Takes back the announcement. The time that has been waited still counts. */
@@ -160,6 +188,11 @@ export class Founding {
     const hasEnded = result.kind === 'refuses' && this.#lacksLastAnswer(contact);
     // It gives no last answer, and a list from before its end may lack its successor (rule 13.17).
     if (hasEnded && this.#announcement !== null) this.#announcement.done = null;
+    // A peer that is new in the last list may have voted after that list, unless it has no clock.
+    const mayHaveVoted =
+      result.kind === 'answers' ? result.report.clock !== noStamp : contact.result === null;
+    if (mayHaveVoted && this.#isAdded(contact) && this.#announcement)
+      this.#announcement.done = null;
     if (!this.#options.platform.clearsAddresses) return;
     // After an earlier question, a process there may have got a vote before the wait began.
     if (this.#begun === null || serial <= this.#begun.serial || result.kind === 'silent') return;
@@ -224,7 +257,7 @@ export class Founding {
     const mustWait = holdsLocks && !this.#options.platform.carriesLocks;
     if (mustWait) return waitUntil('old-locks', now + leaseMs, now);
     this.#sinceSerial = serial;
-    this.#announcement = { resignedAt: null, readyAt: null, done: null };
+    this.#announcement = { at: now, resignedAt: null, readyAt: null, done: null };
     // A shorter lease would end a carried lock before the deadline that its holder has read.
     const leases = contacts.map(({ report }) => (report?.holdsLocks ? report.leaseMs : 0));
     const neededMs = Math.max(holdsLocks ? leaseMs : 0, ...leases);
@@ -239,29 +272,39 @@ export class Founding {
     const objection =
       this.#oldLocksIn(announcement, survey) ?? (haveResigned ? this.#objectionIn(survey) : asking);
     if (objection !== null) {
-      // A peer that has started after the last list must answer too. But if each repeated the last
-      // answers, a stream of scripts would outrun a slow peer for ever (rule 13.17).
-      const isNew = (it: Contact): boolean => this.#hasLastList && it.result === null;
+      // If each new peer repeated the last list, a stream of scripts would outrun it (rule 13.17).
       const awaited = contacts.filter((it) => !this.hasResigned(it, gathered));
-      if (haveResigned || !awaited.every(isNew)) announcement.done = null;
+      if (haveResigned || !awaited.every((it) => this.#isAdded(it))) announcement.done = null;
       return objection;
     }
     // A peer that has ended may have given its vote to a peer that the last list lacks.
-    announcement.done ??= { serial: survey.serial, listedSerial: null };
+    announcement.done ??= { serial: survey.serial, listedSerial: null, added: new Set() };
     if (survey.listSerial <= announcement.done.serial) return { step: 'list' };
-    // During a slow look-up, such a peer may pass its vote to a peer that has answered, and end.
-    announcement.done.listedSerial ??= survey.serial;
     if (contacts.some((it) => this.#lacksLastAnswer(it))) return asking;
-    // A script that founds ends the mesh with its exit, so other claims must come first (13.17).
+    // From here on, it is safe to open.
+    const delay = this.#waitForClaims(announcement, survey);
+    if (delay !== null) return delay;
+    this.#announcement = null;
+    return { step: 'open', clock: this.#clock, survivors: this.#survivors };
+  }
+
+  /** Pacing only. If this peer is a script, its exit ends the mesh, so other claims come first. */
+  #waitForClaims(announcement: Announcement, survey: Survey): Progress | null {
+    const { contacts, gathered, holdsLocks, now } = survey;
     announcement.readyAt ??= now;
     const lacksClaims = contacts.some(
       ({ report }) => report?.holdsLocks === false && !gathered.includes(report.id),
     );
-    if (this.#options.platform.carriesLocks && lacksClaims && now < announcement.readyAt + linkMs) {
-      return { step: 'wait', wait: { code: 'asking' }, until: now + linkPollMs };
-    }
-    this.#announcement = null;
-    return { step: 'open', clock: this.#clock, survivors: this.#survivors };
+    if (!this.#options.platform.carriesLocks || !lacksClaims) return null;
+    // A carried lock may have no time to spare.
+    const isUrgent = holdsLocks || contacts.some(({ report }) => report?.holdsLocks);
+    const linkMs = stepMsAfter(isUrgent ? 0 : announcement.readyAt - announcement.at);
+    if (now >= announcement.readyAt + linkMs) return null;
+    return { step: 'wait', wait: { code: 'asking' }, until: now + Math.ceil(linkMs / linkPolls) };
+  }
+
+  #isAdded({ address }: Contact): boolean {
+    return this.#announcement?.done?.added.has(address) === true;
   }
 
   /**

@@ -23,6 +23,7 @@ export interface PacingView {
   readonly ageMs: number;
   /** The serial at which the work of a closing peer had finished. */
   readonly leavingSerial: number;
+  readonly hasHadQuorum: boolean;
   readonly isPolling: boolean;
   readonly knowsAddress: boolean;
   /** Whether only an operator can get this peer listed. */
@@ -42,7 +43,9 @@ export function questionsDue(view: PacingView, contacts: readonly Contact[]): Du
   const extra = contacts.filter((it) => view.contacts.isExtra(it, now));
   // Each peer leads until it has met an older one, and hundreds must not dial all at once.
   const isFounder = view.role === 'founding' && listed.every((it) => it.result !== null);
-  return [dueAmong(view, listed, false), dueAmong(view, extra, isFounder)];
+  // Only one peer of a host gathers, and each round of dials costs it several turns.
+  const isGathering = view.founding.isAnnounced && view.platform.carriesLocks;
+  return [dueAmong(view, listed, isGathering), dueAmong(view, extra, isFounder)];
 }
 
 /** @param isUrgent whether the first dial to each address begins at once */
@@ -80,7 +83,7 @@ function nextQuestionAt(view: PacingView, contact: Contact): number {
 
 /** The guide asks this peer anyway, and its question tells as much as its answer. */
 export function askGuideAt(view: PacingView, guide: Contact): number {
-  return guide.heardAt + 1.5 * questionMs(view);
+  return guide.heardAt + 1.5 * questionMs(view) + backoffMs(view);
 }
 
 function questionMs(view: PacingView): number {
@@ -98,5 +101,10 @@ export function lookUpMs(view: PacingView): number {
   const asksAll = role === 'founding' || role === 'searching';
   const awaitsList = asksAll || !view.knowsAddress || own.phase !== 'open';
   const peer = { hasQuorum: own.hasQuorum, awaitsList, listed: contacts.list.length };
-  return platform.lookUpMs(peer);
+  return Math.max(platform.lookUpMs(peer), backoffMs(view));
+}
+
+/** A new peer that waits long is on a busy host, and its polls make that worse (rule 13.17). */
+function backoffMs({ ageMs, hasHadQuorum, platform }: PacingView): number {
+  return platform.carriesLocks && !hasHadQuorum ? Math.min(pollMs, Math.floor(ageMs / 3)) : 0;
 }

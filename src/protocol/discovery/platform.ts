@@ -32,6 +32,8 @@ export interface Platform {
   readonly probationLeases: number;
   /** How many slow dials let another dial begin, because an address may be dead (rule 13.4). */
   readonly slowDialsMax: number;
+  /** An address is unresponsive if its connection and handshake take longer (rule 13.3). */
+  readonly dialTimeoutMs: number;
   /** From one look-up to the next, at most, for a member that is not listed (rule 13.2). */
   readonly memberLookUpMsMax: number;
   /** The same, if only an operator can remove the cause. */
@@ -52,6 +54,7 @@ export const network: Platform = {
   votesUnlisted: true,
   probationLeases: 1,
   slowDialsMax: 3,
+  dialTimeoutMs: 5_000,
   memberLookUpMsMax: 60_000,
   obstacleLookUpMsMax: 60_000,
   lookUpMs: () => pollMs,
@@ -67,6 +70,8 @@ export const folder: Platform = {
   hasFirewalls: false,
   replacesPausedPeers: false,
   sharesLists: false,
+  // Followers share their CPU with the bootstrapping peer.
+  followersLookUp: false,
   // A deleted socket file may return. And a wait of 250 ms needs no such shortcut.
   clearsAddresses: false,
   // The founder knows all holders, so it can gather their locks instead of waiting for a lease.
@@ -75,6 +80,8 @@ export const folder: Platform = {
   probationLeases: 0,
   // No address is dead, so a slow dial shows a busy machine.
   slowDialsMax: 1,
+  // A dial takes four event-loop turns of a busy process.
+  dialTimeoutMs: 15_000,
   lookUpMs: ({ hasQuorum, listed }) =>
     Math.min(blindMs / 2, Math.max(hasQuorum ? pollMs : quickPollMs, pollMsPerPeer * listed)),
 };

@@ -27,6 +27,15 @@ describe('a cold start', () => {
     });
   });
 
+  test('in single-host mode warns only after 30 s', async () => {
+    const service = new Service({ ...folder, discoveryDelay: 40_000 });
+    await service.start('a');
+    await service.world.advance(29_000);
+    expect(service.warnings).toEqual([]);
+    await service.world.advance(1_100);
+    expect(service.warnings).toMatchObject([{ type: 'no-quorum' }]);
+  });
+
   test('lets the listeners of its events make calls', async () => {
     const service = new Service(folder);
     const a = await service.start('a');

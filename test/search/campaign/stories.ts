@@ -6,6 +6,7 @@
 import { keyOf } from '../../../src/sim/world/random.ts';
 import type { DeployedStory } from './deployed-run.ts';
 import { storiesOfAnnouncements } from './stories-of-announcements.ts';
+import { storiesOfBusyHosts } from './stories-of-busy-hosts.ts';
 import { storiesOfChange } from './stories-of-change.ts';
 import { storiesOfDiscovery } from './stories-of-discovery.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';
@@ -57,6 +58,7 @@ export const ofDiscovery: Stories<DeployedStory> = gather<DeployedStory>([
   [1, storiesOfTakeover],
   [1, storiesOfSurvivors],
   [1, storiesOfAnnouncements],
+  [1, storiesOfBusyHosts],
   [7, storiesOfOrdinaryDays],
 ]);
 
