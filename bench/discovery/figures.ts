@@ -17,6 +17,9 @@ const ratios = {
   handOverOverLockfile: ['folder.lockmesh', 'folder.proper-lockfile', 'handOverP50Ms'],
   closingScriptsOverFlock: ['scripts.20.close', 'scripts.20.flock', 'totalMs'],
   exitingScriptsOverFlock: ['scripts.20.exit', 'scripts.20.flock', 'totalMs'],
+  scriptsOverRelease: ['scripts.20.close', 'scripts.20.release', 'totalMs'],
+  scriptsCpuOverRelease: ['scripts.20.close', 'scripts.20.release', 'cpuMs'],
+  fiftyScriptsOverTwenty: ['scripts.50.close', 'scripts.20.close', 'totalMs'],
 } as const;
 
 /** Leaves out a ratio whose measurements are missing. */
@@ -30,7 +33,7 @@ export function discoveryRatios(raw: Raw): Raw {
 
 const pacedTables = [
   ['member', 'a voter and a member, of four instances', ['voter', 'member']],
-  ['folder', 'three processes and a folder', ['lockmesh', 'proper-lockfile']],
+  ['folder', 'three processes and a folder', ['lockmesh', 'warm', 'proper-lockfile']],
   ['instances', 'a member among so many instances (of 3: a voter)', ['3', '30', '100']],
 ] as const;
 
@@ -61,6 +64,7 @@ const scriptTitles = {
   'proper-lockfile': 'proper-lockfile',
   close: 'lockmesh with close()',
   exit: 'lockmesh with process.exit()',
+  release: 'lockmesh 0.3.0 with close()',
 };
 
 function scriptTables(medians: Raw): readonly string[] {

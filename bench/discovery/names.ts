@@ -8,12 +8,12 @@ export type DiscoveryMeasure = (typeof names)[number];
 
 export const discoveryMeasures: readonly DiscoveryMeasure[] = names;
 
-/** A script with lockmesh ends by `close()`, or by `process.exit()`. */
-export const scriptWays = ['flock', 'proper-lockfile', 'close', 'exit'] as const;
+/** A script with lockmesh ends by `close()`, or by `process.exit()`. `release` closes 0.3.0. */
+export const scriptWays = ['flock', 'proper-lockfile', 'close', 'exit', 'release'] as const;
 
 export type ScriptWay = (typeof scriptWays)[number];
 
-export const scriptCounts: readonly number[] = [1, 20];
+export const scriptCounts: readonly number[] = [1, 20, 50];
 
 /** Too large for a quick run. */
 export const largeMeshes: readonly DiscoveryMeasure[] = ['mesh30', 'mesh100'];

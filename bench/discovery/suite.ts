@@ -4,7 +4,9 @@
 
 import { type Children, withChildren } from '../children.ts';
 import { leaseMs } from '../clients/lock-client.ts';
+import { clockMs } from '../clock.ts';
 import type { DiscoveryFlags } from '../flags.ts';
+import { freshPrefix } from '../measures/span.ts';
 import type { Running } from '../running.ts';
 import { mediansOf, type Raw } from '../scale/raw.ts';
 import { measurePaced } from '../service/paced.ts';
@@ -40,18 +42,25 @@ export async function runDiscovery(
   };
   const steps: Readonly<Record<DiscoveryMeasure, readonly Step[]>> = {
     member: [roleStep('voter', load), roleStep('member', load)],
-    folder: [folderStep(load), ...ifThere('proper-lockfile', lockfileStep(load))],
+    folder: [
+      folderStep(load),
+      warmStep(load, quick ? 200 : 20_000),
+      ...ifThere('proper-lockfile', lockfileStep(load)),
+    ],
     takeover: [
       ...[2, 4].flatMap((count) => [killStep('voter', count), killStep('member', count)]),
       ...ifThere('flock', freshStep('takeover.flock', killFlock)),
       ...ifThere('proper-lockfile', freshStep('takeover.proper-lockfile', killLockfile)),
     ],
-    scripts: scriptCounts.flatMap((count) => [
-      ...ifThere('flock', scriptStep('flock', count)),
-      ...ifThere('proper-lockfile', scriptStep('proper-lockfile', count)),
-      scriptStep('close', count),
-      scriptStep('exit', count),
-    ]),
+    scripts: scriptCounts
+      .filter((count) => !quick || count <= 20)
+      .flatMap((count) => [
+        ...ifThere('flock', scriptStep('flock', count)),
+        ...ifThere('proper-lockfile', scriptStep('proper-lockfile', count)),
+        scriptStep('close', count),
+        ...(quick ? [] : [scriptStep('release', count)]),
+        scriptStep('exit', count),
+      ]),
     mesh3: [sizeStep(3, load)],
     mesh30: [sizeStep(30, load)],
     mesh100: [sizeStep(100, load)],
@@ -88,6 +97,21 @@ function folderStep(load: Load): Step {
     const spec = { count: 3, source: 'folder', leaseMs: load.leaseMs } as const;
     const { voters, readyMs } = await formMesh(await startInstances(children, spec));
     return { readyMs, ...(await measureFolder(runningOf(voters), load)) };
+  });
+}
+
+/** The same after `count` locks, when V8 has optimized the code. */
+function warmStep({ leaseMs, pairs }: Load, count: number): Step {
+  return freshStep('folder.warm', async (children) => {
+    const spec = { count: 3, source: 'folder', leaseMs } as const;
+    const running = runningOf((await formMesh(await startInstances(children, spec))).voters);
+    await running.clients[0]?.call('paced', {
+      fromMs: clockMs(),
+      everyMs: 1,
+      count,
+      prefix: freshPrefix(),
+    });
+    return measurePaced(running, { pairs, busy: false });
   });
 }
 
