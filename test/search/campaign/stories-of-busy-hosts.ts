@@ -8,9 +8,10 @@ import { kill, quiet } from './stories-of-takeover.ts';
 /** A message takes 1 ms in these stories, so no answer arrives within the gap of its question. */
 const gapMs = 0.5;
 
-/** The process reads its input only between slices of work, until it has a quorum again. */
+/** The process reads its input only between slices of work, until a new mesh has opened. */
 async function workUntilQuorum(run: DeployedRun, node: SimNode, sliceMs: number): Promise<void> {
-  for (let slice = 0; slice < 5 || !hasQuorum(node); slice++) {
+  const isOpen = (): boolean => run.deployment.instances.some((it) => it.isUp && hasQuorum(it));
+  for (let slice = 0; slice < 5 || !isOpen(); slice++) {
     run.check('gap', slice < 60, `No mesh after 60 slices of ${sliceMs} ms`);
     node.pause(sliceMs);
     await run.sim.sleep(sliceMs + gapMs);
@@ -34,13 +35,13 @@ async function bootstrapBesideScripts(run: DeployedRun): Promise<void> {
   for (const node of scripts) kill(run, node);
 }
 
-/** A connection to the busy process takes several slices. */
+/** A connection to the busy process takes several slices, which add up to more than 5 s. */
 async function bootstrapBesideLongSlices(run: DeployedRun): Promise<void> {
   // The connections of the first questions have closed by then.
   await run.pass(12);
   const busy = run.pick('member');
   for (const node of run.deployment.voters.slice(1)) kill(run, node);
-  await workUntilQuorum(run, busy, run.sim.random.between(2_550, 3_000));
+  await workUntilQuorum(run, busy, run.sim.random.between(3_500, 4_800));
 }
 
 const busyHost = { ...quiet, network: 1, share: 1 / 2 };
