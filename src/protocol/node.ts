@@ -388,6 +388,8 @@ export class Node {
         this.#clock.merge(input.clock);
         this.#records.expect(input.survivors);
         return this.#roles.endRecovery();
+      case 'renew':
+        return this.#renew(input.exited);
       case 'survivor-ended':
         return this.#records.onSurvivorEnded(input.peer);
       case 'options-differ':
@@ -406,6 +408,17 @@ export class Node {
         this.#coordinator.onCall(input);
         return this.#coordinator.decideChanged();
     }
+  }
+
+  /** Renews the votes that no voter can take back (rule 13.21). */
+  #renew(exited: readonly PeerId[]): void {
+    const { leases } = this.#coordinator.rounds;
+    const { lease } = this.#at;
+    for (const peer of exited) {
+      // Undecided rounds must first lose its votes, because an INQUIRE may be lost (4.11, 5.10).
+      if (!this.#links.byPeer.has(peer)) leases.renewExited(this.#voters.indexOf(peer), lease);
+    }
+    if (this.#roles.isRecoveringVoter) leases.renewOrphans(lease);
   }
 
   /** The driver sends `wake` after all frames that had arrived (rule 5.7). */
@@ -450,6 +463,8 @@ export class Node {
   #countEcho(link: Link, echo: LeaseTimeMs): void {
     if (link.countedSession !== 0 && this.#changes.agrees(link)) {
       this.#coordinator.rounds.onEcho(this.#voters.indexOf(link.peer), echo);
+      // Once the new mesh is open, a carried lock needs a vote like any other (rule 13.21).
+      if (link.recovering && echo !== 0) this.#coordinator.rounds.leases.renewOrphans(echo);
     }
     this.#coordinator.decideChanged();
   }

@@ -100,12 +100,16 @@ export class Roster {
     this.#context = context;
     this.#proposals = proposals;
     this.#onNews = onNews;
-    this.#takeovers = new Takeovers(context);
+    this.#takeovers = new Takeovers(context, onNews);
   }
 
   /** The ids of the linked peers, by address. */
   get peers(): ReadonlyMap<string | null | undefined, PeerId> {
     return new Map([...this.#linked].map(([id, { note }]) => [note?.address, id]));
+  }
+
+  get exitedVoters(): readonly PeerId[] {
+    return this.#takeovers.exitedVoters;
   }
 
   /** A target that may be decided cannot be abandoned (rule 12.12). Only a founding ends that. */
@@ -129,7 +133,7 @@ export class Roster {
   onLinkUp(peer: PeerId): void {
     const startedAtMs = this.#context.runtime.monotonic();
     this.#linked.set(peer, { startedAtMs, note: null, sent: '' });
-    this.#takeovers.forget(peer);
+    this.#takeovers.onLinkUp(peer);
   }
 
   /** @returns whether the note is valid */

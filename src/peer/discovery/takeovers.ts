@@ -3,7 +3,8 @@
  *
  *     its link ends ─▶ its file refuses ─▶ its `takeoverMs` pass ─▶ its file refuses ─▶ ended
  *
- * The time between the two refusals lets the last writes of the process arrive.
+ * The time between the two refusals lets the last writes of the process arrive. The first refusal
+ * already shows that a voter can no longer take a vote back (rule 13.21).
  */
 
 import type { Note } from '../../protocol/discovery/report.ts';
@@ -24,9 +25,23 @@ const retryMs = 100;
 export class Takeovers {
   readonly #context: PeerContext;
   readonly #suspects = new Map<PeerId, Suspect>();
+  readonly #onVoterExit: () => void;
+  /** Outlasts the files that proved these exits. */
+  #exited: readonly PeerId[] = [];
 
-  constructor(context: PeerContext) {
+  constructor(context: PeerContext, onVoterExit: () => void) {
     this.#context = context;
+    this.#onVoterExit = onVoterExit;
+  }
+
+  /** The voters of the present mesh whose processes have provably exited. */
+  get exitedVoters(): readonly PeerId[] {
+    return this.#exited.filter((id) => this.#context.mesh.voters.includes(id));
+  }
+
+  onLinkUp(id: PeerId): void {
+    this.#forget(id);
+    this.#exited = this.#exited.filter((other) => other !== id);
   }
 
   /** @param note the last note on the link */
@@ -37,26 +52,29 @@ export class Takeovers {
     void this.#test(suspect, false);
   }
 
-  forget(id: PeerId): void {
+  #forget(id: PeerId): void {
     this.#suspects.get(id)?.timer?.cancel();
     this.#suspects.delete(id);
   }
 
   close(): void {
-    for (const id of this.#suspects.keys()) this.forget(id);
+    for (const id of this.#suspects.keys()) this.#forget(id);
   }
 
   async #test(suspect: Suspect, hasRefused: boolean): Promise<void> {
     const { address, id, takeoverMs } = suspect;
-    const { core, mesh, options, runtime } = this.#context;
-    // Only its entries, or a change that names it, make this peer wait for the suspect.
-    const bothVote = mesh.voters.includes(id) && mesh.voters.includes(options.id);
-    if (!bothVote && !core.driver.node.hasEntriesOf(id)) return this.forget(id);
+    const { core, mesh, runtime } = this.#context;
+    // Only its entries, or its vote, make the suspect's exit matter to this peer.
+    if (!mesh.voters.includes(id) && !core.driver.node.hasEntriesOf(id)) return this.#forget(id);
     const refuses = (await runtime.discovery?.showsEndOf?.(address)) === true;
     if (this.#suspects.get(id) !== suspect) return;
     if (refuses && hasRefused) {
-      this.forget(id);
+      this.#forget(id);
       return core.driver.tell({ type: 'peer-ended', peer: id });
+    }
+    if (refuses && mesh.voters.includes(id)) {
+      this.#exited = [...this.exitedVoters, id];
+      this.#onVoterExit();
     }
     const again = (): void => void this.#test(suspect, refuses);
     suspect.timer = runtime.setTimer(refuses ? takeoverMs : retryMs, again);

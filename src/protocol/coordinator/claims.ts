@@ -150,11 +150,13 @@ export class Claims {
     const { at, options } = this.#context;
     assert(options.discovery !== undefined && this.size === 0, 'a new core carries locks');
     const fixed = { type: 'acquire', patience: 'wait', timeoutMs: Infinity, lingerMs: 0 } as const;
-    for (const { isWatched, maxHoldUntil, token, validUntil = Infinity, ...lock } of locks) {
+    for (const carried of locks) {
+      const { isOrphan, isWatched, maxHoldUntil, token, validUntil = Infinity, ...lock } = carried;
       const maxHoldMs = Math.max(0, maxHoldUntil - at.now);
       const claim = this.#create({ ...fixed, ...lock, maxHoldMs }, this.#rounds.reserveNumber());
       this.#queues.add(claim);
       claim.round = this.#rounds.carry(claim, token, validUntil - at.now);
+      if (isOrphan) this.#rounds.leases.addOrphan(claim.round);
       claim.state = 'held';
       this.#queues.rank(claim);
       if (isWatched) this.watchContended(lock.claim);

@@ -358,6 +358,7 @@ export class Coordinator {
         value: request.value,
         maxHoldUntil: later(now, round.phase.maxHoldUntil - lease),
         validUntil: later(now, this.rounds.leases.validUntil(round) - lease),
+        isOrphan: this.rounds.leases.isOrphan(round),
         isWatched: contended === 'watched',
       };
     });

@@ -121,7 +121,7 @@ export class Rounds {
     return round;
   }
 
-  /** Begins a round that is committed already. Only votes extend its deadline (rule 13.17). */
+  /** Begins a round that is committed already, and keeps its deadline (rule 13.17). */
   carry(claim: Claim, token: Stamp, validForMs: number): Round {
     const round = this.#create(claim, token, 1);
     round.given = 1;

@@ -16,13 +16,15 @@ export interface SessionId {
 export interface SessionLease extends SessionId {
   /** The votes of this session count before this time. */
   limit: number;
+  /** The voter exited while these votes counted, so it can never take them back (rule 13.21). */
+  hasExited?: true;
 }
 
 /** By the index of the voter: its current session, then earlier ones that may still count. */
 export type VoteLeasesSnapshot = readonly (readonly SessionLease[])[];
 
 /** The kept deadline of each round that has one (rule 12.5). */
-export type KeptSnapshot = readonly (readonly [RoundNumber, inMs: number])[];
+export type KeptSnapshot = readonly (readonly [RoundNumber, inMs: number, isOrphan: boolean])[];
 
 const none: readonly never[] = [];
 
@@ -32,8 +34,13 @@ export class VoteLeases {
   /** A vote is fresh while it counts for longer than this (rule 5.10). */
   #reserveMs = 0;
   #sessions: SessionLease[][] = [];
-  /** The deadlines that held rounds had before the latest state. Nothing extends them (12.5). */
+  /** The deadlines that held rounds had before the latest state (rule 12.5). */
   readonly #kept = new Map<RoundNumber, number>();
+  /**
+   * The carried rounds that no earlier mesh can pass. Only their kept deadlines are ever extended
+   * (rule 13.21). While there are any, the bootstrapping peer is the only voter.
+   */
+  readonly #orphans = new Set<RoundNumber>();
   /** The values in `#kept`, each once. */
   #keptLimits: number[] = [];
   /** Reused, because each read of `lock.held` sorts limits. */
@@ -51,6 +58,7 @@ export class VoteLeases {
 
   /** The state is about to change. Each held round stays valid as long as it is now (rule 12.5). */
   keepDeadlines(rounds: Iterable<Round>): void {
+    this.#orphans.clear();
     for (const round of rounds) {
       if (isCommitted(round)) this.#kept.set(round.number, this.#byVotesOrKept(round));
     }
@@ -64,16 +72,60 @@ export class VoteLeases {
     if (!this.#keptLimits.includes(until)) this.#keptLimits.push(until);
   }
 
+  addOrphan({ number }: Round): void {
+    this.#orphans.add(number);
+  }
+
+  /** The bootstrapping peer keeps this peer's session for a lease after `since` (rule 13.21). */
+  renewOrphans(since: number): void {
+    if (this.#orphans.size === 0) return;
+    for (const [number, until] of this.#kept) {
+      if (this.#orphans.has(number)) this.#kept.set(number, Math.max(until, since + this.#countMs));
+    }
+    this.#keptLimits = [...new Set(this.#kept.values())];
+  }
+
+  /** An exited voter expires no session, so the proof of its exit counts as an echo (13.21). */
+  renewExited(index: number, now: number): void {
+    const current = this.currentOf(index);
+    // After the limit, the voter may have voted for a rival before it exited.
+    if (current === undefined || current.limit <= now) return;
+    current.limit = now + this.#countMs;
+    current.hasExited = true;
+    this.renewOrphans(now);
+  }
+
+  /** Whether each quorum has a vote for the round that outlasts this peer's departure (13.21). */
+  isOrphan({ number, replies, voters }: Round): boolean {
+    const isFinal = (index: number): boolean => {
+      const current = this.currentOf(index);
+      const isOwn = this.#context.voters.voterAt(index) === this.#context.options.id;
+      if (current === undefined || !(isOwn || current.hasExited)) return false;
+      if (this.#orphans.has(number)) return true;
+      const vote = replies[index]?.vote;
+      if (!vote || !isUnconditional(vote)) return false;
+      return vote.incarnation === current.incarnation && vote.session === current.session;
+    };
+    return voters.groups.every(
+      ({ indexes, quorum }) => indexes.filter(isFinal).length > indexes.length - quorum,
+    );
+  }
+
   /** Drops a kept deadline once the votes are as good, or are fresh (rule 12.6). */
   reviewKept(round: Round, now: number): void {
     const kept = this.#kept.get(round.number);
     if (kept === undefined) return;
     const until = this.#byVotes(round);
-    if (until >= kept || until > now + this.#reserveMs) this.#kept.delete(round.number);
+    if (until >= kept || until > now + this.#reserveMs) this.#dropKept(round.number);
   }
 
   onEnded({ number }: Round): void {
-    if (this.isKeeping) this.#kept.delete(number);
+    if (this.isKeeping) this.#dropKept(number);
+  }
+
+  #dropKept(number: RoundNumber): void {
+    this.#kept.delete(number);
+    this.#orphans.delete(number);
   }
 
   /** The lease may have changed, so no earlier echo counts (rule 12.5). */
@@ -85,7 +137,8 @@ export class VoteLeases {
       const current = freed.includes(index) ? undefined : this.currentOf(index);
       if (current === undefined) return [];
       const staysVoter = voter === options.id && voters.has(voter);
-      return [{ ...current, limit: staysVoter ? current.limit : -Infinity }];
+      const { incarnation, session } = current;
+      return [{ incarnation, session, limit: staysVoter ? current.limit : -Infinity }];
     });
   }
 
@@ -97,6 +150,7 @@ export class VoteLeases {
   enter(index: number, { incarnation, session }: SessionId, now: number): boolean {
     const before = this.currentOf(index);
     if (before?.incarnation === incarnation && before.session === session) return false;
+    if (before !== undefined) this.#orphans.clear();
     const earlier = this.#sessions[index]?.filter(({ limit }) => limit > now) ?? [];
     // This peer's own vote never expires.
     const limit =
@@ -165,12 +219,15 @@ export class VoteLeases {
   }
 
   snapshotKept(now: number): KeptSnapshot {
-    return [...this.#kept].map(([round, until]) => [round, until - now]);
+    return [...this.#kept].map(([round, until]) => [round, until - now, this.#orphans.has(round)]);
   }
 
   restore(snapshot: VoteLeasesSnapshot, now: number, kept: KeptSnapshot = []): void {
     this.#sessions = shifted(snapshot, now);
-    for (const [round, inMs] of kept) this.#kept.set(round, now + inMs);
+    for (const [round, inMs, isOrphan] of kept) {
+      this.#kept.set(round, now + inMs);
+      if (isOrphan) this.#orphans.add(round);
+    }
     this.#keptLimits = [...new Set(this.#kept.values())];
   }
 }

@@ -136,12 +136,24 @@ export interface SurvivorEnded {
   readonly peer: PeerId;
 }
 
+/**
+ * Renews the votes that no voter can take back (rule 13.21): those of exited voters, and the
+ * orphaned locks of a peer that has announced a mesh itself. Repeats like a heartbeat.
+ */
+export interface Renew {
+  readonly type: 'renew';
+  /** The voters whose processes have provably exited. */
+  readonly exited: readonly PeerId[];
+}
+
 export interface CarriedLock extends Pick<Acquire, 'claim' | 'resources' | 'value'> {
   readonly token: Stamp;
   /** By the monotonic clock; Infinity for no limit. */
   readonly maxHoldUntil: TimeMs;
   /** Its deadline in the last core, by the monotonic clock. A trace of 0.2.0 has none. */
   readonly validUntil?: TimeMs;
+  /** Whether no earlier mesh can ever grant a conflicting lock (rule 13.21). */
+  readonly isOrphan?: boolean;
   /** Whether the holder still waits for the output `wanted`. */
   readonly isWatched: boolean;
 }
@@ -247,6 +259,7 @@ export type Input =
   | Carry
   | Open
   | SurvivorEnded
+  | Renew
   | OptionsDiffer
   | FrameArrived
   | Flush

@@ -1,6 +1,9 @@
-/** A core carries only the valid locks of the previous core, and changes none (rule 13.17). */
+/**
+ * A core carries only the valid locks of the previous core, and changes none (rule 13.17). A lock
+ * is an orphan only if its old mesh has too few running voters left for a quorum (rule 13.21).
+ */
 
-import type { ClaimId } from '../../protocol/model/ids.ts';
+import type { ClaimId, PeerId } from '../../protocol/model/ids.ts';
 import type { Claim, CoreView } from '../model/core-view.ts';
 import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
@@ -14,18 +17,33 @@ export class Carry extends Checker {
   readonly #left = new WeakMap<CoreView['process'], Map<ClaimId, Claim>>();
   /** Those whose `validForMs` is of that core's last step. */
   readonly #measured = new WeakSet<Claim>();
+  readonly #processes = new Map<PeerId, CoreView['process']>();
 
   watch(model: MeshModel): void {
+    model.begun.push(({ core, process }) => this.#processes.set(core.peer, process));
     model.gone.push(({ claims, looks, process, steppedUs }) => {
       for (const claim of looks.after) this.#measured.add(claim);
       // Each step ends the invalid claims. The check `lost-is-final` sees to that.
       this.#left.set(process, new Map(steppedUs === model.world.kernel.nowUs ? claims : []));
     });
-    model.carried.push((claim) => {
+    model.carried.push((claim, _token, isOrphan) => {
       const old = this.#left.get(claim.core.process)?.get(claim.asked.claim);
-      const fault = faultOf(claim, old) ?? this.#faultOfDeadline(claim, old);
+      const fault =
+        faultOf(claim, old) ??
+        this.#faultOfDeadline(claim, old) ??
+        (isOrphan && old ? this.#faultOfOrphan(old) : null);
       if (fault !== null) this.violate(`${describeClaim(claim)}, is carried, but ${fault}`);
     });
+  }
+
+  #faultOfOrphan({ asked, core }: Claim): string | null {
+    const mayVote = (peer: PeerId): boolean =>
+      peer !== core.core.peer && this.#processes.get(peer)?.isAlive !== false;
+    for (const { quorum, voters } of asked.resources.flatMap((it) => core.mesh.groupsOf(it.name))) {
+      const running = voters.filter(mayVote);
+      if (running.length >= quorum) return `as an orphan, although ${running.join(' ')} can vote`;
+    }
+    return null;
   }
 
   #faultOfDeadline(claim: Claim, old: Claim | undefined): string | null {

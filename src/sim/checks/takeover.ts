@@ -1,4 +1,7 @@
-/** A voter ends a session before its lease only if the process has ended (rule 13.16). */
+/**
+ * Each exit that a core is told of has really happened (rules 13.16, 13.21). The other checks rely
+ * on this, because a recorded trace has those inputs, but not the exits.
+ */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { CoreView } from '../model/core-view.ts';
@@ -10,9 +13,14 @@ export class Takeover extends Checker {
   watch(model: MeshModel): void {
     const processes = new Map<PeerId, CoreView['process']>();
     model.begun.push(({ core, process }) => processes.set(core.peer, process));
+    const requireExit = (core: CoreView, peer: PeerId, action: string): void => {
+      if (processes.get(peer)?.isAlive === false) return;
+      this.violate(`${describeCore(core)} ${action} of ${peer}, whose process runs`);
+    };
     model.taken.push((core, input) => {
-      if (input.type !== 'peer-ended' || processes.get(input.peer)?.isAlive === false) return;
-      this.violate(`${describeCore(core)} frees the locks of ${input.peer}, whose process runs`);
+      if (input.type === 'peer-ended') requireExit(core, input.peer, 'frees the locks');
+      if (input.type !== 'renew') return;
+      for (const peer of input.exited) requireExit(core, peer, 'renews the votes');
     });
   }
 }

@@ -221,12 +221,12 @@ export class MeshModel extends ModelEvents implements WorldListener {
   }
 
   #carry(core: CoreView, carried: CarriedLock): void {
-    const { maxHoldUntil, token, validUntil = core.time.now, ...lock } = carried;
+    const { isOrphan = false, maxHoldUntil, token, validUntil = core.time.now, ...lock } = carried;
     const times = { lingerMs: 0, maxHoldMs: maxHoldUntil - core.time.now, timeoutMs: Infinity };
     const claim = this.#ask(core, { type: 'acquire', patience: 'wait', ...lock, ...times }, null);
     this.#hold(claim, token);
     claim.validForMs = Math.min(validUntil - core.time.now, core.mesh.countMs);
-    for (const notify of this.carried) notify(claim, token);
+    for (const notify of this.carried) notify(claim, token, isOrphan);
   }
 
   #hold(claim: Claim, token: Stamp): void {

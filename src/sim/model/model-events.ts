@@ -23,7 +23,7 @@ export abstract class ModelEvents {
   readonly asked: Listeners<[claim: Claim]> = [];
   readonly granted: Listeners<[claim: Claim, output: Granted]> = [];
   /** A core holds a claim of the previous core, without a grant (rule 13.17). */
-  readonly carried: Listeners<[claim: Claim, token: Stamp]> = [];
+  readonly carried: Listeners<[claim: Claim, token: Stamp, isOrphan: boolean]> = [];
   readonly failed: Listeners<[claim: Claim, output: Failed]> = [];
   readonly lost: Listeners<[claim: Claim, output: Lost]> = [];
   /** An application has downgraded a claim. */

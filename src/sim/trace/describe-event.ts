@@ -50,6 +50,7 @@ const kinds: Readonly<Record<Input['type'], EventKind>> = Object.freeze({
   carry: 'life',
   open: 'life',
   'survivor-ended': 'life',
+  renew: 'life',
   'peer-ended': 'life',
   'link-up': 'link',
   'link-down': 'link',
@@ -160,6 +161,8 @@ function actOf({ input, outputs }: PeerEvent & { readonly type: 'step' }): strin
       return `takes ${input.slots.length} records from its last core`;
     case 'open':
       return 'has gathered all locks, and begins to vote';
+    case 'renew':
+      return `renews its locks (exited voters: ${input.exited.join(', ') || 'none'})`;
     case 'survivor-ended':
       return `awaits no records of ${input.peer}`;
     case 'carry':

@@ -141,6 +141,8 @@ export function describeInput(input: Input, show: ShowStamp = describeStamp): st
     case 'peer-ended':
     case 'survivor-ended':
       return `${input.type} peer=${input.peer}`;
+    case 'renew':
+      return `renew exited=[${input.exited.join(' ')}]`;
     case 'open':
       return `open clock=${show(input.clock)} survivors=[${input.survivors.join(' ')}]`;
     case 'carry': {

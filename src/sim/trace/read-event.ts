@@ -92,6 +92,7 @@ const carriedLock = object<CarriedLock>({
   value: electionValue,
   maxHoldUntil: (value, field) => timeMs(ms(value, field)),
   validUntil: optional((value, field) => timeMs(ms(value, field))),
+  isOrphan: optional(flag),
   isWatched: flag,
 });
 
@@ -125,6 +126,7 @@ const input = union<Input, 'type'>('input', 'type', {
   carry: { locks: list(carriedLock), serial: whole() },
   open: { clock: stamp, survivors: list(peer) },
   'survivor-ended': { peer },
+  renew: { exited: list(peer) },
   'options-differ': {
     peer,
     incarnation,
