@@ -23,6 +23,8 @@ export interface Release {
   readonly canAskKubernetes: boolean;
   /** Whether every survivor carries its locks into a new mesh in single-host mode (rule 13.17). */
   readonly canCarryLocks: boolean;
+  /** Whether its holders renew the votes of exited voters (rule 13.21). */
+  readonly canRenewExited: boolean;
   /** Whether its peers on macOS write and read `NAME.held`, which proves an exit. */
   readonly hasHeldFile: boolean;
   /** The folder of ids.ts, input.ts and output.ts. */
@@ -47,6 +49,7 @@ export const releases: readonly Release[] = [
     canTakeOver: false,
     canAskKubernetes: false,
     canCarryLocks: false,
+    canRenewExited: false,
     hasHeldFile: false,
     model: 'src/protocol',
     api: 'src/peer',
@@ -61,6 +64,7 @@ export const releases: readonly Release[] = [
     canTakeOver: false,
     canAskKubernetes: false,
     canCarryLocks: false,
+    canRenewExited: false,
     hasHeldFile: false,
     model: 'src/protocol/model',
     api: 'src/peer/api',
@@ -73,6 +77,7 @@ export const releases: readonly Release[] = [
     canTakeOver: false,
     canAskKubernetes: false,
     canCarryLocks: false,
+    canRenewExited: false,
     hasHeldFile: false,
     model: 'src/protocol/model',
     api: 'src/peer/api',
@@ -85,6 +90,7 @@ export const releases: readonly Release[] = [
     canTakeOver: true,
     canAskKubernetes: true,
     canCarryLocks: false,
+    canRenewExited: false,
     hasHeldFile: false,
     model: 'src/protocol/model',
     api: 'src/peer/api',
@@ -97,6 +103,7 @@ export const releases: readonly Release[] = [
     canTakeOver: true,
     canAskKubernetes: true,
     canCarryLocks: true,
+    canRenewExited: false,
     hasHeldFile: true,
     model: 'src/protocol/model',
     api: 'src/peer/api',

@@ -21,6 +21,7 @@
  *     lose a b · repeat a b                                      the next of them
  *     cut a b [seen=a] · join a b · crash b · restart b [forget]
  *     ended a b                     b has the proof that the process of a has ended
+ *     exited a b                    b renews the votes of a, whose process has exited
  *     upgrade b                     restarts with the latest version of the wire
  *     replace b                     a new core in the same process, which inherits the records
  *     differ a b [lease=1000]       each hears that the other has other mesh options
@@ -105,6 +106,9 @@ class Player {
         return true;
       case 'ended':
         mesh.step(mesh.member(second), { type: 'peer-ended', peer: mesh.member(first).id });
+        return true;
+      case 'exited':
+        mesh.step(mesh.member(second), { type: 'renew', exited: [mesh.member(first).id] });
         return true;
       case 'restart':
         mesh.restart(mesh.member(first), second === 'forget');

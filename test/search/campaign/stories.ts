@@ -9,6 +9,7 @@ import { storiesOfAnnouncements } from './stories-of-announcements.ts';
 import { storiesOfBusyHosts } from './stories-of-busy-hosts.ts';
 import { storiesOfChange } from './stories-of-change.ts';
 import { storiesOfDiscovery } from './stories-of-discovery.ts';
+import { storiesOfExitedVoters } from './stories-of-exited-voters.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';
 import { storiesOfFounding } from './stories-of-founding.ts';
 import { storiesOfJobs } from './stories-of-jobs.ts';
@@ -57,6 +58,7 @@ export const ofDiscovery: Stories<DeployedStory> = gather<DeployedStory>([
   [1, storiesOfKubernetes],
   [1, storiesOfTakeover],
   [1, storiesOfSurvivors],
+  [1, storiesOfExitedVoters],
   [1, storiesOfAnnouncements],
   [1, storiesOfBusyHosts],
   [7, storiesOfOrdinaryDays],

@@ -135,6 +135,15 @@ function processActions(mesh: Mesh, peer: number): Action[] {
       describe: () => `${id} crashes and restarts`,
     },
     {
+      name: `renew ${id}`,
+      peer,
+      spends: ['renewals'],
+      isDue: false,
+      isPossible: () => mesh.isRunning(peer) && mesh.peers.some((it) => !mesh.isRunning(it)),
+      take: () => mesh.renew(peer),
+      describe: () => `${id} renews the votes of the crashed peers`,
+    },
+    {
       name: `write ${id}`,
       peer,
       spends: [],

@@ -88,6 +88,12 @@ export const changeScopes: readonly Scope[] = [
   scope('change-1-1-break', { ...oneToOne, budgets: { breaks: 1 } }),
   scope('change-1-1-time', { ...oneToOne, budgets: { ...crash, beats: 3 } }),
   scope('change-1-1-member', { ...heldByMember, budgets: crash }),
+  scope('change-1-1-member-renewal', {
+    ...heldByMember,
+    victims: 'ab',
+    budgets: { ...crash, beats: 3, renewals: 1 },
+    goals: [...kept, 'renewed after an exit'],
+  }),
   scope('change-1-3', { ...oneToThree, budgets: crash }),
   scope('change-2-2', { ...twoToTwo, budgets: crash }),
   scope('change-3-1', { ...twoToTwo, ...threeToOne, budgets: crash }),

@@ -22,6 +22,10 @@ export function isReached(mesh: Mesh, goal: Goal): boolean {
       return (
         some(mesh, 'held') && some(mesh, 'over') && peers.some((peer) => !mesh.isRunning(peer))
       );
+    case 'renewed after an exit':
+      return someCore(mesh, ({ snapshot, valid }) => {
+        return valid !== 0 && snapshot.coordinator.leases.flat().some((it) => it.hasExited);
+      });
     case 'held together':
       return callers.claims.every((claim) => callers.statusOf(claim) === 'held');
     case 'all over':

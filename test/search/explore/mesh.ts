@@ -228,6 +228,12 @@ export class Mesh {
     this.#start(peer, { ...options, incarnation: incarnation(options.incarnation + 1) }, wall);
   }
 
+  /** Gives a peer the proof of each crash so far (rule 13.21). */
+  renew(peer: number): void {
+    const exited = this.peers.filter((other) => !this.isRunning(other)).map(idOf);
+    this.#step(peer, this.#cores.event({ input: { type: 'renew', exited } }));
+  }
+
   setWallClock(peer: number, byMs: number): void {
     this.#step(peer, this.#cores.event({ wallClockMs: byMs }));
   }

@@ -43,7 +43,15 @@ export interface Change {
 }
 
 /** actions.ts says which action spends which budget. */
-export type Budget = 'beats' | 'breaks' | 'crashes' | 'giveUps' | 'jumps' | 'pauses' | 'restarts';
+export type Budget =
+  | 'beats'
+  | 'breaks'
+  | 'crashes'
+  | 'giveUps'
+  | 'jumps'
+  | 'pauses'
+  | 'renewals'
+  | 'restarts';
 
 /** goals.ts says what each one means. */
 export type Goal =
@@ -51,6 +59,7 @@ export type Goal =
   | 'waits for a holder'
   | 'handed over'
   | 'granted after a crash'
+  | 'renewed after an exit'
   | 'held together'
   | 'all over'
   | 'downgraded'

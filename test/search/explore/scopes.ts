@@ -110,6 +110,18 @@ export const releaseScopes: readonly Scope[] = [
   }),
   scope('give-up', { budgets: { giveUps: 1 } }),
   ...bothWays('time', { budgets: { beats: 4 } }),
+  ...(['wait', 'steal'] as const).map((patience) =>
+    scope(`crash-renewal-${patience}`, {
+      claims: [claim('a', 'x'), { ...claim('b', 'x'), patience }],
+      prelude: ['acquire 1', 'settle ac'],
+      // Only the vote of c keeps the lock of a valid.
+      islands: 'ac bc',
+      victims: 'c',
+      budgets: { crashes: 1, beats: 3, renewals: 1 },
+      slowMax: 6,
+      goals: ['renewed after an exit'],
+    }),
+  ),
   scope('crash-expiry', { ...expiry, budgets: { crashes: 1, beats: 3 }, victims: 'a' }),
 
   survival('survival', claim('c', 'x')),

@@ -64,10 +64,11 @@ export class Holder {
     throw new Error(`${name}(${args}) got no answer. ${this.#printed}`);
   }
 
-  /** Ends a pause on Windows, where the process waits for this byte. */
+  /** Ends a pause. On Windows, the process waits for a byte. */
   wake(): void {
     assert(!(this.#host instanceof Worker) && this.#host.stdio[4] instanceof Writable);
-    this.#host.stdio[4].write('1');
+    if (process.platform === 'win32') this.#host.stdio[4].write('1');
+    else this.#host.kill('SIGCONT');
   }
 
   async end(how: 'kill' | 'exit' | 'crash' | 'exitInRead' | 'crashInRead'): Promise<void> {

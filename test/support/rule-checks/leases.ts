@@ -2,6 +2,7 @@
  * A claim is held only while N − q + 1 of its votes count, and within its `maxHold`. A vote counts
  * from the newest stamp that was echoed in its session (rules 6.4 to 6.6). The peer's own vote may
  * have no limit. After a change of state, a kept deadline may stand in for the votes (rule 12.5).
+ * exited-voters.ts adds the renewals of rule 13.21.
  */
 
 import { Checker } from '../../../src/sim/checks/checker.ts';
@@ -13,8 +14,9 @@ import { validUntil, votesOf } from './received-votes.ts';
 export class Leases extends Checker {
   watch(model: MeshModel): void {
     model.stepped.push((core, { step }) => {
-      // Only a frame can extend the validity of a claim.
-      if (core.held.size > 0 && step.input.type === 'frame') this.#check(core);
+      // No other input can extend the validity of a claim.
+      const mayExtend = step.input.type === 'frame' || step.input.type === 'renew';
+      if (core.held.size > 0 && mayExtend) this.#check(core);
     });
   }
 

@@ -24,6 +24,8 @@ export interface Tenure {
   readonly session: SessionNumber;
   /** Votes of this session count until this time on the coordinator's lease clock. */
   limitMs: number;
+  /** Whether the voter has exited before that limit (rule 13.21). */
+  hasExited?: boolean;
 }
 
 interface ReceivedVote {
@@ -99,7 +101,10 @@ export class ReceivedVotes {
   forgetEchoes({ countMs, freshMs }: MeshFacts): void {
     this.#countMs = countMs;
     this.#freshMs = freshMs;
-    for (const tenure of this.#tenures.values()) tenure.limitMs = -Infinity;
+    for (const tenure of this.#tenures.values()) {
+      tenure.limitMs = -Infinity;
+      tenure.hasExited = false;
+    }
     for (const { votes } of this.#rounds.values()) {
       for (const { tenure } of votes.values()) tenure.limitMs = -Infinity;
     }
@@ -138,6 +143,25 @@ export class ReceivedVotes {
   echo(tenure: Tenure, echo: number): void {
     const limitMs = echo + this.#countMs;
     if (echo > 0 && limitMs > tenure.limitMs) tenure.limitMs = limitMs;
+  }
+
+  /** Takes the exit of a voter as an echo (rule 13.21). @returns whether its votes still count */
+  exit(voter: PeerId, leaseMs: number): boolean {
+    const tenure = this.#tenures.get(voter);
+    if (tenure === undefined || tenure.limitMs <= leaseMs) return false;
+    tenure.hasExited = true;
+    this.echo(tenure, leaseMs);
+    return true;
+  }
+
+  hasExited(voter: PeerId): boolean {
+    return this.#tenures.get(voter)?.hasExited === true;
+  }
+
+  /** Whether the voter has exited while its vote for the round counted. */
+  isFinal(number: RoundNumber, voter: PeerId): boolean {
+    const vote = this.#rounds.get(number)?.votes.get(voter);
+    return vote?.tenure.hasExited === true && this.#isEffective(vote);
   }
 
   vote(voter: PeerId, message: Vote): void {

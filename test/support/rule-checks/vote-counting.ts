@@ -21,6 +21,7 @@ import {
   noteSupportBefore,
   roundOf,
 } from './decided.ts';
+import { countExitedVoters } from './exited-voters.ts';
 import { type Tenure, validUntil, votesOf } from './received-votes.ts';
 
 const tenures = new WeakMap<LinkView, Tenure>();
@@ -77,6 +78,7 @@ export function countVotes(model: MeshModel): void {
     votesOf(core).hold(number);
     votesOf(core).keep(number, core.leaseMs + validForMs);
   });
+  countExitedVoters(model);
   model.shared.push(share);
   for (const ended of [model.released, model.failed, model.lost]) ended.push(end);
 }

@@ -17,6 +17,7 @@ import { asRoot, type Cases, readFlags, runCases } from '../../support/run-cases
 import { newKinds } from '../processes/kinds.ts';
 import { Mesh } from '../processes/mesh.ts';
 import { requireDoctor } from './doctor.ts';
+import { requireStalledBootstraps } from './exited-voters.ts';
 import { requireFleets } from './fleets.ts';
 import { requireFoundings } from './foundings.ts';
 import { requireJobs } from './jobs.ts';
@@ -81,6 +82,7 @@ function addCases(release: Release): void {
     if (release.commit === 'ff235ef4') add('saved runs work beside its peers', requireSavedRuns);
     add('kills of either version in a folder', requireKills);
     add('foundings of either version in a folder', requireFoundings);
+    add('stalled bootstraps of either version on a single host', requireStalledBootstraps);
     add("its programs fit today's types", requireTypes);
     return;
   }

@@ -6,6 +6,7 @@ import { existsSync, readdirSync, unlinkSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { stallBootstrap } from '../../support/machine/exited-voters.ts';
 import { type Holder, type Machine, settled } from '../../support/machine/machine.ts';
 import { keepsLock } from '../../support/machine/unproven-ends.ts';
 import { until } from '../../support/until.ts';
@@ -56,6 +57,10 @@ export const ends: MachineCases = {
     await until('the old files are gone', async () => readdirSync(machine.folder).length === 1);
     await next.ask('close');
     assert.deepEqual([dials, readdirSync(machine.folder)], [0, []]);
+  },
+
+  async 'a lock outlasts a bootstrap that a blocked process stalls'(machine) {
+    assert.equal(await stallBootstrap(machine), 'kept');
   },
 
   'a blocked voter keeps its lock and its file': (machine) => blockVoter(machine),
