@@ -34,23 +34,23 @@ async function pauseBeforeAnnouncement(run: DeployedRun): Promise<void> {
 }
 
 /** The holders wait in the announced mesh, whose only voter may exit too. */
-async function pauseAfterAnnouncement(run: DeployedRun): Promise<void> {
+async function pauseAfterAnnouncement(run: DeployedRun, killsFounder: boolean): Promise<void> {
   const { holders, bystander } = await start(run);
   holders.killQuorum();
   const founder = await stallOpening(run, bystander);
   await run.pass(1);
-  if (run.sim.random.chance(0.5)) kill(run, founder);
+  if (killsFounder) kill(run, founder);
   await run.pass(12);
   await holders.judge({ seconds: 6 });
 }
 
-/** Two voters stop echoing, and exit around the time when their votes expire. */
+/** Two voters stop echoing, and exit after the votes of the first have expired. */
 async function exitLate(run: DeployedRun): Promise<void> {
   const { holders, bystander } = await start(run);
   const voters = run.sim.random.shuffled(run.deployment.voters).slice(0, 2);
   for (const voter of voters) {
     voter.pause(30_000);
-    await run.pass(3, 6);
+    await run.pass(5, 7);
   }
   for (const voter of voters) kill(run, voter);
   bystander.pause(12_000);
@@ -75,7 +75,16 @@ const story = { ...quiet, share: 1 / 4 };
 
 export const storiesOfExitedVoters: Readonly<Record<string, DeployedStory>> = {
   'folder-exits-beside-paused-bystander': { ...story, play: pauseBeforeAnnouncement },
-  'folder-exits-and-stalled-opening': { ...story, network: 1, play: pauseAfterAnnouncement },
+  'folder-exits-and-stalled-opening': {
+    ...story,
+    network: 1,
+    play: (run) => pauseAfterAnnouncement(run, false),
+  },
+  'folder-exits-in-stalled-opening': {
+    ...story,
+    network: 1,
+    play: (run) => pauseAfterAnnouncement(run, true),
+  },
   'folder-exits-after-silence': { ...story, play: exitLate },
   'folder-exits-during-change': { ...story, play: exitDuringChange },
 };
