@@ -1,4 +1,4 @@
-/** What a peer gains from a folder and from Kubernetes (rules 13.16 to 13.20). */
+/** What a peer gains from a folder and from Kubernetes (rules 13.16 to 13.21). */
 
 import { expect, test } from 'vitest';
 import { formatTrace, readTrace, type Trace } from '../../../src/sim/index.ts';
@@ -64,4 +64,6 @@ test('the trace of a carry and of a takeover is read, replayed and drawn', async
   const lines = trace.flatMap(linesOfEvent).join('\n');
   expect(lines).toMatch(/^carry claim=1 kept token=\d+; claim=2 bounded .* maxHoldUntil=\d+$/m);
   expect(lines).toMatch(/^peer-ended peer=/m);
+  expect(lines).toMatch(/^renew exited=\[.+\]/m);
+  expect(text).toContain('"isOrphan":true');
 });
