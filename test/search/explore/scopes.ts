@@ -113,11 +113,11 @@ export const releaseScopes: readonly Scope[] = [
   ...(['wait', 'steal'] as const).map((patience) =>
     scope(`crash-renewal-${patience}`, {
       claims: [claim('a', 'x'), { ...claim('b', 'x'), patience }],
-      prelude: ['acquire 1', 'settle ac'],
+      prelude: ['acquire 1', 'settle ac', 'acquire 2', 'settle bc'],
       // Only the vote of c keeps the lock of a valid.
       islands: 'ac bc',
       victims: 'c',
-      budgets: { crashes: 1, beats: 3, renewals: 1 },
+      budgets: { crashes: 1, beats: 2, renewals: 1 },
       slowMax: 6,
       goals: ['renewed after an exit'],
     }),
