@@ -117,7 +117,7 @@ export const releaseScopes: readonly Scope[] = [
       // Only the vote of c keeps the lock of a valid.
       islands: 'ac bc',
       victims: 'c',
-      budgets: { crashes: 1, beats: 2, renewals: 1 },
+      budgets: { crashes: 1, beats: patience === 'wait' ? 3 : 2, renewals: 1 },
       slowMax: 6,
       goals: ['renewed after an exit'],
     }),
