@@ -41,7 +41,9 @@ async function bootstrapBesideLongSlices(run: DeployedRun): Promise<void> {
   await run.pass(12);
   const busy = run.pick('member');
   for (const node of run.deployment.voters.slice(1)) kill(run, node);
-  await workUntilQuorum(run, busy, run.sim.random.between(3_500, 4_800));
+  await workUntilQuorum(run, busy, run.sim.random.between(3_500, 4_500));
+  const isGivenUp = run.service.warnings.has('silent-address');
+  run.check('gap', !isGivenUp, 'The busy process counts as unresponsive');
 }
 
 const busyHost = { ...quiet, network: 1, share: 1 / 2 };
