@@ -93,7 +93,7 @@ export class Founding {
    */
   readonly #clear = new Map<string, 'refused' | 'followed'>();
   readonly #survivors = new Survivors();
-  /** In single-host mode: the addresses at the first list of this wait, or at its last list. */
+  /** In single-host mode: the addresses known at the start of this wait, or at its last list. */
   #awaited: ReadonlySet<string> | null = null;
   #clock: Stamp = noStamp;
   #leaseMs = 0;
@@ -112,9 +112,10 @@ export class Founding {
   }
 
   /**
-   * Chooses the contacts of a survey. In single-host mode, a process that starts during the wait
-   * counts only from the last list on, which shows all that run. A stream of scripts would
-   * otherwise outrun a busy peer forever (rule 13.17).
+   * Notes the arrival of the last list, and chooses the contacts of a survey.
+   *
+   * In single-host mode, a process that starts during the wait counts only from the last list on,
+   * which shows all that run. A stream of scripts would otherwise outrun a busy peer (rule 13.17).
    */
   selectAwaited(
     contacts: readonly Contact[],
@@ -129,9 +130,15 @@ export class Founding {
       done.listedSerial = serial;
       done.added = new Set(addresses.filter((address) => !this.#awaited?.has(address)));
       this.#awaited = new Set(addresses);
+      // Such a peer may have passed a vote on, and exited, after the list was read.
+      const hasExited = contacts.some((it) => this.#isAdded(it) && it.result?.kind === 'refuses');
+      if (hasExited) this.#repeatLastList();
     }
     this.#awaited ??= new Set(addresses);
-    return contacts.filter((it) => this.#awaited?.has(it.address) || it.report?.isFounding);
+    // A known holder always counts, because the new mesh needs its lease.
+    return contacts.filter(({ address, report }) => {
+      return this.#awaited?.has(address) || report?.isFounding || report?.holdsLocks;
+    });
   }
 
   /** Takes back the announcement. The time that has been waited still counts. */
@@ -187,12 +194,11 @@ export class Founding {
     if (wasListed) this.#survivors.takeEnded(address, result);
     const hasEnded = result.kind === 'refuses' && this.#lacksLastAnswer(contact);
     // It gives no last answer, and a list from before its end may lack its successor (rule 13.17).
-    if (hasEnded && this.#announcement !== null) this.#announcement.done = null;
+    if (hasEnded) this.#repeatLastList();
     // A peer that is new in the last list may have voted after that list, unless it has no clock.
     const mayHaveVoted =
       result.kind === 'answers' ? result.report.clock !== noStamp : contact.result === null;
-    if (mayHaveVoted && this.#isAdded(contact) && this.#announcement)
-      this.#announcement.done = null;
+    if (mayHaveVoted && this.#isAdded(contact)) this.#repeatLastList();
     if (!this.#options.platform.clearsAddresses) return;
     // After an earlier question, a process there may have got a vote before the wait began.
     if (this.#begun === null || serial <= this.#begun.serial || result.kind === 'silent') return;
@@ -301,6 +307,10 @@ export class Founding {
     const linkMs = stepMsAfter(isUrgent ? 0 : announcement.readyAt - announcement.at);
     if (now >= announcement.readyAt + linkMs) return null;
     return { step: 'wait', wait: { code: 'asking' }, until: now + Math.ceil(linkMs / linkPolls) };
+  }
+
+  #repeatLastList(): void {
+    if (this.#announcement !== null) this.#announcement.done = null;
   }
 
   #isAdded({ address }: Contact): boolean {
