@@ -34,7 +34,7 @@ function stateAt(now: number): OwnState {
 
 /** The wait of `a` starts at 500 ms, when the only other address refuses. */
 function bootstrap() {
-  const options = { id: peerId('a'), startedAt: 0, leaseMs: 10_000, advertise: null, delayMs: 250 };
+  const options = { id: peerId('a'), startedAt: 0, leaseMs: 10_000, delayMs: 250 };
   const discovery = new Discovery({ ...options, platform: folder }, 0);
   const step = (now: number, input: DiscoveryInput) => discovery.step(input, stateAt(now));
   step(0, wake);

@@ -168,17 +168,17 @@ A founder resigns when it announces itself, and so loses a valid lock.
     wrong: /^(?![\s\S]*a→t)/,
     ...parseBug(`extra-dials-wait-in-line: check lists-of-many-pods, rules 13.4
 A founder dials the pods without the port a few at a time, and waits 5 s for each.
-@ src/protocol/discovery/discovery.ts
-- this.#askInTurn(extra, isFounder);
-+ this.#askInTurn(extra, isFounder && extra.length < 2);`),
+@ src/protocol/discovery/pacing.ts
+- dueAmong(view, extra, isFounder)
++ dueAmong(view, extra, isFounder && extra.length < 2)`),
   },
   {
     wrong: / 5.1 10.1; address: b/,
     ...parseBug(`followers-strain-the-api: check lists-of-many-pods, rules 13.18
 Each pod without a quorum fetches all pods every 5 s.
 @ src/protocol/discovery/platform.ts
-- followersLookUp: false
-+ followersLookUp: true`),
+- followersLookUp: false, votesUnlisted
++ followersLookUp: true, votesUnlisted`),
   },
   {
     wrong: /^(?![\s\S]*none; address: null)/,
@@ -264,8 +264,8 @@ An announced founder joins the mesh of a rival, and goes on to open it.
     wrong: /^run 200\n----\n\(nothing\)/m,
     ...parseBug(`unlinked-survivor-is-asked-slowly: check survivor-ends-unlinked, rules 14.7
 Jobs wait for the records of an ended peer, until the founder's next ordinary question.
-@ src/protocol/discovery/discovery.ts
-- this.#survivors.isAt(contact.address)
-+ false`),
+@ src/protocol/discovery/pacing.ts
+- survivors.isAt(contact.address)
++ survivors.isAt('')`),
   },
 ];
