@@ -362,6 +362,15 @@ export class TraceMesh {
     if (slots.length > 0) this.step(member, { type: 'inherit', slots });
   }
 
+  /** Moves a peer, with its locks, into the unopened mesh of `voter` (rule 13.17). */
+  carry(member: Member, voter: Member): void {
+    const { carry } = member.node;
+    const isFounder = member === voter;
+    const discovery = { clock: stamp(0), isFounder, gathers: isFounder, follows: !isFounder };
+    this.#startAnew(member, null, { discovery, voters: [voter.id], quorum: 1, replicas: 1 });
+    this.step(member, carry);
+  }
+
   #startAnew(member: Member, durableMark: Stamp | null, more: Partial<NodeOptions>): void {
     this.crash(member);
     const { setBackFrom: _, kept: _kept, ...options } = member.options;
