@@ -87,8 +87,7 @@ class SweepRun extends JudgedRun {
     this.check('plan', isComplete, `This run has only ${this.#steps.size} steps`);
 
     workload.checkSingleHolders();
-    const mayLose = injections.some(({ fault }) => fault.outlastsLease);
-    if (scope.source.keepsLocks && !mayLose) workload.checkKept();
+    if (scope.source.keepsLocks) workload.checkKept();
     for (const node of sim.deployment.instances) workload.release(node);
     await this.#until('liveness', settleMs, () => !workload.isWaiting);
   }
@@ -106,6 +105,7 @@ class SweepRun extends JudgedRun {
     await sim.sleep(0);
     const node = sim.node(id);
     if (!node.isUp) return;
+    if (fault.outlastsLease) this.#workload.onLongPause(node);
     await fault.inject({ node, sim, platform: this.#platform, workload: this.#workload });
   }
 

@@ -10,6 +10,8 @@ export class Workload extends JudgedRun {
   /** The peers that have read the result of `runOnce` before the bootstrap. */
   readonly #witnesses = new Set<Peer>();
   readonly #calls = new Set<{ readonly peer: Peer }>();
+  /** The peers that a long pause may have cost their locks. */
+  readonly #excused = new Set<Peer>();
   #runs = 0;
 
   /** Whether a running peer still waits for a call. */
@@ -69,13 +71,20 @@ export class Workload extends JudgedRun {
     await Promise.all(this.peers.map((peer) => take(peer, 'free').then(() => this.#runOnce(peer))));
   }
 
+  /** A paused voter renews nobody's locks. A paused bystander loses only its own (rule 13.21). */
+  onLongPause({ peer }: SimNode): void {
+    const isVoter = this.peers.some((it) => it.status().voters.some(({ id }) => id === peer.id));
+    for (const excused of isVoter ? this.peers : [peer]) this.#excused.add(excused);
+  }
+
   /** The running processes still have their locks, and the stored result (rules 13.17, 14.7). */
   checkKept(): void {
-    for (const lock of this.#locks) {
+    const peers = this.peers.filter((peer) => !this.#excused.has(peer));
+    for (const lock of peers.flatMap((peer) => this.#held.get(peer) ?? [])) {
       const isStolen = lock.names.some((name) => this.#stolen.has(name));
       this.check('kept', lock.held || isStolen, `${lock.name} is lost: ${lock.signal.reason}`);
     }
-    const hasWitness = this.peers.some((peer) => this.#witnesses.has(peer));
+    const hasWitness = peers.some((peer) => this.#witnesses.has(peer));
     this.check('kept', this.#runs === 1 || !hasWitness, 'The result of runOnce is lost');
   }
 
