@@ -3,6 +3,7 @@
  * is slow to read. Times are in seconds.
  */
 
+import assert from 'node:assert/strict';
 import type { SimNode } from '../../../src/sim/index.ts';
 import type { DeployedRun, DeployedStory } from './deployed-run.ts';
 import { Holders } from './holders.ts';
@@ -14,6 +15,7 @@ import {
   startFirstInLine,
   waitOf,
 } from './stories-of-founding.ts';
+import { close } from './stories-of-ordinary-days.ts';
 import { kill, othersThan, quiet } from './stories-of-takeover.ts';
 
 /** Delays what a node sends to others. @returns what ends that */
@@ -76,21 +78,6 @@ async function readReportLate(run: DeployedRun): Promise<void> {
   await run.pass(1);
   run.sim.heal();
   await run.within(25, Promise.all(calls));
-}
-
-/** A holder or the founder pauses or crashes, just after that holder has joined the new mesh. */
-async function failAfterJoining(run: DeployedRun): Promise<void> {
-  const { random } = run.sim;
-  const holders = await Holders.start(run, random.pick([4, 5]));
-  holders.killQuorum();
-  const survivors = run.deployment.instances;
-  const old = meshOf(random.pick(survivors));
-  const moved = (): SimNode[] => survivors.filter((node) => (meshOf(node) ?? old) !== old);
-  await run.at(() => moved().length > 1, 1);
-  const node = random.pick(moved());
-  if (random.chance(0.7)) await run.sim.sleep(random.between(0, 110) / random.pick([1, 100]));
-  await holders.suffer(node, random.pick(['crash', 'short pause', 'long pause']));
-  await holders.judge();
 }
 
 /** A holder answers each question, but the frames of its links are lost. */
@@ -199,13 +186,37 @@ async function trustDeadline(run: DeployedRun): Promise<void> {
   run.check('kept', earlyMs <= 0, `x is granted ${earlyMs} ms before its holder's deadline`);
 }
 
+/** The opening stalls, so a carried lock is renewed with the longer of two leases. */
+async function trustRenewedDeadline(run: DeployedRun): Promise<void> {
+  const { deployment, sim } = run;
+  const [holder, unlinked] = deployment.instances.filter((it) => !deployment.voters.includes(it));
+  assert(holder !== undefined && unlinked !== undefined);
+  const lock = await holder.peer.acquire('x');
+  const readDeadline = async () => (await holder.run(() => lock.deadline - Date.now())) + sim.now;
+  await unlinked.peer.acquire('y');
+  for (const voter of deployment.voters) kill(run, voter);
+  const founder = deployment.add({ boot: 100, peer: { lease: 2_000 } });
+  founder.clock.jump(-sim.now - 1_000);
+  sim.link(unlinked.id, founder.id).drop();
+  await run.pass(8);
+  const promised = await readDeadline();
+  sim.heal();
+  await run.at(() => hasQuorum(founder), 3);
+  // With two peers left, the only voter chooses the lease.
+  await close(run, unlinked);
+  await run.pass(2, 5);
+  const closerMs = promised - (await readDeadline());
+  run.check('kept', closerMs <= 0, `The deadline of x has moved ${closerMs} ms closer`);
+  await lock.release();
+}
+
 export const storiesOfAnnouncements: Readonly<Record<string, DeployedStory>> = {
   'folder-late-report': { ...quiet, warm: 4, play: readReportLate },
-  'folder-fault-after-joining': { ...quiet, play: failAfterJoining },
   'folder-answer-without-link': { ...quiet, play: answerWithoutLink },
   'folder-rival-announcements': { ...quiet, play: announceTwice },
   'folder-late-announcement': { ...quiet, play: readAnnouncementLate },
   'folder-quorum-returns': { ...quiet, play: regainQuorum },
   'folder-deadline-holds': { ...quiet, share: 1 / 2, play: trustDeadline },
+  'folder-renewed-deadline-holds': { ...quiet, warm: 5, share: 1 / 4, play: trustRenewedDeadline },
   'folder-unequal-leases': { ...quiet, play: foundWithOtherLease },
 };

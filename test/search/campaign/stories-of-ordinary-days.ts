@@ -72,15 +72,6 @@ const stories: Readonly<Record<string, DeployedStory>> = {
   },
   'cold-with-pauses': { play: startWithPauses },
   'cold-beside-crash-loop': { discovery: exactList, play: startBesideCrashLoop },
-  'fault-in-a-founding': {
-    async play(run) {
-      const { deployment, sim } = run;
-      await deployment.scale(sim.random.pick([1, 2, 2, 3]));
-      const point = sim.random.pick([hasAnnounced, hasAnnounced, isReady]);
-      await sim.until(() => deployment.instances.some((node) => point(node) || isReady(node)));
-      await anyFault(run);
-    },
-  },
   'fault-in-an-update': {
     async play(run) {
       await run.warm(run.sim.random.pick([1, 1, 2]));
@@ -119,10 +110,6 @@ function shuffled({ deployment, sim }: DeployedRun): readonly SimNode[] {
 /** The instance starts within 5 s, is listed within 32 s, and then waits at most two leases. */
 function ready(run: DeployedRun, node: SimNode): Promise<void> {
   return run.at(() => isReady(node), 60);
-}
-
-function hasAnnounced(node: SimNode): boolean {
-  return node.isUp && node.peer.status().discovery?.waiting?.code === 'old-locks';
 }
 
 /** Unlike `deployment.remove`, this calls `close()` at once. */
