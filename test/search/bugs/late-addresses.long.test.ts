@@ -1,26 +1,20 @@
-/** Mutants that need an order of inputs that the trace player cannot produce (rule 13.17). */
+/**
+ * A mutant that needs an order of inputs that the trace player cannot produce, and unequal leases,
+ * which the model checker lacks (rule 13.17).
+ */
 
 import { expect, onTestFinished, test } from 'vitest';
 import { parseBug } from './bugs.ts';
 import { plant } from './plant.ts';
 import { Thread } from './thread.ts';
 
-/** The check of each mutant is a function of `test/support/late-addresses.ts`. */
+/** The check of the mutant is a function of `test/support/late-addresses.ts`. */
 function runWith(mutant: string): Promise<unknown> {
   const bug = parseBug(mutant);
   const thread = new Thread('test/support/late-addresses.ts', plant(bug));
   onTestFinished(() => thread.close());
   return thread.call(bug.check, []);
 }
-
-test('a mutant that ignores an exit during the last lookup opens too early', async () => {
-  const outputs = await runWith(`late-exit-is-ignored: check exitDuringLastLookup, rules 13.17
-A new peer passes a vote on and exits during the last lookup, which is not repeated.
-@ src/protocol/discovery/founding.ts
-- if (hasExited) this.#repeatLastList();
-+ void hasExited;`);
-  expect(outputs).toHaveProperty('0.type', 'open');
-});
 
 test('a mutant that ignores a late holder announces a lease that is too short', async () => {
   const announcement = await runWith(`late-holder-is-ignored: check lateHolder, rules 13.17

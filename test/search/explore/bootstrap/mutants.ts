@@ -32,6 +32,7 @@ const plantedByScope = {
   'dns-young-holder': ['founds-without-the-lease'],
   'dns-vote-moves': ['past-quorum-is-ignored'],
   'dns-voter-crash': ['end-in-a-mesh-is-ignored'],
+  'dns-silent-crash': ['silence-restarts-nothing'],
 };
 
 /** The model does not run the real driver, so this makes the same mistake in `Discovery`. */
@@ -41,11 +42,25 @@ A peer carries its locks into every mesh that it joins.
 - return [join];
 + return [{ ...join, type: 'follow' }];`);
 
+const lateExitIsIgnored = parseBug(`late-exit-is-ignored: check explorer, rules 13.17
+A new peer passes a vote on and exits during the last lookup, which is not repeated.
+@ src/protocol/discovery/founding.ts
+- if (hasExited) this.#repeatLastList();
++ void hasExited;`);
+
+const lateVoteIsIgnored = parseBug(`late-vote-is-ignored: check explorer, rules 13.17
+A peer that is new in the last list passes a vote on afterwards, and the lookup is not repeated.
+@ src/protocol/discovery/founding.ts
+- if (mayHaveVoted && this.#isAdded(contact)) this.#repeatLastList();
++ void mayHaveVoted;`);
+
 export const mutants: readonly Mutant[] = [
   ...Object.entries(plantedByScope).flatMap(([scope, names]) =>
     names.map((name) => ({ name, bug: bugNamed(name), scopes: [scopeNamed(scope)] })),
   ),
   { name: joinCarriesLocks.name, bug: joinCarriesLocks, scopes: [scopeNamed('late-report')] },
+  { name: lateExitIsIgnored.name, bug: lateExitIsIgnored, scopes: [scopeNamed('late-exit')] },
+  { name: lateVoteIsIgnored.name, bug: lateVoteIsIgnored, scopes: [scopeNamed('late-voter')] },
   {
     name: 'model-repeats-origin',
     scopes: [{ ...scopeNamed('twice'), repeatsOrigin: true }],

@@ -6,6 +6,9 @@ import type { BootstrapScope } from './scope.ts';
 const hiddenVoter = `list a, beat, delay-list a, start d, late-report c>d, vote c>d, crash c,
   unlist c, ask a>b, ask a>c, ask a>b, beat, ask a>b, ask a>c, settled b>a, list a`;
 
+/** b passes its vote to c and exits. Then a announces, before any of its lists includes c. */
+const lateVoter = 'list a, start c, late-report b>c, vote b>c, crash b, ask a>b, beat';
+
 /** One beat of a's `discoveryDelay` passes. */
 const inDelay = 'list a, ask a>b, beat';
 
@@ -111,6 +114,23 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
     goals: ['e gets the vote', 'a opens'],
   },
   {
+    name: 'bootstrap-late-voter',
+    platform: 'directory',
+    peers: ['new', 'voter', 'later', 'later'],
+    budgets: { beats: 1, lateReports: 2, moves: 2, crashes: 2 },
+    prelude: lateVoter,
+    goals: ['d gets the vote', 'vote moves after the announcement', 'opens after all crashes'],
+  },
+  {
+    name: 'bootstrap-late-exit',
+    platform: 'directory',
+    peers: ['new', 'voter', 'later', 'later'],
+    budgets: { beats: 1, delays: 1, lateReports: 2, moves: 2, crashes: 2 },
+    // The question to c and the last lookup are both pending after this prelude.
+    prelude: `${lateVoter}, list a, ask a>b`,
+    goals: ['d gets the vote', 'opens after all delays', 'opens after all crashes'],
+  },
+  {
     name: 'bootstrap-dns-rivals',
     platform: 'dns',
     peers: ['new', 'new'],
@@ -171,6 +191,17 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
     budgets: { beats: 5, lateReports: 1, moves: 1, crashes: 1, timeouts: 3 },
     prelude: `list a, timeout a>b, beat, list a, timeout a>b, beat, start c,
       late-report b>c, vote b>c`,
+    goals: ['unlisted voter', 'bootstrapping peer joins the old mesh'],
+  },
+  {
+    name: 'bootstrap-dns-silent-crash',
+    platform: 'dns',
+    // The answer of b offsets the refusal of c, which would otherwise block a (rule 13.8).
+    peers: ['new', 'new', 'voter', 'later'],
+    victims: 'c',
+    budgets: { beats: 5, lateReports: 1, moves: 1, crashes: 1, timeouts: 1 },
+    prelude: `list a, ask a>b, ask a>c, beat, list a, ask a>b, timeout a>c, beat, list a, ask a>b,
+      start d, late-report c>d, vote c>d, crash c`,
     goals: ['unlisted voter', 'bootstrapping peer joins the old mesh'],
   },
 ];
