@@ -28,7 +28,7 @@ import type { PeerId, Stamp } from '../model/ids.ts';
 import { type Contact, isListed, type Question } from './contacts.ts';
 import type { DiscoveryOptions } from './own-state.ts';
 import { byPlaceInLine, type Report, type Result, showsEnd, type Wait } from './report.ts';
-import { stepMsAfter } from './step-time.ts';
+import { delayOpeningUntil } from './step-time.ts';
 import { Survivors } from './survivors.ts';
 
 interface Announcement {
@@ -72,9 +72,6 @@ export type Progress =
   | { readonly step: 'open'; readonly clock: Stamp; readonly survivors: Survivors };
 
 const asking: Progress = { step: 'wait', wait: { code: 'asking' }, until: Infinity };
-
-/** How often a bootstrapping peer checks for links, while it waits for claims. */
-const linkPolls = 25;
 
 /** How many of the refusing addresses a message names. */
 const namedMax = 3;
@@ -288,25 +285,12 @@ export class Founding {
     if (survey.listSerial <= announcement.done.serial) return { step: 'list' };
     if (contacts.some((it) => this.#lacksLastAnswer(it))) return asking;
     // From here on, it is safe to open.
-    const delay = this.#waitForClaims(announcement, survey);
-    if (delay !== null) return delay;
+    announcement.readyAt ??= now;
+    const times = { announcedAt: announcement.at, readyAt: announcement.readyAt };
+    const until = this.#options.platform.carriesLocks ? delayOpeningUntil(survey, times) : null;
+    if (until !== null) return { step: 'wait', wait: { code: 'asking' }, until };
     this.#announcement = null;
     return { step: 'open', clock: this.#clock, survivors: this.#survivors };
-  }
-
-  /** Pacing only. If this peer is a script, its exit ends the mesh, so other claims come first. */
-  #waitForClaims(announcement: Announcement, survey: Survey): Progress | null {
-    const { contacts, gathered, holdsLocks, now } = survey;
-    announcement.readyAt ??= now;
-    const lacksClaims = contacts.some(
-      ({ report }) => report?.holdsLocks === false && !gathered.includes(report.id),
-    );
-    if (!this.#options.platform.carriesLocks || !lacksClaims) return null;
-    // A carried lock may have no time to spare.
-    const isUrgent = holdsLocks || contacts.some(({ report }) => report?.holdsLocks);
-    const linkMs = stepMsAfter(isUrgent ? 0 : announcement.readyAt - announcement.at);
-    if (now >= announcement.readyAt + linkMs) return null;
-    return { step: 'wait', wait: { code: 'asking' }, until: now + Math.ceil(linkMs / linkPolls) };
   }
 
   #repeatLastList(): void {
