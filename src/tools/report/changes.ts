@@ -103,7 +103,7 @@ function discoveryTexts(before: MeshReport | undefined, after: MeshReport): stri
   const { foundedAt = null, waiting = null } = askedStatus(after)?.discovery ?? {};
   const isFounded = old && foundedAt !== null && foundedAt !== old.foundedAt;
   return [
-    ...(isFounded ? [`The mesh was founded at ${formatTime(foundedAt)}.`] : []),
+    ...(isFounded ? [`The mesh was bootstrapped at ${formatTime(foundedAt)}.`] : []),
     ...(waiting && waiting.code !== old?.waiting?.code ? [waiting.message] : []),
   ];
 }
@@ -126,14 +126,15 @@ export function lockChanges(before: LocksReport, after: LocksReport): Change[] {
       });
       // An old lock may only have moved into the listed part.
       if (isKnown ?? (isPartial(before) && since < before.at)) continue;
-      const previous = old && mode === 'exclusive' ? `, after ${nameHolders(old)}` : '';
+      const previous =
+        old && mode === 'exclusive' ? `, previously held by ${nameHolders(old)}` : '';
       const text = `${peer} holds the lock${previous}`;
       changes.push({ at: after.at, type: 'granted', name, peer, token, text });
     }
   }
   for (const [key, old] of after.truncated ? [] : earlier) {
     if (later.has(key)) continue;
-    const text = `${isPartial(after) ? 'may be free' : 'free'}, after ${nameHolders(old)}`;
+    const text = `${isPartial(after) ? 'may be free' : 'free'}, last held by ${nameHolders(old)}`;
     changes.push({ at: after.at, type: 'released', name: old.name, text });
   }
   return changes;

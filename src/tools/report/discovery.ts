@@ -24,7 +24,7 @@ export function describeDiscovery(report: MeshReport): string | null {
   const listed = `Discovery: ${printable(source)} lists ${count}.`;
   if (foundedAt === null) return listed;
   const age = formatDuration(report.at - foundedAt);
-  return `${listed} The mesh was founded ${age} ago, at ${formatTime(foundedAt)}.`;
+  return `${listed} The mesh was bootstrapped ${age} ago, at ${formatTime(foundedAt)}.`;
 }
 
 const order = ['silent', 'refuses', 'unasked', 'answers'];

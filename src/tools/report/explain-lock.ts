@@ -33,7 +33,7 @@ export function explainLock(
 ): LockExplanation {
   const count = isBlocking(row)
     ? countWaiters(row.waiterCount)
-    : formatCount(row.waiterCount, 'candidate waits', 'candidates wait');
+    : formatCount(row.waiterCount, 'candidate is waiting', 'candidates are waiting');
   const waiters = row.waiterCount === 0 ? '' : ` ${count}.`;
   const who = describeHolders(row, others.at) + waiters;
   const passing = whyItPasses(row, report);
@@ -46,7 +46,7 @@ export function explainLock(
 function noteOnSizes({ permits = [] }: LockRow): string {
   if (permits.length < 2) return '';
   const sizes = describeList(permits.map(String));
-  return ` Callers use different numbers of permits: ${sizes}. The greatest number is the limit.`;
+  return ` Callers use different numbers of permits: ${sizes}. The highest number is the limit.`;
 }
 
 export function describeHolders(lock: LockReport, at: number): string {
@@ -63,12 +63,12 @@ export function describeHolders(lock: LockReport, at: number): string {
 function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
   const holder = holders.find(isInUse) ?? holders[0];
   if (holder === undefined) {
-    if (verdictOf(report).grants !== 'all') return 'Too few voters vote. See: npx lockmesh status';
-    return 'The lock is being handed over, or its first waiter also needs another lock.';
+    if (verdictOf(report).grants !== 'all') return 'There is no quorum. See: npx lockmesh status';
+    return 'The lock is passing to the next waiter, or that waiter also needs another lock.';
   }
   const { kind, peer } = holder;
   if (kind === 'cached') {
-    return `${peer} has released the lock, and caches it. The next caller gets it at once.`;
+    return `${peer} has released the lock and is caching it. The next caller gets it immediately.`;
   }
   if (kind === 'remembered') {
     return `${peer} has finished this run. The lock keeps older peers from repeating it.`;
@@ -79,18 +79,18 @@ function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
   });
   if (!isGone) {
     if (verdictOf(report).grants !== 'none') return null;
-    return 'Too few voters vote, so the holder may lose the lock. Bring the voters back first.';
+    return 'There is no quorum, so the holder may lose the lock. Restore the voters first.';
   }
   const lease = formatDuration(report.mesh.lease);
-  return `${peer} does not answer. If it has stopped, the lock expires within ${lease}.`;
+  return `${peer} is not responding. If it has stopped, the lock expires within ${lease}.`;
 }
 
 function whyItStays(row: LockRow): string {
   if (row.holders[0]?.kind === 'leader') {
     return `${nameHolders(row)} is the leader, and keeps the lock until it resigns or stops.`;
   }
-  const renews = holderIds(row).length === 1 ? 'renews' : 'renew';
-  if (row.permits) return `${nameHolders(row)} ${renews} the permits, so no lease expires.`;
+  const renews = holderIds(row).length === 1 ? 'keeps renewing' : 'keep renewing';
+  if (row.permits) return `${nameHolders(row)} ${renews} the permits, so they do not expire.`;
   return `${nameHolders(row)} ${renews} the lock, so its lease does not expire.`;
 }
 
@@ -107,7 +107,7 @@ function findDeadlock(row: LockRow, { locks, at }: LocksReport, lease: number): 
     const theirs = holderThatWaits(other, row);
     if (ours === undefined || theirs === undefined || ours === theirs) continue;
     const name = printableName(other.name);
-    return `This may be a deadlock: ${ours} waits for ${name}, which ${theirs} holds.`;
+    return `This may be a deadlock: ${ours} is waiting for ${name}, which ${theirs} holds.`;
   }
   return null;
 }
@@ -117,12 +117,15 @@ function stepsToFree(row: LockRow, report: MeshReport): string[] {
   const [id, second] = holderIds(row);
   const address = second ? null : peers.find((peer) => peer.id === id)?.address;
   const holder = second ? 'a holder' : id;
-  const free = `Its lock is free within ${formatDuration(mesh.lease)}.`;
+  const free = `Its lock will be released within ${formatDuration(mesh.lease)}.`;
   const steps = [
-    `Look at ${nameHolders(row)}${address ? ` (${address})` : ''}. If the work goes on, wait.`,
-    withProcesses(`If ${holder} hangs, restart it. ${free}`, holderIds(row), report),
+    `Check ${nameHolders(row)}${address ? ` (${address})` : ''}. If the work is progressing, wait.`,
+    withProcesses(`If ${holder} is stuck, restart it. ${free}`, holderIds(row), report),
   ];
   if (!mesh.allowSteal) return steps;
   const what = row.permits ? 'the oldest permit' : 'the lock';
-  return [...steps, `If you cannot, take ${what}: ${commandFor('steal', row.lockName)}`];
+  return [
+    ...steps,
+    `If you cannot restart it, steal ${what}: ${commandFor('steal', row.lockName)}`,
+  ];
 }

@@ -62,14 +62,14 @@ export function addressResultsOf(
   const ours = chooseService(all, source);
   return sightings.map(({ address, answer }): AddressResult => {
     if (!('status' in answer)) {
-      const detail = answer.facts?.detail ?? 'it did not report';
+      const detail = answer.facts?.detail ?? 'it did not send a report';
       const cause = answer.fault ?? (answer.code === 'too-old' ? 'mesh' : answer.code);
       return { kind: troubleOf(answer), address, id: answer.peer, detail, cause };
     }
     const { status } = answer;
     const kind = ours === undefined ? 'answers' : relationOf(status, ours);
     if (kind === 'answers') return { kind, address, report: answer };
-    const detail = `mesh ${status.mesh} of ${status.discovery?.source ?? 'fixed voters'}`;
+    const detail = `mesh ${status.mesh}, using ${status.discovery?.source ?? 'fixed voters'}`;
     return { kind, address, id: status.id, detail, cause: 'mesh' };
   });
 }
@@ -128,11 +128,11 @@ export function reportsOf({ results }: Listing): readonly PeerReport[] {
 
 /** The code of the finding, and what is wrong. */
 const strangers = {
-  secret: ['secret', 'has another secret than this command'],
-  certificate: ['certificate', 'fails the TLS handshake'],
+  secret: ['secret', 'does not use the same secret as this command'],
+  certificate: ['certificate', 'failed the TLS handshake'],
   version: ['version', 'has no protocol version in common with this command'],
-  'fixed-voters': ['fixed-voters', 'has fixed voters, or a lockmesh without discover'],
-  'other-mesh': ['options', 'belongs to another service'],
+  'fixed-voters': ['fixed-voters', 'uses fixed voters, or a lockmesh version without discovery'],
+  'other-mesh': ['options', 'belongs to a different service'],
 } as const;
 
 export const strangerKinds = Object.keys(strangers) as readonly Stranger[];
@@ -145,14 +145,14 @@ export function addressFindingsOf(listing: Listing): Finding[] {
     findings.push({ code, peer: null, urgent: isDown, what, why: harms[code], mend: `${cure}.` });
   };
   if (obstacle) {
-    const what = `The instances may not find each other by ${source}.`;
+    const what = `The instances may not be able to find each other through ${source}.`;
     add('not-listed', what, describeObstacle(obstacle, !isDown));
   }
   const silent = results.flatMap((result) => (result.kind === 'silent' ? result : []));
   const blocking = silent.filter(({ address }) => !listing.stopped?.includes(address));
   if (blocking[0] !== undefined) {
     const { address, cause, detail } = blocking[0];
-    const what = `No peer answers at ${formatPeers(blocking.map((it) => it.address))}: ${detail}.`;
+    const what = `No peer responds at ${formatPeers(blocking.map((it) => it.address))}: ${detail}.`;
     const pod = podAt(address, listing.pods);
     const cure = pod
       ? silentPodCure(pod, cause)
@@ -178,7 +178,7 @@ export function findSilentAddresses(report: MeshReport, { results }: Listing): F
   if (silent[0] === undefined) return [];
   const { cause, detail } = silent[0];
   const where = formatPeers(silent.map(({ address }) => address));
-  const what = `No peer of this mesh answers at ${where}: ${detail}.`;
+  const what = `No peer of this mesh responds at ${where}: ${detail}.`;
   const mend = `${silentCure(cause, isFolder(askedStatus(report)?.discovery?.source ?? ''))}.`;
   const code = 'silent-address';
   return [{ code, peer: null, urgent: false, what, why: harms[code], mend }];
@@ -193,7 +193,7 @@ function findStrangers(listing: Listing, kind: Stranger, isDown: boolean): Findi
   const more =
     others.length === 0
       ? ''
-      : ` The same holds at ${formatPeers(others.map(({ address }) => address))}.`;
+      : ` The same applies to ${formatPeers(others.map(({ address }) => address))}.`;
   const what = `${first.id ?? 'The peer'} at ${first.address} ${wrong}${detail}.${more}`;
   const why = describeAccepting(listing, isDown);
   const mend = `${silentCure(first.cause, isFolder(listing.source))}.`;
@@ -204,11 +204,11 @@ function findStrangers(listing: Listing, kind: Stranger, isDown: boolean): Findi
 /** The command may run in the shell of the one wrong instance. */
 function describeAccepting(listing: Listing, isDown: boolean): string {
   const ids = new Set(reportsOf(listing).map(({ status }) => status.id));
-  if (ids.size === 0) return 'No peer accepts this command, so its own options may be wrong.';
+  if (ids.size === 0)
+    return "No peer accepts this connection, so this command's options may be wrong.";
   const who = formatPeers([...ids]);
-  const s = ids.size === 1 ? 's' : '';
-  const wrong = ids.size === 1 ? 'the wrong one' : 'the wrong ones';
+  const [accept, is] = ids.size === 1 ? ['accepts', 'is'] : ['accept', 'are'];
   return isDown
-    ? `${who} accept${s} this command, but grant${s} no locks, and may be ${wrong}.`
-    : `${who} grant${s} locks without it. No new mesh forms while it is listed.`;
+    ? `${who} ${accept} this command's connection, but cannot grant locks and may be misconfigured.`
+    : `${who} ${is} granting locks without that peer. A new mesh cannot form while it is listed.`;
 }

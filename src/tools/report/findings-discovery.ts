@@ -73,20 +73,20 @@ function findTwoMeshes(seekers: readonly Seeker[]): Finding[] {
   const finding = { code: 'two-meshes', peer: null } as const;
   const check = `Check that ${seekers[0]?.source} lists every running instance`;
   if (meshes.length > 1) {
-    const what = `${meshes.length} meshes grant locks: ${meshes.join('; ')}.`;
-    const why = 'A lock can have two holders until the meshes meet.';
-    const mend = `${check}, and that the instances reach each other.`;
+    const what = `Split brain: ${meshes.length} meshes are granting locks, ${meshes.join('; ')}.`;
+    const why = 'A lock can have two holders until the meshes find each other.';
+    const mend = `${check}, and that the instances can reach each other.`;
     return [{ ...finding, urgent: true, what, why, mend }];
   }
   const ages = seekers.flatMap(({ report }) => warningAges(report, 'two-meshes'));
   const ageMs = Math.min(...ages);
   if (ageMs > twoMeshesAgeMsMax) return [];
-  const what = `Two meshes ran at once, until ${formatDuration(ageMs)} ago.`;
-  const why = 'A lock may have had two holders. Check the work of that time.';
+  const what = `Split brain: two meshes were running until ${formatDuration(ageMs)} ago.`;
+  const why = 'A lock may have had two holders. Review the work done during that time.';
   const mend =
     kindOfSource(seekers[0]?.source ?? '') === 'kubernetes'
-      ? `${check}. A forced deletion, a deleted node or a removed label hides a running pod.`
-      : `${check}, and that discoveryDelay covers all caches.`;
+      ? `${check}. Force-deleting a running pod, deleting its node or removing its label hides it.`
+      : `${check}, and that discoveryDelay is long enough for all caches to expire.`;
   return [{ ...finding, urgent: false, what, why, mend }];
 }
 
@@ -98,11 +98,12 @@ function warningAges({ at, events }: PeerReport, warning: string): readonly numb
 
 /** Why each fault of the list does harm. */
 export const harms = {
-  'no-list': 'Without a list, no mesh can form, and new instances may not join.',
-  'not-listed': 'A peer forms a mesh only if all other instances can find it.',
+  'no-list': 'Without an address list, a mesh cannot form, and new instances may fail to join.',
+  'not-listed': 'A peer can bootstrap a mesh only if all other instances can discover it.',
   'silent-address':
-    'No new mesh forms while an address is silent, because a peer there may grant locks.',
-  'refusing-addresses': 'A new mesh forms only if more addresses answer than refuse.',
+    'A new mesh cannot form while an address is unresponsive: a peer there may be granting locks.',
+  'refusing-addresses':
+    'A new mesh can form only if more addresses respond than refuse connections.',
 } as const;
 
 /** Repeats the words of the oldest peer with this wait, which its log has too. */
@@ -110,7 +111,7 @@ function findWait(code: keyof typeof harms, seekers: readonly Seeker[]): Finding
   const all = seekers.filter(({ waiting }) => waiting?.code === code);
   const [first] = all;
   if (!first?.waiting) return [];
-  const what = `Discovery by ${first.source} fails on ${formatPeers(all.map(({ id }) => id))}.`;
+  const what = `Discovery via ${first.source} failed on ${formatPeers(all.map(({ id }) => id))}.`;
   const peer = code === 'no-list' ? first.id : null;
   const urgent = all.some(({ isQuorate }) => !isQuorate);
   return [{ code, peer, urgent, what, why: harms[code], mend: first.waiting.message }];
@@ -131,8 +132,8 @@ function findUnlisted(seekers: readonly Seeker[]): Finding[] {
     return isQuorate && isOld && address !== null && !listed.has(address);
   });
   if (unlisted.length === 0) return [];
-  const what = `The list of ${voter.source} lacks ${formatPeers(unlisted.map(({ id }) => id))}.`;
-  const why = 'In a partition, a second mesh can form beside an unlisted voter.';
+  const what = `${voter.source} does not list ${formatPeers(unlisted.map(({ id }) => id))}.`;
+  const why = 'If a voter is not listed, a network partition can cause split brain.';
   const mend = `${listingCures[kindOfSource(voter.source)]}.`;
   return [{ code: 'not-listed', peer: null, urgent: false, what, why, mend }];
 }
@@ -153,8 +154,8 @@ function findPortsInUse(seekers: readonly Seeker[]): Finding[] {
       code: 'port-in-use',
       peer: first.id,
       urgent: !first.isQuorate,
-      what: `The port of ${formatPeers(portless.map(({ id }) => id))} is in use.`,
-      why: 'A peer without a port takes locks, but cannot vote or form a mesh.',
+      what: `The port of ${formatPeers(portless.map(({ id }) => id))} is already in use.`,
+      why: 'A peer without a port can acquire locks, but cannot vote or bootstrap a mesh.',
       mend: `${portCure}.`,
     },
   ];
@@ -171,8 +172,9 @@ function findOneZone(seekers: readonly Seeker[]): Finding[] {
   });
   if (count < 3 || together.length <= count / 2) return [];
   const ids = describeList(together.map(({ id }) => id).sort());
-  const what = `${together.length} of ${count} voters run in one zone: ${ids}.`;
-  const why = 'If that zone fails, all locks are lost, and none is granted until a new mesh forms.';
+  const what = `${together.length} of ${count} voters run in the same zone: ${ids}.`;
+  const why =
+    'If that zone fails, all locks are lost, and none are granted until a new mesh forms.';
   const mend = `${zoneCure}.`;
   return [{ code: 'one-zone', peer: null, urgent: false, what, why, mend }];
 }

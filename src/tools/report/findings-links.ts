@@ -49,7 +49,8 @@ const describers: Record<LinkFindingKind, (found: Case) => Description> = {
 
 /** Peers with `discover` have no ids and urls to correct, and replace a lost voter. */
 const mendsWithDiscover: Partial<Record<LinkFindingKind, (found: Case) => string>> = {
-  options: ({ targets }) => `Give ${targets} the options mesh and discover of the other peers.`,
+  options: ({ targets }) =>
+    `Give ${targets} the same mesh and discover options as the other peers.`,
   refused: ({ targets }) => `Check the log of ${targets}, and limits.membersMax on all peers.`,
   unreachable: replaced,
   'wrong-address': replaced,
@@ -57,7 +58,8 @@ const mendsWithDiscover: Partial<Record<LinkFindingKind, (found: Case) => string
 
 function replaced({ report, targets }: Case): string {
   const within = `within about ${formatDuration(report.mesh.lease)}`;
-  return `A mesh with a quorum replaces ${targets} ${within}. If it runs, check the network.`;
+  const check = 'If the process is still running, check the network.';
+  return `A mesh with a quorum replaces ${targets} ${within}. ${check}`;
 }
 
 const needRestart: readonly LinkFindingKind[] = ['options', 'secret', 'version'];
@@ -83,11 +85,11 @@ function describeHarm({ report, symptoms, first, witnesses, targets }: Case): st
   if (!isVoter(first.target, report)) {
     const host = first.address.replace(/:\d+$/, '');
     const when = `${formatDuration(first.ageMs)} ago`;
-    return `A refused peer gets no lock. ${first.target} tried to join from ${host}, ${when}.`;
+    return `${first.target} cannot acquire locks. It was refused ${when}, connecting from ${host}.`;
   }
   const cutOff = symptoms.filter(({ isLinked }) => !isLinked).map(({ witness }) => witness);
   return cutOff.length === 0
-    ? `The link works now. If it breaks, ${witnesses} cannot open it again.`
+    ? `The current connection works, but if it drops, ${witnesses} cannot reconnect.`
     : `${formatPeers(cutOff)} cannot get votes from ${targets}.`;
 }
 
@@ -98,25 +100,26 @@ function describeUnreachable({ report, first, symptoms, witnesses }: Case): Desc
     if (probes?.some((probe) => probe.voter === target && probe.code !== null)) return false;
     return links.some(({ peer, state }) => peer === target && state === 'up');
   });
+  const failure = describeFailure(first);
   if (isRunning) {
     return {
-      what: `${target} is unreachable from ${witnesses} for ${age}: ${describeFailure(first)}.`,
-      mend: `Other peers reach ${target}. Check its url on ${witnesses}, and the firewalls.`,
+      what: `${target} has been unreachable from ${witnesses} for ${age}: ${failure}.`,
+      mend: `Other peers can reach ${target}. Check its URL on ${witnesses}, and the firewalls.`,
     };
   }
   return {
-    what: `${target} is unreachable for ${age}: ${describeFailure(first)}.`,
+    what: `${target} has been unreachable for ${age}: ${failure}.`,
     mend:
       code === 'connection-refused'
-        ? `Start ${target}. If it runs, compare its listen option with its url in voters.`
-        : `Check that ${target} runs, that its event loop is not blocked, and the firewalls.`,
+        ? `Start ${target}. If it is running, compare its listen option with its URL in voters.`
+        : `Check that ${target} is running, and look for a blocked event loop or a firewall.`,
   };
 }
 
 function describeFailure(symptom: Symptom): string {
   const { address, code } = symptom;
-  if (code === 'connection-refused') return `nothing listens on ${authorityOf(address)}`;
-  if (code === 'timeout') return `${authorityOf(address)} does not answer`;
+  if (code === 'connection-refused') return `nothing is listening on ${authorityOf(address)}`;
+  if (code === 'timeout') return `${authorityOf(address)} is not responding`;
   return code === 'no-route' ? `there is no route to ${authorityOf(address)}` : clauseOf(symptom);
 }
 
@@ -124,17 +127,17 @@ function describeOneWay({ first, symptoms, witnesses, targets }: Case): Descript
   const ports = formatPeers(symptoms.map(({ address }) => authorityOf(address)));
   const failure = first.code === 'connection-refused' ? 'refused' : describeFailure(first);
   return {
-    what: `${witnesses} cannot connect to ${targets} (${failure}), although they are linked.`,
-    mend: `Open ${ports} for ${witnesses} in the firewall. Check listen on ${targets}.`,
+    what: `${witnesses} cannot open a new connection to ${targets} (${failure}).`,
+    mend: `Open ${ports} to ${witnesses} in the firewall. Check the listen option on ${targets}.`,
   };
 }
 
 function describeDeadName({ symptoms, witnesses, targets }: Case): Description {
   const hosts = new Set(symptoms.map(({ address }) => authorityOf(address).replace(/:\d+$/, '')));
   return {
-    what: `${witnesses} cannot resolve ${describeList([...hosts])}, in the url of ${targets}.`,
+    what: `${witnesses} cannot resolve ${describeList([...hosts])} in the URL of ${targets}.`,
     mend:
-      `Correct DNS, or voters on ${witnesses}. ` +
+      `Correct the DNS record, or the voters option on ${witnesses}. ` +
       'If the name belongs to a stopped container, start the container.',
   };
 }
@@ -143,30 +146,30 @@ function describeWrongAddress({ first, witnesses }: Case): Description {
   const { address, answeredAs, target } = first;
   const status = first.facts.httpStatus;
   const isOtherPeer = answeredAs !== null && answeredAs !== target;
-  const other = isOtherPeer ? `the peer ${answeredAs} answers` : clauseOf(first);
-  const answer = status === undefined ? other : `a web server answers with HTTP ${status}`;
-  const proxy = ` If that is a proxy, check that it passes WebSockets, and that ${target} runs.`;
+  const other = isOtherPeer ? `peer ${answeredAs} responds instead` : clauseOf(first);
+  const answer = status === undefined ? other : `a web server responds with HTTP ${status}`;
+  const proxy = ` If the server is a proxy, check that it forwards WebSockets and ${target} is up.`;
   return {
-    what: `${address} does not lead to ${target}: ${answer}.`,
-    mend: `Correct the url of ${target} in voters on ${witnesses}.${status ? proxy : ''}`,
+    what: `${address} does not point to ${target}: ${answer}.`,
+    mend: `Fix the URL of ${target} in the voters option on ${witnesses}.${status ? proxy : ''}`,
   };
 }
 
 function describeCertificate({ first, witnesses, targets }: Case): Description {
   const { clientCertificate } = first.facts;
   if (clientCertificate !== undefined) {
-    const state = clientCertificate === 'missing' ? 'is missing for' : 'is refused by';
+    const state = clientCertificate === 'missing' ? 'was not presented to' : 'was rejected by';
     return {
       peer: witnesses === first.witness ? first.witness : first.target,
       what: `The client certificate of ${witnesses} ${state} ${targets}.`,
       mend:
         `Set tls.cert on ${witnesses} to a valid certificate that allows client authentication, ` +
-        `from an authority that ${targets} can verify.`,
+        `issued by a CA trusted by ${targets}.`,
     };
   }
   return {
-    what: `TLS fails from ${witnesses} to ${targets}: ${clauseOf(first)}.`,
-    mend: 'Check that both sides have the option tls. Then check each ca and each cert.',
+    what: `The TLS connection from ${witnesses} to ${targets} failed: ${clauseOf(first)}.`,
+    mend: 'Check that both sides set the tls option, then check tls.ca and tls.cert on each side.',
   };
 }
 
@@ -175,20 +178,20 @@ function describeDuplicate({ first }: Case): Description {
   const places = addresses ? ` at ${describeList(addresses)}` : '';
   return {
     peer: id,
-    what: `Two processes used the id ${id}${places}, ${formatDuration(first.ageMs)} ago.`,
-    why: 'The later process is refused. In a network partition, both could hold the same lock.',
-    mend: 'Give each process its own id, such as its host name.',
+    what: `Two processes used the ID ${id}${places}, ${formatDuration(first.ageMs)} ago.`,
+    why: 'The second process is refused. In a network partition, both could hold the same lock.',
+    mend: 'Give each process a unique id option, such as its hostname.',
   };
 }
 
 function describeRefused({ first, witnesses }: Case): Description {
   const { code, target } = first;
   return {
-    what: `${target} cannot link with ${witnesses}: ${clauseOf(first)}.`,
+    what: `${target} cannot connect to ${witnesses}: ${clauseOf(first)}.`,
     mend:
       code === 'crowded'
         ? 'Raise limits.membersMax or limits.strangersMax on the voters, or run fewer clients.'
-        : `Check the id, the voters and the clock of ${target}.`,
+        : `Check the id option, the voters option and the clock on ${target}.`,
   };
 }
 
@@ -217,10 +220,10 @@ function describeSecret(found: Case): Description {
     ? 'no secret, unlike'
     : without
       ? 'a secret, unlike'
-      : 'another secret than';
+      : 'a different secret from';
   const mend =
     without === undefined || isOddWithout
-      ? `Restart ${odd} with the secret of ${others}.`
+      ? `Restart ${odd} with the same secret as ${others}.`
       : `Give all peers the same secret, or restart ${odd} without one.`;
   const isKnown = isVoter(found.first.target, found.report);
   return {
@@ -230,7 +233,7 @@ function describeSecret(found: Case): Description {
     mend: isKnown
       ? mend
       : 'That peer may belong to a different environment, such as staging. ' +
-        `Check that this address is yours. ${mend}`,
+        `Check that its address is one of yours. ${mend}`,
   };
 }
 
@@ -238,8 +241,8 @@ function describeOptions(found: Case): Description {
   const { peer, odd, others, isTargetOdd } = sidesOf(found);
   const { option } = found.first.facts;
   if (option === undefined) {
-    const what = `The mesh options of ${odd} differ: ${clauseOf(found.first)}.`;
-    return { peer, what, mend: `Restart ${odd} with the options of ${others}.` };
+    const what = `The mesh-wide options on ${odd} do not match: ${clauseOf(found.first)}.`;
+    return { peer, what, mend: `Restart ${odd} with the same options as ${others}.` };
   }
   const { name, here, there } = option;
   const values = isTargetOdd ? [there, here] : [here, there];
@@ -248,7 +251,7 @@ function describeOptions(found: Case): Description {
   const cure = cureOfRefusal(option);
   return {
     peer,
-    what: `The option ${name} is ${wrong} on ${odd}, and ${right} on ${others}.`,
+    what: `The ${name} option is ${wrong} on ${odd}, but ${right} on ${others}.`,
     mend: cure === null ? undo : `${undo} ${cure}`,
   };
 }
@@ -257,17 +260,17 @@ function describeVersion(found: Case): Description {
   const { first, witnesses, targets } = found;
   const { peer, odd, others } = sidesOf(found);
   const { here: ours, there: theirs } = first.facts.versions ?? {};
-  const what = `The version of lockmesh on ${odd} does not work with the version on ${others}`;
+  const what = `The lockmesh version on ${odd} is incompatible with the version on ${others}`;
   if (theirs === undefined || ours === undefined) {
     return { peer, what: `${what}.`, mend: 'Upgrade lockmesh on the side with the older version.' };
   }
   return {
     peer,
-    what: `${what}: ${first.target} has protocol ${theirs}, ${first.witness} has ${ours}.`,
+    what: `${what}: ${first.target} uses protocol ${theirs}, and ${first.witness} uses ${ours}.`,
     mend:
       theirs < ours
         ? `Upgrade lockmesh on ${targets}.`
-        : `Upgrade lockmesh on ${witnesses}, or undo the upgrade of ${targets}.`,
+        : `Upgrade lockmesh on ${witnesses}, or roll back the upgrade on ${targets}.`,
   };
 }
 
@@ -278,7 +281,7 @@ function describeClock(found: Case): Description {
   return {
     peer,
     what: `The clock of ${odd} is ${lead} ${others}, which is more than maxClockAhead allows.`,
-    mend: `Set the clock of ${odd} by a time service (NTP).`,
+    mend: `Synchronize the clock of ${odd} with NTP.`,
   };
 }
 

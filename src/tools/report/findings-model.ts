@@ -5,147 +5,164 @@ import { describeList } from '../../peer/api/words.ts';
 import type { MeshReport, PeerEntry, PeerReport } from '../observer/report.ts';
 
 /**
- * `npx lockmesh doctor` finds these faults, the worst first. `--json` shows the `code` of each, and
- * `--help` explains the signs. Most findings go away within about 10 s of the cure, when the peers
- * connect again.
+ * `npx lockmesh doctor` reports the following problems, with the most severe first. `--json`
+ * includes the `code` of each finding, and `--help` explains the symbols. Most findings clear
+ * within about 10 s of the fix, once the peers have reconnected.
  *
- * A member that reaches no voter shows only if `--discover` lists it, so read its log. A peer of
- * 0.1.0 (`7da2199`) cannot report, and gets a `?`. Links between peers of 0.1.0 (`7da2199` or
- * `40e1636`) are not checked for a seal.
+ * A member that cannot reach any voter appears only if `--discover` lists it, so check that
+ * member's log as well. A peer running 0.1.0 (`7da2199`) cannot send a report and is marked with
+ * `?`. Connections between peers running 0.1.0 (`7da2199` or `40e1636`) are not checked for
+ * encryption.
  */
 export const findingKinds = [
   /**
-   * Peers of two meshes have a quorum each, or a peer has warned that two meshes ran. Make
-   * `discover` list every running instance, and check the work of that time. The finding stays for
-   * 24 h after the meshes have met, or until each peer that noticed it has ended.
+   * Split brain: two meshes each have a quorum, or a peer has warned that this happened earlier.
+   * Make sure that `discover` lists every running instance, and review the work that was done
+   * during the split. The finding remains for 24 h after the meshes have found each other, or until
+   * every peer that noticed the split has exited.
    *
-   * The command cannot see a mesh under another name or folder, or fixed voters that share no voter
-   * with the asked mesh.
+   * `doctor` cannot detect a mesh that uses a different name or discovery directory, or a mesh of
+   * fixed voters that has no voter in common with the queried mesh.
    */
   'two-meshes',
   /**
-   * Too few voters vote, as the asked peer sees it. Mend the other faults. With `discover`, a mesh
-   * that still forms has this finding too. Its second line says what the peer waits for.
+   * The queried peer sees too few available voters to form a quorum. Fix the other reported
+   * problems first. With `discover`, this finding also appears while the mesh is still
+   * bootstrapping, and its second line explains what the peer is waiting for.
    */
   'no-quorum',
   /**
-   * Two processes use one `id`. Give each process its own.
+   * Two processes use the same `id`. Give each process a unique ID.
    *
-   * The finding stays for 75 s after the last recorded refusal, or until the first process
-   * restarts. The second peer closes itself, so after that only the logs show the fault.
+   * The finding remains for 75 s after the last refused connection was recorded, or until the first
+   * process restarts. The second peer shuts itself down, so after that the problem is visible only
+   * in the logs.
    */
   'duplicate-id',
   /**
-   * With `discover`, a listed peer has another `mesh` or another `discover`. Compare both sides.
+   * With `discover`, a listed peer uses a different `mesh` or `discover` option. Compare these
+   * options on both sides.
    *
-   * With fixed voters, the mesh options of a peer are not in force (`!`), or keep it from working
-   * (`✕`). A rollout has this finding until its last step. End the rollout, or restart the peer
-   * with the options in force.
+   * With fixed voters, a peer's mesh-wide options are not in effect (`!`) or prevent the peer from
+   * working (`✕`). This finding is expected during a rolling update, until the last step. Finish
+   * the update, or restart the peer with the options that are currently in effect.
    */
   'options',
   /**
-   * A peer has another `secret`, or only one side has a secret. If it belongs to a different
-   * environment, such as staging, keep the secrets different, and separate the addresses.
-   * Otherwise, if one side grants locks, correct the other. Any client can claim an id, so check
-   * the address first.
+   * A peer uses a different `secret`, or only one side has a secret. If the peer belongs to a
+   * different environment, such as staging, keep the secrets different and give each environment
+   * its own addresses. Otherwise, if one side is granting locks, correct the secret on the other
+   * side. Any client can claim any peer ID, so verify the address first.
    *
-   * Your shell may have the variables of the wrong instance. So with `--discover`, the command
-   * blames a peer for its secret or options only if the other side has a quorum.
+   * Your shell may have the same environment variables as the misconfigured instance. With
+   * `--discover`, `doctor` therefore reports a peer's secret or options as wrong only if the other
+   * side has a quorum.
    */
   'secret',
   /** Two peers have no protocol version in common. Upgrade the older peer. */
   'version',
   /**
-   * A listed peer has fixed `voters`, or a lockmesh without `discover`. No mesh forms beside it.
-   * Stop it, or start it with `discover`.
+   * A listed peer uses fixed `voters`, or runs a lockmesh version that does not support `discover`.
+   * No mesh can form while that peer is running. Stop it, or restart it with `discover`.
    */
   'fixed-voters',
   /**
-   * The source in `discover` fails for a peer, or gives the command no address. See
+   * The discovery source fails on a peer, or returns no addresses to `doctor`. See
    * docs/api/warnings.md#no-list.
    */
   'no-list',
   /**
-   * The list lacks a peer that would form the mesh, or a peer that has run for 2 min. Or the
-   * instances see different lists. See docs/api/warnings.md#not-listed.
+   * Discovery does not list a peer that would bootstrap the mesh, or a peer that has been running
+   * for 2 min. This finding also appears if the instances see different lists. See
+   * docs/api/warnings.md#not-listed.
    */
   'not-listed',
   /**
-   * A peer has warned `isolated` or `no-voters`, so other instances may form their own mesh. Follow
-   * the advice of that warning, and restart the peer.
+   * A peer has emitted an `isolated` or `no-voters` warning, so other instances may form a separate
+   * mesh. Follow the advice in that warning, and restart the peer.
    */
   'isolated',
   /**
-   * A listed address neither answers nor refuses, so no new mesh can form. See
+   * A listed address neither responds nor refuses the connection, so a new mesh cannot form. See
    * docs/api/warnings.md#silent-address.
    *
-   * Beside a running mesh, the sign is `!`. After a scale-down, a DNS cache can keep a silent or
-   * refusing address for `discoveryDelay`.
+   * If a mesh is already running, the finding is marked `!`. After a scale-down, a DNS cache can
+   * keep returning an address that is unresponsive or refuses connections for as long as
+   * `discoveryDelay`.
    */
   'silent-address',
   /**
-   * At least as many addresses refuse as answer, so no new mesh can form. See
+   * At least as many addresses refuse connections as respond, so a new mesh cannot form. See
    * docs/api/warnings.md#refusing-addresses.
    *
-   * Beside a running mesh, the sign is `!`. Fewer refusing addresses get only a `?`, and so does a
-   * stopped container in Kubernetes.
+   * If a mesh is already running, the finding is marked `!`. If fewer addresses refuse connections,
+   * they are only marked `?`, as is a stopped container in Kubernetes.
    */
   'refusing-addresses',
-  /** A peer with `discover` cannot listen, so it cannot vote. Free the port, or use a folder. */
+  /**
+   * A peer that uses `discover` cannot listen on its port, so it cannot vote. Free the port, or use
+   * single-host mode.
+   */
   'port-in-use',
   /**
-   * A voter cannot write its `stateFile`, and casts no new votes. Check the path, the permissions
-   * and the free space. An idle voter does not write, so the fault shows only at its next write.
+   * A voter cannot write its `stateFile` and has stopped casting new votes. Check the path, the
+   * permissions and the free disk space. An idle voter does not write to the file, so the problem
+   * appears only on the next write.
    */
   'state-file',
   /**
-   * The TLS handshake fails, or a voter refuses the client certificate of a peer. Compare `tls` on
-   * both sides. Only the refusing side knows why: see docs/api/warnings.md#refused.
+   * The TLS handshake fails, or a voter rejects a peer's client certificate. Compare the `tls`
+   * option on both sides. Only the side that refused the connection can report the reason. See
+   * docs/api/warnings.md#refused.
    */
   'certificate',
   /**
-   * A host name in `voters` does not resolve. Correct DNS or the name, or start the container that
-   * has this name.
+   * A hostname in `voters` does not resolve. Correct the DNS record or the hostname, or start the
+   * container that the hostname belongs to.
    */
   'dead-name',
-  /** A url in `voters` leads to another service or another peer. Correct the url, or the proxy. */
+  /**
+   * A URL in `voters` points to a different service or to the wrong peer. Correct the URL or the
+   * proxy configuration.
+   */
   'wrong-address',
   /**
-   * A limit of connections is reached, a mesh without `members` refuses a member, or a newer start
-   * of the peer is known. The third line says what to do.
+   * A connection was refused because a connection limit was reached, because the mesh does not
+   * allow `members`, or because the same peer has since been started again. The third line of the
+   * finding explains what to do.
    *
-   * If fixed voters refuse a member, for any cause, the finding stays for 75 s after the last
-   * recorded refusal, or until the member joins. A voter records one refusal a minute for each
-   * machine and cause, so other members of that machine may not show.
+   * If fixed voters refuse a member for any reason, the finding remains for 75 s after the last
+   * recorded refusal, or until the member joins. A voter records one refusal per minute for each
+   * host and cause, so other members on the same host may not be reported.
    */
   'refused',
   /**
-   * A voter is not linked, or a linked peer does not answer. Check the process, its event loop and
-   * the network. In a partition, also ask a peer on the other side.
+   * A voter is not connected, or a connected peer is not responding. Check the process, its event
+   * loop and the network. During a network partition, also query a peer on the other side.
    */
   'unreachable',
   /**
-   * A blocked event loop delayed a timer of the peer by half a lease or longer. Move computations
-   * to a worker thread, or set a longer `lease`. The finding stays for 15 min, or until the peer
-   * restarts or has had 32 more pauses of at least 1 s.
+   * A blocked event loop delayed one of the peer's timers by half a lease or more. Move
+   * CPU-intensive work to a worker thread, or increase `lease`. The finding remains for 15 min, or
+   * until the peer restarts or records 32 more pauses of at least 1 s.
    */
   'stall',
   /**
-   * A wall clock differs from the median clock by more than 1 s, or by half a lease if that is
-   * less. Run a time service.
+   * A peer's wall clock differs from the median of all clocks by more than 1 s or half a lease,
+   * whichever is less. Synchronize the clocks with NTP.
    */
   'clock',
   /**
-   * Two peers are linked, but one of them cannot open a new connection to the other. Open the port
-   * in the firewall, and check `listen`.
+   * Two peers are connected, but one of them cannot open a new connection to the other. Open the
+   * port in the firewall, and check the `listen` option.
    */
   'one-way',
   /**
-   * Most voters have one `zone`. Spread the instances over three hosts. Peers in a folder never
-   * have this finding.
+   * A majority of the voters are in the same `zone`. Spread the instances across three hosts. This
+   * finding never appears in single-host mode.
    */
   'one-zone',
-  /** The mesh has two fixed voters, so neither may stop. Add a third voter. */
+  /** The mesh has two fixed voters, so it cannot tolerate the loss of either. Add a third voter. */
   'two-voters',
 ] as const;
 

@@ -94,29 +94,29 @@ function findNoQuorum(report: MeshReport): Finding[] {
   const sound = report.peers.filter(({ role, missing, report: own }) => {
     return role === 'voter' && (missing ?? 'too-old') === 'too-old' && !own?.stateFile?.fault;
   });
-  const locks = voting < quorum ? 'any lock' : 'some locks';
-  const votes = `${voting} of ${voters.length} voters vote, ${needed} must`;
-  const cause = voters.length > 0 ? votes : 'it has no mesh yet';
-  const what = `${report.from} cannot get ${locks}: ${cause}.`;
+  const locks = voting < quorum ? 'any locks' : 'some locks';
+  const votes = `${voting} of ${voters.length} voters available, ${needed} required`;
+  const cause = voters.length > 0 ? votes : 'it has not joined a mesh yet';
+  const what = `${report.from} cannot acquire ${locks}: ${cause}.`;
   const discovery = askedStatus(report)?.discovery;
   if (discovery) {
-    const why = discovery.waiting?.message ?? 'Calls wait, and holders can lose their locks.';
-    const mend = 'Mend any other fault. Then the peers find or form a mesh by themselves.';
+    const why = discovery.waiting?.message ?? 'Calls have to wait, and held locks can be lost.';
+    const mend = 'Fix any other problems. The peers will then join or form a mesh automatically.';
     return [{ code: 'no-quorum', peer: null, urgent: true, what, why, mend }];
   }
-  const why = 'Calls wait or fail, and holders can lose their locks.';
+  const why = 'Calls have to wait or fail, and held locks can be lost.';
   const mend =
     sound.length >= needed
-      ? `Mend any other fault. After a start, a voter waits up to ${formatDuration(lease)}.`
-      : `Bring back ${formatCount(needed - sound.length, 'voter')}. The other faults say how.`;
+      ? `Fix any other problems. A voter waits up to ${formatDuration(lease)} after startup.`
+      : `Restore ${formatCount(needed - sound.length, 'voter')}. The other findings explain how.`;
   return [{ code: 'no-quorum', peer: null, urgent: true, what, why, mend }];
 }
 
 function findSilence(id: string, report: MeshReport): Finding[] {
   if (!isSilent(id, report)) return [];
-  const what = `${id} is linked, but does not answer.`;
-  const why = `If ${id} stays silent for one lease, it loses its links and its locks.`;
-  const mend = `Check that the event loop of ${id} is not blocked, and that its machine runs.`;
+  const what = `${id} is connected but not responding.`;
+  const why = `If ${id} stays unresponsive for one lease, it is disconnected and loses its locks.`;
+  const mend = `Check that the event loop of ${id} is not blocked, and that its host is up.`;
   return [{ code: 'unreachable', peer: id, urgent: true, what, why, mend }];
 }
 
@@ -124,8 +124,8 @@ function findSilence(id: string, report: MeshReport): Finding[] {
 function findIsolation({ id, report: own }: ReportingPeer, report: MeshReport): Finding[] {
   return own.events.flatMap((event) => {
     if (event.type !== 'warning' || !['isolated', 'no-voters'].includes(event.warning)) return [];
-    const what = `Other instances may not find ${id}.`;
-    const why = 'They would form a second mesh, which this command cannot see.';
+    const what = `Other instances may not be able to discover ${id}.`;
+    const why = 'They would form a separate mesh (split brain), which this command cannot detect.';
     const mend = withProcesses(event.message, [id], report);
     return { code: 'isolated', peer: id, urgent: false, what, why, mend };
   });
@@ -135,8 +135,8 @@ function findFailedWrite({ id, report: { stateFile } }: ReportingPeer): Finding[
   if (!stateFile?.fault) return [];
   const reason = stateFile.detail ?? readWriteError(stateFile.fault, stateFile.path);
   const what = `${id} cannot write its state file ${stateFile.path}: ${reason}.`;
-  const why = `${id} casts no new votes, although it is linked.`;
-  const mend = `Check the path, its permissions and the free space. ${id} retries by itself.`;
+  const why = `${id} is connected, but cannot cast new votes.`;
+  const mend = `Check the path, its permissions and the free disk space. ${id} will keep retrying.`;
   return [{ code: 'state-file', peer: id, urgent: true, what, why, mend }];
 }
 
@@ -154,8 +154,8 @@ function findStall({ id, report: own }: ReportingPeer, { at, mesh }: MeshReport)
   const lease = formatDuration(mesh.lease);
   const why =
     lost > 0
-      ? `${id} lost ${formatCount(lost, 'lock')}, because the lease is ${lease}.`
-      : `A peer loses its locks if a pause comes close to the lease of ${lease}.`;
+      ? `${id} lost ${formatCount(lost, 'lock')} as a result. The lease is ${lease}.`
+      : `A peer loses its locks if a pause lasts almost as long as the ${lease} lease.`;
   const mend = 'Move long computations to a worker thread, or set a longer lease on all peers.';
   return [{ code: 'stall', peer: id, urgent: false, what, why, mend }];
 }
@@ -178,8 +178,8 @@ function findWrongClocks(report: MeshReport): Finding[] {
       peer: id,
       urgent: false,
       what: `The clock of ${id} is ${formatLead(offsetMs - median.offsetMs)} ${median.id}.`,
-      why: 'If clocks are far apart, a job can run twice, and tokens can decrease after a restart.',
-      mend: `Set both clocks by a time service (NTP)${more}.`,
+      why: 'Clock skew can make a job run twice, or fencing tokens decrease after a restart.',
+      mend: `Synchronize both clocks with NTP${more}.`,
     }));
 }
 
@@ -187,6 +187,7 @@ function findTwoVoters(report: MeshReport): Finding[] {
   if (report.mesh.voters.length !== 2 || isDiscovered(report)) return [];
   const what = 'This mesh has two voters.';
   const why = 'If either voter stops, locks cannot be granted.';
-  const mend = 'Add a third voter to voters, in a rolling update. A small machine is enough.';
+  const mend =
+    'Add a third voter to the voters option in a rolling update. A small host is enough.';
   return [{ code: 'two-voters', peer: null, urgent: false, what, why, mend }];
 }

@@ -9,8 +9,8 @@ export interface Purpose {
 }
 
 const deciding: Purpose = {
-  note: 'decides a fire',
-  sentence: 'A call of a job holds this lock for a moment, to see whether its fire has run.',
+  note: 'checking a job',
+  sentence: 'A job holds this lock briefly to check whether an occurrence has already run.',
 };
 
 /** The record of the last run has no lock of its own. */
@@ -18,16 +18,17 @@ const purposes: Readonly<Record<Exclude<RecordKind, 'last'>, Purpose>> = {
   job: deciding,
   fire: deciding,
   run: {
-    note: 'runs a job',
+    note: 'running a job',
     sentence: 'A peer holds this lock while it runs a job.',
   },
   running: {
-    note: 'runs a job alone',
-    sentence: 'A job with overlap: false holds this lock while it works, and skips other fires.',
+    note: 'running a job, no overlap',
+    sentence: 'A job with overlap: false holds this lock while it runs. Other runs are skipped.',
   },
   once: {
     note: 'runOnce',
-    sentence: 'runOnce holds this lock while its work runs. The waiters get the result.',
+    sentence:
+      'runOnce holds this lock while its function runs. Waiting callers receive the result.',
   },
 };
 

@@ -48,7 +48,7 @@ export function verdictOf(report: MeshReport): Verdict {
   const { voters, quorum, replicas } = report.mesh;
   const seen = `as seen from ${printable(report.from)}`;
   if (voters.length === 0) {
-    const text = `No lock can be granted, ${seen}. It has no mesh yet.`;
+    const text = `No locks can be granted, ${seen}. That peer has not joined a mesh yet.`;
     return { grants: 'none', spare: 0, tone: 'bad', text };
   }
   const voting = voterRows(report).filter(({ state }) => state === 'votes').length;
@@ -56,38 +56,39 @@ export function verdictOf(report: MeshReport): Verdict {
   const spare = replicas - quorum - (voters.length - voting);
   const needed =
     replicas < voters.length
-      ? `a lock needs ${quorum} of its ${replicas}`
-      : formatCount(quorum, 'is needed', 'are needed');
-  const verb = voting === 1 ? 'votes' : 'vote';
+      ? `each lock requires ${quorum} of its ${replicas} voters`
+      : formatCount(quorum, 'is required', 'are required');
+  const verb = voting === 1 ? 'is available' : 'are available';
   const votes = `${voting} of ${voters.length} voters ${verb}, and ${needed}.`;
   if (spare < 0) {
     const grants = voting < quorum ? 'none' : 'some';
-    const which = grants === 'none' ? 'No lock' : 'Only some locks';
+    const which = grants === 'none' ? 'No locks' : 'Only some locks';
     const text = `${which} can be granted, ${seen}. ${votes}`;
     return { grants, spare: 0, tone: 'bad', text: text + describeRecovery(report) };
   }
   if (askedStatus(report)?.change?.blocking) {
-    const text = `Locks wait for the new voters, ${seen}. ${votes}`;
+    const text = `Lock requests are waiting for the new voters, ${seen}. ${votes}`;
     return { grants: 'none', spare: 0, tone: 'bad', text };
   }
   const granted = { grants: 'all', spare, tone: 'strong' } as const;
   if (voters.length === 1) {
-    const alone = 'Locks are granted by one voter alone.';
+    const alone = 'Locks are being granted by a single voter.';
     const absent = countAbsent(report);
     if (absent > 0) {
-      const who = formatCount(absent, 'listed instance takes', 'listed instances take');
-      return { ...granted, tone: 'warning', text: `${alone} ${who} no part.` };
+      const who = formatCount(absent, 'listed instance is', 'listed instances are');
+      return { ...granted, tone: 'warning', text: `${alone} ${who} not participating.` };
     }
     const advice = isDiscovered(report)
-      ? 'Three or more instances get three voters.'
+      ? 'With three or more instances, the mesh uses three voters.'
       : 'In production, run three.';
     return { ...granted, text: `${alone} ${advice}` };
   }
-  if (spare > 0) return { ...granted, text: `Locks are granted. ${votes} ${spare} may fail.` };
+  const tolerance = `The mesh can tolerate ${formatCount(spare, 'voter failure')}.`;
+  if (spare > 0) return { ...granted, text: `Locks are being granted. ${votes} ${tolerance}` };
   return {
     ...granted,
     tone: 'warning',
-    text: `Locks are granted, with no voter to spare. ${votes}`,
+    text: `Locks are being granted, with no voter to spare. ${votes}`,
   };
 }
 
@@ -95,8 +96,9 @@ export function verdictOf(report: MeshReport): Verdict {
 function describeRecovery(report: MeshReport): string {
   const ids = voterRows(report).flatMap(({ id, state }) => (state === 'recovers' ? id : []));
   if (ids.length === 0) return '';
-  const who = `${printable(describeList(ids))} ${ids.length === 1 ? 'waits' : 'wait'}`;
-  return ` ${who} after a start, normally for up to ${formatDuration(report.mesh.lease)}.`;
+  const who = `${printable(describeList(ids))} ${ids.length === 1 ? 'is' : 'are'}`;
+  const lease = formatDuration(report.mesh.lease);
+  return ` ${who} recovering after startup, which normally takes up to ${lease}.`;
 }
 
 /** The epoch, with its voters or with the change that is under way. */
@@ -123,12 +125,12 @@ export function describeLoad({ peers }: MeshReport): string {
     return peers.reduce((total, { report }) => total + (report?.counts[key] ?? 0), 0);
   };
   const held = formatCount(sum('held'), 'lock is held', 'locks are held');
-  const scope = peers.some(({ report }) => report === null) ? ', on the peers that answered' : '';
+  const scope = peers.some(({ report }) => report === null) ? ' on the peers that responded' : '';
   return `${held}, and ${countWaiters(sum('waiting'))}${scope}.`;
 }
 
 export function countWaiters(count: number): string {
-  return formatCount(count, 'call waits', 'calls wait');
+  return formatCount(count, 'call is waiting', 'calls are waiting');
 }
 
 /** `null` if no call waits. */
@@ -147,6 +149,6 @@ export function describeUnanswered(
 ): string | null {
   if (unanswered.length === 0) return null;
   // The asked peer has no mesh, or still recovers.
-  if (unanswered.join() === from) return `${printable(from)} may not know all ${what} yet.`;
-  return `${printable(describeList(unanswered))} did not answer, and may know more.`;
+  if (unanswered.join() === from) return `${printable(from)} may not know about all ${what} yet.`;
+  return `${printable(describeList(unanswered))} did not respond, so some ${what} may be missing.`;
 }
