@@ -20,9 +20,9 @@ const loopbackHost = /^(localhost|\[::1\]|127(\.\d+){3})(:\d+)?$/i;
 const proxyHeader = /^(via$|forwarded$|x-forwarded-|x-envoy-)|-(real|client|connecting)-ip$/;
 
 const localOnly =
-  'This page has no password, so it is local only. Open it on 127.0.0.1 without a proxy, or use ' +
-  'peer.page({ password }).';
-const crowded = 'Too many wrong passwords came from your address. Try again in a minute.';
+  'This dashboard has no password, so it only accepts local requests. Open it on 127.0.0.1 ' +
+  'without a proxy, or use peer.page({ password }).';
+const crowded = 'Too many failed sign-in attempts from your address. Try again in a minute.';
 
 export class Guard {
   readonly #passwords: readonly string[];
@@ -37,8 +37,8 @@ export class Guard {
     // A text from a file ends with a line break, which no browser can send.
     this.#passwords = passwords.flatMap((each) => [each, each.replace(/\r?\n$/, '')]);
     this.#trustsLoopback = trustLoopback ?? this.#passwords.length === 0;
-    const what = password === undefined ? 'secret of the mesh' : 'password of this page';
-    this.#signIn = { status: 401, body: `Sign in with any user name and the ${what}.` };
+    const what = password === undefined ? 'mesh secret' : 'dashboard password';
+    this.#signIn = { status: 401, body: `Sign in with any username and the ${what}.` };
   }
 
   /** Resolves to `null` if the request may see the page. A refusal says nothing about the mesh. */

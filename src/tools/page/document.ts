@@ -21,7 +21,7 @@ export function buildDocument(): { readonly html: string; readonly policy: strin
 <link rel="icon" href="data:image/svg+xml,${encodeURIComponent(icon)}">
 <style>${style}</style>
 <script type="module">${script}</script>
-<body><noscript>This page needs JavaScript. In a terminal, run: npx lockmesh watch</noscript>`;
+<body><noscript>This page requires JavaScript. In a terminal, run: npx lockmesh watch</noscript>`;
   const policy = [
     "default-src 'none'",
     `script-src ${hashOf(script)}`,

@@ -47,7 +47,11 @@ export function pageHandler(view: MeshView, access: Access = {}): RequestListene
 
 async function answer(request: IncomingMessage, feed: Feed): Promise<Answer> {
   if (request.method !== 'GET' && request.method !== 'HEAD') {
-    return { status: 405, body: 'This page only reads. Use GET.', headers: { Allow: 'GET, HEAD' } };
+    return {
+      status: 405,
+      body: 'The dashboard is read-only. Use GET.',
+      headers: { Allow: 'GET, HEAD' },
+    };
   }
   const query = new URLSearchParams(/\?.*/.exec(request.url ?? '')?.[0]);
   if (!query.has('data')) {
@@ -63,12 +67,15 @@ async function answer(request: IncomingMessage, feed: Feed): Promise<Answer> {
     request.headers.origin !== undefined ||
     /-site$/.test(`${request.headers['sec-fetch-site']}`)
   ) {
-    return { status: 403, body: 'Another site cannot read this data. Open the page itself.' };
+    return {
+      status: 403,
+      body: 'Cross-origin requests are not allowed. Open the dashboard directly.',
+    };
   }
   const textOf = (field: string): string => query.get(field) ?? '';
   const question = { search: textOf('search'), lock: textOf('lock'), job: textOf('job') };
   if (Object.values(question).some((text) => Buffer.byteLength(text) > nameBytesMax)) {
-    return { status: 400, body: `A name has at most ${nameBytesMax} bytes. Use a shorter name.` };
+    return { status: 400, body: `The name is too long. The maximum is ${nameBytesMax} bytes.` };
   }
   const body = JSON.stringify(await feed.snapshot(question));
   return { status: 200, body, headers: { 'Content-Type': 'application/json' } };

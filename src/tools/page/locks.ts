@@ -37,14 +37,13 @@ export function describeList(found: LocksReport, count: number, search: string):
   const unanswered = describeUnanswered(found);
   const note = (text: string): string => (unanswered ? `${text} ${unanswered}` : text);
   if (found.truncated || count > rowsMax) {
-    const all = formatCount(found.truncated ? found.total : count, 'name');
-    return note(
-      `${Math.min(count, rowsMax)} of ${all}, the longest wait first. Search for the rest.`,
-    );
+    const all = formatCount(found.truncated ? found.total : count, 'lock');
+    const shown = Math.min(count, rowsMax);
+    return note(`Showing ${shown} of ${all}, longest wait first. Search to find the others.`);
   }
-  if (count > 0) return note(`${formatCount(count, 'name')}, the longest wait first.`);
+  if (count > 0) return note(`${formatCount(count, 'lock')}, longest wait first.`);
   if (search !== '') return note(`No known lock has "${printable(search)}" in its name.`);
-  return note(unanswered ? 'No lock is known here.' : 'No lock is held, and no call waits.');
+  return note(unanswered ? 'No locks found.' : 'No locks are held, and no calls are waiting.');
 }
 
 export function describeChosen(row: LockRow, report: MeshReport, locks: LocksReport): ChosenLock {

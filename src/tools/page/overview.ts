@@ -21,7 +21,7 @@ const lostBecause: Readonly<Record<string, string>> = {
   'max-hold': 'maxHold was reached',
   restarted: 'the peer restarted',
   stolen: 'the lock was stolen',
-  failed: 'a fault closed the peer',
+  failed: 'the peer shut down after an error',
 };
 
 export function describeMesh(report: MeshReport, locks: LocksReport, history: History): Overview {
@@ -125,6 +125,6 @@ function describeEvents(
       return { at, health: 'bad', text: `${event.voter} became unreachable.` };
     }
     const isBack = event.state === 'voting' && missing.delete(event.voter);
-    return isBack ? { at, health: 'good', text: `${event.voter} votes again.` } : [];
+    return isBack ? { at, health: 'good', text: `${event.voter} is voting again.` } : [];
   });
 }

@@ -16,7 +16,9 @@ export class SharedAnswers<T> {
     const known = this.#entries.get(question);
     if (known !== undefined) return known.answer;
     if (this.#entries.size >= questionsMax) {
-      return Promise.reject(new Error('Too many different searches are open. Close some tabs.'));
+      return Promise.reject(
+        new Error('Too many different searches are in progress. Close some tabs.'),
+      );
     }
     const answer = ask().finally(() => {
       entry.expiresAt = performance.now() + refreshMs;

@@ -8,11 +8,11 @@ const dayMs = 24 * 60 * 60_000;
 
 export function HandOvers({ handOvers, at: now }: Overview) {
   return (
-    <section class="card events hand-overs" aria-label="Hand-overs">
+    <section class="card events hand-overs" aria-label="Handoffs">
       <h2>
-        Hand-overs <small>sampled each second</small>
+        Handoffs <small>sampled every second</small>
       </h2>
-      {handOvers.length === 0 && <p class="dim">No hand-over was seen yet.</p>}
+      {handOvers.length === 0 && <p class="dim">No handoffs seen yet.</p>}
       <ol>
         {handOvers.map(({ at, name, from, to }) => (
           <li key={`${at} ${name}`}>
@@ -30,9 +30,9 @@ export function HandOvers({ handOvers, at: now }: Overview) {
 
 export function Incidents({ incidents, at: now }: Overview) {
   return (
-    <section class="card events" aria-label="Losses and warnings">
-      <h2>Losses and warnings</h2>
-      {incidents.length === 0 && <p class="dim">No peer reports a loss or a warning.</p>}
+    <section class="card events" aria-label="Lost locks and warnings">
+      <h2>Lost locks and warnings</h2>
+      {incidents.length === 0 && <p class="dim">No lost locks or warnings reported.</p>}
       <ol>
         {incidents.map(({ at, health, text }, index) => (
           <li key={index}>

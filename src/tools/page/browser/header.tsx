@@ -34,16 +34,16 @@ export function Header(props: Latest & { isPaused: boolean; onPause(): void }) {
 }
 
 export function Failure({ snapshot, failure }: Latest) {
-  if (failure === null) return snapshot ? null : <p class="dim">Asking the mesh…</p>;
+  if (failure === null) return snapshot ? null : <p class="dim">Querying the mesh…</p>;
   const others = snapshot?.voters.map(({ id }) => id).filter((id) => id !== snapshot.from) ?? [];
   return (
     <div class="notice bad" role="alert">
       <Sign health="bad" />
       <p>
         <b>{failure}</b>
-        {snapshot && `The figures below are from ${formatTime(snapshot.at)}. `}
-        The page tries again by itself.
-        {others.length > 0 && ` You can also ask ${describeList(others)}.`}
+        {snapshot && `The data below is from ${formatTime(snapshot.at)}. `}
+        Retrying automatically.
+        {others.length > 0 && ` You can also query ${describeList(others)}.`}
       </p>
     </div>
   );

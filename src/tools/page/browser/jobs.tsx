@@ -26,7 +26,7 @@ export function JobList({ jobs: { summary, rows, note }, search, onSearch }: Pro
             <th>On</th>
             <th class="figure">Took</th>
             <th class="figure wide">Interval</th>
-            <th class="wide">Fire</th>
+            <th class="wide">Occurrence</th>
             <th>Next</th>
           </tr>
         </thead>

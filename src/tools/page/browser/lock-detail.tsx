@@ -19,7 +19,7 @@ export function LockDetail({ lock, at }: { lock: ChosenLock; at: number }) {
             <span>
               <b>{peer}</b> <small>token {token}</small>
             </span>
-            <span>holds for {formatDuration(at - since)}</span>
+            <span>held for {formatDuration(at - since)}</span>
           </li>
         ))}
         {lock.waiters.map(({ peer, since }, index) => (
@@ -28,14 +28,14 @@ export function LockDetail({ lock, at }: { lock: ChosenLock; at: number }) {
               <Place index={index} />
             </svg>
             <span>{peer}</span>
-            <span>waits for {formatDuration(at - since)}</span>
+            <span>waiting for {formatDuration(at - since)}</span>
           </li>
         ))}
         {lock.unlisted > 0 && <li class="dim">and {formatCount(lock.unlisted, 'more call')}</li>}
       </ol>
       {lock.steps.length > 0 && (
         <details open={lock.isStuck}>
-          <summary>To free it</summary>
+          <summary>How to free this lock</summary>
           <ol>
             {lock.steps.map((step) => (
               <li key={step}>{step}</li>

@@ -42,7 +42,7 @@ function Page() {
             <JobAlarm {...snapshot} />
             <div class="columns">
               <div class="column">
-                <section class="card" aria-label="Chosen lock">
+                <section class="card" aria-label="Selected lock">
                   <MeshMap {...snapshot} />
                   {snapshot.chosen && <LockDetail lock={snapshot.chosen} at={snapshot.at} />}
                 </section>
@@ -67,10 +67,10 @@ function Page() {
       </main>
       <footer>
         <span>
-          This page only reads. For a full check: <code>npx lockmesh doctor</code>
+          This dashboard is read-only. For a full check, run <code>npx lockmesh doctor</code>
         </span>
         <span class="wide">
-          <kbd>/</kbd> search <kbd>↑ ↓</kbd> choose <kbd>Esc</kbd> clear
+          <kbd>/</kbd> search <kbd>↑ ↓</kbd> select <kbd>Esc</kbd> clear
         </span>
       </footer>
     </>

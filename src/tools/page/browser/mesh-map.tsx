@@ -63,10 +63,10 @@ export function MeshMap(snapshot: Snapshot) {
 
 function Legend() {
   const signs = {
-    votes: <Shape health="good" />,
+    voter: <Shape health="good" />,
     member: <circle class="dot" r="6" />,
-    holds: <Padlock />,
-    waits: <Place index={0} />,
+    holder: <Padlock />,
+    waiter: <Place index={0} />,
   };
   return (
     <p class="legend" aria-hidden="true">

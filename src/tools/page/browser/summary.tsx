@@ -83,7 +83,7 @@ export function Findings({ faults, wait }: Overview) {
     faults.length > 1 || wait ? faults.filter(({ code }) => code !== 'no-quorum') : faults;
   if (causes.length === 0) return null;
   return (
-    <section class="faults" aria-label="Faults">
+    <section class="faults" aria-label="Problems">
       {causes.slice(0, findingsMax).map(({ code, peer, urgent, what, why, mend }) => (
         <div key={`${code} ${peer}`} class={urgent ? 'notice bad' : 'notice warning'}>
           <Sign health={urgent ? 'bad' : 'warning'} />
@@ -95,7 +95,7 @@ export function Findings({ faults, wait }: Overview) {
       {causes.length > findingsMax && (
         <p>
           <code>npx lockmesh doctor</code> lists{' '}
-          {formatCount(causes.length - findingsMax, 'more fault')}.
+          {formatCount(causes.length - findingsMax, 'more problem')}.
         </p>
       )}
     </section>

@@ -52,9 +52,11 @@ async function ask(question: Question): Promise<Partial<Latest>> {
     const response = await fetch(url, { signal: AbortSignal.timeout(timeoutMs) });
     if (response.ok) return { snapshot: await response.json(), failure: null };
     const isText = response.headers.get('Content-Type')?.startsWith('text/plain');
-    const text = isText ? await response.text() : `The server answers with ${response.status}.`;
+    const text = isText
+      ? await response.text()
+      : `The server responded with HTTP ${response.status}.`;
     return { failure: printable(text.slice(0, 300)) };
   } catch {
-    return { failure: 'The connection to the server is lost.' };
+    return { failure: 'The connection to the server was lost.' };
   }
 }

@@ -15,8 +15,8 @@ export function Voters({ at, from, voters, members }: Overview) {
             <th>State</th>
             <th class="figure">For</th>
             <th class="figure">Round trip</th>
-            <th class="figure wide">Holds</th>
-            <th class="figure wide">Waits</th>
+            <th class="figure wide">Held</th>
+            <th class="figure wide">Waiting</th>
             <th class="wide">Address</th>
           </tr>
         </thead>
@@ -38,9 +38,7 @@ export function Voters({ at, from, voters, members }: Overview) {
       </table>
       {members.length > 0 && (
         <details class="note">
-          <summary>
-            {formatCount(members.length, 'member takes', 'members take')} locks without voting
-          </summary>
+          <summary>{formatCount(members.length, 'non-voting member')}</summary>
           {describeList(members.map(({ id }) => id))}
         </details>
       )}
