@@ -62,6 +62,6 @@ function votes({ status }: PeerReport): boolean {
 }
 
 function noListFinding({ what, advice }: ObserverError): Finding {
-  const why = 'If the instances get no list either, no mesh can form.';
+  const why = 'If discovery also fails on the instances, they cannot form a mesh.';
   return { code: 'no-list', peer: null, urgent: true, what: `${what}.`, why, mend: `${advice}.` };
 }

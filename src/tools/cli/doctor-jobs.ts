@@ -20,7 +20,7 @@ export async function checkJobs(view: Pick<MeshView, 'jobs'>): Promise<JobCheck>
     const report = await view.jobs();
     const jobs = report.jobs.filter(isTroubled);
     const lines = jobs.slice(0, shownMax).flatMap((job) => describeJob(job, report.at));
-    if (jobs.length > 0) lines.push('For all jobs: npx lockmesh jobs', '');
+    if (jobs.length > 0) lines.push('To list all jobs: npx lockmesh jobs', '');
     return { jobs, alarm: describeTrouble(report), lines };
   } catch (error) {
     return { jobs: null, alarm: null, lines: [`? Jobs were not checked. ${messageOf(error)}`] };

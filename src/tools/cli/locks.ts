@@ -50,16 +50,16 @@ export async function listLocks(
   const shown = all ? rows : rows.filter(isActive).slice(0, rowsShown);
   const outage = outageLines(report);
   const total = rows.length + locks.total - locks.locks.length;
-  const matches = `${formatCount(total, 'name contains', 'names contain')} "${search}".`;
+  const matches = `${formatCount(total, 'lock name contains', 'lock names contain')} "${search}".`;
   const lines = [...outage, search === undefined ? describeLoad(report) : matches];
   if (shown.length > 0) lines.push('', ...lockTable(shown, locks.at), '');
   const more = total - shown.length;
   if (more > 0) {
     const flags = all ? '--search TEXT' : '--all or --search TEXT';
-    lines.push(`${formatCount(more, 'name is', 'names are')} not listed. Use ${flags}.`);
+    lines.push(`${formatCount(more, 'more lock is', 'more locks are')} not shown. Use ${flags}.`);
   }
   lines.push(...unansweredLines(locks));
-  if (shown.length > 0) lines.push('For one lock: npx lockmesh locks NAME');
+  if (shown.length > 0) lines.push('For details: npx lockmesh locks NAME');
   return { exitCode: outage.length === 0 ? 0 : 1, lines, json: jsonOf(locks) };
 }
 
@@ -82,7 +82,7 @@ export async function showLock(view: MeshView, name: string): Promise<Answer> {
   const lines = [...outage];
   if (row !== undefined) lines.push(...lockLines(row, report, others), ...unansweredLines(locks));
   else if (unanswered !== null) lines.push(`${printableName(name)} may be free. ${unanswered}`);
-  else lines.push(`${printableName(name)} is free. No caller holds it or waits for it.`);
+  else lines.push(`${printableName(name)} is free. It has no holder and no waiters.`);
   const isKnown = row !== undefined || unanswered === null;
   return { exitCode: isKnown && outage.length === 0 ? 0 : 1, lines, json: jsonOf(locks) };
 }
@@ -111,9 +111,9 @@ async function refuseEscaped(view: MeshView, name: string): Promise<void> {
   if (meant === undefined) return;
   const mend =
     process.platform === 'win32'
-      ? 'Choose it in: npx lockmesh watch'
-      : `Quote it as in: ${commandFor('locks', meant.name)}`;
-  throw new Failure('usage', `The name of the lock ${name} has hidden characters`, mend);
+      ? 'Select it in: npx lockmesh watch'
+      : `Quote it like this: ${commandFor('locks', meant.name)}`;
+  throw new Failure('usage', `The lock name ${name} contains non-printing characters`, mend);
 }
 
 export function lockTable(rows: readonly LockRow[], at: number): Line[] {
@@ -134,12 +134,12 @@ function lockLines(row: LockRow, report: MeshReport, others: LocksReport): Lines
   const age = (since: number): string => formatDuration(others.at - since);
   const holders = row.holders.slice(0, rowsShown).map((holder) => {
     const { peer, kind, mode, since, slot, token } = holder;
-    const holds = slot === undefined ? 'holds' : `holds #${slot}`;
+    const holds = slot === undefined ? 'holding' : `holding #${slot}`;
     return [peer, isInUse(holder) ? holds : kind, age(since), mode, `${token}`];
   });
   const waiters = row.waiters
     .slice(0, rowsShown)
-    .map(({ peer, since, mode }) => [peer, 'waits', age(since), mode]);
+    .map(({ peer, since, mode }) => [peer, 'waiting', age(since), mode]);
   const claims = table([['PEER', 'STATE', 'FOR', 'MODE', 'TOKEN'], ...holders, ...waiters], [2]);
   const lines: (Line | string)[] = [{ text: who, tone: 'strong' }, why, '', ...claims];
   const more = row.holderCount + row.waiterCount - holders.length - waiters.length;

@@ -28,7 +28,7 @@ export async function status(view: MeshView): Promise<Answer> {
   lines.push(...discoveryLines(report), describeLoad(report));
   const members = report.peers.length - report.mesh.voters.length;
   if (members > 0 && voters.length > 0) {
-    lines.push(`${formatCount(members, 'member takes', 'members take')} locks without a vote.`);
+    lines.push(`${formatCount(members, 'member', 'members')} can take locks without voting.`);
   }
   const wait = describeLongestWait(locks);
   if (wait !== null) lines.push({ text: wait, tone: 'warning' });
@@ -37,7 +37,7 @@ export async function status(view: MeshView): Promise<Answer> {
   const { grants, spare } = verdict;
   const seesAll = voterRows(report).every(({ state }) => state === 'votes' || state === 'recovers');
   if (grants !== 'all' && !seesAll && !isDiscovered(report)) {
-    lines.push(`The other voters may work without ${from}. Ask one of them with --url.`);
+    lines.push(`The other voters may have a quorum without ${from}. Query one with --url.`);
   }
   const json = { at, from, grants, spare, ...askedStatus(report), faults: findingsOf(report) };
   return { exitCode: grants === 'all' ? 0 : 1, lines, json };
