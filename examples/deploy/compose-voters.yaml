@@ -1,7 +1,8 @@
-# Three fixed voters, one service for each. Do not use `--scale`, because each process needs its
-# own id. Do not use `depends_on` between them, because no voter is ready without a quorum.
+# Runs three fixed voters, each as its own service. Do not use `--scale`, because each process
+# needs a unique ID. Do not use `depends_on` between the voters, because none of them becomes
+# ready until a quorum is running.
 #
-# To update, run this for a, then for b, and then for c:
+# For a rolling update, run this command for a, then b, then c:
 #
 #   docker compose -f compose-voters.yaml up --build --wait a
 x-environment: &environment

@@ -1,11 +1,13 @@
-// Three fixed voters, one app of PM2 for each. Export LOCKMESH_SECRET before `pm2 start`.
+// Runs three fixed voters, each as its own PM2 app. Export LOCKMESH_SECRET before `pm2 start`.
 //
-// To update, restart one app at a time, and wait for its /readyz. Never restart `all`.
-// For a new secret, export it, unset PORT and HOST, and restart each app with `--update-env`.
-// Then run `pm2 save`.
+// For a rolling update, restart one app at a time and wait for its /readyz probe to pass. Never
+// use `pm2 restart all`.
 //
-// Voters in cluster mode need `pm2 reload --parallel 1`, `listen_timeout: 15_000`, and an HTTP
-// server that listens only after `createPeer`.
+// To change the secret, export the new value, unset PORT and HOST, and restart each app with
+// `--update-env`. Run `pm2 save` afterward.
+//
+// To run voters in cluster mode, reload with `pm2 reload --parallel 1`, set
+// `listen_timeout: 15_000`, and start the HTTP server only after `createPeer` has resolved.
 
 const instances = [
   { LOCKMESH_ID: 'a', PORT: 3001, LOCKMESH_LISTEN_PORT: 7401 },

@@ -1,34 +1,34 @@
-# Identical pods, which find each other by a DNS name, without rights in the API.
-# They need the Secret `billing`, with the key LOCKMESH_SECRET.
+# Runs identical pods that find each other through a headless Service, without RBAC permissions.
+# Requires a Secret named `billing` with the key LOCKMESH_SECRET.
 #
-# A founding takes longer if DNS has cached an old answer. Crashed pods and the pods of a Job
-# block it if they are half of the listed addresses, or more.
+# Bootstrapping a mesh takes longer if DNS returns a stale cached answer. The bootstrap is blocked
+# while crashed pods and Job pods make up half or more of the listed addresses.
 #
-# You can move between this file and kubernetes.yaml while the locks stay held. Keep the port,
-# `mesh` and `secret`. Let each rollout end before the next step.
+# You can switch between this file and kubernetes.yaml without losing locks. Do not change the
+# port, `mesh` or `secret`, and let each rolling update finish before you start the next step.
 #
-# From the DNS name to the API:
-#   1. Roll out lockmesh 0.2.0 or later, the label and the `containerPort`, still with the name.
-#      Older peers refuse a peer with another source.
-#   2. Run `kubectl apply -f kubernetes.yaml`. It creates the Role, and then changes the source.
+# To switch from DNS to the Kubernetes API:
+#   1. While still using the DNS name, deploy lockmesh 0.2.0 or later, the pod label and the
+#      `containerPort`. Older versions refuse peers that use a different discovery source.
+#   2. Run `kubectl apply -f kubernetes.yaml`. This creates the Role and then changes `discover`.
 #   3. Run `kubectl delete service billing-peers`.
 #
-# Back to the name, also before a rollback to an older lockmesh:
+# To switch back to DNS, which you must also do before rolling back to an older lockmesh version:
 #   1. Run `kubectl apply -f kubernetes-dns.yaml`.
 #   2. Run `kubectl delete role,rolebinding billing-peers`. Keep the service account, because the
-#      Deployment still names it.
+#      Deployment still refers to it.
 #
-# A pod that uses the name can vote before the API has its address, as during a `postStart` hook.
-# If your pods have such a delay, set LOCKMESH_DISCOVERY_DELAY=30000 in all pods while both
-# sources are in use.
+# A pod that uses DNS can start voting before the Kubernetes API reports its address, for example
+# during a `postStart` hook. If your pods' addresses are delayed in this way, set
+# LOCKMESH_DISCOVERY_DELAY=30000 on all pods for as long as both discovery sources are in use.
 apiVersion: v1
 kind: Service
 metadata:
   name: billing-peers
 spec:
-  clusterIP: None # the name lists the address of each pod
-  publishNotReadyAddresses: true # also while the pod starts, fails or stops
-  selector: { app: billing } # the pods of all versions
+  clusterIP: None # headless: the DNS name resolves to the address of every pod
+  publishNotReadyAddresses: true # include pods that are starting, failing or stopping
+  selector: { app: billing } # must match the pods of every version
   ports:
     - { name: peers, port: 7400 }
 ---
@@ -49,10 +49,10 @@ spec:
   podSelector:
     matchLabels: { app: billing }
   ingress:
-    - ports: [{ port: 3000 }] # add your other ports, or this policy closes them
+    - ports: [{ port: 3000 }] # add your other ports, or this policy will block them
     - ports: [{ port: 7400 }]
       from:
-        - podSelector: # each pod that takes locks, of all versions
+        - podSelector: # must match every pod that uses locks, in every version
             matchLabels: { app: billing }
 ---
 apiVersion: policy/v1
@@ -60,11 +60,11 @@ kind: PodDisruptionBudget
 metadata:
   name: billing
 spec:
-  maxUnavailable: 1 # a drain leaves pods that can take the votes
+  maxUnavailable: 1 # during a node drain, keep enough pods to take over as voters
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: { app: billing }
-    matchExpressions: # a pod of a Job in this budget would block each drain
+    matchExpressions: # exclude Job pods, which would block every node drain
       - { key: pod-template-hash, operator: Exists }
 ---
 apiVersion: apps/v1
@@ -73,22 +73,22 @@ metadata:
   name: billing
 spec:
   replicas: 3
-  minReadySeconds: 20 # a release that crashes this early replaces no old pod
+  minReadySeconds: 20 # old pods keep running if the new version crashes within this time
   selector:
     matchLabels: { app: billing }
   template:
     metadata:
       labels: { app: billing }
     spec:
-      terminationGracePeriodSeconds: 60 # a voter hands its vote over
-      topologySpreadConstraints: # three replicas then seldom lose two voters at once
+      terminationGracePeriodSeconds: 60 # allow time for a voter to hand off its vote
+      topologySpreadConstraints: # make it unlikely that two of the three voters fail together
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app: billing }
-          matchLabelKeys: [pod-template-hash] # an update spreads its new pods, too
-        - maxSkew: 1 # remove this entry if your nodes lack the label, or neither entry counts
+          matchLabelKeys: [pod-template-hash] # also spread the new pods in a rolling update
+        - maxSkew: 1 # remove if nodes have no zone label; otherwise both constraints are ignored
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
@@ -98,7 +98,7 @@ spec:
         - name: billing
           image: billing:1 # your image
           ports:
-            - { name: peers, containerPort: 7400 } # in the container that runs the peer
+            - { name: peers, containerPort: 7400 } # on the container that runs the peer
           envFrom:
             - secretRef: { name: billing }
           env:
@@ -108,18 +108,18 @@ spec:
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
             seccompProfile: { type: RuntimeDefault }
-          resources: # a starved peer misses its lease
+          resources: # a peer that is starved of resources cannot renew its lease in time
             requests: { cpu: 250m, memory: 256Mi }
           startupProbe:
             httpGet: { path: /livez, port: 3000 }
             periodSeconds: 2
             failureThreshold: 60
-          livenessProbe: # ignores the quorum, because restarts would prolong an outage
+          livenessProbe: # does not check the quorum, because restarts would prolong an outage
             httpGet: { path: /livez, port: 3000 }
             terminationGracePeriodSeconds: 1 # a hung process cannot handle SIGTERM
-          readinessProbe: # a rollout waits for the peer, and the Service outlasts a lost quorum
+          readinessProbe: # passes once the peer has joined, even if the quorum is lost later
             httpGet: { path: /joined, port: 3000 }
             periodSeconds: 2
           lifecycle:
-            preStop: # requests still arrive while the pod is removed from the Service
+            preStop: # requests keep arriving while the pod is being removed from the Service
               sleep: { seconds: 5 }

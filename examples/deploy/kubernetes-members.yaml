@@ -1,6 +1,6 @@
-# Members take locks and do not vote. Their number may change at any time.
-# They need the ConfigMap and the Secret of kubernetes-voters.yaml.
-# An update may restart any number of members at once.
+# Runs members, which acquire locks but do not vote. You can scale them at any time, and an update
+# can restart any number of them at the same time.
+# Requires the same ConfigMap and Secret as kubernetes-voters.yaml.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -29,14 +29,14 @@ spec:
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
             seccompProfile: { type: RuntimeDefault }
-          resources: # a starved peer misses its lease
+          resources: # a peer that is starved of resources cannot renew its lease in time
             requests: { cpu: 250m, memory: 256Mi }
           livenessProbe:
             httpGet: { path: /livez, port: 3000 }
             terminationGracePeriodSeconds: 1 # a hung process cannot handle SIGTERM
-          readinessProbe: # a rollout waits for the peer, and the Service outlasts a lost quorum
+          readinessProbe: # passes once the peer has joined, even if the quorum is lost later
             httpGet: { path: /joined, port: 3000 }
             periodSeconds: 2
           lifecycle:
-            preStop: # requests still arrive while the pod is removed from the Service
+            preStop: # requests keep arriving while the pod is being removed from the Service
               sleep: { seconds: 5 }

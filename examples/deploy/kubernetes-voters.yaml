@@ -1,20 +1,24 @@
-# Three voters. They need the Secret `billing`, with the key LOCKMESH_SECRET.
-# Keep `podManagementPolicy` and `publishNotReadyAddresses`, or no quorum forms.
-# Force the deletion of a voter's pod only if its machine is off, or a lock can have two holders.
+# Runs three fixed voters. Requires a Secret named `billing` with the key LOCKMESH_SECRET.
 #
-# Update only while all voters are ready. This command fails if one stays unready:
+# Do not change `podManagementPolicy` or `publishNotReadyAddresses`: the voters need both settings
+# to form a quorum. Never force-delete a voter's pod unless its node is powered off, because a lock
+# could end up with two holders.
+#
+# Start an update only when all voters are ready. This command fails if any voter stays unready:
 #
 #   kubectl rollout status statefulset/billing --timeout=1m
 #
-# With `Parallel`, an update deletes billing-2 even while billing-0 is down, which ends the quorum
-# (https://github.com/kubernetes/kubernetes/issues/96218). Five voters, the `updateStrategy`
-# `OnDelete` or the feature gate `MaxUnavailableStatefulSet` also help.
+# The check matters because, with `Parallel`, an update deletes billing-2 even while billing-0 is
+# down, and the quorum is lost (https://github.com/kubernetes/kubernetes/issues/96218). You can
+# also guard against this by running five voters, setting `updateStrategy` to `OnDelete`, or
+# enabling the `MaxUnavailableStatefulSet` feature gate.
 #
-# If a voter's disk is gone, the other voters still grant locks. Make sure that its process has
-# ended, and check the clocks. Then delete its PersistentVolumeClaim, and then its pod.
+# If a voter loses its disk, the other voters continue to grant locks. To recover, make sure that
+# its process has exited and that the clocks are correct. Delete its PersistentVolumeClaim first,
+# and then its pod.
 #
-# The steps below change the size. They are untested in a cluster, and ran only with local peers.
-# Read docs/fixed-voters.md first. A pod reads the ConfigMap only when it starts.
+# The following steps change the number of voters. They have been tested with local peers, but not
+# in a cluster. Read docs/fixed-voters.md first. Pods read the ConfigMap only at startup.
 #
 # From 3 to 5 voters:
 #   1. Set LOCKMESH_STATEFULSET_SIZE to 5.
@@ -23,17 +27,17 @@
 #
 # From 5 to 3 voters:
 #   1. Set LOCKMESH_STATEFULSET_SIZE to 3.
-#   2. Delete the pods 0, 1 and 2, one at a time. Wait until each is ready again.
+#   2. Delete pods 0, 1 and 2, one at a time. Wait for each to become ready again.
 #   3. When `npx lockmesh status` lists three voters, set `replicas` to 3.
 #
-# Do not shrink with `rollout restart`. It restarts the leaving pods first. They then no longer
-# listen, so members can lose their locks.
+# Do not use `rollout restart` to scale down. It starts with the pods that are being removed, and
+# they no longer accept connections after the restart, so members can lose their locks.
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: billing
 data:
-  LOCKMESH_MEMBERS: 'true' # 'false' if you do not use kubernetes-members.yaml
+  LOCKMESH_MEMBERS: 'true' # set to 'false' if you do not use kubernetes-members.yaml
   LOCKMESH_STATEFULSET_NAME: billing
   LOCKMESH_STATEFULSET_SERVICE: billing-peers
   LOCKMESH_STATEFULSET_SIZE: '3' # to change it, follow the steps above
@@ -45,7 +49,7 @@ metadata:
   name: billing-peers
 spec:
   clusterIP: None # each voter gets its own DNS name
-  publishNotReadyAddresses: true # the voters find each other before they are ready
+  publishNotReadyAddresses: true # voters must find each other before they can become ready
   selector: { app: billing, role: voter }
   ports:
     - { name: peers, port: 7400 }
@@ -73,7 +77,7 @@ kind: StatefulSet
 metadata:
   name: billing
 spec:
-  podManagementPolicy: Parallel # all pods start at once; update only while all are ready
+  podManagementPolicy: Parallel # start all pods together; update only when all are ready
   serviceName: billing-peers
   replicas: 3
   selector:
@@ -84,7 +88,7 @@ spec:
     spec:
       terminationGracePeriodSeconds: 30
       securityContext:
-        fsGroup: 1000 # the user node may write to the volume
+        fsGroup: 1000 # lets the `node` user write to the volume
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -109,16 +113,16 @@ spec:
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
             seccompProfile: { type: RuntimeDefault }
-          resources: # a starved peer misses its lease
+          resources: # a peer that is starved of resources cannot renew its lease in time
             requests: { cpu: 250m, memory: 256Mi }
           livenessProbe:
             httpGet: { path: /livez, port: 3000 }
             terminationGracePeriodSeconds: 1 # a hung process cannot handle SIGTERM
-          readinessProbe: # the budget and an update must count only voters that vote
+          readinessProbe: # disruption budgets and updates must count only pods that can vote
             httpGet: { path: /readyz, port: 3000 }
             periodSeconds: 2
           lifecycle:
-            preStop: # requests still arrive while the pod is removed from the Service
+            preStop: # requests keep arriving while the pod is being removed from the Service
               sleep: { seconds: 5 }
   volumeClaimTemplates:
     - apiVersion: v1

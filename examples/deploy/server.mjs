@@ -8,7 +8,7 @@ const peer = await createPeer(optionsFromEnv({ mesh: 'billing' })); // the name 
 peer.on('close', (error) => {
   if (!error) return;
   console.error(error);
-  process.exit(1); // a fault closed the peer: only a restart helps
+  process.exit(1); // the peer closed after a fatal error, so the process must restart
 });
 
 async function answer({ method, url }) {
@@ -16,7 +16,7 @@ async function answer({ method, url }) {
   let failure = [503, 'try again later'];
   try {
     return await peer.locks.request('invoice:42', { timeout: 5_000 }, async ({ signal, token }) => {
-      failure = [500, 'the outcome is unknown']; // work can commit after its lock is lost
+      failure = [500, 'the outcome is unknown']; // the work may commit after the lock is lost
       await sleep(100, undefined, { signal }); // your work
       return [200, `paid with token ${token}`];
     });
@@ -32,23 +32,23 @@ async function serve(request, response) {
   response.writeHead(status).end(`${text}\n`);
 }
 
-const health = healthHandler(peer, { joined: true }); // answers /livez, /readyz and /joined
+const health = healthHandler(peer, { joined: true }); // serves /livez, /readyz and /joined
 const server = createServer((request, response) => {
   health(request, response, () => serve(request, response));
 });
 server.listen({ host: process.env.HOST, port: Number(process.env.PORT ?? 3000) });
 
 function stop() {
-  // The server closes first, because its requests still need locks.
+  // Close the HTTP server first, because in-flight requests still need locks.
   server.close(async () => {
     await peer.close({ drain: 10_000 }); // close your database after this
-    process.exit(); // under PM2, a process does not end by itself
+    process.exit(); // under PM2, the process must exit explicitly
   });
   setTimeout(() => server.closeAllConnections(), 10_000).unref();
 }
 process.once('SIGTERM', stop).once('SIGINT', stop);
 
 peer.ready().then(
-  () => process.send?.('ready'), // in a reload, PM2 now stops the old process
-  () => {}, // the peer has closed
+  () => process.send?.('ready'), // during a reload, PM2 can now stop the old process
+  () => {}, // the peer closed before it was ready
 );

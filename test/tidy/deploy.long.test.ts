@@ -1,5 +1,6 @@
 /**
- * The program of docs/deploy.md runs as the page says, and the quotes of examples/deploy are true.
+ * The server in docs/deploy.md runs as documented, and the deployment pages quote examples/deploy
+ * exactly.
  * test/system/recipes gives those files to the real tools.
  */
 
@@ -13,15 +14,17 @@ import { edit } from '../system/recipes/frameworks.ts';
 import { answers, pay, Recipes, secret, terminate } from '../system/recipes/recipes.ts';
 import { snippetsOf } from './snippets.ts';
 
-const deploy = snippetsOf('docs/deploy.md', textOf('docs/deploy.md'));
+const pages = ['deploy', 'single-host', 'kubernetes', 'dns', 'install'];
+const deploy = pages.flatMap((page) => snippetsOf(`docs/${page}.md`, textOf(`docs/${page}.md`)));
 // test/system/containers runs the rolling update.
 const [serve = '', _rollingUpdate, bundle = '', ...otherCommands] = deploy
   .filter(({ language }) => language === 'sh')
   .map(({ code }) => code);
 
-test('deploy.md quotes whole files, or lines of a manifest', () => {
+test('the deployment pages quote whole files, or lines of a manifest', () => {
   const files = filesIn('examples/deploy', '').map(textOf);
   const quotes = deploy.filter(({ language }) => language !== 'ts' && language !== 'sh');
+  expect(quotes[0]?.path).toBe('docs/deploy.md');
   expect(quotes[0]?.code).toBe(textOf('examples/deploy/server.mjs'));
   const untrue = quotes.filter(({ code, language }) => {
     return !files.some((file) => (language === 'yaml' ? file.includes(code) : file === code));
@@ -30,14 +33,14 @@ test('deploy.md quotes whole files, or lines of a manifest', () => {
   expect(otherCommands).toEqual([]);
 });
 
-test('deploy.md shows the banner with which test/system/install bundles', () => {
-  const [, banner = 'no banner in deploy.md'] = /--banner:js="(.+)"/.exec(bundle) ?? [];
+test('install.md shows the banner with which test/system/install bundles', () => {
+  const [, banner = 'no banner in install.md'] = /--banner:js="(.+)"/.exec(bundle) ?? [];
   expect(textOf('test/system/install/main.ts')).toContain(banner);
 });
 
-test('deploy.md names the file that `npm pack` writes', () => {
+test('install.md names the file that `npm pack` writes', () => {
   const { name, version } = JSON.parse(textOf('package.json'));
-  expect(textOf('docs/deploy.md')).toContain(`${name}-${version}.tgz`);
+  expect(textOf('docs/install.md')).toContain(`${name}-${version}.tgz`);
 });
 
 test('the server of deploy.md pays, admits an unknown outcome, and ends on SIGTERM', async () => {
