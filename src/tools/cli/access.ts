@@ -70,14 +70,18 @@ function readTls(env: Environment): TlsOptions | undefined {
   const { ca, cert, key } = tlsFromEnv(env);
   if (cert !== undefined && key !== undefined) return { ca, cert, key };
   if ((ca ?? cert ?? key) === undefined) return undefined;
-  const mend = 'Without a client certificate, set NODE_EXTRA_CA_CERTS, and give a wss:// URL.';
+  const mend = 'If you have no client certificate, set NODE_EXTRA_CA_CERTS and use a wss:// URL.';
   throw new Failure('usage', 'TLS needs both --tls-cert-file and --tls-key-file', mend);
 }
 
 /** A flag outranks a variable. `LOCKMESH_URL` is for commands only, so it outranks the rest. */
 function readDiscover({ discover, url }: MeshFlags, env: Environment): string | undefined {
   if (discover !== undefined && url !== undefined) {
-    throw new Failure('usage', '--discover and --url exclude each other', 'Give one of them.');
+    throw new Failure(
+      'usage',
+      '--discover and --url cannot be used together',
+      'Remove one of them.',
+    );
   }
   if (discover === undefined && env.LOCKMESH_URL !== undefined) return undefined;
   const text = readVariable(env, 'LOCKMESH_DISCOVER');
@@ -91,9 +95,9 @@ function readDiscover({ discover, url }: MeshFlags, env: Environment): string | 
       refuseVariable('LOCKMESH_DISCOVER', messageOf(error).replace('Cannot create peer: ', ''));
     }
     const wanted =
-      'a DNS name with a port, as in billing-peers:7400, or an absolute path, as in ' +
-      '~/.billing-locks, or pods, as in kubernetes:app=billing:7400';
-    const why = `the value must be ${wanted}. For one address, use --url`;
+      'a DNS name with a port (billing-peers:7400), an absolute path (~/.billing-locks) ' +
+      'or a Kubernetes pod selector (kubernetes:app=billing:7400)';
+    const why = `the value must be ${wanted}. To connect to a single address, use --url`;
     return refuseVariable('LOCKMESH_DISCOVER', why);
   }
 }
@@ -103,12 +107,12 @@ function readUrls(env: Environment, tls: TlsOptions | undefined): readonly strin
   const urls = list === undefined ? voterUrlsFromEnv(env, tls) : parseList(list, 'LOCKMESH_URL');
   if (urls.length === 0) {
     const mend =
-      'Set LOCKMESH_DISCOVER or --discover as the peers have it. Do they have fixed voters? ' +
-      `Set LOCKMESH_URL or --url, such as ${example}. Or try: npx lockmesh demo`;
-    throw new Failure('usage', 'The mesh is missing', mend);
+      'Set LOCKMESH_DISCOVER or --discover to the value that the peers use. For fixed voters, ' +
+      `set LOCKMESH_URL or --url to a URL such as ${example}. For a demo, run: npx lockmesh demo`;
+    throw new Failure('usage', 'No mesh specified', mend);
   }
   const invalid = urls.find((url) => !/^wss?:\/\//i.test(url) || !URL.canParse(url) || isList(url));
   if (invalid === undefined) return urls;
-  const mend = `Give a URL such as ${example}, or several with commas.`;
+  const mend = `Use a URL such as ${example}, or a comma-separated list of URLs.`;
   throw new Failure('usage', `The URL ${describeUrl(invalid)} is invalid`, mend);
 }

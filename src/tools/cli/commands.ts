@@ -21,7 +21,7 @@ import { watch } from './watch.ts';
 /** @param args what the program will parse */
 export function createProgram(args: readonly string[]): Command {
   const program = new Command('lockmesh')
-    .description('Shows the locks, jobs and voters of a mesh, or runs a command under a lock.')
+    .description('Inspect the locks, jobs and voters of a mesh, or run a command under a lock.')
     .version(packageVersion, '-V, --version', 'print the version of lockmesh')
     .enablePositionalOptions() // `--search -V` is a search
     .addHelpText('after', help.program)
@@ -30,7 +30,7 @@ export function createProgram(args: readonly string[]): Command {
   addDemo(program);
   addMeshCommands(program);
   addRun(program, args);
-  addCommand(program, 'keygen', 'print a new secret for a mesh')
+  addCommand(program, 'keygen', 'generate a secret for a mesh')
     .addHelpText('after', help.keygen)
     .action(keygen);
   addTrace(program);
@@ -57,20 +57,20 @@ function addCommand(program: Command, usage: string, description: string): Comma
 }
 
 function addMeshCommands(program: Command): void {
-  const search = ['--search <text>', 'only names that contain this text'] as const;
-  addMeshCommand(program, 'status', 'say whether the mesh grants locks')
+  const search = ['--search <text>', 'only show names that contain this text'] as const;
+  addMeshCommand(program, 'status', 'show whether the mesh can grant locks')
     .addHelpText('after', help.status)
     .action((flags) => ask(flags, status));
-  addMeshCommand(program, 'locks [name]', 'list holders and waiters, or explain one lock')
+  addMeshCommand(program, 'locks [name]', 'list holders and waiters, or inspect one lock')
     .addHelpText('after', help.locks)
-    .option('--all', 'list up to 10,000 names, cached locks included')
+    .option('--all', 'list up to 10,000 locks, including cached locks')
     .option(...search)
     .action((name, flags) => {
       if (name === undefined) return ask(flags, (observer) => listLocks(observer, flags));
       refuseListFlags(flags);
       return ask(flags, (observer) => showLock(observer, name));
     });
-  addMeshCommand(program, 'jobs [name]', 'list the last run of each job, or explain one job')
+  addMeshCommand(program, 'jobs [name]', 'list the last run of each job, or inspect one job')
     .addHelpText('after', help.jobs)
     .option('--all', 'list up to 10,000 jobs')
     .option(...search)
@@ -79,32 +79,32 @@ function addMeshCommands(program: Command): void {
       refuseListFlags(flags);
       return ask(flags, (observer) => showJob(observer, name));
     });
-  addMeshCommand(program, 'watch', 'follow voters and locks as they change')
+  addMeshCommand(program, 'watch', 'show a live view of voters and locks')
     .addHelpText('after', help.watch)
     .option(...search)
     .action((flags) => ask(flags, (observer) => watch(observer, flags)));
-  addMeshCommand(program, 'doctor', 'find faults, and say how to mend them')
+  addMeshCommand(program, 'doctor', 'diagnose problems and suggest fixes')
     .addHelpText('after', help.doctor)
     .action((flags) => examine(flags));
-  addMeshCommand(program, 'steal <name>', 'take a lock from its holder, for the next waiter')
+  addMeshCommand(program, 'steal <name>', 'force a lock to pass to the next waiter')
     .addHelpText('after', help.steal)
-    .option('--yes', 'do not ask first')
+    .option('--yes', 'skip the confirmation prompt')
     .action((name, flags) => ask(flags, (observer) => steal(observer, name, flags.yes === true)));
 }
 
 function refuseListFlags({ all, search }: LocksFlags): void {
   if (!all && search === undefined) return;
-  throw new Failure('usage', '--all and --search take no name', 'Leave out the name.');
+  throw new Failure('usage', '--all and --search cannot be used with a name', 'Omit the name.');
 }
 
 function addMeshCommand(program: Command, usage: string, description: string): Command {
   const command = addCommand(program, usage, description)
-    .optionsGroup('To reach the mesh:')
-    .option('--url <urls>', 'a voter, or several with commas (LOCKMESH_URL)');
+    .optionsGroup('Connection options:')
+    .option('--url <urls>', 'comma-separated voter URLs (LOCKMESH_URL)');
   return addAccess(command)
     .option(
       '--timeout <time>',
-      'the longest wait for each connection and answer: 500ms, 10s',
+      'timeout for each connection and response, such as 500ms or 10s',
       warnBelow(100, '--timeout', time(1, 600_000)),
       5_000,
     )
@@ -115,13 +115,14 @@ function addAccess(command: Command): Command {
   return command
     .option(
       '--discover <source>',
-      'NAME:PORT, kubernetes:SELECTOR:PORT or a folder, as the peers have it (LOCKMESH_DISCOVER)',
+      'discovery source used by the peers: NAME:PORT, kubernetes:SELECTOR:PORT or a directory ' +
+        '(LOCKMESH_DISCOVER)',
     )
-    .option('--secret <secret>', 'other users can see this flag: prefer LOCKMESH_SECRET')
-    .option('--secret-file <file>', 'a file with the secret (LOCKMESH_SECRET_FILE)')
-    .option('--tls-ca-file <file>', 'the authority to trust (LOCKMESH_TLS_CA_FILE)')
-    .option('--tls-cert-file <file>', 'a client certificate (LOCKMESH_TLS_CERT_FILE)')
-    .option('--tls-key-file <file>', 'its key (LOCKMESH_TLS_KEY_FILE)');
+    .option('--secret <secret>', 'mesh secret (visible to other users; prefer LOCKMESH_SECRET)')
+    .option('--secret-file <file>', 'file containing the secret (LOCKMESH_SECRET_FILE)')
+    .option('--tls-ca-file <file>', 'CA certificate to trust (LOCKMESH_TLS_CA_FILE)')
+    .option('--tls-cert-file <file>', 'client certificate (LOCKMESH_TLS_CERT_FILE)')
+    .option('--tls-key-file <file>', 'client private key (LOCKMESH_TLS_KEY_FILE)');
 }
 
 function addRun(program: Command, args: readonly string[]): void {
@@ -134,29 +135,42 @@ function addRun(program: Command, args: readonly string[]): void {
     .option('--shared', 'share the lock with other shared holders')
     .option(
       '--timeout <time>',
-      'the longest wait for the lock: 500ms, 10s (no limit)',
+      'maximum time to wait for the lock, such as 500ms or 10s (default: no limit)',
       warnBelow(1_000, '--timeout', time(1)),
     )
-    .addOption(new Option('--if-available', 'do not wait for a held lock').conflicts('timeout'))
-    .optionsGroup('To join the mesh, with the values of its peers:')
-    .addOption(new Option('--voters <list>', 'ID=URL,… (LOCKMESH_VOTERS)').conflicts('discover'));
+    .addOption(
+      new Option('--if-available', 'exit instead of waiting if the lock is held').conflicts(
+        'timeout',
+      ),
+    )
+    .optionsGroup('Mesh options (use the same values as the peers):')
+    .addOption(
+      new Option('--voters <list>', 'fixed voters as ID=URL,… (LOCKMESH_VOTERS)').conflicts(
+        'discover',
+      ),
+    );
   const refuse = (what: string): never => {
-    throw new Failure('usage', what, 'Write: npx lockmesh run NAME -- COMMAND ARGUMENTS');
+    throw new Failure('usage', what, 'Usage: npx lockmesh run NAME -- COMMAND ARGUMENTS');
   };
   const words = args.slice(args.indexOf('--') + 1);
   // This check comes before the parser, which would take the flags of the command for its own.
   program.hook('preSubcommand', (_, chosen) => {
     if (chosen !== command || args.includes('--')) return;
-    if (args.length > 2 || !/^(-h|--help)$/.test(args[1] ?? '')) refuse('The -- is missing');
+    if (args.length > 2 || !/^(-h|--help)$/.test(args[1] ?? ''))
+      refuse('Missing -- before the command');
   });
   addAccess(command)
-    .option('--mesh <name>', 'the name of the mesh (LOCKMESH_MESH)')
-    .option('--lease <time>', 'its lease (LOCKMESH_LEASE)', warnBelow(1_000, '--lease', String))
+    .option('--mesh <name>', 'mesh name (LOCKMESH_MESH)')
+    .option(
+      '--lease <time>',
+      'lease duration (LOCKMESH_LEASE)',
+      warnBelow(1_000, '--lease', String),
+    )
     .action(async (all: string[], flags) => {
       const [name, ...others] = all.slice(0, Math.max(0, all.length - words.length));
-      if (name === undefined) return refuse('The name of the lock is missing before --');
-      if (others.length > 0) refuse('Only one name may stand before --');
-      if (!words[0]) refuse('The command is missing after --');
+      if (name === undefined) return refuse('Missing lock name before --');
+      if (others.length > 0) refuse('Only one lock name is allowed before --');
+      if (!words[0]) refuse('Missing command after --');
       await (await import('./run/run.ts')).run(name, words, flags);
     });
 }
@@ -176,13 +190,17 @@ async function examine(flags: MeshFlags): Promise<void> {
 }
 
 function addDemo(program: Command): void {
-  addCommand(program, 'demo', 'run instances that come and go, and show them on a page')
+  addCommand(program, 'demo', 'run a demo mesh with a live dashboard')
     .addHelpText('after', help.demo)
-    .option('--port <port>', 'the port of the page (7480, or a free port)', wholeNumber(1, 65_535))
-    .addOption(
-      new Option('--once', 'run at full speed without the page, and end').conflicts('port'),
+    .option(
+      '--port <port>',
+      'dashboard port (default: 7480, or a free port)',
+      wholeNumber(1, 65_535),
     )
-    .option('--verbose', 'show what the peers log')
+    .addOption(
+      new Option('--once', 'run at full speed without the dashboard, then exit').conflicts('port'),
+    )
+    .option('--verbose', 'show log output from the peers')
     .action(async (flags) => (await import('./demo/demo.ts')).demo(flags));
   // The demo starts this program again for each of its processes.
   if (process.send === undefined) return;
@@ -192,31 +210,35 @@ function addDemo(program: Command): void {
 }
 
 function addTrace(program: Command): void {
-  addCommand(program, 'trace', 'check or draw recorded traces, or check histories')
+  addCommand(program, 'trace', 'check or visualize traces, or check histories')
     .addHelpText('after', help.trace)
-    .argument('<files...>', 'one file of each peer, or - for the standard input')
-    .optionsGroup('For traces:')
-    .option('--html <file>', 'draw a page for a browser', fileName)
+    .argument('<files...>', 'one file per peer, or - for stdin')
+    .optionsGroup('Trace options:')
+    .option('--html <file>', 'write the trace as an HTML page', fileName)
     .option(
       '--out <file>',
-      'write all events in one order, with vector clocks and causes',
+      'write all events as one ordered trace, with vector clocks and causes',
       fileName,
     )
     .option('--shiviz <file>', 'deprecated: write a log for ShiViz', fileName)
     .option('--mermaid <file>', 'write a Mermaid sequence diagram', fileName)
-    .option('--check', 'check the guarantees, even if a file is written')
-    .option('--from <time>', 'leave out earlier records, as in 2026-01-31T14:05:00Z', moment)
-    .option('--to <time>', 'leave out later records', moment)
+    .option('--check', 'check the guarantees, even when writing a file')
+    .option('--from <time>', 'skip records before this time, such as 2026-01-31T14:05:00Z', moment)
+    .option('--to <time>', 'skip records after this time', moment)
     .option(
       '--skew <time>',
-      'how far wall clocks may differ (100ms; 0 if simulated)',
+      'maximum clock skew (default: 100ms, or 0 for simulated traces)',
       warnBelow(10, '--skew', time(0)),
     )
-    .option('--without <list>', 'skip guarantees: exclusion,tokens')
-    .optionsGroup('For histories:')
+    .option('--without <list>', 'guarantees to skip: exclusion,tokens')
+    .optionsGroup('History options:')
     .option('--model <model>', 'exclusive, fenced, shared, shared-fenced, semaphore:N or tokens')
-    .option('--strict', 'busy and timeout need a conflicting holder')
-    .option('--budget <count>', 'how many configurations to search (2000000)', wholeNumber(0))
+    .option('--strict', 'require a conflicting holder for every busy or timeout result')
+    .option(
+      '--budget <count>',
+      'maximum number of configurations to search (default: 2000000)',
+      wholeNumber(0),
+    )
     .action(async (paths, flags) => {
       const { trace } = await import('./trace.ts'); // loads the simulator
       printAnswer(await trace(paths, flags), flags);
@@ -228,13 +250,13 @@ function keygen(flags: OutputFlags): void {
   printAnswer({ exitCode: 0, lines: [secret], json: { secret } }, flags);
   // In a file, the advice could be taken for a second secret.
   if (!process.stdout.isTTY) return;
-  print(['Give this secret to every peer, and keep it private.'], process.stderr);
+  print(['Use this secret on every peer, and keep it private.'], process.stderr);
 }
 
 function wholeNumber(min: number, max = 2 ** 31 - 1): (text: string) => number {
   return (text) => {
     if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
-    throw new InvalidArgumentError(`Give a whole number from ${min} to ${max}.`);
+    throw new InvalidArgumentError(`Expected an integer from ${min} to ${max}.`);
   };
 }
 
@@ -244,7 +266,9 @@ function time(min: number, max = 2 ** 31 - 1): (text: string) => number {
     try {
       return wholeNumber(min, max)(String(parseTime(text, 'the flag')));
     } catch {
-      throw new InvalidArgumentError(`Give a time from ${min} to ${max} ms, such as 500ms or 10s.`);
+      throw new InvalidArgumentError(
+        `Expected a duration from ${min} to ${max} ms, such as 500ms or 10s.`,
+      );
     }
   };
 }
@@ -260,7 +284,7 @@ function warnBelow<T>(
     const ms = Number(text);
     if (ms > 0 && ms < likelyMs) {
       print(
-        [`${flag} ${ms} means ${ms} ms. Write ${ms}s for seconds, or ${ms}ms.`],
+        [`${flag} ${ms} means ${ms} ms. Use ${ms}s for seconds, or ${ms}ms for milliseconds.`],
         process.stderr,
       );
     }
@@ -270,7 +294,7 @@ function warnBelow<T>(
 
 function fileName(text: string): string {
   if (!/^-?$|^--/.test(text)) return text;
-  throw new InvalidArgumentError('Give the name of the file to write.');
+  throw new InvalidArgumentError('Expected the name of an output file.');
 }
 
 /** Returns milliseconds since 1970. A time without a zone is local. */
@@ -281,6 +305,6 @@ function moment(text: string): number {
   // `Date` takes 30 February for a day in March.
   if (day !== undefined && !Number.isNaN(at) && new Date(day).toJSON().startsWith(day)) return at;
   throw new InvalidArgumentError(
-    'Give a date and a time, as in 2026-01-31T14:05:00Z, or milliseconds since 1970.',
+    'Expected a timestamp such as 2026-01-31T14:05:00Z, or Unix time in milliseconds.',
   );
 }

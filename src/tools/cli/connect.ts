@@ -49,14 +49,16 @@ function failureOf({
   facts,
   fault,
   what,
-  advice = 'Ask another voter',
+  advice = 'Try a different voter',
 }: ObserverError): Failure {
   const refused = (mend: string): Failure => new Failure('refused', what, mend);
   if (facts?.withoutSecret === 'there') {
-    return refused('Check the url, or leave out LOCKMESH_SECRET and the flags for a secret.');
+    return refused('Check the URL, or remove LOCKMESH_SECRET, --secret and --secret-file.');
   }
   if (code === 'secret') {
-    return refused('Set LOCKMESH_SECRET to the secret of the peers. A flag overrides it.');
+    return refused(
+      "Set LOCKMESH_SECRET to the peers' secret. --secret and --secret-file override it.",
+    );
   }
   if (facts?.clientCertificate) {
     return refused(`Set --tls-cert-file and --tls-key-file to ${clientCertificate}.`);

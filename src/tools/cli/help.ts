@@ -1,275 +1,296 @@
 /** What `--help` prints below the flags. Lines have at most 80 characters, to fit a terminal. */
 
 export const program = `
-Output, except for run:
-  - Answers go to stdout. Questions and errors go to stderr. An error is one
-    line. Times are in your time zone.
-  - A pipe gets no colour, and whole names. A terminal gets long names cut in
-    the middle. Set NO_COLOR to 1 to turn its colour off.
-  - Hidden characters appear as \\x1b or \\u202e. A space appears as \\x20 at
-    either end of a name, or beside another space.
-  - --json keeps the exit code. docs/internals/formats.md lists its fields.
+Output (all commands except run):
+  - Results go to stdout. Prompts and errors go to stderr, with one line per
+    error. Times are shown in your local time zone.
+  - On a terminal, output is colored and long names are shortened in the middle.
+    Set NO_COLOR to 1 to disable color. Piped output has no color and shows
+    names in full.
+  - Non-printing characters are escaped, for example as \\x1b or \\u202e. Leading,
+    trailing and repeated spaces in a name are shown as \\x20.
+  - --json does not change the exit code. The JSON fields are documented in
+    docs/internals/formats.md.
 
-Put -- before a name that begins with -, as in: npx lockmesh locks "--" -name
+If a name starts with -, put -- before it: npx lockmesh locks "--" -name
 
-Exit codes: 0 yes, 1 no, 2 invalid call, 3 no answer.
-For the flags and details of a command: npx lockmesh COMMAND --help`;
+Exit codes: 0 success, 1 negative result, 2 usage error, 3 no response.
+For help with a command: npx lockmesh COMMAND --help`;
 
-const failures = `  2  a flag, a variable, a name or a file is invalid
-  3  no peer answers, or the peers refuse this command`;
+const failures = `  2  invalid flag, environment variable, name or file
+  3  no peer responded, or the peers refused the connection`;
 
-const seeStatus = 'For how a command reaches the mesh: npx lockmesh status --help';
+const seeStatus = 'For details on connecting to the mesh: npx lockmesh status --help';
 
 export const status: string = `
-How a command reaches the mesh:
-  - A flag outranks a variable. The variables count in this order:
-    LOCKMESH_URL, LOCKMESH_DISCOVER, and then those of fixed voters.
-  - With --discover, the command asks the first peer with a quorum, or else the
-    oldest peer. A folder needs the user of the peers. kubernetes: needs a pod.
-  - With --url, the command tries the URLs in order.
-  - The answer is the view of one peer. In a partition, ask on each side.
-  - A comma separates secrets in the variable and the file, but not in --secret.
-  - For TLS without a client certificate, set NODE_EXTRA_CA_CERTS, and give a
+Connecting to the mesh:
+  - Flags take precedence over environment variables. The CLI tries LOCKMESH_URL
+    first, then LOCKMESH_DISCOVER, then the variables for fixed voters.
+  - With --discover, the CLI queries the first peer that has a quorum, or the
+    oldest peer if none does. In single-host mode, run the CLI as the same user
+    as the peers. With a kubernetes: source, run it inside a pod.
+  - With --url, the CLI tries the URLs in order.
+  - The output shows the mesh as one peer sees it. During a network partition,
+    query a peer on each side.
+  - LOCKMESH_SECRET and the secret file accept a comma-separated list of
+    secrets. The value of --secret is always treated as a single secret.
+  - For TLS without a client certificate, set NODE_EXTRA_CA_CERTS and use a
     wss:// URL.
 
-States of a voter:
-  votes         it is linked, and votes
-  recovers      it has just started, and does not vote yet
-  cannot write  it cannot write its state file, and casts no new votes
-  silent        it is linked, but did not answer in time
-  unreachable   the asked peer has no link to it
-  refused       it or the asked peer refuses the link
+Voter states:
+  votes         connected and voting
+  recovers      just started and not voting yet
+  cannot write  unable to write its state file, so it casts no new votes
+  silent        connected, but did not respond in time
+  unreachable   not connected to the queried peer
+  refused       the voter or the queried peer refused the connection
 
-Results of an address (status shows the first 10, and doctor dials all):
-  answers       a peer answers there
-  refuses       nothing listens there, or a peer of another service does
-  silent        there is no usable answer, for the reason shown
-  unasked       the asked peer has no recent result
+Address results (status shows the first 10 addresses; doctor checks them all):
+  answers       a peer responded at this address
+  refuses       nothing is listening, or the peer belongs to a different service
+  silent        no usable response, for the reason shown
+  unasked       the queried peer has no recent result for this address
 
-The epoch counts the changes of the voters and of the other mesh options.
-During a change, a lock needs the old and the new voters, and an added voter
-counts as a member. A silent holder delays a change for up to one lease.
-The log calls a change slow after a quarter of a lease, and abandoned if the old
-voters stay. Neither line is a warning event.
+The epoch counts configuration changes, which are changes to the voters or to
+other mesh-wide options. During a change, a lock needs a quorum of both the old
+and the new voters, and a voter that is being added still counts as a member.
+An unresponsive holder delays a change by up to one lease. A change is logged as
+slow after a quarter of a lease, and as abandoned if the old voters remain in
+place. Neither log message emits a warning event.
 
 Exit codes:
-  0  locks are granted
-  1  some or all locks lack a quorum, or wait for the new voters
+  0  the mesh can grant locks
+  1  some or all locks have no quorum, or are waiting for the new voters
 ${failures}`;
 
 export const locks: string = `
-The list:
-  - It has up to 20 rows, and the longest wait comes first. A cut list can miss
-    a call with linger that waits behind its own peer.
-  - The candidates of an election do not count as waiting calls. Nor do the
-    instances that wait during the run of a schedule.
-  - A holder is "unconfirmed" if only voters know of it. Its process is busy,
-    cut off or dead.
-  - A semaphore is one row. "locks NAME" shows its oldest permits by number.
-  - Names that begin with lockmesh: belong to jobs and to runOnce.
+Listing locks:
+  - The list shows up to 20 locks, longest wait first. If it is truncated, it
+    can miss a call that uses linger and is waiting for a lock held by the same
+    peer.
+  - Election candidates are not counted as waiting calls, and neither are
+    instances that wait while another instance runs a scheduled job.
+  - A holder is "unconfirmed" if only the voters report it. This means that its
+    process is busy, disconnected or dead.
+  - Each semaphore takes one row. "locks NAME" lists its oldest permits by
+    number.
+  - Names that start with lockmesh: are used by jobs and runOnce.
 
-One lock:
-  - The second line gives the reason for a wait, such as a silent holder, or
-    two peers that have waited for each other for over a lease.
-  - Only a holder that answers reports its process id. Look for that id on its
-    machine or in its container, as with pm2 list.
-  - A lock is called free only if all its voters have answered.
+Inspecting one lock:
+  - The second line explains why callers are waiting. For example, the holder
+    may be unresponsive, or two peers may have been waiting for each other for
+    more than one lease.
+  - The holder's process ID is shown only if the holder responds. Look it up on
+    the holder's host or in its container, for example with pm2 list.
+  - A lock is reported as free only if all of its voters responded.
 
 Exit codes:
-  0  locks are granted. The named lock is held or free
-  1  a quorum is missing, or the named lock only "may be free"
+  0  the mesh can grant locks, and the named lock is known to be held or free
+  1  there is no quorum, or the named lock is reported as "may be free"
 ${failures}
 
 ${seeStatus}`;
 
 export const jobs: string = `
-The list has up to 20 rows, and jobs in trouble come first. A task of node-cron
-is named cron:NAME. A schedule also shows its next due time and its attempt,
-and "jobs NAME" shows its error.
+The list shows up to 20 jobs, with failed and overdue jobs first. A node-cron
+task is listed as cron:NAME. For jobs that use schedule(), the list also shows
+the next due time and the attempt number, and "jobs NAME" shows the last error.
 
 Outcomes:
-  no run yet  an instance has the schedule, and no run of it is known
-  running     the run holds its lock, also for up to a lease after a crash
-  succeeded   the work has returned
-  failed      the work has thrown, or the attempt of a schedule was cut
-  completed   the run has ended. node-cron does not report whether it failed
-  no end      the process crashed or closed, or the run lost its lock. The fire
-              does not run again, except in a schedule with retries
-  overdue     a schedule has not started a minute after its next due time. Any
-              other job last started over 1.1 intervals plus one minute ago. Its
-              interval is the longest of the last 8 gaps between runs, so a
-              longer pause of your schedule also counts as overdue
+  no run yet  an instance has scheduled the job, but no run has been recorded
+  running     the run holds its lock. A crashed run can keep this state for up
+              to one lease
+  succeeded   the job function returned
+  failed      the job function threw, or a schedule() attempt was interrupted
+  completed   the run finished. node-cron does not report whether it failed
+  no end      the process crashed or shut down, or the run lost its lock. The
+              run is not repeated unless it uses schedule() with retries
+  overdue     a schedule() job has not started one minute after its due time.
+              Other jobs are overdue if their last run started more than 1.1
+              intervals plus one minute ago. The interval is the longest of the
+              last 8 gaps between runs, so a longer planned gap is also reported
+              as overdue
 
-The voters keep the last runs in memory, for up to 35 days and for about 20,000
-jobs (a fifth of limits.recordsMax). A job that runs less often than daily
-counts twice. After a full shutdown, only the last runs of schedules in
-single-host mode remain.
+The voters keep the last run of each job in memory for up to 35 days. There is
+room for about 20,000 jobs (a fifth of limits.recordsMax), and a job that runs
+less than once a day counts as two. Job history is lost in a full shutdown,
+except for the last runs of schedule() jobs in single-host mode.
 
 Exit codes:
-  0  locks are granted. Without a name, a failed job also gives 0
-  1  a quorum is missing. Or the named job has no known run or is overdue, or
-     its last run failed or has no end, and no retry is expected
+  0  the mesh can grant locks. Without NAME, failed jobs do not affect the code
+  1  there is no quorum, or the named job is overdue, has no recorded run, or
+     has the outcome "failed" or "no end" with no retry expected
 ${failures}
 
 ${seeStatus}`;
 
 export const watch: string = `
-On a terminal, ↑ and ↓ choose a lock, Enter explains it, / searches, Esc goes
-back, and q quits. In a pipe, watch prints one line for each change.
+On a terminal, use ↑ and ↓ to select a lock, Enter to show its details, / to
+search, Esc to go back and q to quit. When its output is piped, watch prints one
+line per change.
 
-watch reads up to 1,000 names once a second, so it misses a lock that is held
-only between two readings. To see every grant, set LOCKMESH_TRACE on the peers.
-If the asked peer ends, watch looks for a peer until one answers.
+watch polls up to 1,000 locks once per second, so it misses a lock that is
+acquired and released between two polls. To record every grant, set
+LOCKMESH_TRACE on the peers. If the queried peer exits, watch keeps trying to
+reconnect until a peer responds.
 
 Exit codes:
-  0  you have ended the command
-${failures}, at its start
+  0  you stopped the command
+${failures} at startup
 
 ${seeStatus}`;
 
 export const doctor: string = `
-doctor collects a report from each peer, and lets each peer dial each voter.
-It takes no lock, and changes nothing. The worst fault comes first.
+doctor collects a report from every peer and has each peer test its connection
+to every voter. It does not acquire locks or change anything. The most serious
+problem is listed first.
 
-Signs:
-  ✕  a fault that does harm now
-  !  a fault that will do harm later, or a failed or overdue job
-  ?  a note, such as an unchecked peer, a voter that does not vote yet, a
-     change that is under way, or links that are not sealed
-  ✓  a check that passed on all peers. If a peer did not report, only the list
-     of addresses can get this sign
+Symbols:
+  ✕  a problem that is affecting the mesh now
+  !  a problem that will affect the mesh later, or a failed or overdue job
+  ?  a note, such as a peer that was not checked, a voter that is not voting
+     yet, a configuration change in progress, or unencrypted connections
+  ✓  a check that passed on all peers. If any peer did not send a report, only
+     the address check can be marked as passed
 
 With --discover:
-  - doctor asks each listed address, so it also sees peers outside the mesh.
-    Run it where the instances run. With kubernetes:, the pod needs the Role.
-  - A silent address delays the answer by --timeout.
-  - If no peer answers, doctor still prints the faults of the list.
+  - doctor queries every address that discovery returns, so it also finds peers
+    outside the mesh. Run it where the instances run. With a kubernetes: source,
+    the pod needs the same RBAC Role as the peers.
+  - An unresponsive address delays the output until --timeout expires.
+  - If no peer responds, doctor still reports problems with the address list.
 
 Exit codes:
-  0  no fault was found. A failed or overdue job does not count as a fault
-  1  a fault was found, with ✕ or !
+  0  no problems were found. Failed or overdue jobs do not affect the code
+  1  a problem marked ✕ or ! was found
 ${failures}
 
 ${seeStatus}`;
 
 export const steal: string = `
-The mesh needs the option allowSteal. The asked voter takes the lock, and
-releases it for the next waiter. A restart of the holder is safer.
+Requires the allowSteal option on the mesh. The queried voter steals the lock
+and then releases it to the next waiter. Restarting the holder is safer.
 
-  - The holder's lock.signal aborts, but its code may continue.
+  - The holder's lock.signal is aborted, but its code may keep running.
   - If the holder is unreachable, steal waits for up to one lease.
-  - Without --yes, steal needs a terminal, and asks you to type the name. It
-    takes nothing if the holder has changed meanwhile. But a holder that gets
-    the lock in the milliseconds after this check loses it.
-  - To take one permit of a semaphore, add its number: steal "smtp#3"
+  - Without --yes, steal requires a terminal and prompts you to type the lock
+    name. It does nothing if the holder changes while you type. However, a new
+    holder that acquires the lock within milliseconds of this check loses it.
+  - To steal one permit of a semaphore, append its number: steal "smtp#3"
 
 Exit codes:
-  0  the lock was taken, or was free
-  1  the lock was not taken
+  0  the lock was stolen or was already free
+  1  the lock was not stolen
 ${failures}
 
 ${seeStatus}`;
 
 export const demo = `
-The demo scales, kills, pauses and replaces real processes, and serves their
-page until Ctrl-C.
+The demo starts, kills, pauses and replaces real processes, and serves a
+dashboard for them until you press Ctrl-C.
 
 Exit codes:
-  0    the lock never had two holders, and no orderly step lost it
+  0    the lock never had two holders, and only the paused holder lost it
   1    a check failed
   2    a flag is invalid, or the port is in use
   3    the demo could not finish
-  130  you have ended the demo before its verdict`;
+  130  you stopped the demo before it reported a result`;
 
 export const keygen = `
-The secret has 256 random bits, as 64 hexadecimal digits.`;
+The secret consists of 256 random bits, printed as 64 hexadecimal digits.`;
 
 export const trace = `
 Exit codes:
-  0  there is no finding, or the command has only written a file
-  1  there are findings
-  2  a flag or a file is invalid, or the input is too large
-  3  there is no verdict: records are missing, or --budget is used up
+  0  no problems were found, or a file was written without running the checks
+  1  problems were found
+  2  a flag or file is invalid, or the input is too large
+  3  inconclusive: records are missing, or --budget was exhausted
 
-For the formats, see traces.md and history.md in docs/internals.`;
+For the file formats, see traces.md and history.md in docs/internals.`;
 
 export const run = `
-The lock stays held until the command and its children have ended. The command
-gets the fencing token in LOCK_TOKEN. No shell reads its arguments. On Windows,
-use WSL.
+The lock is held until the command and its child processes have exited. The
+command receives the fencing token in the LOCK_TOKEN environment variable. Its
+arguments are not interpreted by a shell. On Windows, use WSL.
 
-Exit codes: that of the command, 128 + the number of a signal, or:
-  2    the call is invalid, or a lockmesh run around it holds this lock
-  3    another error, such as a full queue
-  69   the mesh refused run, or no mesh answered in time. The limit is
-       --timeout, or 15 s with --if-available, or else 2 min
-  75   the lock is held
-  76   the lock was lost or nearly lost, or the guard (see below) ended
-  126  the command cannot start
+Exit codes: the command's own exit code, 128 + a signal number, or one of these:
+  2    usage error, or an enclosing lockmesh run already holds this lock
+  3    any other error, such as a full queue
+  69   the mesh refused the connection or did not respond in time. The limit is
+       --timeout if set, 15 s with --if-available, and 2 min otherwise
+  75   the lock is held by another caller
+  76   the lock was lost or about to expire, or the guard (see below) exited
+  126  the command could not be started
   127  the command was not found
 
-Joining a service:
-  - Give run the variables of the service, or flags. It ignores the service's
-    id, state file, trace, linger and advertise.
-  - With --discover, a mesh option that you omit, such as the lease, keeps its
-    value. But if run founds the mesh, that option gets its default.
-  - With --discover, a wrong secret or mesh name keeps the service from
-    founding a mesh. So run exits with 69 if a peer rejects it and no instance
-    accepts it: after 3 s, or 8 s beside other calls. It waits longer while an
-    address is silent, because that instance may only be busy.
+Joining the mesh of a service:
+  - Use the same environment variables as the service, or the equivalent flags.
+    run ignores the id, stateFile, trace, linger and advertise settings.
+  - With --discover, any mesh-wide option that you omit, such as the lease,
+    keeps its current value. If run bootstraps the mesh, the default is used.
+  - With --discover, a run with the wrong secret or mesh name prevents the
+    service from bootstrapping a mesh. For this reason, run exits with code 69
+    if a peer refuses it and no instance accepts it within 3 s (8 s if other run
+    processes are present). It waits longer while an address is unresponsive,
+    because that instance may just be busy.
 
 When run can become a voter:
-  --voters     never. The voters need members: true
-  NAME:PORT    if the name lists this machine, and the port is free
-  kubernetes:  if its pod matches and declares the port, and the port is free.
-               The pod needs the Role in any case
-  a folder     after a lease, or sooner if no instance can vote
+  --voters     never. The voters must set members: true
+  NAME:PORT    if the DNS name resolves to this host and the port is free
+  kubernetes:  if its pod matches the selector and declares the port, and the
+               port is free. The pod needs the RBAC Role even if it never votes
+  a directory  after one lease, or sooner if no instance can vote
 
-  If only calls of run use a folder, they depend on each other. A killed or
-  paused call can end the other commands, even under other lock names. While
-  the only voter is paused, no lock is granted.
+  If a discovery directory is used only by run processes, they depend on each
+  other. Killing or pausing one can terminate the commands of the others, even
+  if they use different locks. No lock is granted while the only voter is
+  paused.
 
 Signals:
-  - The command and its children receive SIGINT, SIGTERM, SIGHUP and SIGQUIT.
-    run drops a repeat within 200 ms, because npx can double a Ctrl-C.
-  - Only the command receives SIGUSR1 and SIGUSR2.
-  - Each of these signals also ends the wait for the lock. run ignores Ctrl-Z.
-  - A signal to npx alone may not reach run, so the command keeps the lock.
-    In scripts, call node_modules/.bin/lockmesh.
-  - PM2 and systemd also signal the command itself, which then receives the
-    signal twice. Set --no-treekill or KillMode=mixed.
+  - SIGINT, SIGTERM, SIGHUP and SIGQUIT are forwarded to the command and its
+    children. A repeat of the same signal within 200 ms is ignored, because npx
+    can deliver Ctrl-C twice.
+  - SIGUSR1 and SIGUSR2 are forwarded to the command, but not to its children.
+  - Any of these signals also cancels the wait for the lock. Ctrl-Z is ignored.
+  - A signal sent only to npx may not reach run, in which case the command keeps
+    the lock. In scripts, call node_modules/.bin/lockmesh directly.
+  - PM2 and systemd also signal the command directly, so it receives each signal
+    twice. To avoid this, set --no-treekill (PM2) or KillMode=mixed (systemd).
 
-A guard process ends the command and its children before the next grant:
-  the voters are silent,  SIGTERM a quarter of a lease before the lock expires,
-    or run is paused      and SIGKILL a twentieth of a lease before
-  the lock is stolen,     SIGKILL, before run releases the lock
-    or ends suddenly
-  run is killed           SIGKILL at once
+A guard process stops the command and its children before the lock can pass to
+another holder:
+  voters are unresponsive  SIGTERM a quarter of a lease before the lock expires,
+    or run is paused       then SIGKILL a twentieth of a lease before it expires
+  the lock is stolen       SIGKILL, before run releases the lock
+    or suddenly lost
+  run is killed            SIGKILL immediately
 
-Work can still outlast the lock, so fence your writes. The exceptions are:
-  - The guard is paused or killed together with run, or the machine is
-    suspended.
-  - A child of the command starts its own session, changes its user, or runs
-    elsewhere, as with docker run. Outside Linux, its own process group is
-    enough. The command itself may start a session or a group.
-  - A nested run ends its own command a moment later.
-  - A write is already on its way.
+Work can still outlive the lock in these cases, so check the fencing token on
+every write:
+  - The guard is paused or killed together with run, or the host is suspended.
+  - A child of the command starts its own session, switches user, or runs
+    elsewhere (docker run, for example). On systems other than Linux, a child
+    also escapes the guard by starting its own process group. The command itself
+    can safely start a session or a process group.
+  - The command is a nested run, which stops its own command a moment later.
+  - A write is already in flight.
 
 Differences from flock:
-  - --timeout 5 means 5 ms. Write 5s.
-  - nohup does not protect run from SIGHUP. Start run with setsid, which macOS
-    lacks.
-  - The command cannot open /dev/tty, so password prompts of sudo and ssh fail.
-    Use a login without a prompt.
-  - The command can read the terminal on stdin, even in the background.
-    Add </dev/null before &.
-  - The command is in the guard's process group. So "kill -- -$$" finds no
-    group, and "kill -KILL 0" or "kill -STOP 0" also hits the guard.
-    Write: -- setsid COMMAND
-  - On a Linux without its own /proc, children are killed when the command
-    exits. Mount /proc, or write: -- setsid COMMAND
-  - File descriptors above 2 may be closed. Write 3>file inside sh -c.
-  - In arguments and variables, bytes that are not UTF-8 become U+FFFD.
-    Pass such bytes on stdin.
-  - If a real-time signal ends the command, Node reports the exit code 0.
-    Write: -- sh -c 'COMMAND; exit $?'`;
+  - --timeout 5 means 5 ms. Use 5s for five seconds.
+  - nohup does not protect run from SIGHUP. Start run with setsid instead (not
+    available on macOS).
+  - The command cannot open /dev/tty, so sudo and ssh password prompts fail.
+    Use non-interactive authentication.
+  - The command can read from the terminal on stdin, even in the background.
+    To prevent this, add </dev/null before &.
+  - The command runs in the guard's process group, so "kill -- -$$" finds no
+    group, and "kill -KILL 0" or "kill -STOP 0" also signals the guard.
+    Workaround: -- setsid COMMAND
+  - On a Linux system that does not have its own /proc, child processes are
+    killed when the command exits. Mount /proc, or use: -- setsid COMMAND
+  - File descriptors above 2 may be closed. Put redirections such as 3>file
+    inside sh -c.
+  - Bytes that are not valid UTF-8 are replaced with U+FFFD in arguments and
+    environment variables. Pass such data on stdin.
+  - If a real-time signal kills the command, Node reports exit code 0.
+    Workaround: -- sh -c 'COMMAND; exit $?'`;

@@ -97,7 +97,7 @@ interface Decoder {
 
 /** Windows PowerShell writes UTF-16. The first character of a record is ASCII. */
 export function decoderFor(head: Buffer): Decoder {
-  if (isCompressed(head)) throw new Error('the file is compressed. Unpack it first');
+  if (isCompressed(head)) throw new Error('the file is compressed. Decompress it first');
   const [first, second] = head;
   const isLittle = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0);
   const isBig = (first === 0xfe && second === 0xff) || (first === 0 && Boolean(second));
@@ -151,12 +151,12 @@ class Budget {
   }
 
   #refuse(size: string): never {
-    const names = this.#paths.map((path) => (path === '-' ? 'the standard input' : path));
+    const names = this.#paths.map((path) => (path === '-' ? 'stdin' : path));
     throw new Failure(
       'usage',
-      `Cannot read ${names.join(', ')}: the input has more than ${size}, the limit for this heap`,
-      'Select a shorter period of a trace with --from and --to. Or raise the limit: set ' +
-        `NODE_OPTIONS to --max-old-space-size=MB, with ${heapPerByte} MB for each MB of input.`,
+      `Cannot read ${names.join(', ')}: the input exceeds ${size}, the limit for this heap size`,
+      'Select a shorter period with --from and --to (traces only), or raise the limit by setting ' +
+        `NODE_OPTIONS to --max-old-space-size=MB. Allow ${heapPerByte} MB per MB of input.`,
     );
   }
 }

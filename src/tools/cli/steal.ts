@@ -19,7 +19,7 @@ export async function steal(
   isConfirmed: boolean,
 ): Promise<Answer> {
   if (!isConfirmed && !(process.stdin.isTTY && process.stderr.isTTY)) {
-    throw new Failure('usage', 'steal asks first, but has no terminal', 'In a script, add --yes.');
+    throw new Failure('usage', 'steal needs a terminal for its prompt', 'In a script, add --yes.');
   }
   const [report, locks] = await Promise.all([observer.report(), findLock(observer, name)]);
   const shown = printableName(name);
@@ -36,19 +36,19 @@ export async function steal(
   }
   if (!report.mesh.allowSteal) {
     const lease = formatDuration(report.mesh.lease);
-    const restart = `Restart the holder. Its lock is free within ${lease}.`;
+    const restart = `Restart the holder. Its lock will be released within ${lease}.`;
     const mend = withProcesses(restart, holderIds(lock), report);
-    throw notTaken('This mesh does not have the option allowSteal', mend);
+    throw notTaken('The allowSteal option is not enabled on this mesh', mend);
   }
   if (lock.permits) {
     throw notTaken(
       `${shown} is a semaphore`,
-      `Take one permit: ${commandFor('steal', lock.lockName)}`,
+      `To steal one permit, run: ${commandFor('steal', lock.lockName)}`,
     );
   }
   const warning = [
     describeHolders(lock, locks.at),
-    'If the holder ignores the loss, only a store that checks tokens refuses its late writes.',
+    'The holder may keep writing. Only a fencing token check in your store can prevent that.',
   ];
   print(warning, process.stderr);
   if (!isConfirmed) await confirm(observer, lock);
@@ -57,9 +57,9 @@ export async function steal(
 
 /** The operator types the name and not "y", because the wrong terminal may be open. */
 async function confirm(observer: Observer, { name, holders }: LockReport): Promise<void> {
-  const typed = await ask('Type the name of the lock to take it: ');
+  const typed = await ask('Type the lock name to confirm: ');
   if (typed !== name && typed !== printableName(name)) {
-    const mend = `Run the command again, and type ${printableName(name)}`;
+    const mend = `Run the command again and type ${printableName(name)}`;
     throw notTaken('The name was not confirmed', mend);
   }
   const current = (await observer.locks({ name })).locks[0]?.holders ?? [];
@@ -82,19 +82,23 @@ function answerOf(json: StealReport): Answer {
   const { outcome, from, next, token, tookMs, reason } = json;
   const name = printableName(json.name);
   if (outcome === 'free') {
-    return { exitCode: 0, lines: [`${name} is free. There is nothing to take.`], json };
+    return { exitCode: 0, lines: [`${name} is free. There is nothing to steal.`], json };
   }
   if (outcome !== 'taken') {
-    const mend = `The holder may have lost the lock all the same. ${lookAgain(json.name)}`;
+    const mend = `The holder may still have lost the lock. ${lookAgain(json.name)}`;
     throw notTaken(reason ?? outcome, mend);
   }
-  const taken = `Took ${name} from ${describeList(from)} in ${formatDuration(tookMs)}.`;
+  const taken = `Stole ${name} from ${describeList(from)} in ${formatDuration(tookMs)}.`;
   const waiter = token === null ? `${next} is next.` : `${next} holds it now, with token ${token}.`;
-  return { exitCode: 0, lines: [`${taken} ${next === null ? 'No call waits.' : waiter}`], json };
+  return {
+    exitCode: 0,
+    lines: [`${taken} ${next === null ? 'No calls are waiting.' : waiter}`],
+    json,
+  };
 }
 
 function notTaken(why: string, mend: string): Failure {
-  return new Failure('not-taken', `Not taken. ${why}`, mend);
+  return new Failure('not-taken', `The lock was not stolen. ${why}`, mend);
 }
 
 function lookAgain(name: string): string {

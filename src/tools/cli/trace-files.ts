@@ -24,7 +24,7 @@ export function requireDistinct(inputs: readonly string[]): void {
   const identities = inputs.map(identityOf);
   const repeated = inputs.find((_, at) => identities.indexOf(identities[at] ?? '') < at);
   if (repeated === undefined) return;
-  throw new Failure('usage', `The file ${repeated} is given twice`, 'Name each file once.');
+  throw new Failure('usage', `The file ${repeated} is listed twice`, 'Pass each file only once.');
 }
 
 /** Of `--html *.ndjson`, the shell makes `--html a.ndjson b.ndjson`. */
@@ -35,10 +35,10 @@ export function requireWritable(files: readonly TraceFile[], inputs: readonly st
     const use =
       uses.get(identity) ?? (isRecording({ flag, path }, inputs) ? 'is a recording' : null);
     if (use !== null) {
-      const mend = `Name the new file right after the flag, as in: --${flag} NEW-FILE a.ndjson`;
+      const mend = `Put the output file directly after the flag: --${flag} NEW-FILE a.ndjson`;
       throw new Failure('usage', `--${flag} would overwrite ${path}, which ${use}`, mend);
     }
-    uses.set(identity, `--${flag} writes`);
+    uses.set(identity, `is also the output of --${flag}`);
   }
 }
 

@@ -73,16 +73,16 @@ async function read(
   const files = await readRecordings(paths, period);
   const isHistory = files.some(({ lines }) => isOperation(lines.find(({ text }) => text !== '')));
   const misfit = (isHistory ? traceFlags : historyFlags).find((flag) => flag in flags);
-  if (misfit) throw new Error(`--${misfit} needs a ${isHistory ? 'trace' : 'history'}`);
+  if (misfit) throw new Error(`--${misfit} only applies to ${isHistory ? 'traces' : 'histories'}`);
   if (isHistory) return { operations: parse(files, ({ lines }) => readOperations(lines)).flat() };
   const notes: string[] = [];
   const records = parse(files, ({ path, lines }) => {
-    return readRecords(lines, (line) => notes.push(`${path}: line ${line} is cut`));
+    return readRecords(lines, (line) => notes.push(`${path}: line ${line} is truncated`));
   });
   const events = mergeTraces(records);
   if (events.some(isOfPeer) || (events.length > 0 && !period)) return { events, notes };
   // A recorder that wrote nothing must not pass as a good run.
-  const where = period?.span ? ` in this period. They reach ${period.span}` : '';
+  const where = period?.span ? ` in this period. Their records range ${period.span}` : '';
   throw new Error([`The files contain no records${where}`, ...notes].join('. '));
 }
 
@@ -102,7 +102,7 @@ function judgeHistory(
   });
   if (json.verdict === 'illegal') return { exitCode: 1, lines: json.message.split('\n'), json };
   if (json.verdict === 'unknown') return { exitCode: 3, lines: [`Unknown: ${json.reason}`], json };
-  const lines = [`Ok as ${json.model}: ${json.operations} operations have an order`];
+  const lines = [`OK for model ${json.model}: ${json.operations} operations have a valid order`];
   return { exitCode: 0, lines, json };
 }
 
@@ -110,7 +110,7 @@ function showTrace(input: ReadTrace, paths: readonly string[], flags: TraceFlags
   const { events, notes } = input;
   const without = (flags.without?.match(/[^,]+/g) ?? []).map((name) => {
     if (name === 'exclusion' || name === 'tokens') return name;
-    throw new Error(`--without takes exclusion and tokens, received ${name}`);
+    throw new Error(`--without accepts only exclusion and tokens, received ${name}`);
   });
   const files = filesOf(flags);
   const isChecked = flags.check || files.length === 0;
@@ -128,15 +128,15 @@ function showTrace(input: ReadTrace, paths: readonly string[], flags: TraceFlags
   const written = files.map(({ path }) => path);
   const processes = new Set(events.filter(isOfPeer).map((event) => event.process));
   const lines = [
-    `${formatCount(events.length, 'event')} of ${describeList([...processes]) || 'no process'}`,
-    ...notes.map((note) => `Left out: ${note}`),
+    `${formatCount(events.length, 'event')} from ${describeList([...processes]) || 'no process'}`,
+    ...notes.map((note) => `Skipped: ${note}`),
     ...written.map((path) => `Written: ${path}`),
   ];
   const json = { written, leftOut: notes };
   if (report === undefined) {
     return {
       exitCode: 0,
-      lines: [...lines, 'Not checked. To check, add --check'],
+      lines: [...lines, 'The trace was not checked. Add --check to check it'],
       json,
     };
   }
@@ -161,7 +161,7 @@ function judgeTrace(events: Trace, report: TraceReport, skipped: readonly string
   });
   const findings = [...report.findings, ...recorded];
   const unjudged = [...report.unjudged, ...skipped];
-  const lines = unjudged.map((why) => `Not judged: ${why}`);
+  const lines = unjudged.map((why) => `Not checked: ${why}`);
   for (const { check, event, message } of findings) {
     lines.push(...`${check}: ${message} (${event})`.replaceAll('\n', '\n  ').split('\n'));
   }
@@ -169,11 +169,11 @@ function judgeTrace(events: Trace, report: TraceReport, skipped: readonly string
   const isPartial = report.unjudged.length > (notReplayed.length > 0 ? 1 : 0);
   const exitCode = findings.length > 0 ? 1 : isPartial ? 3 : 0;
   const result = {
-    0: unjudged.length > 0 ? 'no finding in what was judged' : 'nothing is wrong',
-    1: formatCount(findings.length, 'finding'),
-    3: 'no verdict, because records are missing. The judged parts have no finding',
+    0: unjudged.length > 0 ? 'no problems found in the checked parts' : 'no problems found',
+    1: `${formatCount(findings.length, 'problem')} found`,
+    3: 'inconclusive because records are missing. No problems found in the checked parts',
   }[exitCode];
-  lines.push(`${compared} steps run again, ${grants} grants checked: ${result}`);
+  lines.push(`${compared} steps replayed, ${grants} grants checked: ${result}`);
   return { exitCode, lines, json: { ...report, findings, unjudged } };
 }
 

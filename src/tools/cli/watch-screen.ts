@@ -165,12 +165,12 @@ export class WatchScreen {
     const time = formatTime(this.#answeredAt);
     const search = this.#search ? `Esc clear "${this.#search}"` : '/ search';
     const keys = {
-      list: `↑ ↓ choose   Enter explain   ${search}   q quit`,
-      search: `Search: ${this.#search}_   Enter keep   Esc clear`,
+      list: `↑ ↓ select   Enter details   ${search}   q quit`,
+      search: `Search: ${this.#search}_   Enter apply   Esc clear`,
       lock: '↑ ↓ scroll   Esc back   q quit',
     }[this.#mode.type];
     if (this.#fault === null) return [{ text: `${time}   ${keys}`, tone: 'dim' }];
-    return [{ text: `Stopped at ${time}. ${this.#fault}`, tone: 'bad' }, keys];
+    return [{ text: `Last updated ${time}. ${this.#fault}`, tone: 'bad' }, keys];
   }
 }
 

@@ -31,9 +31,9 @@ async function printChanges(view: MeshView, { json, search }: WatchFlags): Promi
         view.report(),
         view.locks({ search, limit: namesAsked, semaphores: true }),
       ]);
-      if (!isAnswering) note('The mesh answers again.');
+      if (!isAnswering) note('The mesh is responding again.');
       if (locks.truncated && !wasTruncated) {
-        note(`Only the first ${formatCount(namesAsked, 'name')} are watched. Use --search TEXT.`);
+        note(`Only the first ${formatCount(namesAsked, 'lock')} are watched. Use --search TEXT.`);
       }
       isAnswering = true;
       wasTruncated = locks.truncated;
@@ -46,7 +46,7 @@ async function printChanges(view: MeshView, { json, search }: WatchFlags): Promi
       }
     } catch (error) {
       if (!(error instanceof ObserverError)) throw error;
-      if (isAnswering) note(`No answer, so watch tries again each second. ${error.message}`);
+      if (isAnswering) note(`No response. Retrying every second. ${error.message}`);
       isAnswering = false;
     }
   }

@@ -23,7 +23,7 @@ export class Child {
     this.#process.on('message', (news) => onNews(news as WorkerNews));
     this.#process.once('exit', (code, signal) => {
       running.delete(this.#process);
-      if (!this.#mayExit) fail(new Error(`a worker ended with ${signal ?? `code ${code}`}`));
+      if (!this.#mayExit) fail(new Error(`a worker exited with ${signal ?? `code ${code}`}`));
     });
     this.#process.on('error', (error) => fail(error));
     this.#process.stdin?.on('error', (error) => fail(error));

@@ -72,13 +72,13 @@ async function listen(wanted: number | undefined): Promise<Server> {
   throw new Failure(
     'usage',
     `Cannot listen on port ${wanted ?? defaultPort}`,
-    'Give another --port.',
+    'Use a different --port.',
   );
 }
 
 async function play(stage: Stage, server: Server | null): Promise<void> {
   const watchdog = sleep(tourMsMax, null, { ref: false }).then(() => {
-    throw new Error(`there is no verdict after ${tourMsMax / 1_000} s`);
+    throw new Error(`it did not finish within ${tourMsMax / 1_000} s`);
   });
   const isSafe = await Promise.race([run(stage, server), watchdog]);
   process.exitCode = isSafe ? 0 : 1;
@@ -87,10 +87,12 @@ async function play(stage: Stage, server: Server | null): Promise<void> {
 
 async function run(stage: Stage, server: Server | null): Promise<boolean> {
   const { folder } = stage.options;
-  title(`lockmesh: instances come and go, and share one lock. The lease is ${lease / 1_000} s`);
-  say('register', `process ${process.pid}; takes writes with the greatest token only`);
+  title(
+    `lockmesh: instances share one lock as they join and leave. The lease is ${lease / 1_000} s`,
+  );
+  say('register', `process ${process.pid}; a shared store that rejects stale fencing tokens`);
   say('demo', `Each instance calls createPeer({ discover: ${inspect(folder)} })`);
-  chapter('1  One instance starts, and founds a mesh');
+  chapter('1  One instance starts and bootstraps a mesh');
   await stage.start();
   await stage.untilVoters(1);
   if (server !== null) {
@@ -107,13 +109,10 @@ async function keepRunning(stage: Stage, server: Server): Promise<never> {
   await Promise.all([stage.start(), stage.start(), stage.start()]);
   await stage.untilVoters(3);
   sayPage(server);
-  say(
-    'demo',
-    'import:catalog hangs. To see and free it, run in a second terminal, in this folder:',
-  );
+  say('demo', 'import:catalog is stuck. To investigate, open a second terminal here and run:');
   for (const line of linesToSet(stage.options.folder)) say('demo', `  ${line}`);
   say('demo', '  npx lockmesh locks import:catalog');
-  say('demo', 'A holder is killed about every 20 s. Ctrl-C ends the demo.');
+  say('demo', 'A holder is killed about every 20 s. Press Ctrl-C to exit.');
   for (;;) {
     // The oldest instance stays, because it has import:catalog.
     await killHolder(stage, stage.names[1] ?? '');
@@ -135,5 +134,5 @@ function linesToSet(folder: string): readonly string[] {
 
 function sayPage(server: Server): void {
   const { port } = server.address() as AddressInfo;
-  say('demo', `Open the page: ${good(`http://127.0.0.1:${port}`)}`);
+  say('demo', `Open the dashboard: ${good(`http://127.0.0.1:${port}`)}`);
 }

@@ -65,7 +65,7 @@ export class Register {
 
   #enter(visitor: Visitor, token: number): boolean {
     if (token <= this.#greatestToken) {
-      this.#trouble(`${visitor.who} brought token ${token} after ${this.#greatestToken}`);
+      this.#trouble(`${visitor.who} presented token ${token} after ${this.#greatestToken}`);
       return false;
     }
     if (this.#inside !== null && this.#inside !== this.#paused)
@@ -91,9 +91,9 @@ export class Register {
   #leave(visitor: Visitor, token: number, held: boolean): void {
     if (this.#inside === visitor) this.#inside = null;
     else if (this.#paused === visitor && held)
-      this.#trouble(`${visitor.who} was passed and took itself for the holder`);
+      this.#trouble(`${visitor.who} lost the lock but still reported it as held`);
     if (this.#paused === visitor) this.#paused = null;
-    this.#note(`${held ? 'leave' : 'leave, lock lost before'}: ${visitor.who} token ${token}`);
+    this.#note(`${held ? 'leave' : 'leave, lock already lost'}: ${visitor.who} token ${token}`);
   }
 
   #trouble(what: string): void {

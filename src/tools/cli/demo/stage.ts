@@ -68,7 +68,7 @@ export class Stage {
     this.#workers.set(name, worker);
     const { id } = await ready;
     const after = duration(moment() - startedAt);
-    say(name, `starts as process ${child.pid}, peer ${id}: ready after ${after}`);
+    say(name, `started as process ${child.pid}, peer ${id}: ready after ${after}`);
     return name;
   }
 
@@ -106,7 +106,7 @@ export class Stage {
     const staying = this.next('staying', (news) => news.from === name);
     this.#worker(name).child.order({ type: 'stay' });
     const { token } = await staying;
-    say(name, `holds, token ${token}, and stays inside`);
+    say(name, `holds the lock (token ${token}) and keeps it`);
   }
 
   /** Pauses a worker. The other workers resume it if this process is killed. */
@@ -175,9 +175,8 @@ export class Stage {
   }
 
   #showGrant(who: string, token: number): void {
-    if (this.#linesLeft > 0) say(who, `holds, token ${token}`);
-    else if (!this.register.isJudged)
-      live(who, `holds, token ${token}     writes: ${this.writesLine()}`);
+    if (this.#linesLeft > 0) say(who, `holds the lock (token ${token})`);
+    else if (!this.register.isJudged) live(who, `token ${token}     writes: ${this.writesLine()}`);
     this.#linesLeft -= 1;
   }
 }

@@ -32,7 +32,7 @@ function writesWanted(stage: Stage): number {
 }
 
 async function scaleUp(stage: Stage): Promise<void> {
-  chapter('2  Three more instances start, and all take turns');
+  chapter('2  Three more instances start, and all four take turns');
   await Promise.all([stage.start(), stage.start(), stage.start()]);
   stage.show(4);
   await Promise.all([stage.untilVoters(3), stage.untilWritten(writesWanted(stage))]);
@@ -52,19 +52,25 @@ export async function killHolder(stage: Stage, name: string): Promise<void> {
   const killedAt = moment();
   say(name, words.kill);
   const [{ from, seenAt, token }] = await Promise.all([takenOver, stage.end(name, 'SIGKILL')]);
-  say(from, `holds, token ${token}: ${good(`taken over after ${duration(seenAt - killedAt)}`)}`);
+  say(
+    from,
+    `holds the lock (token ${token}): ${good(`took over after ${duration(seenAt - killedAt)}`)}`,
+  );
 }
 
 /** Whether the holder, on waking, knew at once that it had lost. */
 async function pauseHolder(stage: Stage, name: string): Promise<boolean> {
-  chapter('4  The holder is paused beyond its lease');
+  chapter('4  The holder is paused for longer than its lease');
   await stage.stays(name);
   await sleep(300);
   const takenOver = stage.next('enter');
   const pausedAt = stage.pause(name);
   say(name, words.pause);
   const { from, seenAt, token } = await takenOver;
-  say(from, `holds, token ${token}: ${good(`taken over after ${duration(seenAt - pausedAt)}`)}`);
+  say(
+    from,
+    `holds the lock (token ${token}): ${good(`took over after ${duration(seenAt - pausedAt)}`)}`,
+  );
   await sleep(Math.max(0, pausedAt + lease + 1_000 - moment()));
   const awake = stage.next('woke');
   const resumedAt = moment();
@@ -72,10 +78,16 @@ async function pauseHolder(stage: Stage, name: string): Promise<boolean> {
   say(name, `${words.resume} after ${duration(resumedAt - pausedAt)}`);
   const { at: wokeAt, held, abortedAt, reason, lateWriteTaken } = await awake;
   const isWell = !held && !lateWriteTaken && reason === 'ERR_LOCK_LOST';
-  say(name, `awake after ${duration(wokeAt - resumedAt)}, and lock.held is ${shown(!held, held)}`);
+  say(
+    name,
+    `wakes up after ${duration(wokeAt - resumedAt)}, and lock.held is ${shown(!held, held)}`,
+  );
   say(name, `lock.signal aborts after ${duration(abortedAt - resumedAt)}, with ${reason}`);
-  const fate = lateWriteTaken ? 'taken' : 'refused';
-  say('register', `a late write of ${name}, made without looking: ${shown(!lateWriteTaken, fate)}`);
+  const fate = lateWriteTaken ? 'accepted' : 'rejected';
+  say(
+    'register',
+    `stale write from ${name}, which ignored lock.held: ${shown(!lateWriteTaken, fate)}`,
+  );
   return isWell;
 }
 
@@ -89,7 +101,7 @@ async function roll(stage: Stage): Promise<void> {
 }
 
 async function scaleDown(stage: Stage): Promise<void> {
-  chapter('6  The service shrinks to one instance');
+  chapter('6  The service scales down to one instance');
   for (const name of stage.names.slice(0, -1)) await stopHolder(stage, name);
   await stage.untilVoters(1);
 }
@@ -99,9 +111,12 @@ async function stopHolder(stage: Stage, name: string): Promise<void> {
   const left = stage.next('leave', ({ from }) => from === name);
   const handedOver = stage.next('enter');
   const stopped = stage.end(name, 'SIGTERM');
-  say(name, `${words.stop}: leaves the register, and its peer closes`);
+  say(name, `${words.stop}: finishes its work and closes its peer`);
   const [{ seenAt: leftAt }, { from, seenAt, token }] = await Promise.all([left, handedOver]);
-  say(from, `holds, token ${token}: ${good(`handed over in ${duration(seenAt - leftAt)}`)}`);
+  say(
+    from,
+    `holds the lock (token ${token}): ${good(`handoff took ${duration(seenAt - leftAt)}`)}`,
+  );
   await stopped;
 }
 
@@ -112,17 +127,23 @@ function judge(stage: Stage, wokeWell: boolean): boolean {
   const logFile = join(mkdtempSync(join(tmpdir(), 'lockmesh-demo-')), 'register.log');
   writeFileSync(logFile, log.join(''));
   const rows = visitors.map((each) => [each.who, each.pid, each.entered, each.wrote, each.refused]);
-  table([['instance', 'process', 'entered', 'wrote', 'refused'], ...rows]);
+  table([['instance', 'process', 'grants', 'writes', 'rejected'], ...rows]);
   const enough = visitors.every(({ wrote }) => wrote >= writesWanted(stage));
   const refused = visitors.reduce((sum, visitor) => sum + visitor.refused, 0);
-  say('register', `every enter and leave: ${logFile}`);
+  say('register', `full access log: ${logFile}`);
   if (!enough) say('register', bad(`a process wrote fewer than ${writesWanted(stage)} times`));
   const { lossCount } = stage;
-  say('demo', `locks lost: ${shown(lossCount === 1, `${lossCount}`)}. Only the pause may cost one`);
+  say(
+    'demo',
+    `locks lost: ${shown(lossCount === 1, `${lossCount}`)} (expected: 1, from the pause)`,
+  );
   const isSafe = troubles === 0 && enough && refused === 1 && lossCount === 1 && wokeWell;
-  const seen = troubles === 0 ? good('no overlap, no token went back') : bad('see TROUBLE above');
-  say('register', `${seen}; late writes refused: ${refused}`);
-  title(`${isSafe ? 'Safe' : 'NOT SAFE'}, in ${duration(moment() - startedAt)}`);
+  const seen =
+    troubles === 0
+      ? good('no overlapping holders, tokens always increased')
+      : bad('see TROUBLE above');
+  say('register', `${seen}; stale writes rejected: ${refused}`);
+  title(`${isSafe ? 'Safe' : 'NOT SAFE'}. Finished in ${duration(moment() - startedAt)}`);
   return isSafe;
 }
 

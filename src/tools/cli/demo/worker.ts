@@ -122,7 +122,7 @@ async function lookAround(lock: Lock, abort: Promise<number>): Promise<Waking> {
 }
 
 function log(_fields: object, message: string): void {
-  print([`log of ${name}: ${message}`], process.stderr);
+  print([`log from ${name}: ${message}`], process.stderr);
 }
 
 /** Resolves to whether the register has accepted the request. */

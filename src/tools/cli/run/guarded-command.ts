@@ -106,4 +106,4 @@ export class GuardedCommand {
   }
 }
 
-const outlived = 'The command has exited. The lock stays held until its child processes end.';
+const outlived = 'The command has exited. The lock stays held until its child processes exit.';

@@ -89,9 +89,9 @@ function memberOptions(own: PeerOptions, env: Environment): PeerOptions {
   // A mesh of one process would exclude no other process.
   if (!isOfSet && /^alone$/i.test(env.LOCKMESH_VOTERS?.trim() ?? 'alone')) {
     const mend =
-      'Set --discover or --voters as the peers have it. ' +
-      'On one machine, any folder of yours will do: --discover ~/.locks';
-    throw new Failure('usage', 'The mesh is missing', mend);
+      'Set --discover or --voters to the value that the peers use. ' +
+      'On a single host, you can use any directory that you own: --discover ~/.locks';
+    throw new Failure('usage', 'No mesh specified', mend);
   }
   const port = isOfSet ? (env.LOCKMESH_STATEFULSET_PORT ?? env.LOCKMESH_LISTEN_PORT) : undefined;
   const member = { ...own, id: newRunIdentity().id, members: true };

@@ -68,7 +68,7 @@ export async function run(name: string, words: readonly string[], flags: RunFlag
 
 function requireUsable(name: string): void {
   if (process.platform === 'win32') {
-    throw new Failure('usage', 'run needs the signals of Linux or macOS', 'Run it in WSL.');
+    throw new Failure('usage', 'lockmesh run requires Linux or macOS', 'On Windows, use WSL.');
   }
   try {
     nameOf(name);
@@ -85,8 +85,8 @@ function heldWith(name: string, { discover, mesh = 'lockmesh', voters }: PeerOpt
   const mark = createHash('sha256').update(key).digest('hex').slice(0, 16);
   const outer = process.env.LOCK_HELD?.split(',') ?? [];
   if (!outer.includes(mark)) return [...outer, mark].join(',');
-  const what = `A lockmesh run around this one holds ${printableName(name)} already`;
-  const mend = 'Run the command directly. If that call has ended, unset LOCK_HELD.';
+  const what = `An enclosing lockmesh run already holds ${printableName(name)}`;
+  const mend = 'Run the command directly. If the enclosing run has exited, unset LOCK_HELD.';
   throw new Failure('usage', what, mend);
 }
 
@@ -113,30 +113,36 @@ function listenToSignals(onSignal: (signal: NodeJS.Signals) => void): ReadonlyMa
     });
   }
   // A paused peer loses its lock, and delays the other peers.
-  process.on('SIGTSTP', () => printNotice('lockmesh run cannot pause. To end it, press Ctrl-C.'));
+  process.on('SIGTSTP', () =>
+    printNotice('lockmesh run cannot be suspended. Press Ctrl-C to stop it.'),
+  );
   return received;
 }
 
 function exitCodeOf(outcome: Outcome, file: string, lock: Lock): number {
-  const check = 'Check how far the command came before you run it again.';
+  const check = 'Check how far the command got before you run it again.';
   switch (outcome.type) {
     case 'exited':
       return outcome.exitCode;
     case 'unstarted': {
       const what = `Cannot start ${printableName(file)}: ${outcome.code}`;
       if (outcome.code !== 'ENOENT') throw new Failure('not-executable', what, 'Check the file.');
-      const mend = "Check the name and PATH. For a line of a shell, write: -- sh -c 'LINE'";
+      const mend = "Check the name and PATH. To run a shell command line, use: -- sh -c 'LINE'";
       throw new Failure('not-found', what, mend);
     }
     case 'cut-short': {
       const { aborted, reason } = lock.signal;
       const why = aborted
         ? messageOf(reason).replace(/\. Stop the .*/, '')
-        : `The lease of ${printableName(lock.name)} was not renewed in time`;
-      throw new Failure('lost', `Ended the command. ${why}`, check);
+        : `The lease on ${printableName(lock.name)} was not renewed in time`;
+      throw new Failure('lost', `The command was terminated. ${why}`, check);
     }
     case 'unguarded':
-      throw new Failure('lost', 'Ended the command, because its guard process has ended', check);
+      throw new Failure(
+        'lost',
+        'The command was terminated because its guard process exited',
+        check,
+      );
     default:
       return unreachable(outcome);
   }

@@ -61,7 +61,7 @@ export async function takeLock(peer: Peer, wanted: Wanted): Promise<Lock> {
   } finally {
     for (const timer of timers) clearTimeout(timer);
   }
-  const what = `The command did not run, because ${printableName(name)} is held`;
+  const what = `The command did not run because ${printableName(name)} is held`;
   throw new Failure('held', what, `See: ${commandFor('locks', name)}`);
 }
 
@@ -112,11 +112,11 @@ function watchMesh(peer: Peer, giveUp: () => void): () => string {
     const status = peer.status();
     const by = rejectionOf(status)?.by;
     if (by !== undefined) {
-      const what = `No instance accepts this call (at ${by.address}, ${by.detail})`;
+      const what = `No instance accepted the connection (${by.address}: ${by.detail})`;
       return `${printable(what)}. ${silentCure(by.cause, false)}`;
     }
     const waiting = status.discovery?.waiting;
     if (waiting && waiting.code !== 'joining') return waiting.message;
-    return refusal ?? waiting?.message ?? noQuorum ?? 'Too few voters have answered';
+    return refusal ?? waiting?.message ?? noQuorum ?? 'Too few voters have responded';
   };
 }
