@@ -18,13 +18,13 @@ export function secretsFromEnv(env: Environment): readonly string[] | undefined 
   const variable = 'LOCKMESH_SECRET_FILE';
   if (text !== undefined) {
     if (env[variable] === undefined) return parseSecrets(text, 'LOCKMESH_SECRET');
-    refuseVariable('LOCKMESH_SECRET', `${variable} is set, too. Unset one of them`);
+    refuseVariable('LOCKMESH_SECRET', `${variable} is also set. Unset one of them`);
   }
   const bytes = readSmallFile(env, variable, secretBytesMax);
   if (bytes === null) return undefined;
   if (isUtf8(bytes)) return parseSecrets(bytes.toString().trim(), variable);
-  const mend = 'Save it as UTF-8, or make a secret with: npx lockmesh keygen';
-  return refuseVariable(variable, `the file is binary, or text in another encoding. ${mend}`);
+  const mend = 'Save it as UTF-8, or generate a secret with: npx lockmesh keygen';
+  return refuseVariable(variable, `the file is not UTF-8 text. ${mend}`);
 }
 
 /** Has a member for each variable that is set. */
@@ -42,7 +42,8 @@ function readCertificates(env: Environment, variable: string): string | undefine
     if (text !== undefined) new X509Certificate(text);
     return text;
   } catch {
-    const mend = 'It needs a line -----BEGIN CERTIFICATE-----, real line breaks and no indentation';
-    return refuseVariable(variable, `the file has no valid certificate in PEM. ${mend}`);
+    const mend =
+      'It must have a -----BEGIN CERTIFICATE----- line, real line breaks and no indentation';
+    return refuseVariable(variable, `the file contains no valid PEM certificate. ${mend}`);
   }
 }

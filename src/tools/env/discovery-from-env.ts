@@ -13,7 +13,7 @@ interface Exclusion {
 }
 
 const excluded: Exclusion = {
-  why: 'The peers choose their ids and voters',
+  why: 'With discovery, IDs and voters are chosen automatically',
   patterns: {
     voters: /^LOCKMESH_(VOTERS|STATEFULSET_(NAME|PORT|SERVICE|SIZE))$/,
     id: /^LOCKMESH_ID$/,
@@ -24,7 +24,7 @@ const excluded: Exclusion = {
 };
 
 const excludedByFolder: Exclusion = {
-  why: 'In a folder, the peers use socket files',
+  why: 'In single-host mode, peers connect through socket files',
   patterns: {
     advertise: /^LOCKMESH_ADVERTISE$/,
     listen: /^LOCKMESH_LISTEN_(HOST|PORT)$/,
@@ -57,11 +57,11 @@ function refuseConflicts(
   for (const [option, pattern] of Object.entries(patterns)) {
     const variable = names.find((name) => pattern.test(name));
     if (variable !== undefined) {
-      const other = isByVariable ? 'LOCKMESH_DISCOVER' : 'the option discover';
-      refuseVariable(variable, `${other} is set, too. ${why}. ${mend}`);
+      const other = isByVariable ? 'LOCKMESH_DISCOVER' : 'the discover option';
+      refuseVariable(variable, `${other} is also set. ${why}. ${mend}`);
     }
     if (isByVariable && options[option] !== undefined) {
-      refuseVariable('LOCKMESH_DISCOVER', `the option ${option} is set, too. ${why}. ${mend}`);
+      refuseVariable('LOCKMESH_DISCOVER', `the ${option} option is also set. ${why}. ${mend}`);
     }
   }
 }

@@ -1,5 +1,5 @@
 /**
- * The options of a peer, from environment variables. docs/options.md lists the variables.
+ * Reads peer options from environment variables. See docs/options.md for the full list.
  *
  * @module lockmesh/env
  */

@@ -16,7 +16,7 @@ export function warnOfMissingUnits(env: Environment): void {
   for (const [variable, min] of Object.entries(likelyMs)) {
     const ms = Number(env[variable]);
     if (ms > 0 && ms < min) {
-      const mend = `Write ${ms}s for seconds, or ${ms}ms`;
+      const mend = `Use ${ms}s for seconds, or ${ms}ms for milliseconds`;
       // No peer exists yet, so there is no log.
       process.emitWarning(`Check ${variable}: ${ms} means ${ms} ms. ${mend}.`);
     }

@@ -23,25 +23,25 @@ import { plainOptions, requireKnownNames, variableOf, variables } from './variab
 import { votersFromEnv } from './voters-from-env.ts';
 
 /**
- * Reads the options of `createPeer` from variables such as `LOCKMESH_DISCOVER` and
- * `LOCKMESH_SECRET`. It needs `discover` or `voters`. For a mesh of one process, set
- * `LOCKMESH_VOTERS=alone`. The values must pass the checks of `createPeer`.
+ * Reads `createPeer` options from environment variables such as `LOCKMESH_DISCOVER` and
+ * `LOCKMESH_SECRET`, and validates them in the same way as `createPeer`. Either `discover` or
+ * `voters` is required. For a single-process mesh, set `LOCKMESH_VOTERS=alone`.
  *
  * ### Formats
  *
- * - A time is milliseconds, or has a unit: `5000`, `500ms`, `10s`, `2m`, `1h`. Node prints a
- *   warning for a small number without a unit, such as `60`.
- * - A number is written as `100000`, `100_000` or `1e+06`.
- * - A switch is `true`, `yes`, `on` or `1`, or else `false`, `no`, `off` or `0`, in any case.
- *   `LOCKMESH_TRACE=false` turns off a trace that your code sets.
- * - An address is written as `10.0.0.1:7400` or `[fd00::1]:7400`.
- * - A list has commas or line breaks between its entries.
- * - A file for `tls` has at most 4 MiB of PEM. That file, or the file of the secret, may be a pipe
- *   that ends within 30 s.
+ * - Durations are in milliseconds unless they have a unit: `5000`, `500ms`, `10s`, `2m`, `1h`. A
+ *   small number without a unit, such as `60`, triggers a process warning.
+ * - Numbers can be written as `100000`, `100_000` or `1e+06`.
+ * - Booleans are `true`, `yes`, `on` or `1`, and `false`, `no`, `off` or `0` (case-insensitive).
+ *   `LOCKMESH_TRACE=false` disables a trace that is enabled in your code.
+ * - Addresses are written as `10.0.0.1:7400` or `[fd00::1]:7400`.
+ * - List entries are separated by commas or line breaks.
+ * - TLS files must be in PEM format and no larger than 4 MiB. A TLS file or secret file can also be
+ *   a pipe, as long as the writer closes it within 30 s.
  *
  * ### Limits
  *
- * Each of the `limits` has a variable: `LOCKMESH_LIMITS_BACKLOG_BYTES_MAX`,
+ * Each of the `limits` options has its own variable: `LOCKMESH_LIMITS_BACKLOG_BYTES_MAX`,
  * `LOCKMESH_LIMITS_CLAIMS_MAX`, `LOCKMESH_LIMITS_ELECTIONS_MAX`, `LOCKMESH_LIMITS_ENDINGS_MAX`,
  * `LOCKMESH_LIMITS_ENTRIES_MAX`, `LOCKMESH_LIMITS_IDLE_RESOURCES_MAX`,
  * `LOCKMESH_LIMITS_LOOK_AHEAD`, `LOCKMESH_LIMITS_MEMBERS_MAX`, `LOCKMESH_LIMITS_RECORD_BYTES_MAX`,
@@ -51,60 +51,66 @@ import { votersFromEnv } from './voters-from-env.ts';
  *
  * ### Secrets
  *
- * `LOCKMESH_SECRET` is a list of up to four secrets. Or `LOCKMESH_SECRET_FILE` names a file with
- * that list, in at most 65,536 bytes of UTF-8. A running peer does not read them again. White space
- * around a secret and a byte-order mark are ignored.
+ * Set `LOCKMESH_SECRET` to a list of up to four secrets, or set `LOCKMESH_SECRET_FILE` to the path
+ * of a UTF-8 file that contains the list (65,536 bytes at most). A running peer does not reload its
+ * secrets. A byte-order mark and any whitespace around a secret are ignored.
  *
- * **Each entry opens the mesh,** even a title such as `production`. So keep only secrets there.
+ * **Every entry in the list grants access to the mesh,** even a heading such as `production`. Do
+ * not put anything other than secrets in the list.
  *
- * - On a single line, a passphrase may contain spaces and `#`. To rotate it, write `OLD,NEW`
- *   without a space. Quotes, JSON, keys in brackets, a comment, a note after a key, the name of a
- *   variable, the error of a shell and control characters are refused.
- * - Among several lines, a note is refused. That is a line with white space within, or one that
- *   begins with `#`, `;` or `//`. Node prints a warning for any other line that does not look like
- *   a generated key.
- * - A placeholder, such as `undefined` or `${LOCKMESH_SECRET}`, is refused also in the option
- *   `secret`.
+ * - If the value is a single line, a passphrase may contain spaces and `#`. To rotate it, use
+ *   `OLD,NEW` with no space after the comma. The value is rejected if it is quoted, contains
+ *   control characters, or looks like JSON, a bracketed list of keys, a comment, a key followed by
+ *   other text, a variable assignment or a shell error message.
+ * - If the value has several lines, it is rejected if any line looks like a comment, meaning that
+ *   the line contains whitespace or starts with `#`, `;` or `//`. Any other line that does not look
+ *   like a generated key triggers a process warning.
+ * - Placeholders such as `undefined` or `${LOCKMESH_SECRET}` are rejected, both here and in the
+ *   `secret` option.
  *
- * lockmesh repairs no text, because the result would differ from the secret of the running peers.
- * If those have quotes in their secret, unset the variable, and rotate the secret in your code:
- * `secret: ['"OLD"', 'NEW']`.
+ * lockmesh never corrects a malformed secret, because the result would no longer match the secret
+ * that the running peers use. If their secret includes quotes, unset the variable and rotate the
+ * secret in your code: `secret: ['"OLD"', 'NEW']`.
  *
- * `node --env-file` ends an unquoted value at `#`, and lockmesh cannot notice that. The keys of
- * `npx lockmesh keygen` contain no `#`.
+ * `node --env-file` truncates an unquoted value at `#`, which lockmesh cannot detect. Keys
+ * generated by `npx lockmesh keygen` never contain `#`.
  *
- * ### The voters of a StatefulSet
+ * ### StatefulSet voters
  *
- * For fixed voters in Kubernetes, set these instead of `LOCKMESH_VOTERS`, on voters and members:
+ * To run fixed voters in Kubernetes, set these variables instead of `LOCKMESH_VOTERS` on both
+ * voters and members:
  *
  * - `LOCKMESH_STATEFULSET_NAME`: the name of the StatefulSet, such as `billing`.
- * - `LOCKMESH_STATEFULSET_SERVICE`: its `serviceName`, such as `billing-peers`. From another
- *   namespace, add the namespace of the voters: `billing-peers.shop`.
- * - `LOCKMESH_STATEFULSET_SIZE`: its `replicas`.
- * - `LOCKMESH_STATEFULSET_PORT`: the port of the voters. The default is the port of `listen`, or
- *   7400. With `listen.server`, you must set it.
+ * - `LOCKMESH_STATEFULSET_SERVICE`: its `serviceName`, such as `billing-peers`. In a different
+ *   namespace, append the voters' namespace: `billing-peers.shop`.
+ * - `LOCKMESH_STATEFULSET_SIZE`: its `replicas` count.
+ * - `LOCKMESH_STATEFULSET_PORT`: the port that the voters listen on. Defaults to `listen.port`, or
+ *   to 7400 if that is not set. Required if you use `listen.server`.
  *
- * The first voter is then `billing-0`, at `ws://billing-0.billing-peers:7400`. The default `id` is
- * `HOSTNAME`. If that is not the name of the pod, set `LOCKMESH_ID`. The commands read these
- * variables too, but need `LOCKMESH_URL` if the voters listen under a `path`.
+ * With these example values, the first voter is `billing-0` at `ws://billing-0.billing-peers:7400`.
+ * The `id` option defaults to `HOSTNAME`, so set `LOCKMESH_ID` if the hostname is not the pod name.
+ * The CLI also reads these variables, but it needs `LOCKMESH_URL` if the voters use `listen.path`.
  *
- * ### Refused variables
+ * ### Rejected variables
  *
- * - An empty variable, or an empty entry of a list. Unset a variable to get its default.
- * - Text that a shell or a template should have replaced: quotes, a `# comment`, `~/`, `$HOME`,
- *   `${NAME}`, `undefined` or `<no value>`. `docker --env-file` keeps quotes. Only
- *   `LOCKMESH_DISCOVER` may begin with `~/`.
+ * The function throws if it finds any of the following:
+ *
+ * - An empty variable or an empty list entry. To use the default, unset the variable.
+ * - Text that a shell or template should have removed or expanded: quotes, a `# comment`, `~/`,
+ *   `$HOME`, `${NAME}`, `undefined` or `<no value>`. Note that `docker --env-file` does not strip
+ *   quotes. Only `LOCKMESH_DISCOVER` may start with `~/`.
  * - An ambiguous number, such as `100.000` or `0,05`.
- * - A name that `node --env-file` has joined with a byte-order mark, or with the line before it.
- * - An unknown name that begins with `LOCKMESH_`. The function ignores `LOCKMESH_URL`,
- *   `LOCKMESH_SIM_…`, and what Kubernetes sets for a Service, such as `LOCKMESH_SERVICE_HOST`.
+ * - A variable name that `node --env-file` has merged with a byte-order mark or the previous line.
+ * - An unknown variable that starts with `LOCKMESH_`. The exceptions are `LOCKMESH_URL`,
+ *   `LOCKMESH_SIM_…` and the variables that Kubernetes sets for a Service, such as
+ *   `LOCKMESH_SERVICE_HOST`, which are all ignored.
  *
- * ### The call
+ * ### Parameters and errors
  *
- * @param defaults options from your code. A variable overrides its option
- * @param env the variables; by default `process.env`
- * @throws {ConfigError} if a variable is unknown, empty, invalid or missing. The `field` of the
- * error is the name of the variable. The error never contains a secret
+ * @param defaults default options. Environment variables take precedence over them
+ * @param env the environment variables to read. Defaults to `process.env`
+ * @throws {ConfigError} if a variable is unknown, empty, invalid or missing. The error's `field`
+ * property is the name of the variable. The error never contains a secret
  * @throws `TypeError` for invalid arguments
  * @example
  * ```ts
@@ -148,7 +154,8 @@ export function optionsFromEnv(
 function requireArguments(defaults: unknown, env: unknown): void {
   const isVariable = (name: string) => /^[A-Z_]+$/.test(name);
   if (isRecord(env) && isRecord(defaults) && !Object.keys(defaults).some(isVariable)) return;
-  const wanted = 'options first and variables second, as in optionsFromEnv({}, process.env)';
+  const wanted =
+    'the default options first and the environment second, as in optionsFromEnv({}, process.env)';
   throw new TypeError(`Cannot read options: pass ${wanted}`);
 }
 

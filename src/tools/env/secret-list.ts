@@ -10,17 +10,20 @@ import { parseList, refuseVariable } from './values.ts';
 
 /** What a secret should not look like, and what the message says about it. */
 const faults: readonly (readonly [RegExp, string])[] = [
-  [/(?![\t\u200c\u200d])[\p{Cc}\p{Cf}\uFFFD]/u, 'has a hidden or damaged character. Type it again'],
+  [
+    /(?![\t\u200c\u200d])[\p{Cc}\p{Cf}\uFFFD]/u,
+    'contains a non-printing or invalid character. Retype it',
+  ],
   [/^(#+|\/\/|;)\s/, 'is a comment. Remove it'],
-  [/^(export )?LOCKMESH_\w+ ?[=:]/, 'begins with the name of a variable. Keep only the value'],
-  [/^[[{]\s*"\w/, 'is JSON. Keep only the secrets, with commas between them'],
+  [/^(export )?LOCKMESH_\w+ ?[=:]/, 'starts with a variable name. Keep only the value'],
+  [/^[[{]\s*"\w/, 'is JSON. Use a plain comma-separated list of secrets'],
   [
     /^\[[\w+/=-]{32,}([ ,][^\]]*\]|\]?)$|^- [\w+/=-]{32,}$/,
-    'is a list of Helm or YAML. Keep only the secrets, with commas between them',
+    'is a Helm or YAML list. Use a plain comma-separated list of secrets',
   ],
   [
     /: (command not found|not found$|No such file or directory$|Permission denied$)/,
-    'is the error of a shell. Make a secret with: npx lockmesh keygen',
+    'is a shell error message. Generate a secret with: npx lockmesh keygen',
   ],
 ];
 
@@ -31,7 +34,7 @@ export function parseSecrets(text: string, variable: string): readonly string[] 
   const short = secrets.findIndex(({ length }) => length < secretLengthMin);
   if (secrets.length === 1 || short < 0) return secrets;
   const why = `${entryOf(short, secrets)} has fewer than ${secretLengthMin} characters`;
-  const mend = 'Commas and line breaks separate secrets, so use secrets without them';
+  const mend = 'Commas and line breaks are separators, so a secret cannot contain them';
   return refuseVariable(variable, `${why}. ${mend}`);
 }
 
@@ -39,13 +42,17 @@ export function parseSecrets(text: string, variable: string): readonly string[] 
 function checkLines(text: string, secrets: readonly string[], variable: string): void {
   const note = text.split('\n').findIndex((line) => isNote(line.trim()));
   if (note >= 0) {
-    const why = `line ${note + 1} is a comment or a note, but each entry would open the mesh`;
-    refuseVariable(variable, `${why}. Remove it. To rotate a passphrase, write one line: OLD,NEW`);
+    const why = `line ${note + 1} looks like a comment, but every entry is treated as a secret`;
+    refuseVariable(
+      variable,
+      `${why}. Remove it. To rotate a passphrase, put both on one line: OLD,NEW`,
+    );
   }
   for (const [index, secret] of secrets.entries()) {
     if (isGeneratedKey(secret) && !isQuoted(secret) && faultOf(secret) === undefined) continue;
-    const why = `${entryOf(index, secrets)} does not look like a generated key, but opens the mesh`;
-    const mend = 'Keep only secrets there, as from npx lockmesh keygen';
+    const entry = entryOf(index, secrets);
+    const why = `${entry} does not look like a generated key, but it grants access to the mesh`;
+    const mend = 'Remove anything that is not a secret. To generate a key, run npx lockmesh keygen';
     // No peer exists yet, so there is no log.
     process.emitWarning(`Check ${variable}: ${why}. ${mend}.`);
   }
@@ -65,8 +72,12 @@ function isComment(entry: string): boolean {
 function checkOneLine(text: string, secrets: readonly string[], variable: string): void {
   if ([text, ...secrets].some(isQuoted)) {
     const mend =
-      'Remove them. If running peers have them too, see "Secrets" in docs/api/lockmesh.env.md';
-    refuseVariable(variable, `the secret has quotes, which would be part of it. ${mend}`);
+      'Remove them. If running peers use the quoted secret, see ' +
+      '"Secrets" in docs/api/lockmesh.env.md';
+    refuseVariable(
+      variable,
+      `the secret is quoted, and the quotes would become part of it. ${mend}`,
+    );
   }
   for (const [index, secret] of secrets.entries()) {
     const fault = faultOf(secret) ?? (secrets.length > 1 ? faultInList(secret, text) : undefined);
@@ -85,7 +96,7 @@ function isQuoted(text: string): boolean {
 function faultOf(secret: string): string | undefined {
   const [first = '', rest] = secret.split(/\s|;(?=\w{16}|$)|\\[nr](?=\w{16}|\\n|$)/, 2);
   if (rest !== undefined && /^[\w+/=-]{32,}$/.test(first) && isGeneratedKey(first)) {
-    return 'is a key with more text after it. Remove the text, or put a comma between two keys';
+    return 'is a key followed by other text. Remove the text, or separate keys with commas';
   }
   return faults.find(([pattern]) => pattern.test(secret))?.[1];
 }
@@ -95,6 +106,6 @@ function faultInList(secret: string, list: string): string | undefined {
   if (/^#[a-z]+(-[a-z\d]+)*$/.test(secret)) return 'looks like a comment. Remove it';
   if (!/,\s/.test(list) || !/\s/.test(secret)) return undefined;
   if (!/[\w+/=-]{32}/.test(list) && !/[.!?]$|(^|\s)#/.test(secret)) return undefined;
-  const mend = 'Remove it. If it is a secret, write no space after the comma';
-  return `looks like a note, but each entry would open the mesh. ${mend}`;
+  const mend = 'Remove it. If it is a secret, remove the space after the comma instead';
+  return `looks like a comment, but every entry is treated as a secret. ${mend}`;
 }

@@ -24,7 +24,7 @@ export function readSmallFile(env: Environment, variable: string, bytesMax: numb
     if (error instanceof ConfigError) throw error;
     const mend =
       describeDenial(error, 'read', 'that file') ??
-      'Set the path of a file that this process may read';
+      'Check that the file exists and that this process can read it';
     return refuseVariable(variable, `cannot read the file (${codeOf(error)}). ${mend}`);
   }
   if (bytes.length > bytesMax) {
@@ -38,7 +38,7 @@ export function readSmallFile(env: Environment, variable: string, bytesMax: numb
 }
 
 function refuseUtf16(variable: string): never {
-  const why = 'the file is in UTF-16, as > in Windows PowerShell writes it';
+  const why = 'the file is encoded as UTF-16 (the default for > in Windows PowerShell)';
   return refuseVariable(variable, `${why}. Save it as UTF-8`);
 }
 
@@ -57,8 +57,8 @@ function readStart(path: string, length: number, variable: string): Buffer {
       filled += count ?? 0;
       if (count) continue;
       if (waitedMs >= waitMsMax) {
-        const why = `the file is a pipe or a device that did not end in ${waitMsMax / 1_000} s`;
-        refuseVariable(variable, `${why}. Check the program that writes it`);
+        const why = `the file is a pipe or device that stayed open for ${waitMsMax / 1_000} s`;
+        refuseVariable(variable, `${why}. Check the program that writes to it`);
       }
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs);
       waitedMs += pauseMs;

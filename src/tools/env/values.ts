@@ -44,14 +44,20 @@ export function readVariable(env: Environment, variable: string): string | undef
   const text = readText(env, variable);
   if (text === undefined) return undefined;
   if (/^["'`‘“„]|["'`’”]$/.test(text)) {
-    refuseVariable(variable, 'the value has quotes, which docker --env-file keeps. Remove them');
+    refuseVariable(
+      variable,
+      'the value is quoted (docker --env-file does not strip quotes). Remove the quotes',
+    );
   }
   if (/\s#/.test(text)) {
-    refuseVariable(variable, 'the value contains a comment. Move the # to a line of its own');
+    refuseVariable(variable, 'the value contains a comment. Move the comment to its own line');
   }
   if (isPlaceholder(text) || /\$[{(]|\{\{|<no value>|<nil>/.test(text)) {
-    const mend = 'Give the template or the script its value';
-    refuseVariable(variable, `the value has a placeholder, such as $NAME or <no value>. ${mend}`);
+    const mend = 'Check the template or script that sets it';
+    refuseVariable(
+      variable,
+      `the value contains a placeholder, such as $NAME or <no value>. ${mend}`,
+    );
   }
   return text;
 }
@@ -75,7 +81,7 @@ export function parseWord(text: string): string {
 /** Helm writes a million as `1e+06`. A word, such as `majority`, comes back in lower case. */
 export function parseNumber(text: string, variable: string): number | string {
   if (/^[1-9]\d{0,2}([.,'’\s]\d{3})+$|^\d+,\d+$/.test(text)) {
-    const mend = 'Write no separator of thousands, and a point for a fraction: 100000, or 1.5';
+    const mend = 'Omit thousands separators and use a period for decimals, as in 100000 or 1.5';
     refuseVariable(variable, `the number ${describeValue(text)} is ambiguous. ${mend}`);
   }
   if (/^infinity$/i.test(text)) return Infinity;
@@ -89,7 +95,7 @@ export function parseTime(text: string, variable: string): number {
   const number = parseNumber(amount, variable);
   // 1.1 * 3600000 is not whole in floating point.
   if (typeof number === 'number') return Number((number * (msByUnit[unit] ?? 1)).toPrecision(15));
-  const wanted = 'a time such as 5000, 500ms, 10s, 2m or 1h';
+  const wanted = 'a duration such as 5000, 500ms, 10s, 2m or 1h';
   return refuseVariable(variable, `the value must be ${wanted}, received ${describeValue(text)}`);
 }
 
@@ -107,16 +113,17 @@ export function parseHost(text: string): string {
 /** No error shows the path, which may be a secret by mistake. */
 export function parsePath(text: string, variable: string): string {
   if (/^(~|\$\w|%\w|undefined[/\\])|\/\$[A-Z_]|%[A-Z_]+%/.test(text)) {
-    const why = 'the path has a ~ or a variable that was not expanded';
-    refuseVariable(variable, `${why}. Write the full path`);
+    const why = 'the path contains an unexpanded ~ or variable';
+    refuseVariable(variable, `${why}. Use the full path`);
   }
   if (/[\p{Cc}\p{Cf}\uFFFD]/u.test(text)) {
-    const mend = 'Type it again in UTF-8. In double quotes, \\n is a line break: write / for \\';
-    refuseVariable(variable, `the path has a line break or a hidden character. ${mend}`);
+    const mend =
+      'Retype it in UTF-8. Use / instead of \\, because \\n in double quotes is a line break';
+    refuseVariable(variable, `the path contains a line break or non-printing character. ${mend}`);
   }
   if (parseSwitch(text) !== text || /^(null|none|stdout|stderr|-)$/i.test(text)) {
-    const mend = `Unset the variable for no file. For a file of this name, write ./${text}`;
-    refuseVariable(variable, `the value must be the path of a file, received "${text}". ${mend}`);
+    const mend = `If no file is needed, unset the variable. Otherwise, use ./${text}`;
+    refuseVariable(variable, `the value must be a file path, received "${text}". ${mend}`);
   }
   return text;
 }

@@ -91,13 +91,14 @@ export function requireIntactNames(env: Environment): void {
 
 function damageOf(name: string, meant: string): string {
   if (name.startsWith('\uFEFF')) {
-    return 'the name has a byte-order mark before it. Save the file as UTF-8 without BOM';
+    return 'the name is preceded by a byte-order mark. Save the file as UTF-8 without BOM';
   }
   if (name.endsWith(meant) && /[\r\n]/.test(name)) {
-    const why = 'the name includes the line before it, which has only spaces or lacks an =';
-    return `${why}. Remove that line, or begin it with #`;
+    const why =
+      'the name was merged with the previous line, which contains only spaces or has no =';
+    return `${why}. Remove that line, or comment it out with #`;
   }
-  return `the name has other characters around it. Write the line as ${meant}=value`;
+  return `the name is surrounded by extra characters. Write the line as ${meant}=value`;
 }
 
 /** Never shows the value of an unknown variable, which may be a secret. */
@@ -107,7 +108,9 @@ export function requireKnownNames(env: Environment): void {
     if (text === undefined || !/^LOCKMESH_\w*$/i.test(name)) continue;
     if (variables.includes(name) || isOfOtherProgram(name, text)) continue;
     const meant = similarVariable(name);
-    const hint = meant ? `Perhaps ${meant} was meant` : 'docs/options.md lists the variables';
+    const hint = meant
+      ? `Did you mean ${meant}?`
+      : 'See docs/options.md for the supported variables';
     refuseVariable(name, `the variable is unknown. ${hint}`);
   }
 }

@@ -20,16 +20,16 @@ export function votersFromEnv(env: Environment, options: RawOptions): RawOptions
   const ofSet = variableOfSet(env);
   if (ofSet !== undefined) {
     if (list === undefined) return readStatefulSet(env, options);
-    return refuseVariable('LOCKMESH_VOTERS', `${ofSet} is set, too. Unset one of them`);
+    return refuseVariable('LOCKMESH_VOTERS', `${ofSet} is also set. Unset one of them`);
   }
   if (list !== undefined) return { voters: parseVoters(list) };
   if (options.voters !== undefined) return {};
   // If the variables got lost, each instance would be a mesh of one, and grant every lock.
   const message =
-    'Set LOCKMESH_DISCOVER, so that the instances find each other: to a DNS name such as ' +
-    'billing-peers:7400, or a folder such as ~/.billing-locks. Do you use fixed voters? ' +
-    `Check LOCKMESH_VOTERS: the variable is not set. It takes a list such as ${example}, or ` +
-    '"alone" for a mesh of one process';
+    'Set LOCKMESH_DISCOVER so that the instances can find each other. Use a DNS name such as ' +
+    'billing-peers:7400, or a directory such as ~/.billing-locks. Using fixed voters instead? ' +
+    `Check LOCKMESH_VOTERS: the variable is not set. Set it to a list such as ${example}, or ` +
+    'to "alone" for a single-process mesh';
   throw new ConfigError(message, { field: 'LOCKMESH_VOTERS' });
 }
 
@@ -59,15 +59,15 @@ function parseVoters(list: string): Record<string, string> | undefined {
   const voters = new Map<string, string>();
   for (const [index, entry] of parseList(list, 'LOCKMESH_VOTERS').entries()) {
     if (isList(entry.slice(entry.indexOf('=') + 1)) || entry.endsWith(';')) {
-      const why = `entry ${index + 1} has a wrong separator, such as \\n, a semicolon or a space`;
-      refuseVariable('LOCKMESH_VOTERS', `${why}. Write commas, as in ${example}`);
+      const why = `entry ${index + 1} has an invalid separator, such as \\n, a semicolon or a space`;
+      refuseVariable('LOCKMESH_VOTERS', `${why}. Use commas, as in ${example}`);
     }
     const [, id, url] = /^([\w.-]+)=(\S+)$/.exec(entry) ?? [];
     if (id === undefined || url === undefined) {
       refuseVariable('LOCKMESH_VOTERS', `entry ${index + 1} must be id=url, as in ${example}`);
     }
     if (voters.has(id)) {
-      refuseVariable('LOCKMESH_VOTERS', `${id} is listed twice. Give each voter its own id`);
+      refuseVariable('LOCKMESH_VOTERS', `${id} is listed twice. Give each voter a unique ID`);
     }
     voters.set(id, url);
   }
@@ -104,13 +104,13 @@ function readPort(env: Environment, listen: RawOptions): unknown {
 function readDnsName(env: Environment, variable: string): string {
   const text = readVariable(env, variable);
   if (text !== undefined && /^[a-z\d][a-z\d-]*(\.[a-z\d][a-z\d-]*)*$/.test(text)) return text;
-  return refuseValue(variable, 'a DNS name in lower case, such as billing', text);
+  return refuseValue(variable, 'a lowercase DNS name, such as billing', text);
 }
 
 function readCount(env: Environment, variable: string, max: number): number {
   const text = readVariable(env, variable);
   if (text !== undefined && /^[1-9]\d*$/.test(text) && Number(text) <= max) return Number(text);
-  return refuseValue(variable, `a whole number from 1 to ${max}`, text);
+  return refuseValue(variable, `an integer from 1 to ${max}`, text);
 }
 
 function refuseValue(variable: string, wanted: string, text: string | undefined): never {

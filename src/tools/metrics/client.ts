@@ -27,8 +27,8 @@ export function clientFor(registry: unknown): Client {
   if (first !== undefined) return first;
   throw new AggregateError(
     errors,
-    'Cannot register metrics: neither prom-client nor @prometheus-io/client loads. ' +
-      'Install one of them beside lockmesh',
+    'Cannot register metrics: neither prom-client nor @prometheus-io/client could be loaded. ' +
+      'Install one of them alongside lockmesh',
   );
 }
 

@@ -35,49 +35,50 @@ type Values = number | readonly (readonly [id: string, value: number, ...ids: st
 
 /** In docs/api/metrics.md, the comment of each member follows its help. */
 const readings: Readonly<Record<string, Reading>> = {
-  /** The locks of leaders and singletons count, too. */
+  /** Includes leader and singleton locks. */
   locks_held: {
-    help: 'Locks that this peer holds.',
+    help: 'Locks currently held by this peer.',
     read: ({ peer }) => peer.status().held,
   },
   /**
-   * Calls for permits count, too. The metrics of calls leave out the candidates of elections and of
-   * singletons with `per: 'always'`, and schedules, because their long wait is normal.
+   * Includes calls that are waiting for a permit. Election candidates, singletons with
+   * `per: 'always'` and `schedule()` jobs are excluded from all call metrics, because they are
+   * expected to wait for a long time.
    */
   calls_waiting: {
-    help: 'Calls of this peer that wait for a lock.',
+    help: 'Calls on this peer that are waiting for a lock.',
     read: ({ meter }) => meter.waitingCount,
   },
-  /** It is 0 if no call waits. */
+  /** The value is 0 if no calls are waiting. */
   longest_wait_seconds: {
     help: 'Age of the oldest waiting call.',
     read: ({ meter }) => meter.longestWaitMs / 1_000,
   },
-  /** Then `/readyz` answers 200. */
+  /** `/readyz` responds with 200 in this state. */
   ready: {
     help: '1 if this peer is ready.',
     read: ({ peer }) => Number(peer.health().ready),
   },
   /**
-   * After `close()`, this metric and `lockmesh_voter_voting` have no series, so their alerts stay
-   * silent. If a fault has closed the peer, both are 0 until you register its successor.
+   * After `close()`, this metric and `lockmesh_voter_voting` are absent, so their alerts do not
+   * fire. If a fatal error closed the peer, both are 0 until you register a replacement peer.
    */
   voters_voting: {
-    help: 'Voters that vote, as this peer sees them.',
+    help: 'Number of voters that are voting, as seen by this peer.',
     read: ofVoters((voters) => voters.filter(({ state }) => state === 'voting').length),
   },
   voters_needed: {
-    help: 'Voters that must vote, so that every name has a quorum.',
+    help: 'Number of voters required for every lock to have a quorum.',
     read: ({ mesh }) => votersForAll(mesh.options),
   },
-  /** The series ends when that peer is no longer a voter. */
+  /** The series is removed when that peer stops being a voter. */
   voter_voting: {
-    help: '1 if the voter votes, as this peer sees it.',
+    help: '1 if the voter is voting, as seen by this peer.',
     labels: ['voter'],
     read: ofVoters((voters) => voters.map(({ id, state }) => [id, Number(state === 'voting')])),
   },
   links: {
-    help: 'Voters and members that are linked with this peer.',
+    help: 'Number of voters and members connected to this peer.',
     read: ({ peer }) => {
       const { members, voters } = peer.status();
       const linked = voters.filter(({ self, state }) => !self && state !== 'unreachable');
@@ -85,73 +86,73 @@ const readings: Readonly<Record<string, Reading>> = {
     },
   },
   round_trip_seconds: {
-    help: 'Round trip to a linked voter.',
+    help: 'Round-trip time to a connected voter.',
     labels: ['voter'],
     read: ({ peer }) => secondsByVoter(peer, 'roundTripMs'),
   },
-  /** It is negative if that clock is behind. */
+  /** Positive if the voter's clock is ahead, negative if it is behind. */
   clock_offset_seconds: {
-    help: 'How far the wall clock of a linked voter is ahead.',
+    help: 'Clock skew between a connected voter and this peer.',
     labels: ['voter'],
     read: ({ peer }) => secondsByVoter(peer, 'clockOffsetMs'),
   },
-  /** This is the value in force, for the thresholds of alerts. */
+  /** Use it to set alert thresholds. */
   lease_seconds: {
-    help: 'The option lease.',
+    help: 'Lease duration currently in effect.',
     read: ({ mesh }) => mesh.options.leaseMs / 1_000,
   },
   /** A mesh with `discover` starts at 1, and fixed voters start at 0. */
   epoch: {
-    help: 'Changes of the configuration that were decided.',
+    help: 'Number of committed configuration changes.',
     read: ({ mesh }) => mesh.state.epoch,
   },
-  /** It has no series without a mesh. */
+  /** Absent while the peer has no mesh. */
   founded_timestamp_seconds: {
-    help: 'When the mesh of a peer with discover was founded.',
+    help: 'Time when the mesh was bootstrapped, for peers that use discover.',
     read: ({ peer }) => {
       const foundedAt = peer.status().discovery?.foundedAt;
       return foundedAt ? foundedAt / 1_000 : [];
     },
   },
   changing: {
-    help: '1 while a change of the configuration is under way.',
+    help: '1 while a configuration change is in progress.',
     read: ({ peer }) => Number(peer.status().change !== null),
   },
-  /** It has no series between changes. */
+  /** Absent when no change is in progress. */
   change_waiting_for: {
-    help: '1 for each peer that the change waits for.',
+    help: '1 for each peer that the current configuration change is waiting for.',
     labels: ['other'],
     read: ({ peer }) => peer.status().change?.waitingFor.map((id) => [id, 1] as const) ?? [],
   },
   /**
-   * At most 1,000 jobs have series: overdue jobs first, then failed runs, then the others. In each
-   * part, a job comes last if it has run only once and its fire is no text. Prometheus still stores
-   * each name that it has seen. So pass the id of an order as the fire, not in the name, or drop
-   * such names with `metric_relabel_configs`.
+   * Series are exported for at most 1,000 jobs: overdue jobs first, then failed jobs, then the
+   * rest. Within each group, jobs that have run only once come last, unless their `fire` value is a
+   * string. Prometheus still stores every job name it has seen, so pass values such as an order ID
+   * as `fire` rather than in the job name, or drop such names with `metric_relabel_configs`.
    */
   jobs: {
-    help: 'Jobs whose last run is known, with or without a series.',
+    help: 'Number of jobs with a recorded run, including jobs that have no series of their own.',
     read: async ({ jobs }) => (await jobs())?.total ?? [],
   },
   /**
-   * Each voter reports the runs of all peers, so take the `max` of each gauge of jobs. Members, and
-   * voters that keep no record with `replicas`, report none. The label is `job_name`, because
-   * Prometheus sets `job`.
+   * Every voter reports the runs of all peers, so aggregate the job gauges with `max`. Members do
+   * not report them, and neither do voters that store no job history because of the `replicas`
+   * option. The label is called `job_name` because Prometheus sets `job` itself.
    */
   job_last_start_timestamp_seconds: {
-    help: 'When the last run of a job started.',
+    help: 'Start time of the last run of a job.',
     ...secondsByJob('startedAt'),
   },
   job_last_duration_seconds: {
-    help: 'How long the last run of a job took, if it has ended.',
+    help: 'Duration of the last run of a job, if it has finished.',
     ...secondsByJob('tookMs'),
   },
   /**
-   * The last 8 times count. It has no series until the second fire. For a schedule, it is the time
-   * from the last due time to the next.
+   * Based on the last 8 intervals, and absent until the second occurrence. For a `schedule()` job,
+   * it is the time between the last due time and the next one.
    */
   job_interval_seconds: {
-    help: 'The longest of the recent times between two fires of a job.',
+    help: 'Longest recent interval between two occurrences of a job.',
     ...secondsByJob('intervalMs'),
   },
   /**
@@ -159,22 +160,27 @@ const readings: Readonly<Record<string, Reading>> = {
    * docs/api/lockmesh.observer.md#type-jobreport.
    */
   job_last_run_info: {
-    help: '1, with the peer and the outcome of the last run of a job.',
+    help: 'Always 1. The labels show the peer and outcome of the last run of a job.',
     labels: ['job_name', 'ran_on', 'outcome'],
     read: ofJobs(({ name, peer, outcome }) => [[printableName(name), 1, peer, outcome]]),
   },
-  /** It stays in the past while the schedule is overdue. */
+  /** Stays in the past while the job is overdue. */
   job_next_timestamp_seconds: {
-    help: 'The due time that follows the last run of a schedule.',
+    help: 'Next due time after the last run of a schedule() job.',
     ...secondsByJob('next'),
   },
   job_last_attempt: {
-    help: 'The number of the last attempt of a schedule, from 1 for each due time.',
+    help: 'Latest attempt number of a schedule() job, starting at 1 for each occurrence.',
     ...byJob(({ attempt }) => attempt),
   },
-  /** No label has the error, because each text would be a series. `lockmesh jobs NAME` shows it. */
+  /**
+   * The error message is not a label, because every distinct message would create a new series.
+   * Run `lockmesh jobs NAME` to see it.
+   */
   job_failed: {
-    help: '1 if the last attempt of a schedule failed or has no end, and no retry is expected.',
+    help:
+      '1 if the last attempt of a schedule() job failed or reported no result, and no retry is ' +
+      'expected.',
     ...byJob((job) => (job.next === undefined ? undefined : Number(hasFailed(job)))),
   },
 };

@@ -1,5 +1,5 @@
 /**
- * Metrics for Prometheus, by prom-client or @prometheus-io/client. docs/api/metrics.md lists them.
+ * Prometheus metrics for prom-client or @prometheus-io/client. See docs/api/metrics.md for a list.
  *
  * @module lockmesh/metrics
  */
@@ -16,11 +16,11 @@ import { createInstruments, type Instruments } from './instruments.ts';
 import { jobsReader } from './jobs-reader.ts';
 import { LockMeter } from './lock-meter.ts';
 
-/** A `Registry` of prom-client, or of its successor `@prometheus-io/client`. */
+/** A `Registry` from prom-client or its successor, `@prometheus-io/client`. */
 export interface MetricsRegistry {
   /** Returns the metric with this name. */
   getSingleMetric(name: string): object | undefined;
-  /** Adds a metric of the registry's own package. */
+  /** Registers a metric that was created with the same package as the registry. */
   registerMetric(metric: never): void;
 }
 
@@ -36,15 +36,15 @@ const registered = new WeakMap<object, Registered>();
 const sampleEveryMs = 100;
 
 /**
- * Adds the metrics of a peer to your registry. Call it right after `createPeer`, because earlier
- * calls for locks are not measured. Several peers can share a registry.
+ * Registers a peer's metrics with your registry. Call it immediately after `createPeer`, because
+ * lock requests made earlier are not measured. A peer collects no metrics unless you call this
+ * function. Several peers can share a registry.
  *
- * Install `prom-client` 13.2 or newer, or its successor `@prometheus-io/client`, which needs Node
- * 22. If both are installed, lockmesh uses the package of your registry. Without this call, a peer
- * keeps no metrics.
+ * Requires `prom-client` 13.2 or later, or its successor `@prometheus-io/client` (which requires
+ * Node 22). If both are installed, lockmesh uses the one that created your registry.
  *
- * @throws `TypeError` for invalid arguments, if the peer is closed or has metrics already, or if
- * the registry has an open peer with the same `mesh` and `id`
+ * @throws `TypeError` if an argument is invalid, if the peer is closed or already registered, or if
+ * the registry already has an open peer with the same `mesh` and `id`
  * @throws `AggregateError` if neither package is installed
  * @example
  * ```ts
@@ -64,7 +64,7 @@ export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
   }
   const client = clientFor(registry);
   if (!isRegistry(registry)) {
-    const wanted = 'a Registry of prom-client or of @prometheus-io/client';
+    const wanted = 'a Registry from prom-client or @prometheus-io/client';
     refuse(`pass ${wanted}, received ${describeValue(registry)}`);
   }
   // package.json allows every version, to block no install. `zero` is the newest call in use.
@@ -73,11 +73,11 @@ export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
   }
   const { emitter, life, mesh, runtime } = context;
   if (life.state !== 'open') refuse(`peer ${peer.id} is closed`);
-  if (runtime.meter) refuse(`peer ${peer.id} has metrics already. Register each peer once`);
+  if (runtime.meter) refuse(`peer ${peer.id} is already registered. Register each peer only once`);
   const { instruments, peers } = registeredIn(registry, client);
-  const key = `${peer.id} of mesh ${mesh.options.name}`;
+  const key = `${peer.id} in mesh ${mesh.options.name}`;
   if (peers.has(key) && peers.get(key)?.peer.status().state !== 'closed') {
-    refuse(`the registry has another peer ${key}. Give each peer its own id`);
+    refuse(`the registry already has a peer ${key}. Give each peer a unique ID`);
   }
   if (context.options.discovery !== null) removeReplaced(peers, mesh.options.name);
   const meter = new LockMeter(context, instruments);

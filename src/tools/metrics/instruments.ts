@@ -6,45 +6,47 @@ import type { Counter, Histogram, Registry } from 'prom-client';
 import type { Client } from './client.ts';
 
 /**
- * Each metric describes one peer, and has the labels `mesh` and `peer`. No label contains the name
- * of a lock. `registerMetrics` adds the metrics: see docs/api/lockmesh.metrics.md.
+ * Every metric describes a single peer and has the `mesh` and `peer` labels. Lock names never
+ * appear in labels. To enable metrics, call `registerMetrics` (see docs/api/lockmesh.metrics.md).
  *
- * With `discover`, each process has a new `peer` label. Counters go on if the peer joins or founds
- * a new mesh. If you register a new peer, the series of the closed peers of its mesh end.
+ * With `discover`, every process gets a new `peer` label value. Counters are not reset when a peer
+ * joins or bootstraps a new mesh. Registering a new peer removes the series of any closed peers in
+ * the same mesh.
  */
 export type PeerLabels = Readonly<Record<'mesh' | 'peer', string>>;
 
 /** In docs/api/metrics.md, the comment of each member follows its help. */
 export interface Instruments {
-  /** Permits and the locks of leaders count, too. */
+  /** Includes semaphore permits and leader locks. */
   readonly grants: Counter;
   /**
    * `reason` is `timeout`, `no-quorum`, `deadlock`, `overloaded`, `closed`, `aborted`, or `busy`
-   * for a `null`.
+   * if the call returned `null`.
    */
   readonly failures: Counter;
   /** `reason` is `lease`, `max-hold`, `stolen`, `restarted` or `failed`. */
   readonly losses: Counter;
   /**
-   * Either side may have refused, for a `reason` such as `secret`, `mesh` or `version`. In
-   * discovery, the side that dials counts them.
+   * Includes connections refused by either side, with a `reason` such as `secret`, `mesh` or
+   * `version`. During discovery, a refusal is counted by the peer that opened the connection.
    */
   readonly refusals: Counter;
   /**
-   * A run on this peer is `succeeded`, `failed` or `completed`. A fire that this peer skipped for
-   * all peers is `overlap` or `too-old`, and the log names its job. Take the `sum` of all peers.
-   * Each attempt of a schedule counts, also if a retry mends it.
+   * `outcome` is `succeeded`, `failed` or `completed` for a run on this peer. It is `overlap` or
+   * `too-old` for an occurrence that this peer skipped on behalf of the whole mesh; the job name is
+   * in the log. Use `sum` across all peers. Every attempt of a `schedule()` job is counted, even if
+   * a later retry succeeds.
    */
   readonly fires: Counter;
   readonly acquire: Histogram;
   readonly hold: Histogram;
   /**
-   * Each voter times the hand-overs of all peers, so do not add up their counts. A sample can be
-   * off by one network trip. A takeover after a crash is not timed. Neither is a hand-over within
-   * another peer that sends no message.
+   * Every voter measures the handoffs of all peers, so do not sum the counts across voters. A
+   * sample can be off by one network trip. Takeovers after a crash are not measured, and neither
+   * are handoffs that happen inside another peer without any network message.
    */
   readonly handOver: Histogram;
-  /** The timer runs every 100 ms. */
+  /** Measured with a timer that runs every 100 ms. */
   readonly eventLoop: Histogram;
 }
 
@@ -62,17 +64,21 @@ export function createInstruments(registry: Registry, { Counter, Histogram }: Cl
   };
   return {
     grants: new Counter(describe('grants_total', 'Locks granted to this peer.')),
-    failures: new Counter(describe('failures_total', 'Calls that got no lock.', 'reason')),
-    losses: new Counter(describe('losses_total', 'Locks lost before their release.', 'reason')),
+    failures: new Counter(
+      describe('failures_total', 'Calls that did not acquire a lock.', 'reason'),
+    ),
+    losses: new Counter(
+      describe('losses_total', 'Locks lost before they were released.', 'reason'),
+    ),
     refusals: new Counter(describe('refusals_total', 'Refused connections.', 'reason')),
-    fires: new Counter(describe('job_fires_total', 'Runs that ended, and skips.', 'outcome')),
-    acquire: seconds('acquire_duration', 'Time from a call to its grant.'),
-    hold: seconds('hold_duration', 'Time from a grant to its release or loss.'),
+    fires: new Counter(describe('job_fires_total', 'Finished and skipped job runs.', 'outcome')),
+    acquire: seconds('acquire_duration', 'Time taken to acquire a lock.'),
+    hold: seconds('hold_duration', 'Time a lock was held until it was released or lost.'),
     handOver: seconds(
       'handover_duration',
-      "Time from a release to a waiter's grant.",
+      'Time from the release of a lock until it is granted to the next waiter.',
       shortBuckets,
     ),
-    eventLoop: seconds('event_loop_delay', 'How late a timer ran.'),
+    eventLoop: seconds('event_loop_delay', 'Event loop delay.'),
   };
 }
