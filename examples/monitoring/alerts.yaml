@@ -1,22 +1,23 @@
-# Alert rules for Prometheus: add this file to rule_files. docs/api/metrics.md explains the metrics.
-# If all instances are down, no peer reports a metric. So also keep your usual alert on up == 0.
+# Prometheus alerting rules. Add this file to rule_files. See docs/api/metrics.md for the metrics.
+# No metrics are reported when all instances are down, so keep your usual alert on up == 0 as well.
 groups:
   - name: lockmesh
     rules:
-      # A peer has no quorum, or a fault has closed it. If you raise discoveryDelay, also raise
-      # "for", so that a founding does not fire this alert.
+      # A peer has no quorum, or a fatal error has closed it. If you increase discoveryDelay, also
+      # increase "for", so that the alert does not fire during a bootstrap.
       - alert: LockmeshNoQuorum
         expr: lockmesh_voters_voting < lockmesh_voters_needed
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.peer }} has no quorum, so it gets no lock.'
+          summary: '{{ $labels.peer }} has no quorum and cannot acquire locks.'
           description: >-
-            Run npx lockmesh status. It names the missing voters, or says why no mesh forms.
-            If /livez fails, restart this peer.
+            Run npx lockmesh status to see which voters are missing or why a mesh cannot form. If
+            /livez is failing, restart this peer.
 
-      # Ready peers with one mesh name report different founding times. Give each service its own
-      # mesh name. If job and namespace do not separate your environments, add the labels that do.
+      # Split brain: ready peers with the same mesh name report different bootstrap times. Give each
+      # service its own mesh name. If the job and namespace labels do not distinguish your
+      # environments, add labels that do.
       - alert: LockmeshTwoMeshes
         expr: >-
           max by (job, namespace, mesh) (lockmesh_founded_timestamp_seconds and lockmesh_ready == 1)
@@ -25,22 +26,23 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'Two meshes named {{ $labels.mesh }} run, so a lock can have two holders.'
+          summary: 'Split brain in mesh {{ $labels.mesh }}. A lock can have two holders.'
           description: >-
-            Run npx lockmesh doctor with --discover. Check that all instances have the same
-            discover, and that it lists all of them. Two services need two mesh names.
+            Run npx lockmesh doctor with --discover. Check that all instances use the same discovery
+            source and that it lists all of them. Separate services must use different mesh names.
 
-      # A voter does not vote, as one peer sees it.
+      # A peer sees one of the voters as not voting.
       - alert: LockmeshVoterMissing
         expr: lockmesh_voter_voting == 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.peer }} gets no votes from {{ $labels.voter }}.'
-          description: Run npx lockmesh doctor. Do not stop another voter.
+          summary: '{{ $labels.peer }} is not receiving votes from {{ $labels.voter }}.'
+          description: Run npx lockmesh doctor. Do not stop any other voter.
 
-      # A peer lost a lock in the last 10 minutes, except by steal. The lock of a schedule counts
-      # even if a retry succeeds, because the interrupted work may go on beside that retry.
+      # A peer lost a lock in the last 10 minutes. Stolen locks are excluded. A lock lost by a
+      # schedule() job counts even if a retry succeeds, because the interrupted run may still be
+      # working at the same time as the retry.
       - alert: LockmeshLocksLost
         expr: increase(lockmesh_losses_total{reason!="stolen"}[10m]) > 0
         labels: { severity: warning }
@@ -48,7 +50,7 @@ groups:
           summary: '{{ $labels.peer }} lost locks ({{ $labels.reason }}).'
           description: Check the interrupted work. Run npx lockmesh doctor.
 
-      # More than 1 call fails for each 20 grants.
+      # More than one lock request fails for every 20 that are granted.
       - alert: LockmeshClaimsFail
         expr: >-
           sum without (reason) (rate(lockmesh_failures_total{reason!~"aborted|busy"}[5m]))
@@ -56,35 +58,35 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'Many claims of {{ $labels.peer }} fail.'
-          description: Look at the reasons in lockmesh_failures_total. Run npx lockmesh locks.
+          summary: 'Many lock requests on {{ $labels.peer }} are failing.'
+          description: Check the reasons in lockmesh_failures_total. Run npx lockmesh locks.
 
-      # A call waits long. Candidates of elections, and schedules, do not count.
+      # A call has been waiting for a long time. Excludes election candidates and schedule() jobs.
       - alert: LockmeshLongWait
         expr: lockmesh_longest_wait_seconds > 600
         labels: { severity: warning }
         annotations:
-          summary: 'A call on {{ $labels.peer }} has waited for over 10 minutes.'
-          description: Run npx lockmesh locks, and check the holder.
+          summary: 'A call on {{ $labels.peer }} has been waiting for a lock for over 10 minutes.'
+          description: Run npx lockmesh locks and check the holder.
 
-      # For jobs of singleton and runCoordinator. Schedules have the two rules after this one.
+      # For singleton and runCoordinator jobs. The next two rules cover schedule() jobs.
       #
-      # The last run of a job started more than 1.1 intervals, plus one minute, ago. So the alert
-      # fires about 7 minutes after the last run of a job for each minute, and 26.5 hours after that
-      # of a daily job. Only ready voters count, because the others may have old runs.
+      # The last run of a job started more than 1.1 intervals plus one minute ago. The alert fires
+      # about 7 minutes after the last run of a job that runs every minute, and 26.5 hours after the
+      # last run of a daily job. Only ready voters are used, because others may have stale data.
       #
-      # The rule knows the last 8 times between fires, but not your schedule. It also fires:
-      # - in each longer pause of an irregular schedule, such as office hours;
+      # The rule is based on the last 8 intervals, not on the actual schedule, so it also fires:
+      # - during each long gap in an irregular schedule, such as one limited to office hours;
       # - for a job that you removed or made less frequent, until its next run or for 35 days;
-      # - for a run with overlap: false that outlasts its interval by minutes.
+      # - when a run with overlap: false exceeds its interval by several minutes.
       #
       # It never fires:
-      # - for a name that ran once, or for fires that are texts, because they have no interval;
-      # - for a job that has not run twice since all peers stopped. A rolling update keeps the runs;
-      # - for runs that fail. Alert on lockmesh_job_last_run_info{outcome=~"failed|unreported"}.
+      # - for a job that has run only once or uses strings as fire values, as it has no interval;
+      # - for a job that has not run twice since a full shutdown (rolling updates keep the history);
+      # - for failed runs. Alert on lockmesh_job_last_run_info{outcome=~"failed|unreported"}.
       #
-      # After an outage, the rule takes the outage for the interval, during the next 8 fires.
-      # job-alert.yaml has a rule for one job with a known schedule.
+      # After an outage, the rule treats the outage as the job's interval for the next 8 runs.
+      # See job-alert.yaml for a rule that monitors a single job with a known schedule.
       - alert: LockmeshJobStopped
         expr: >-
           time() - max by (job, namespace, mesh, job_name) (
@@ -98,11 +100,12 @@ groups:
           summary: 'The job {{ $labels.job_name }} last started {{ humanizeDuration $value }} ago.'
           description: >-
             Run npx lockmesh jobs. Check that the instances still schedule the job, and that its
-            last run does not hang. If you have removed the job, silence this alert.
+            last run is not stuck. If you have removed the job, silence this alert.
 
-      # A schedule has not started 6 minutes after its due time: its last run still works, another
-      # caller holds its lock, or no instance schedules it. If you remove a job, or move it to a
-      # later time, the rule fires until its next run, or until the voters forget the job.
+      # A schedule() job has not started 6 minutes after its due time. Either its previous run is
+      # still in progress, another caller holds its lock, or no instance schedules it. If you remove
+      # a job or move it to a later time, the alert fires until the job runs again or its history
+      # expires.
       - alert: LockmeshJobOverdue
         expr: >-
           time() - max by (job, namespace, mesh, job_name) (
@@ -114,8 +117,8 @@ groups:
           summary: 'The job {{ $labels.job_name }} was due {{ humanizeDuration $value }} ago.'
           description: Run npx lockmesh jobs NAME. If you have removed the job, silence this alert.
 
-      # A schedule has failed, and no retry is expected. The alert lasts for 10 minutes after the
-      # next run has started, so a frequent job that always fails gives one alert.
+      # A schedule() job has failed, and no retry is expected. The alert stays active for 10 minutes
+      # after the next run starts, so a frequent job that keeps failing raises only one alert.
       - alert: LockmeshJobFailed
         expr: >-
           max by (job, namespace, mesh, job_name) (max_over_time(
@@ -126,17 +129,17 @@ groups:
           summary: 'The job {{ $labels.job_name }} has failed, and no retry is expected.'
           description: Run npx lockmesh jobs NAME for the error, or search the logs for job-failed.
 
-      # A round trip takes over a tenth of the lease.
+      # The round-trip time to a voter exceeds a tenth of the lease.
       - alert: LockmeshSlowLink
         expr: >-
           lockmesh_round_trip_seconds > ignoring (voter) group_left lockmesh_lease_seconds / 10
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'The link from {{ $labels.peer }} to {{ $labels.voter }} is slow.'
-          description: Check the network and the load of both machines.
+          summary: 'The connection from {{ $labels.peer }} to {{ $labels.voter }} is slow.'
+          description: Check the network and the load on both hosts.
 
-      # Two clocks differ by over half of the lease.
+      # The clock skew between two peers exceeds half the lease.
       - alert: LockmeshClocksApart
         expr: >-
           abs(lockmesh_clock_offset_seconds)
@@ -144,24 +147,25 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'The clocks of {{ $labels.peer }} and {{ $labels.voter }} differ.'
-          description: Set the clocks by NTP. Give each fixed voter a state file.
+          summary: 'The clocks on {{ $labels.peer }} and {{ $labels.voter }} are out of sync.'
+          description: Synchronize the clocks with NTP. Give each fixed voter a state file.
 
-      # A pause took over a quarter of the lease. The pause is rounded up to its bucket.
+      # An event loop pause, rounded up to its histogram bucket, exceeded a quarter of the lease.
       - alert: LockmeshEventLoopPaused
         expr: >-
           histogram_quantile(1, rate(lockmesh_event_loop_delay_seconds_bucket[10m]))
           > lockmesh_lease_seconds / 4
         labels: { severity: warning }
         annotations:
-          summary: 'The event loop of {{ $labels.peer }} paused for a large part of the lease.'
+          summary: 'The event loop on {{ $labels.peer }} was blocked for a large part of the lease.'
           description: Move long computations to a worker thread, or set a longer lease.
 
-      # Connections are refused again and again.
+      # Connections are being refused repeatedly.
       - alert: LockmeshRefusals
         expr: rate(lockmesh_refusals_total[5m]) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'Connections of {{ $labels.peer }} are refused ({{ $labels.reason }}).'
+          summary: >-
+            Connections to or from {{ $labels.peer }} are being refused ({{ $labels.reason }}).
           description: Run npx lockmesh doctor.

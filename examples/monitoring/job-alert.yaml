@@ -1,9 +1,10 @@
-# An alert for one job, if LockmeshJobStopped of alerts.yaml does not fit its schedule. Use the
-# longest pause that the schedule allows. This job runs from Monday to Friday, so that is 72 hours.
-# A job of peer.schedule needs this rule only to notice a run that is missed in a full stop.
+# An alert for a single job whose schedule does not suit LockmeshJobStopped in alerts.yaml. Base the
+# threshold on the longest gap in the schedule. This job runs Monday to Friday, so its longest gap
+# is 72 hours. A peer.schedule() job needs this rule only to detect a run that was missed during a
+# full shutdown.
 #
-# Prometheus remembers the last run, also if all peers stop. The rule also fires before the first
-# run. To exclude the job from LockmeshJobStopped, add {job_name!="payroll"} to
+# Prometheus remembers the last run even if all peers stop. Note that the rule also fires before the
+# job's first run. To exclude the job from LockmeshJobStopped, add {job_name!="payroll"} to
 # lockmesh_job_interval_seconds in your copy of alerts.yaml.
 groups:
   - name: payroll

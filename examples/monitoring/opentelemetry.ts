@@ -1,29 +1,35 @@
 /**
- * Makes an OpenTelemetry span for each wait for a lock, as a child of the caller's span. Copy this
- * file, and call `traceLocks(trace.getTracer('lockmesh'))` once, after the start of your SDK.
+ * Creates an OpenTelemetry span for each lock request, as a child of the caller's span. Copy this
+ * file into your project and call `traceLocks(trace.getTracer('lockmesh'))` once, after starting
+ * the OpenTelemetry SDK.
  *
- * lockmesh publishes each call on `tracingChannel('lockmesh:acquire')`. The span ends at the grant
- * or the failure. A call that `peer.close()` ends does not get the status `ERROR`.
+ * lockmesh publishes each request on `tracingChannel('lockmesh:acquire')`. The span ends when the
+ * lock is granted or the request fails. A request that is canceled by `peer.close()` does not get
+ * the `ERROR` status.
  *
- * If your lock names contain personal data, remove the names and the error from your copy.
+ * If your lock names contain personal data, edit your copy so that it records neither the names nor
+ * the error.
  */
 
 import { channel } from 'node:diagnostics_channel';
 import { type Span, SpanStatusCode, type Tracer } from '@opentelemetry/api';
 import type { AcquireTrace, Lock } from 'lockmesh';
 
-/** Node adds the result or the error of a call to its message. */
+/** Node adds the call's result or error to the channel message. */
 type Call = AcquireTrace & { result?: Lock | null; error?: unknown };
 
 const started = channel('tracing:lockmesh:acquire:start');
 const settled = channel('tracing:lockmesh:acquire:asyncEnd');
 
-/** `peer.close()` ends the wait of each candidate. After a fault, this error has a `cause`. */
+/**
+ * Returns whether the error comes from a normal `peer.close()`, which cancels the wait of every
+ * election candidate. If a fatal error closed the peer instead, the error has a `cause`.
+ */
 function isStop(error: unknown): boolean {
   return error instanceof Error && error.name === 'PeerClosedError' && error.cause === undefined;
 }
 
-/** Traces all peers of this thread. Returns a function that stops the tracing. */
+/** Traces all peers in this thread. Returns a function that stops tracing. */
 export function traceLocks(tracer: Tracer): () => void {
   const spans = new WeakMap<Call, Span>();
 

@@ -21,10 +21,10 @@ tests:
         exp_alerts:
           - exp_labels: { peer: a, severity: critical }
             exp_annotations:
-              summary: a has no quorum, so it gets no lock.
+              summary: a has no quorum and cannot acquire locks.
               description: >-
-                Run npx lockmesh status. It names the missing voters, or says why no mesh forms.
-                If /livez fails, restart this peer.
+                Run npx lockmesh status to see which voters are missing or why a mesh cannot form.
+                If /livez is failing, restart this peer.
 
   - interval: 1m
     input_series:
@@ -50,10 +50,11 @@ tests:
         exp_alerts:
           - exp_labels: { mesh: a, severity: critical }
             exp_annotations:
-              summary: Two meshes named a run, so a lock can have two holders.
+              summary: Split brain in mesh a. A lock can have two holders.
               description: >-
-                Run npx lockmesh doctor with --discover. Check that all instances have the same
-                discover, and that it lists all of them. Two services need two mesh names.
+                Run npx lockmesh doctor with --discover. Check that all instances use the same
+                discovery source and that it lists all of them. Separate services must use different
+                mesh names.
 
   - interval: 1m
     input_series:
@@ -67,8 +68,8 @@ tests:
         exp_alerts:
           - exp_labels: { peer: a, voter: c, severity: warning }
             exp_annotations:
-              summary: a gets no votes from c.
-              description: Run npx lockmesh doctor. Do not stop another voter.
+              summary: a is not receiving votes from c.
+              description: Run npx lockmesh doctor. Do not stop any other voter.
 
   - interval: 1m
     input_series:
@@ -105,8 +106,8 @@ tests:
         exp_alerts:
           - exp_labels: { peer: a, severity: warning }
             exp_annotations:
-              summary: Many claims of a fail.
-              description: Look at the reasons in lockmesh_failures_total. Run npx lockmesh locks.
+              summary: Many lock requests on a are failing.
+              description: Check the reasons in lockmesh_failures_total. Run npx lockmesh locks.
 
   - interval: 1m
     input_series:
@@ -120,8 +121,8 @@ tests:
         exp_alerts:
           - exp_labels: { peer: a, severity: warning }
             exp_annotations:
-              summary: A call on a has waited for over 10 minutes.
-              description: Run npx lockmesh locks, and check the holder.
+              summary: A call on a has been waiting for a lock for over 10 minutes.
+              description: Run npx lockmesh locks and check the holder.
 
   # In the minutes 20 to 22, the peer new replaces the peer old. The peer cut has no quorum.
   - interval: 1m
@@ -172,7 +173,7 @@ tests:
               summary: The job a last started 20m 0s ago.
               description: >-
                 Run npx lockmesh jobs. Check that the instances still schedule the job, and that its
-                last run does not hang. If you have removed the job, silence this alert.
+                last run is not stuck. If you have removed the job, silence this alert.
 
   - interval: 1m
     input_series:
@@ -239,8 +240,8 @@ tests:
         exp_alerts:
           - exp_labels: { peer: a, voter: c, severity: warning }
             exp_annotations:
-              summary: The link from a to c is slow.
-              description: Check the network and the load of both machines.
+              summary: The connection from a to c is slow.
+              description: Check the network and the load on both hosts.
 
   - interval: 1m
     input_series:
@@ -258,8 +259,8 @@ tests:
         exp_alerts:
           - exp_labels: { peer: a, voter: c, severity: warning }
             exp_annotations:
-              summary: The clocks of a and c differ.
-              description: Set the clocks by NTP. Give each fixed voter a state file.
+              summary: The clocks on a and c are out of sync.
+              description: Synchronize the clocks with NTP. Give each fixed voter a state file.
 
   - interval: 1m
     input_series:
@@ -285,7 +286,7 @@ tests:
         exp_alerts:
           - exp_labels: { peer: a, severity: warning }
             exp_annotations:
-              summary: The event loop of a paused for a large part of the lease.
+              summary: The event loop on a was blocked for a large part of the lease.
               description: Move long computations to a worker thread, or set a longer lease.
 
   - interval: 1m
@@ -300,5 +301,5 @@ tests:
         exp_alerts:
           - exp_labels: { peer: a, reason: secret, severity: warning }
             exp_annotations:
-              summary: Connections of a are refused (secret).
+              summary: Connections to or from a are being refused (secret).
               description: Run npx lockmesh doctor.
