@@ -63,7 +63,8 @@ export function describeHolders(lock: LockReport, at: number): string {
 function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
   const holder = holders.find(isInUse) ?? holders[0];
   if (holder === undefined) {
-    if (verdictOf(report).grants !== 'all') return 'There is no quorum. See: npx lockmesh status';
+    if (verdictOf(report).grants !== 'all')
+      return 'Too few voters are available. See: npx lockmesh status';
     return 'The lock is passing to the next waiter, or that waiter also needs another lock.';
   }
   const { kind, peer } = holder;
@@ -79,7 +80,7 @@ function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
   });
   if (!isGone) {
     if (verdictOf(report).grants !== 'none') return null;
-    return 'There is no quorum, so the holder may lose the lock. Restore the voters first.';
+    return 'Too few voters are available, so the holder may lose the lock. Restore them first.';
   }
   const lease = formatDuration(report.mesh.lease);
   return `${peer} is not responding. If it has stopped, the lock expires within ${lease}.`;

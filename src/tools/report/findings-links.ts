@@ -85,7 +85,7 @@ function describeHarm({ report, symptoms, first, witnesses, targets }: Case): st
   if (!isVoter(first.target, report)) {
     const host = first.address.replace(/:\d+$/, '');
     const when = `${formatDuration(first.ageMs)} ago`;
-    return `${first.target} cannot acquire locks. It was refused ${when}, connecting from ${host}.`;
+    return `${first.target} cannot acquire locks. Its connection from ${host} was refused ${when}.`;
   }
   const cutOff = symptoms.filter(({ isLinked }) => !isLinked).map(({ witness }) => witness);
   return cutOff.length === 0
@@ -104,7 +104,7 @@ function describeUnreachable({ report, first, symptoms, witnesses }: Case): Desc
   if (isRunning) {
     return {
       what: `${target} has been unreachable from ${witnesses} for ${age}: ${failure}.`,
-      mend: `Other peers can reach ${target}. Check its URL on ${witnesses}, and the firewalls.`,
+      mend: `Other peers can reach ${target}. Check the firewalls and its URL on ${witnesses}.`,
     };
   }
   return {

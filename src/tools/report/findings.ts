@@ -100,11 +100,11 @@ function findNoQuorum(report: MeshReport): Finding[] {
   const what = `${report.from} cannot acquire ${locks}: ${cause}.`;
   const discovery = askedStatus(report)?.discovery;
   if (discovery) {
-    const why = discovery.waiting?.message ?? 'Calls have to wait, and held locks can be lost.';
+    const why = discovery.waiting?.message ?? 'Calls will wait, and held locks can be lost.';
     const mend = 'Fix any other problems. The peers will then join or form a mesh automatically.';
     return [{ code: 'no-quorum', peer: null, urgent: true, what, why, mend }];
   }
-  const why = 'Calls have to wait or fail, and held locks can be lost.';
+  const why = 'Calls will wait or fail, and held locks can be lost.';
   const mend =
     sound.length >= needed
       ? `Fix any other problems. A voter waits up to ${formatDuration(lease)} after startup.`
@@ -178,7 +178,7 @@ function findWrongClocks(report: MeshReport): Finding[] {
       peer: id,
       urgent: false,
       what: `The clock of ${id} is ${formatLead(offsetMs - median.offsetMs)} ${median.id}.`,
-      why: 'Clock skew can make a job run twice, or fencing tokens decrease after a restart.',
+      why: 'With clock skew, a job can run twice, and fencing tokens can decrease after a restart.',
       mend: `Synchronize both clocks with NTP${more}.`,
     }));
 }
