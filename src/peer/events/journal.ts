@@ -6,15 +6,15 @@ import type { FaultCode } from '../runtime/cause.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Emitter } from './emitter.ts';
 
-/** A pause of the event loop. */
+/** An event loop pause. */
 export interface StallReport {
-  /** When the pause ended. */
+  /** Time at which the pause ended. */
   readonly at: number;
-  /** The pause took at least this long. */
+  /** Lower bound on the duration of the pause, in milliseconds. */
   readonly ms: number;
 }
 
-/** An event of a peer. `reason` is a `LostReason`, and `warning` is a `WarningType`. */
+/** An event recorded by a peer. `reason` is a `LostReason`, and `warning` is a `WarningType`. */
 export type EventReport = { readonly at: number } & (
   | { readonly type: 'lost'; readonly name: string; readonly reason: string }
   | { readonly type: 'warning'; readonly warning: string; readonly message: string }

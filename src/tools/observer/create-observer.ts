@@ -24,11 +24,11 @@ import { defaultTimeoutMs } from './questions.ts';
 import { type ObserverSetup, RemoteObserver } from './remote-observer.ts';
 
 /**
- * Connects to a mesh, by the `url` of a voter or by `discover`. The observer needs no id and no
- * mesh options, and takes no part in the mesh. Close it to let the process end.
+ * Connects to a mesh, using either a voter's `url` or `discover`. An observer does not join the
+ * mesh, so it needs no ID or mesh-wide options. Close the observer to allow the process to exit.
  *
- * @throws `ConfigError` for an invalid option
- * @throws {@link ObserverError} if no address leads to a peer that accepts the observer
+ * @throws `ConfigError` if an option is invalid
+ * @throws {@link ObserverError} if no peer at any of the addresses accepts the connection
  * @example
  * ```ts
  * import { createObserver } from 'lockmesh/observer';
@@ -72,14 +72,14 @@ function resolve(raw: RawOptions): ObserverSetup {
   };
   if (raw.discover === undefined) {
     const given: readonly unknown[] = Array.isArray(raw.url) ? raw.url : [raw.url];
-    if (given.length === 0) refuseOption('url', 'at least one url', 'none');
+    if (given.length === 0) refuseOption('url', 'at least one URL', 'none');
     const urls = given.map((url) => urlOf(url, tls !== null));
     return { urls, ...dialling(new WebSocketTransport(access)) };
   }
-  if (raw.url !== undefined) refuseOption('url', 'left out if discover is set', 'both');
+  if (raw.url !== undefined) refuseOption('url', 'omitted when discover is set', 'both');
   const source = sourceOf(raw.discover);
   if (source.kind === 'folder' && tls !== null) {
-    refuseOption('tls', 'left out if discover is a folder', 'certificates');
+    refuseOption('tls', 'omitted when discover is a directory', 'certificates');
   }
   const { discovery, transport } = openSource(source, access);
   const scheme = tls === null ? 'ws' : 'wss';
@@ -92,8 +92,8 @@ function resolve(raw: RawOptions): ObserverSetup {
 function urlOf(value: unknown, hasTls: boolean): string {
   const url = voterUrlOf('url', value);
   if (!/^wss?:\/\/[^\s\p{Cc}#]+$/u.test(url)) {
-    return refuseOption('url', 'a url such as ws://10.0.0.1:7400', describeUrl(url));
+    return refuseOption('url', 'a URL such as ws://10.0.0.1:7400', describeUrl(url));
   }
   if (!hasTls || url.startsWith('wss:')) return url;
-  return refuseOption('url', 'a wss url, since tls is set', describeUrl(url));
+  return refuseOption('url', 'a wss:// URL when tls is set', describeUrl(url));
 }

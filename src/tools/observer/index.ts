@@ -1,5 +1,5 @@
 /**
- * Looks into a running mesh without taking part in it.
+ * Inspects a running mesh without joining it.
  *
  * @module lockmesh/observer
  */

@@ -21,9 +21,9 @@ import { isJobsReport, isLocksReport, isMeshReport } from './report-shapes.ts';
 import { serviceOf } from './service.ts';
 
 /**
- * Reads the mesh through a peer of this process, over the links that the peer has.
+ * Returns a view of the mesh from a peer in this process, using that peer's existing connections.
  *
- * @throws `TypeError` if `peer` does not come from this copy of lockmesh
+ * @throws `TypeError` if `peer` was not created by this copy of lockmesh
  * @example
  * ```ts
  * import { observePeer } from 'lockmesh/observer';
@@ -38,12 +38,14 @@ export function observePeer(peer: Peer): PeerView {
   const asker = serviceOf(parts).asker(waitWithin(defaultTimeoutMs));
   const fail = (code: 'busy' | 'closed', why: string): never => {
     const details = { code, url: peer.url ?? '', peer: peer.id, fault: null };
-    throw new ObserverError(`Cannot ask ${peer.id}: ${why}`, details);
+    throw new ObserverError(`Cannot query ${peer.id}: ${why}`, details);
   };
   const ask = async <T>(question: MeshQuestion, shape: Shape<T>): Promise<T> => {
     if (parts.life.state === 'closed') fail('closed', 'the peer was closed');
     const answer = await asker.ask(peer.id, question, shape);
-    return answer?.value ?? fail('busy', 'the peer has too many questions. Ask less often');
+    return (
+      answer?.value ?? fail('busy', 'the peer is handling too many queries. Query it less often')
+    );
   };
   return {
     own: () => ownReport(parts),

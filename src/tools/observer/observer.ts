@@ -14,66 +14,71 @@ import type {
   StealReport,
 } from './report.ts';
 
-/** Options of `createObserver` for fixed voters. */
+/** Options for `createObserver` when the mesh uses fixed voters. */
 export interface ObserverOptions {
-  /** The url of a voter. With several urls, the observer tries one after the other. */
+  /** URL of a voter. If you pass several URLs, the observer tries them in order. */
   readonly url: string | readonly string[];
-  /** The secret of the mesh, as its peers have it. */
+  /** Mesh secret. Use the same value as the peers. */
   readonly secret?: string | readonly string[] | undefined;
-  /** Certificates for `wss:` urls, as the peers have them. */
+  /** Certificates for `wss:` URLs, in the same format as the peers' `tls` option. */
   readonly tls?: TlsOptions | undefined;
   /**
-   * The longest wait for each connection and each answer, in milliseconds. A steal may take one
-   * lease and twice `prepareTimeout` longer.
+   * Timeout for each connection attempt and each response, in milliseconds. `steal` may exceed this
+   * timeout by one lease plus twice `prepareTimeout`.
    *
    * @default 5000
    */
   readonly timeout?: number | undefined;
 }
 
-/** Options of `createObserver` for peers with `discover`. */
+/** Options for `createObserver` when the peers use `discover`. */
 export interface DiscoverObserverOptions extends Omit<ObserverOptions, 'url'> {
   /**
-   * A DNS name, pods, a folder or a function, as the peers have it. The observer asks a
-   * listed peer that has a quorum. If that peer ends, or answers without a quorum, the next call
-   * finds another.
+   * The discovery source that the peers use: a DNS name, a Kubernetes pod selector, a directory or
+   * a function. The observer queries a listed peer that has a quorum. If that peer exits or reports
+   * that it has no quorum, the next call looks for a different peer.
    */
   readonly discover: string | ListAddresses;
 }
 
-/** Options of `report`. */
+/** Options for `report`. */
 export interface ReportOptions {
-  /** Whether each peer tests the url of each voter with a new connection. @default false */
+  /** Whether each peer tests every voter's URL by opening a new connection. @default false */
   readonly probe?: boolean | undefined;
 }
 
-/** Options of `locks`. */
+/** Options for `locks`. */
 export interface LocksOptions {
-  /** Only this name. */
+  /** Exact name to look up. */
   readonly name?: string | undefined;
-  /** Only names that contain this text, in upper or lower case. */
+  /** Substring that the listed names must contain. The search is case-insensitive. */
   readonly search?: string | undefined;
-  /** The most names to list, from 1 to 10,000. A longer list costs the peers more. @default 100 */
+  /**
+   * Maximum number of names to list, from 1 to 10,000. A higher limit puts more load on the peers.
+   *
+   * @default 100
+   */
   readonly limit?: number | undefined;
   /**
-   * Whether a semaphore in use is one entry under its own name, and not one entry for each permit.
-   * An older peer ignores this option, and the semaphores of older peers alone are not found.
+   * Whether to list each semaphore that is in use as a single entry under its own name, instead of
+   * one entry per permit. Older peers ignore this option, and a semaphore that only older peers use
+   * is not detected as a semaphore.
    *
    * @default false
    */
   readonly semaphores?: boolean | undefined;
 }
 
-/** Options of `jobs`. They choose among the names of jobs. */
+/** Options for `jobs`. The filters apply to job names. */
 export type JobsOptions = Omit<LocksOptions, 'semaphores'>;
 
 /**
- * Reads a mesh through one of its peers. A ready member passes the question to a voter. Invalid
- * arguments reject with a `TypeError`.
+ * A view of a mesh through one of its peers. If that peer is a member and is ready, it forwards
+ * each query to a voter. The methods reject with a `TypeError` if an argument is invalid.
  */
 export interface MeshView {
   /**
-   * Asks all peers for their state, their links and their latest events.
+   * Collects the state, connections and recent events of every peer.
    *
    * @example
    * ```ts
@@ -85,7 +90,7 @@ export interface MeshView {
    */
   report(options?: ReportOptions): Promise<MeshReport>;
   /**
-   * Lists holders and waiters. A grant of the last moment may be missing.
+   * Lists locks with their holders and waiters. A lock that was just granted may not appear yet.
    *
    * @example
    * ```ts
@@ -95,7 +100,7 @@ export interface MeshView {
    * ```
    * @example
    * ```ts
-   * // The locks for which a call has waited for over a minute:
+   * // Find locks that a call has been waiting on for more than a minute:
    * const { at, locks } = await observer.locks({ limit: 10_000 });
    * const stuck = locks
    *   .filter(({ holders }) => holders[0]?.kind !== 'leader') // candidates always wait
@@ -118,10 +123,10 @@ export interface MeshView {
   jobs(options?: JobsOptions): Promise<JobsReport>;
 }
 
-/** What `observePeer(peer)` returns: the view from a peer of this process. */
+/** A view of the mesh from a peer in this process, returned by `observePeer(peer)`. */
 export interface PeerView extends MeshView {
   /**
-   * The report of this peer alone. No message is sent.
+   * Returns the report for this peer only, without sending any messages.
    *
    * @example
    * ```ts
@@ -133,7 +138,8 @@ export interface PeerView extends MeshView {
    */
   own(): PeerReport;
   /**
-   * Measures the round trip and the clock offset of each linked voter. Silent voters are left out.
+   * Measures the round-trip time and clock skew for each connected voter. Voters that do not
+   * respond are omitted.
    *
    * @example
    * ```ts
@@ -148,15 +154,15 @@ export interface PeerView extends MeshView {
 }
 
 /**
- * What `await createObserver(options)` returns: a connection to one peer. If that breaks,
- * the next call connects again. Calls reject with an {@link ObserverError}.
+ * A connection to one peer, returned by `await createObserver(options)`. If the connection is lost,
+ * the next call reconnects. Failed calls reject with an {@link ObserverError}.
  */
 export interface Observer extends MeshView, AsyncDisposable {
-  /** The url of the latest connection. */
+  /** URL of the most recent connection. */
   readonly url: string;
   /**
-   * Makes the asked peer take the lock from its holders and release it, so that the queue moves on.
-   * The mesh needs `allowSteal`.
+   * Steals a lock from its holders and then releases it, so that the next waiter can acquire it.
+   * The queried peer performs the steal. Requires the `allowSteal` option on the mesh.
    *
    * @example
    * ```ts
@@ -167,7 +173,7 @@ export interface Observer extends MeshView, AsyncDisposable {
    */
   steal(name: string): Promise<StealReport>;
   /**
-   * Ends the connection. Open calls reject.
+   * Closes the connection. Pending calls reject.
    *
    * @example
    * ```ts
@@ -179,16 +185,17 @@ export interface Observer extends MeshView, AsyncDisposable {
 }
 
 /**
- * Why an observer has no answer.
+ * The reason that an observer call failed.
  *
- * - `unreachable`: no connection was made (`fault` says why), or the connection broke.
- * - `secret`: the peer has another secret, or only one side has a secret.
+ * - `unreachable`: the observer could not connect (see `fault`), or the connection was lost.
+ * - `secret`: the peer uses a different secret, or only one side has a secret.
  * - `other-service`: the other side is not a lockmesh peer.
- * - `too-old`: the peer has a version of lockmesh without observers, or without a list of jobs.
- * - `version`: the two sides have no protocol version in common, or the answer is unreadable.
- * - `busy`: the peer has too many observers or questions, or the answer is too large.
- * - `timeout`: the peer is connected, but did not answer in time.
- * - `closed`: the observer, or the peer in this process, was closed.
+ * - `too-old`: the peer runs a lockmesh version that does not support observers or listing jobs.
+ * - `version`: the two sides have no protocol version in common, or the response could not be
+ *   parsed.
+ * - `busy`: the peer is handling too many observers or queries, or the response is too large.
+ * - `timeout`: the peer is connected, but did not respond in time.
+ * - `closed`: the observer, or the observed peer in this process, was closed.
  */
 export type ObserverErrorCode =
   | ('unreachable' | 'secret' | 'other-service' | 'too-old' | 'version')
@@ -198,17 +205,17 @@ export type ObserverErrorCode =
 export interface ObserverErrorDetails {
   readonly code: ObserverErrorCode;
   readonly url: string;
-  /** The id that the other side gave; `null` if it gave none. */
+  /** ID that the other side reported, or `null` if it did not report one. */
   readonly peer: string | null;
-  /** Why no connection was made; otherwise `null`. */
+  /** Reason that the connection attempt failed, or `null` for other errors. */
   readonly fault: FaultCode | null;
-  /** What else is known about `fault`. */
+  /** Additional details about `fault`. */
   readonly facts?: FaultFacts | undefined;
-  /** The next step. The message ends with it. */
+  /** Suggested fix, which is also the last part of the error message. */
   readonly advice?: string | undefined;
 }
 
-/** An observer has no answer. The message is one line that says why, and what to do. */
+/** Thrown when an observer call fails. The one-line message gives the cause and a suggested fix. */
 export class ObserverError extends Error implements ObserverErrorDetails {
   override readonly name = 'ObserverError';
   readonly code: ObserverErrorCode;
@@ -216,7 +223,7 @@ export class ObserverError extends Error implements ObserverErrorDetails {
   readonly peer: string | null;
   readonly fault: FaultCode | null;
   readonly facts: FaultFacts | undefined;
-  /** The message without `advice`. */
+  /** The error message without `advice`. */
   readonly what: string;
   readonly advice: string | undefined;
 

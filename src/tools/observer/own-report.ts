@@ -56,7 +56,7 @@ function describeLink(link: LinkStatus, { mesh, runtime }: PeerParts): LinkRepor
   if (state === 'up') {
     return { ...known, address: link.remote, code: null, reason: null, exposed: link.isExposed };
   }
-  const { code, ...facts } = link.cause ?? { code: 'connecting', detail: 'not linked yet' };
+  const { code, ...facts } = link.cause ?? { code: 'connecting', detail: 'not connected yet' };
   return { ...known, address: null, code, reason: link.lastError ?? facts.detail, facts };
 }
 

@@ -127,7 +127,7 @@ export function listQuestionOf(
   if (!isShort(search)) {
     return refuse(act, `search must be a string of at most ${nameBytesMax} characters`, search);
   }
-  if (!isLimit(limit)) return refuse(act, 'limit must be a whole number from 1 to 10,000', limit);
+  if (!isLimit(limit)) return refuse(act, 'limit must be an integer from 1 to 10,000', limit);
   const only = name === undefined ? null : nameOf(name, { ...lockName, act });
   const selection = { name: only, search, limit, ...(semaphores && { semaphores }) };
   return { type, selection, waitMs: waitWithin(timeoutMs) };

@@ -105,7 +105,7 @@ export class RemoteObserver implements Observer {
     const mesh = await this.report().catch(() => null);
     const versions = mesh?.peers.find(({ id }) => id === peer)?.report?.versions;
     if (versions === undefined || versions.protocol.max >= recordsVersion) return undefined;
-    return this.#session?.error('too-old', `${peer} has a version of lockmesh that lists no jobs`);
+    return this.#session?.error('too-old', `${peer} runs a lockmesh version that cannot list jobs`);
   }
 
   /** With discovery, a peer that ends is normal. Then another peer gets the question. */

@@ -109,7 +109,8 @@ export class Service implements ObserverService {
     try {
       return await this.#route(question, observer);
     } catch (err) {
-      const message = 'Cannot answer an observer because of a bug in lockmesh. Please report it';
+      const message =
+        'Cannot respond to an observer because of a bug in lockmesh. Please report it';
       this.#parts.log.write('error', message, { err });
       return undefined;
     }

@@ -12,25 +12,25 @@ import type { Question } from './questions.ts';
 import type { FaultCode } from './report.ts';
 
 const advice: Readonly<Record<ObserverErrorCode, string>> = {
-  unreachable: 'Check the url, or ask another voter',
-  secret: 'Use the secret that the peers have',
-  'other-service': 'Use the url of a voter',
-  'too-old': 'Upgrade that peer, or ask another voter',
-  version: 'Use the version of lockmesh that the peers have',
-  busy: 'Try later, or ask another voter',
-  timeout: 'Set a longer timeout, or ask another voter',
+  unreachable: 'Check the URL, or query a different voter',
+  secret: 'Use the same secret as the peers',
+  'other-service': 'Use the URL of a voter',
+  'too-old': 'Upgrade that peer, or query a different voter',
+  version: 'Use the same lockmesh version as the peers',
+  busy: 'Try again later, or query a different voter',
+  timeout: 'Increase the timeout, or query a different voter',
   closed: 'Create a new observer',
 };
 
 function adviceFor(cause: DialError | undefined): string | undefined {
-  if (cause?.facts.withoutSecret === 'there') return 'Check the url, or leave out the secret';
+  if (cause?.facts.withoutSecret === 'there') return 'Check the URL, or omit the secret';
   if (cause?.facts.clientCertificate) return `Set tls.cert and tls.key to ${clientCertificate}`;
-  return cause?.code === 'tls' ? 'Check the url, and the option tls' : undefined;
+  return cause?.code === 'tls' ? 'Check the URL and the tls option' : undefined;
 }
 
 /** What a peer with `tls.ca` needs from a client. */
 export const clientCertificate: string =
-  'a valid certificate that allows client authentication, from the authority of the peers';
+  'a valid certificate that allows client authentication, issued by the CA that the peers trust';
 
 const codeByFault: Partial<Record<FaultCode, ObserverErrorCode>> = {
   secret: 'secret',
@@ -40,10 +40,10 @@ const codeByFault: Partial<Record<FaultCode, ObserverErrorCode>> = {
 };
 
 const failures: Readonly<Record<NoAnswer, readonly [ObserverErrorCode, string]>> = {
-  declined: ['busy', 'the peer has too many questions, or the answer is too large'],
-  timeout: ['timeout', 'the peer did not answer in time'],
-  malformed: ['version', 'the answer is unreadable'],
-  closed: ['unreachable', 'the connection broke'],
+  declined: ['busy', 'the peer is handling too many queries, or the response is too large'],
+  timeout: ['timeout', 'the peer did not respond in time'],
+  malformed: ['version', 'the response could not be parsed'],
+  closed: ['unreachable', 'the connection was lost'],
 };
 
 export class Session {
@@ -116,7 +116,7 @@ export class Session {
     const { code: fault = null, facts } = cause ?? {};
     const details = { code, url: this.url, peer: this.peer, fault, facts };
     const shown = redactUrl(this.url);
-    return new ObserverError(printable(`Cannot ask ${shown}: ${why}`), {
+    return new ObserverError(printable(`Cannot query ${shown}: ${why}`), {
       ...details,
       advice: adviceFor(cause) ?? advice[code],
     });
@@ -125,7 +125,10 @@ export class Session {
   async #shakeHands(): Promise<ObserverError | null> {
     try {
       if ((await this.#dial.greet()).role !== 'reporter') {
-        return this.error('too-old', `${this.peer} has a version of lockmesh without observers`);
+        return this.error(
+          'too-old',
+          `${this.peer} runs a lockmesh version without observer support`,
+        );
       }
       await this.#dial.prove();
       return null;

@@ -26,7 +26,7 @@ export async function steal(asker: Asker, name: string, observer: string): Promi
   const reason = whyNoQuorum(asker.parts, name);
   if (reason !== null) return { ...report, outcome: 'failed', reason };
   if (from.length === 0) return { ...report, outcome: 'free' };
-  log.write('warn', `The observer at ${observer} steals ${describeValue(name)}`, { from });
+  log.write('warn', `The observer at ${observer} is stealing ${describeValue(name)}`, { from });
   const startedMs = runtime.monotonic();
   const elapsed = (): number => Math.round(runtime.monotonic() - startedMs);
   try {
@@ -47,7 +47,7 @@ function whyNoQuorum({ core, mesh }: PeerParts, name: string): string | null {
   const { quorum, replicas } = mesh.options;
   const group = new Groups(mesh.options).votersOf(name);
   const voting = group.filter((voter) => core.driver.voterState(voter) === 'voting').length;
-  return voting >= quorum ? null : `${voting} of ${replicas} voters vote, ${quorum} are needed`;
+  return voting >= quorum ? null : `${voting} of ${replicas} voters available, ${quorum} required`;
 }
 
 /** The hand-over takes a few messages, so this looks a few times. */

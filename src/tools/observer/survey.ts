@@ -126,9 +126,13 @@ export class Survey {
           return void source.list(signal).then(resolve, reject);
         },
       );
-      if (!answer) return this.#error(`it gave no list within ${timeoutMs} ms`, source.lateAdvice);
+      if (!answer)
+        return this.#error(
+          `discovery did not return any addresses within ${timeoutMs} ms`,
+          source.lateAdvice,
+        );
       this.answer = answer;
-      const { extra = [], list, obstacle = 'it lists no instance' } = this.answer;
+      const { extra = [], list, obstacle = 'discovery lists no instances' } = this.answer;
       return list.length > 0 ? [...list, ...extra] : this.#error(obstacle);
     } catch (error) {
       if (error instanceof KubernetesError) return this.#error(error.what, error.advice);
@@ -153,17 +157,17 @@ export class Survey {
       return answer instanceof ObserverError ? answer : [];
     });
     const [first] = errors;
-    const why = `no listed address answers (${first?.facts?.detail ?? 'the connection broke'})`;
+    const why = `no listed address responded (${first?.facts?.detail ?? 'connection lost'})`;
     return errors.find(isTelling) ?? this.#error(why, undefined, first?.fault ?? null);
   }
 
   #error(
     why: string,
-    advice = 'Use the discover of running instances',
+    advice = 'Use the same discover value as the running instances',
     fault: FaultCode | null = 'unresolved',
   ): ObserverError {
     const { name } = this.#setup.source;
-    return new ObserverError(printable(`Cannot ask ${name}: ${why.replace(/\.$/, '')}`), {
+    return new ObserverError(printable(`Cannot query ${name}: ${why.replace(/\.$/, '')}`), {
       code: 'unreachable',
       url: '',
       peer: null,
