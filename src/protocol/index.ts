@@ -1,9 +1,9 @@
 /**
- * The pure protocol core: locks by two-phase commit with conditional votes. Use it only to write
- * another driver than `createPeer`.
+ * The lock protocol as a pure state machine: two-phase commit with conditional votes. You need this
+ * module only if you are writing your own driver to replace `createPeer`.
  *
- * The reference lists only `Node` and its main types. The type declarations list each input,
- * output and message. The contents of a snapshot are opaque, and change with the core.
+ * This reference covers only `Node` and its main types. See the type declarations for every input,
+ * output and message. The contents of a snapshot are opaque and may change between releases.
  *
  * @module lockmesh/protocol
  */

@@ -50,8 +50,8 @@ import type { Sender } from './voter/sessions.ts';
 import { Voter, type VoterSnapshot } from './voter/voter.ts';
 
 /**
- * The whole state of a node as plain data. Its times are relative to the time of the snapshot. Its
- * fields are opaque: they follow the inner structure of the core, and change with it.
+ * The complete state of a node as plain data. Times are relative to when the snapshot was taken.
+ * The fields are opaque: they mirror the internal structure of the node and may change.
  */
 export interface NodeSnapshot extends LinksSnapshot {
   readonly clock: Stamp;
@@ -70,23 +70,23 @@ export interface NodeSnapshot extends LinksSnapshot {
   readonly records: RecordsSnapshot;
 }
 
-/** How many things a node keeps. */
+/** The sizes of a node's internal data structures. */
 export interface NodeSizes {
-  /** The entries of the voter. */
+  /** Number of claims queued at this node's voter. */
   readonly entries: number;
-  /** The voter's buckets of ended tokens. */
+  /** Number of buckets in which the voter tracks the tokens of finished claims. */
   readonly tracked: number;
-  /** The sessions of the voter, its own included. */
+  /** Number of peer sessions at the voter, including its own. */
   readonly sessions: number;
-  /** The claims of this peer, cached locks included. */
+  /** Number of claims that this peer has, including cached locks. */
   readonly rounds: number;
-  /** The endings of rounds that the coordinator remembers. */
+  /** Number of finished voting rounds that this peer remembers. */
   readonly endings: number;
-  /** The endings that its votes wait for. */
+  /** Number of voting rounds that must finish before this peer's conditional votes count. */
   readonly awaiting: number;
-  /** The elections that this peer observes. */
+  /** Number of elections that this peer observes. */
   readonly elections: number;
-  /** The elections that the voter reports, counted for each observer. */
+  /** Number of elections that the voter reports on, counted once per observer. */
   readonly observed: number;
 }
 
@@ -96,9 +96,12 @@ const nothing: readonly Output[] = Object.freeze([]);
 const lateMsMin = 20;
 
 /**
- * One peer's state, without clocks, sockets or timers. Give each input to `step`, and carry out the
- * outputs in order. After each input, the driver sends `flush` at the end of the turn if `unsent`
- * is true, and `wake` soon after `nextWake()`. More of either is harmless.
+ * The protocol state of one peer, with no clocks, sockets or timers of its own. The driver passes
+ * each input to `step` and executes the outputs in order.
+ *
+ * After each input, the driver must send `flush` at the end of the event loop turn if `unsent` is
+ * true, and send `wake` soon after the time that `nextWake()` returns. Extra `flush` and `wake`
+ * inputs are harmless.
  */
 export class Node {
   readonly #voters: VoterSet;
@@ -119,9 +122,10 @@ export class Node {
   #persistAsked: Stamp;
 
   /**
-   * Starts a node. A voter starts in recovery, which a founder ends at once, or at `open`.
+   * Creates a node. A voter starts in recovery. A bootstrapping peer leaves recovery either
+   * immediately or when it receives the `open` input.
    *
-   * @param slots only for `restore`
+   * @param slots used only by `restore`
    */
   constructor(options: NodeOptions, time: Time, slots?: Slots) {
     const { id, incarnation } = options;
@@ -179,9 +183,10 @@ export class Node {
   }
 
   /**
-   * Takes one input, and returns what the driver must do, in order.
+   * Processes one input and returns the actions that the driver must perform, in order.
    *
-   * @throws {InvariantError} for a bug in lockmesh or in the driver. Then discard the node.
+   * @throws {InvariantError} if there is a bug in lockmesh or in the driver. Discard the node after
+   * this error.
    */
   step(input: Input, time: Time): readonly Output[] {
     // 1. Time comes before the input, so that no input revives a lost lock (rule 6.6).
@@ -244,12 +249,14 @@ export class Node {
     return this.#records.hasOldPeer;
   }
 
-  /** Whether the node needs a `flush` at the end of the turn. */
+  /** Whether the node needs a `flush` at the end of the event loop turn. */
   get unsent(): boolean {
     return this.#links.hasUnsent;
   }
 
-  /** When the node needs a `wake`; `undefined` if it has no deadline. */
+  /**
+   * Returns the time at which the node next needs a `wake`, or `undefined` if it has no deadline.
+   */
   nextWake(): TimeMs | undefined {
     const at = Math.min(
       this.#coordinator.nextDueAt(this.#listening.busyLagMs),
@@ -263,12 +270,18 @@ export class Node {
     return at === Infinity ? undefined : timeMs(at);
   }
 
-  /** Whether a claim is valid at `time`, even if no step has seen that time yet (rule 6.7). */
+  /**
+   * Checks whether a claim is valid at `time`, even if `step` has not been called with that time
+   * yet (rule 6.7).
+   */
   holds(claim: ClaimId, time: Time): boolean {
     return this.validForMs(claim, time) > 0;
   }
 
-  /** For how many milliseconds a claim stays valid without further messages; 0 if not held. */
+  /**
+   * Returns the number of milliseconds that a claim remains valid if no more messages arrive, or 0
+   * if the claim is not held.
+   */
   validForMs(claim: ClaimId, time: Time): number {
     const { claims, rounds } = this.#coordinator;
     const round = claims.held(claim)?.round;
@@ -276,42 +289,50 @@ export class Node {
     return round ? Math.max(0, rounds.leases.validUntil(round) - lease) : 0;
   }
 
-  /** This peer's claims, in the order asked. Cached locks are left out. */
+  /** Returns this peer's claims in the order they were requested, excluding cached locks. */
   claims(): readonly ClaimView[] {
     return this.#coordinator.views();
   }
 
-  /** A voter's state as this peer sees it; `unlinked` for any other peer. */
+  /**
+   * Returns a voter's state as seen by this peer, or `unlinked` if the given peer is not a voter.
+   */
   voterState(voter: PeerId): VoterState {
     return this.#coordinator.voterStates.stateOf(voter);
   }
 
-  /** Whether this peer votes before voters with other mesh options; `null` for a member. */
+  /**
+   * This voter's precedence, which decides who may vote when voters have different mesh-wide
+   * options. `null` for a member.
+   */
   get precedence(): Precedence | null {
     return this.#roles.precedence;
   }
 
-  /** The configuration in force, and the change that is under way (section 12). */
+  /** The current configuration and any configuration change in progress (section 12). */
   get mesh(): MeshState {
     return this.#changes.state;
   }
 
-  /** The hybrid clock, which has passed every token that this node knows. */
+  /** The hybrid logical clock, which has advanced past every token that this node has seen. */
   get clock(): Stamp {
     return this.#clock.last;
   }
 
-  /** The peers for which the change in `mesh` waits, as far as this peer knows. */
+  /** Peers that the configuration change in `mesh` is waiting for, as far as this peer knows. */
   get awaited(): readonly PeerId[] {
     return this.#changes.awaited;
   }
 
-  /** What this peer wishes, and what it waits for; `null` without fixed ids (section 16). */
+  /**
+   * This peer's desired configuration and what it is waiting for. `null` if `fixedIds` is not set
+   * (section 16).
+   */
   get wishView(): WishView | null {
     return this.#changes.ids.view;
   }
 
-  /** The option `kept` for the next node of this process (rule 12.16). */
+  /** Value to pass as the `kept` option to the next node in this process (rule 12.16). */
   get kept(): AgreementState | undefined {
     return this.#changes.kept;
   }
@@ -331,7 +352,7 @@ export class Node {
     return this.#voter.sessions.withEntries().some((sender) => sender.peer === peer);
   }
 
-  /** How many things the node keeps. */
+  /** The sizes of the node's internal data structures. */
   get sizes(): NodeSizes {
     const { claims, leaders, rounds } = this.#coordinator;
     return {
@@ -545,7 +566,9 @@ export class Node {
     this.#outputs.push({ type: 'persist', mark: this.#persistAsked });
   }
 
-  /** The whole state. `restore` makes a node from it that continues in the same way. */
+  /**
+   * Returns the node's complete state. A node that `restore` creates from it behaves identically.
+   */
   snapshot(time: Time): NodeSnapshot {
     const { now } = time;
     const lease = leaseNow(this.#leaseClock, time);
@@ -567,7 +590,7 @@ export class Node {
     };
   }
 
-  /** @deprecated Only for the tests of lockmesh. Start a new node instead. */
+  /** @deprecated Intended only for lockmesh's own tests. Create a new node instead. */
   static restore(options: NodeOptions, snapshot: NodeSnapshot, time: Time): Node {
     const node = new Node({ ...options, kept: snapshot.changes }, time, snapshot.slots);
     const { now, wall } = time;

@@ -6,11 +6,11 @@ import type { Frame, Patience, Resource } from './message.ts';
 import type { Precedence } from './precedence.ts';
 import type { RecordContent, RecordSlot } from './record.ts';
 
-/** What the two clocks of the peer show, in milliseconds. */
+/** The current readings of the peer's two clocks, in milliseconds. */
 export interface Time {
   /** The monotonic clock. */
   readonly now: TimeMs;
-  /** The wall clock. It may jump. */
+  /** The wall clock, which may jump forward or backward. */
   readonly wall: WallMs;
 }
 
@@ -248,7 +248,7 @@ export type Call =
   | LookAround
   | Retire;
 
-/** What a driver gives to a node. */
+/** An input that the driver passes to a node. */
 export type Input =
   | Call
   | RecordCall

@@ -5,29 +5,52 @@ import type { Incarnation, PeerId, Stamp } from './ids.ts';
 
 export type { MeshOptions };
 
-/** The options of one node, with those that all peers of its mesh share. */
+/** Options for a node, including the mesh-wide options that all peers share. */
 export interface NodeOptions extends MeshOptions {
   readonly id: PeerId;
-  /** Greater than that of every earlier start of this peer. */
+  /** Number that identifies this start of the peer. Must be greater than on every earlier start. */
   readonly incarnation: Incarnation;
-  /** A claim fails if no quorum answers for this long (rule 5.6), but see `discovery`. */
+  /**
+   * Time in milliseconds after which a claim fails if no quorum responds (rule 5.6). See
+   * `discovery` for an exception.
+   */
   readonly prepareTimeoutMs: number;
-  /** How long a claim with `holding` waits before it probes for a cycle (rule 9.1). */
+  /**
+   * Time in milliseconds that a claim with `holding` waits before probing for a deadlock (rule
+   * 9.1).
+   */
   readonly deadlockProbeMs: number;
-  /** How far ahead of the wall clock hybrid clocks may be (rule 2.1), in milliseconds. */
+  /** Maximum time in milliseconds that a hybrid clock may be ahead of the wall clock (rule 2.1). */
   readonly maxClockAheadMs: number;
-  /** The state file's mark at the start (rule 7.5): 0 for a new file, `null` without a file. */
+  /**
+   * The clock mark stored in the state file at startup (rule 7.5). Use 0 for a new file, and `null`
+   * if there is no state file.
+   */
   readonly durableMark: Stamp | null;
-  /** The previous hybrid clock, if it was too far ahead and was set back (rule 7.6). */
+  /**
+   * Previous value of the hybrid clock, if it was too far ahead and had to be set back (rule 7.6).
+   */
   readonly setBackFrom?: Stamp;
-  /** Set if the mesh options are this peer's wish, and its id may have run before (section 16). */
+  /**
+   * Settings for a peer with a fixed ID, which an earlier process may have used. When this is set,
+   * the mesh-wide options are treated as the peer's desired configuration (section 16).
+   */
   readonly fixedIds?: FixedIdsOptions;
-  /** What the last core of this process knew, or what its state file has (rules 12.16, 16.9). */
+  /**
+   * Configuration state from the previous node in this process, or from the state file (rules 12.16
+   * and 16.9).
+   */
   readonly kept?: AgreementState;
-  /** Set with `discover`. Repeat a `wait` claim if it fails with `no-quorum` (rule 13.15). */
+  /**
+   * Settings for a peer that uses `discover`. When this is set, the driver must resubmit any `wait`
+   * claim that fails with `no-quorum` (rule 13.15).
+   */
   readonly discovery?: DiscoveryStart;
   readonly limits: Limits;
-  /** Marks the records that get only a share of the limits (rule 14.9). Older traces lack it. */
+  /**
+   * Name prefix of the stored records that may use only a share of the record limits (rule 14.9).
+   * Absent in older traces.
+   */
   readonly resultPrefix?: string;
 }
 

@@ -197,7 +197,7 @@ export interface Save {
   readonly number: number;
 }
 
-/** What a node asks its driver to do, or to report. */
+/** An action for the driver to perform, or an event for it to report. */
 export type Output =
   | Granted
   | Failed
