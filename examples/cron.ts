@@ -1,6 +1,7 @@
 /**
- * A job on three instances, here in one process. Its first attempt fails, and the second one
- * finishes the run. Takes the first of three free ports as its argument.
+ * Schedules a job on three instances, which all run in one process for this example. The first
+ * attempt fails, and the retry succeeds. The optional argument is the first of three consecutive
+ * free ports.
  */
 
 import { EventEmitter, once } from 'node:events';
@@ -15,7 +16,8 @@ await Promise.all(peers.map((peer) => peer.ready()));
 const reports = new EventEmitter();
 for (const peer of peers) {
   peer.on('warning', ({ type, cause }) => console.log(`${type}: ${cause}`));
-  // With catchUp, a new mesh runs the latest due time at once, so you need not wait for New Year.
+  // With catchUp, a new mesh runs the latest occurrence immediately instead of waiting for January
+  // 1.
   peer.schedule('report', '0 0 1 1 *', report, { retries: 2, catchUp: 366 * 86_400_000 });
 }
 await once(reports, 'sent');

@@ -1,7 +1,9 @@
 /**
- * A deadlock across calls: a and b each hold one account, and wait for the other. The younger call
- * fails, so its caller releases its lock and tries again. Three peers, here in one process. Takes
- * the first of three free ports as its argument.
+ * Shows deadlock detection. Peers a and b each lock one account and then wait for the other's. The
+ * more recent call fails, so its caller releases its lock and retries.
+ *
+ * All three peers run in one process. The optional argument is the first of three consecutive free
+ * ports.
  */
 
 import { createPeer, DeadlockError, type Peer } from 'lockmesh';
@@ -13,7 +15,7 @@ const [a, b, c] = await Promise.all([start('a', 0), start('b', 1), start('c', 2)
 await Promise.all([a.ready(), b.ready(), c.ready()]);
 
 await Promise.all([transfer(a, 'account:1', 'account:2'), transfer(b, 'account:2', 'account:1')]);
-// Better: both in one call, which never deadlocks.
+// A better approach is to acquire both locks in one call, which cannot deadlock.
 await using both = await c.acquire(['account:1', 'account:2']);
 console.log(`c holds ${both.names.join(' and ')}`);
 await Promise.all([a.close(), b.close(), c.close()]);
@@ -23,7 +25,7 @@ async function transfer(peer: Peer, from: string, to: string): Promise<void> {
     isDone = await peer.locks.request(from, async (lock) => {
       await new Promise((resolve) => setTimeout(resolve, 50));
       try {
-        // Without `holding`, the deadlock is found after a lease.
+        // Without `holding`, the deadlock is detected only after one lease.
         return await peer.locks.request(to, { holding: [lock] }, () => true);
       } catch (error) {
         if (!(error instanceof DeadlockError)) throw error;

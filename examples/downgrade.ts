@@ -1,7 +1,9 @@
 /**
- * One peer builds an index under an exclusive lock. Then it downgrades the lock, and all peers read
- * the index. No peer can rebuild it in between. Three peers, here in one process. Takes the first
- * of three free ports as its argument.
+ * One peer builds an index under an exclusive lock, then downgrades to a shared lock so that all
+ * peers can read the index. No other peer can rebuild it in between.
+ *
+ * All three peers run in one process. The optional argument is the first of three consecutive free
+ * ports.
  */
 
 import { createPeer, type Peer } from 'lockmesh';
@@ -33,7 +35,7 @@ await Promise.all([lock, ...readers].map((each) => each?.release()));
 console.log(`the next builder holds the lock: ${(await building)?.mode}`);
 await Promise.all(peers.map((peer) => peer.close()));
 
-/** Whether this token is greater than the builder's. */
+/** Checks whether a token is greater than the index builder's token. */
 function after(token: number | undefined): boolean {
   return token !== undefined && lock !== undefined && token > lock.token;
 }

@@ -1,13 +1,14 @@
 /**
- * Why fencing is needed: a holder loses its lock, does not notice, and writes late. The store
- * refuses the write, because it has seen a greater token. A lock alone cannot prevent that write.
+ * Shows why fencing tokens are needed. A holder loses its lock without noticing, and then writes.
+ * The store rejects the write because it has already seen a higher token. A lock alone cannot
+ * prevent this write.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createPeer, type Lock } from 'lockmesh';
 
 /**
- * A safe store keeps the greatest token with the value. In SQL, check the row count of
+ * A fenced store saves the highest token along with the value. In SQL, check the row count of
  * `UPDATE stock SET value = $1, token = $2 WHERE id = $3 AND (token IS NULL OR token <= $2)`.
  */
 class FencedStore {
@@ -25,14 +26,12 @@ class FencedStore {
 const store = new FencedStore();
 const peer = await createPeer();
 
-// The first holder may hold the lock for 100 ms. It works for longer, and does not check the lock.
+// The first holder is limited to 100 ms, but works for longer and never checks its lock.
 const first = await peer.acquire('stock', { maxHold: 100 });
-first.signal.addEventListener('abort', () =>
-  console.log(`the signal of first aborts: ${codeOf(first)}`),
-);
+first.signal.addEventListener('abort', () => console.log(`first.signal aborts: ${codeOf(first)}`));
 const lateWrite = sleep(300).then(() => store.write('written late, by the first', first.token));
 
-// The second holder is granted as soon as the first has lost its lock.
+// The second caller gets the lock as soon as the first one loses it.
 {
   await using second = await peer.acquire('stock', { timeout: 5_000 });
   console.log(`second has the greater token: ${second.token > first.token}`);

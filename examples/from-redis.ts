@@ -1,11 +1,13 @@
 /**
- * Two common lock functions for Redis, rewritten for a peer. With Redis, `get_lock` is
- * `SET name 'locked' EX timeout`, and `release_lock` is `DEL name`. This version fixes three bugs:
+ * Ports two common Redis lock functions to lockmesh. In Redis, `get_lock` is `SET name 'locked' EX
+ * timeout`, and `release_lock` is `DEL name`. This version fixes three bugs:
  *
- * - SET without NX takes a lock that another client holds. Here `get_lock` returns false.
- * - DEL deletes the lock of any client. Here `release_lock` releases only the client's own lock.
- * - The holder does not learn that its lock expired. Here `on_lost` is called before the next
- *   grant. (Also pass the token to the protected store: see fenced-store.ts.)
+ * - SET without NX overwrites a lock that another client holds. Here, `get_lock` returns false.
+ * - DEL deletes the lock no matter who holds it. Here, `release_lock` releases only the client's
+ *   own lock.
+ * - The holder is not notified when its lock expires. Here, `on_lost` is called before the lock is
+ *   granted again. You should also pass the fencing token to the protected store (see
+ *   fenced-store.ts).
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,7 +21,7 @@ class Client {
     this.#peer = peer;
   }
 
-  /** `timeout`: for how many seconds the lock may be held, as with Redis' EX. */
+  /** `timeout` is the maximum time to hold the lock, in seconds, like EX in Redis. */
   async get_lock(name: string, timeout = 5, on_lost?: (reason: Error) => void): Promise<boolean> {
     const lock = await this.#peer.tryAcquire(name, { maxHold: timeout * 1_000 });
     if (lock === null) return false;

@@ -1,6 +1,9 @@
 /**
- * Three peers elect a leader, here in one process, and all of them see which it is. When it closes,
- * another one takes over. Takes the first of three free ports as its argument.
+ * Three peers elect a leader, and each of them can see who the leader is. When the leader shuts
+ * down, another peer takes over.
+ *
+ * All three peers run in one process. The optional argument is the first of three consecutive free
+ * ports.
  */
 
 import { once } from 'node:events';
@@ -12,7 +15,7 @@ const voters = Object.fromEntries(ids.map((id, at) => [id, `ws://127.0.0.1:${fir
 const peers = await Promise.all(ids.map((id, at) => start(id, firstPort + at)));
 await Promise.all(peers.map((peer) => peer.ready()));
 
-// All peers see the leader's value. Here it is the address for requests to the leader.
+// Every peer can read the leader's value. In this example, it is the leader's address.
 const elections = peers.map((peer) => peer.elect('scheduler', { value: `http://${peer.id}` }));
 const runs = Promise.allSettled(elections.map((election) => election.run(schedule)));
 
@@ -34,13 +37,13 @@ function start(id: string, port: number): Promise<Peer> {
   return createPeer({ id, listen: { host: '127.0.0.1', port }, voters, secret });
 }
 
-/** The work of a leader. It must stop when `signal` aborts, and fence its writes with `token`. */
+/** Runs on the leader. It must stop when `signal` aborts, and fence its writes with `token`. */
 async function schedule(signal: AbortSignal, { token }: Lock): Promise<number> {
   if (!signal.aborted) await once(signal, 'abort');
   return token;
 }
 
-/** Waits until the election shows a leader with this token or a greater one. */
+/** Waits until the election has a leader whose token is at least `token`. */
 function seen(election: Election, token: number): Promise<Leader> {
   const { current } = election;
   if (current !== null && current.token >= token) return Promise.resolve(current);

@@ -1,7 +1,9 @@
 /**
- * Lists the holders and waiters of the whole mesh, as a dashboard would. If a voter is down, the
- * answer names it. Three peers, here in one process. Takes the first of three free ports as its
- * argument.
+ * Lists the holders and waiters across the whole mesh, as a dashboard would. The result also lists
+ * any voter that is down.
+ *
+ * All three peers run in one process. The optional argument is the first of three consecutive free
+ * ports.
  */
 
 import { createPeer, type Peer } from 'lockmesh';

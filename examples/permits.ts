@@ -1,7 +1,9 @@
 /**
- * Several holders at once: at most two exports run at a time, among all instances, and each has a
- * graphics card to itself, whichever is free. Three peers, here in one process. Takes the first of
- * three free ports as its argument.
+ * Shows two ways to allow several holders. A semaphore limits all instances to two concurrent
+ * exports, and `acquireAny` gives each caller exclusive use of whichever GPU is free.
+ *
+ * All three peers run in one process. The optional argument is the first of three consecutive free
+ * ports.
  */
 
 import { createPeer, type Peer } from 'lockmesh';

@@ -1,6 +1,4 @@
-/**
- * The program of README.md. Start it several times at once: the processes take turns.
- */
+/** The example from README.md. Run several copies at the same time, and they will take turns. */
 
 import { createPeer } from 'lockmesh';
 

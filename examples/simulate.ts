@@ -1,12 +1,12 @@
 /**
- * Finds a bug in a service under simulated crashes, pauses and partitions. Several instances add to
- * an account under a lock. One instance is paused between its read and its write, and loses the
- * lock. Its late write undoes the deposits of the next holders.
+ * Finds a bug in a service by simulating crashes, pauses and network partitions. Several instances
+ * make deposits to an account under a lock. One instance is paused between its read and its write,
+ * and loses the lock. Its late write overwrites the deposits that later holders made.
  */
 
 import { runSim, type Sim, SimFailure, type SimProcess, swarm } from 'lockmesh/sim';
 
-/** A row in a database. With fencing, it refuses a token smaller than the greatest it has seen. */
+/** A database row. With fencing, it rejects any token lower than the highest it has seen. */
 class Account {
   balance = 0;
   isFenced = false;
@@ -24,11 +24,11 @@ class Account {
   }
 }
 
-/** The service as in production, except that the simulator provides the peer and the time. */
+/** The same code as in production, except that the simulator provides the peer and the clock. */
 async function deposit({ peer, request, sleep }: SimProcess, account: Account): Promise<boolean> {
   await using lock = await peer.acquire('account', { timeout: 2_000 });
   const balance = await request(() => account.read(lock.token));
-  await sleep(50); // looks at the customer
+  await sleep(50); // stands in for a customer check
   return await request(() => account.write(balance + 1, lock.token));
 }
 
@@ -40,7 +40,7 @@ for (const isFenced of [false, true]) {
   if (result instanceof SimFailure) {
     console.log(`  seed ${result.seed} fails: ${result.cause}`);
     console.log(`  the fault: ${result.faults.join('; ')}`);
-    console.log(`  to repeat it: ${result.repeat}`);
+    console.log(`  to reproduce it: ${result.repeat}`);
   } else console.log('  every seed passes');
 }
 

@@ -1,7 +1,9 @@
 /**
- * An operator's console steals a lock from a holder that hangs. The holder's signal aborts before
- * the next grant, and its late write is refused. Three peers, here in one process. Takes the first
- * of three free ports as its argument.
+ * An operator's console steals a lock from a holder that is stuck. The holder's signal aborts
+ * before the lock is granted again, and its late write is rejected.
+ *
+ * All three peers run in one process. The optional argument is the first of three consecutive free
+ * ports.
  */
 
 import { EventEmitter, once } from 'node:events';
@@ -25,7 +27,7 @@ const steps = new EventEmitter();
 const hanging = worker?.locks.request('import', async (lock) => {
   steps.emit('hangs');
   await once(lock.signal, 'abort');
-  console.log(`the signal of the worker aborts: ${lock.signal.reason.code}`);
+  console.log(`the worker's signal aborts: ${lock.signal.reason.code}`);
   await once(steps, 'wakes');
   console.log(`the worker writes late: ${write(lock.token)}`);
 });
@@ -36,7 +38,7 @@ const next = other?.acquire('import');
 const stolen = await operator?.acquire('import', { steal: true, timeout: 10_000 });
 console.log(`the console holds the lock: ${stolen?.held}`);
 console.log(`the console writes: ${write(stolen?.token ?? 0)}`);
-console.log(`the request of the worker rejected: ${await stopped}`);
+console.log(`the worker's request rejects: ${await stopped}`);
 steps.emit('wakes');
 await stolen?.release();
 console.log(`the waiter gets the lock next: ${(await next)?.held}`);

@@ -1,6 +1,6 @@
 /**
- * Three voters, here in one process. In production, each runs in an instance of a service, on its
- * own machine. Takes the first of three free ports as its argument.
+ * Runs three voters in one process. In production, each voter would run in its own service instance
+ * on a separate host. The optional argument is the first of three consecutive free ports.
  */
 
 import { createPeer, type Peer } from 'lockmesh';
@@ -14,16 +14,16 @@ const voters = {
 
 const [a, b, c] = await Promise.all([start('a', 0), start('b', 1), start('c', 2)]);
 await Promise.all([a.ready(), b.ready(), c.ready()]);
-console.log('a mesh of three, two votes decide');
+console.log('a mesh of three voters, with a quorum of two');
 
-// All three want the same name at once. Each in turn holds it alone.
+// All three peers request the same lock concurrently. Only one of them holds it at a time.
 let inside = 0;
 const mostInside = await Promise.all([a, b, c].map(takeTurns)).then((counts) =>
   Math.max(...counts),
 );
 console.log(`at most ${mostInside} peer held the lock at a time`);
 
-// A claim gets all of its names or none, so two such claims never deadlock.
+// A call acquires all of its locks or none of them, so two such calls cannot deadlock.
 {
   await using both = await a.acquire(['account:1', { name: 'account:2', mode: 'shared' }]);
   const busy = await b.tryAcquire('account:1');
@@ -33,7 +33,7 @@ console.log(`at most ${mostInside} peer held the lock at a time`);
   await reader?.release();
 }
 
-// One peer leaves. The other two are a majority, and go on.
+// One peer leaves. The other two are still a majority, so they keep granting locks.
 await c.close();
 const survivor = await b.acquire('counter', { timeout: 5_000 });
 console.log(`without c, b still gets the lock: ${survivor.held}`);

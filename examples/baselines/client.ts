@@ -1,13 +1,13 @@
-/** A client like that of Redis: it keeps one connection, and replaces it after a late answer. */
+/** A Redis-style client. It keeps one connection open, and reconnects if a response times out. */
 
 import type { SimChannel, SimProcess } from 'lockmesh/sim';
 
 export type Words = readonly string[];
 
 export interface Client {
-  /** Returns `null` if no answer arrives in 300 ms. The server may still run the command. */
+  /** Returns `null` if there is no response within 300 ms. The server may still run the command. */
   ask(...command: Words): Promise<Words | null>;
-  /** Repeats the command until the server answers. */
+  /** Retries the command until the server responds. */
   insist(...command: Words): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-/** Runs three workers on two locks, and counts in true time what goes wrong. */
+/** Runs three workers against two locks, and counts failures using the simulator's true time. */
 
 import { runSim, type Sim, type SimOptions, type SimProcess } from 'lockmesh/sim';
 import { createClient, type Words } from './client.ts';
@@ -10,10 +10,10 @@ const sampleMs = 5;
 const workers = ['a', 'b', 'c'];
 const nodes = [...workers, { id: 'server', votes: false }];
 const meshWorld: SimOptions = { nodes, peer: { lease: leaseMs } };
-// Every simulated node has a peer. The older ways do not use it, and a long lease keeps it quiet.
+// Every simulated node has a peer. The baselines do not use it, so a long lease keeps it quiet.
 const serverWorld: SimOptions = { nodes, peer: { lease: 600_000 }, cold: true, checks: false };
 
-/** The totals of several runs. main.ts explains them. */
+/** Totals across several runs. See main.ts for what each one means. */
 export class Figures {
   grants = 0;
   doubleGrants = 0;
@@ -67,7 +67,7 @@ export async function measure(way: Way, fault: Fault, seeds: number): Promise<Fi
 /** The true state of one lock, which no worker can see. */
 class Ledger {
   readonly name: string;
-  /** The lock of each holder, and `null` for each waiter. */
+  /** Maps each holder to its lock, and each waiter to `null`. */
   readonly users: Map<string, Held | null> = new Map();
   readonly #figures: Figures;
   #greatestToken = 0;

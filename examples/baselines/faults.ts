@@ -1,9 +1,9 @@
-/** The faults of the comparison. They depend only on the seed, so every way meets the same. */
+/** The faults to inject. They depend only on the seed, so every approach faces the same ones. */
 
 import type { Sim, SimNode } from 'lockmesh/sim';
 import { leaseMs } from './ways.ts';
 
-/** Begins a fault on a node. Returns the function that ends the fault. */
+/** Injects a fault on a node. Returns a function that clears the fault. */
 export type Fault = (sim: Sim, node: SimNode) => () => unknown;
 
 export const faults: Readonly<Record<string, Fault>> = {
@@ -33,7 +33,10 @@ export const faults: Readonly<Record<string, Fault>> = {
   },
 };
 
-/** Repeats a fault on random nodes. Half of the faults are brief. The others last for leases. */
+/**
+ * Repeatedly injects a fault on random nodes. Half of the faults are brief, and the rest last
+ * between half a lease and three leases.
+ */
 export async function repeat(sim: Sim, fault: Fault): Promise<never> {
   const { random } = sim;
   for (;;) {

@@ -1,11 +1,11 @@
-/** `npm run compare`: runs each way to lock with the same work and the same faults. */
+/** `npm run compare` runs each locking approach with the same workload and the same faults. */
 
 import { parseArgs } from 'node:util';
 import { type Figures, measure } from './comparison.ts';
 import { faults } from './faults.ts';
 import { ways } from './ways.ts';
 
-/** The figures of one way to lock under one kind of fault. */
+/** The results for one locking approach under one kind of fault. */
 export type Row = Figures & { readonly service: string; readonly kind: string };
 
 const { seeds, json } = readFlags();
@@ -19,13 +19,13 @@ for (const [kind, fault] of Object.entries(faults)) {
 }
 show('All runs with faults', (row) => row.kind !== 'nothing');
 console.log(`
-double      grants while another holder still found its own lock valid
+double      grants while another holder still considered its own lock valid
 token back  grants whose token was not greater than all earlier tokens
 idle        time with a waiter and no holder; crashed and paused workers do not count
-longest     the longest such time
-messages    received messages for each grant; lockmesh also sends keep-alives
+longest     the longest idle period
+messages    messages received per grant; lockmesh also sends keep-alives
 
-About a quarter of the faults hit the server of the older ways. lockmesh does not use that node.`);
+About a quarter of the faults hit the baselines' server. lockmesh does not use that node.`);
 if (json) console.log(JSON.stringify({ seeds, rows }));
 
 function show(title: string, isShown: (row: Row) => boolean): void {
@@ -54,7 +54,7 @@ function readFlags(): { readonly seeds: number; readonly json: boolean } {
     const options = { json: { type: 'boolean' }, seeds: { type: 'string' } } as const;
     const { seeds = '20', json = false } = parseArgs({ options }).values;
     if (/^[1-9]\d*$/.test(seeds) && Number(seeds) <= 100_000) return { seeds: Number(seeds), json };
-    throw new TypeError(`--seeds must be a whole number from 1 to 100000, received ${seeds}`);
+    throw new TypeError(`--seeds must be an integer from 1 to 100000, received ${seeds}`);
   } catch (error) {
     console.error(`${(error as Error).message}\nUsage: npm run compare -- [--seeds N] [--json]`);
     return process.exit(2);

@@ -1,10 +1,10 @@
-/** The ways to lock: small models of the two older ways, and lockmesh itself. */
+/** The locking approaches: small models of two conventional baselines, and lockmesh itself. */
 
 import { NoQuorumError } from 'lockmesh';
 import type { SimProcess } from 'lockmesh/sim';
 import type { Client, Words } from './client.ts';
 
-/** The lease of lockmesh, and the time to live of a key on the queue server. */
+/** The lockmesh lease, which is also the TTL of a key on the queue server. */
 export const leaseMs = 500;
 
 /** A lock, as its holder sees it. */
@@ -15,16 +15,17 @@ export interface Held {
 }
 
 export interface Way {
-  /** Starts the server with empty memory. Returns the function that answers its commands. */
+  /** Starts the server with no stored data. Returns its command handler. */
   serve?(process: SimProcess): (command: Words) => Words;
-  /** Requests a lock once. After `null`, the worker waits and tries again. */
+  /** Tries once to acquire a lock. If this returns `null`, the worker waits and retries. */
   attempt(name: string, process: SimProcess, client: Client): Promise<Held | null>;
 }
 
 /**
- * One variable for each lock, with Fischer's algorithm: if the variable is free, write your name,
- * wait about ten round trips, and read it again. A write that takes longer admits a second holder.
- * Nothing expires, so a crashed holder blocks the lock. The token is a counter in the variable.
+ * Fischer's algorithm, with one variable per lock: if the variable is free, write your name, wait
+ * about ten round trips, and read it again. A write that takes longer than that can let in a second
+ * holder. Nothing expires, so a crashed holder blocks the lock. The token is a counter stored in
+ * the variable.
  */
 const sharedMemory: Way = {
   serve() {
@@ -48,9 +49,10 @@ const sharedMemory: Way = {
 };
 
 /**
- * A server such as Redis: `SET name owner NX PX ttl`, the work, then `DEL name`. A careful holder
- * deletes only its own key, and stops when the ttl has passed. Keys expire by the server's wall
- * clock. The server has no disk and no replica. The token is an `INCR` in one script with the SET.
+ * A server such as Redis. The client runs `SET name owner NX PX ttl`, does its work, and then runs
+ * `DEL name`. A careful holder deletes only its own key, and stops when the TTL has passed. Keys
+ * expire according to the server's wall clock. The server has no persistence or replication. The
+ * token comes from an `INCR` in the same script as the `SET`.
  */
 const queueServer = (isCareful: boolean): Way => ({
   serve({ wall }) {
@@ -75,7 +77,7 @@ const queueServer = (isCareful: boolean): Way => ({
   },
 });
 
-/** The peers of the three workers vote. They need no server. */
+/** The three workers' peers are the voters, so no server is needed. */
 const lockmesh: Way = {
   async attempt(name, { peer }) {
     try {

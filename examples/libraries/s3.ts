@@ -1,13 +1,14 @@
 /**
- * Fences the writes to an object in S3. S3 compares no tokens, but it can refuse a write if the
- * object has changed since your read. So this code keeps the token in the object, and compares it.
+ * Fences writes to an S3 object. S3 cannot compare fencing tokens, but it can reject a write if the
+ * object has changed since you read it. This code therefore stores the token in the object and
+ * compares it on the client.
  *
  * - Create the object first, with `IfNoneMatch: '*'`. Do not delete it while a stale holder may
- *   run, because that deletes the token too.
+ *   still be running, because that also deletes the token.
  * - `IfMatch` alone is not enough. A stale holder that reads late gets the newest `ETag`.
- * - Keep the token in the content. A change of the metadata alone need not change the `ETag`.
+ * - Store the token in the object body. Changing only the metadata may not change the `ETag`.
  *
- * The code is tested with the real SDK, but only against a local imitation of a bucket.
+ * This code is tested with the real SDK, but only against a local mock of a bucket.
  * See https://docs.aws.amazon.com/AmazonS3/latest/userguide/conditional-writes.html
  */
 
@@ -21,9 +22,9 @@ import {
 const s3 = new S3Client();
 const object = { Bucket: 'invoices', Key: '42.json' };
 
-/** Call it under the lock, with `lock.token`. Returns the state in which it found the invoice. */
+/** Call this with `lock.token` while holding the lock. Returns the invoice's previous state. */
 export async function pay(fence: number): Promise<string> {
-  // The first write only marks the object, so that no stale holder can write after this read.
+  // The first write only stores the token, so that no stale holder can write after this read.
   const { state } = await update({}, fence);
   if (state === 'open') await update({ state: 'paid' }, fence);
   return state;
@@ -39,7 +40,7 @@ async function update(change: object, fence: number) {
       await s3.send(new PutObjectCommand({ ...object, Body: JSON.stringify(next), IfMatch: ETag }));
       return next;
     } catch (error) {
-      // Read again if another request ran at the same time (409), or the object has changed (412).
+      // Retry if there was a concurrent request (409) or the object has changed (412).
       const status = error instanceof S3ServiceException && error.$metadata.httpStatusCode;
       if ((status !== 409 && status !== 412) || attempt === 5) throw error;
     }

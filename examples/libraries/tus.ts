@@ -1,11 +1,12 @@
 /**
- * A locker for `@tus/server`, so that a client can resume an upload on any instance. Give its
- * `Server` the option `locker: meshLocker(peer)`.
+ * A locker for `@tus/server` that lets a client resume an upload on any instance. Pass `locker:
+ * meshLocker(peer)` to the tus `Server`.
  *
- * - All instances need the same datastore.
- * - If a client resumes a stalled upload, tus ends the old request after its `lockDrainTimeout`,
- *   3 s by default. Then the new request gets the lock.
- * - After a lost lock, the old request can also write for that long, because tus checks no token.
+ * - All instances must use the same datastore.
+ * - If a client resumes a stalled upload, tus aborts the old request after `lockDrainTimeout` (3 s
+ *   by default). The new request then gets the lock.
+ * - If the lock is lost, the old request can also keep writing for that long, because tus does not
+ *   check fencing tokens.
  */
 
 import { addAbortListener } from 'node:events';
@@ -19,7 +20,7 @@ export function meshLocker(peer: Peer): Locker {
       return {
         async lock(signal, endRequest) {
           lock = await peer.acquire(`upload:${id}`, { signal, timeout: 30_000 });
-          addAbortListener(lock.contended, endRequest); // the client resumes, on any instance
+          addAbortListener(lock.contended, endRequest); // the client resumed on any instance
           addAbortListener(lock.signal, endRequest); // the lock is lost
         },
         unlock: async () => lock?.release(),

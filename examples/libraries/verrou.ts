@@ -1,19 +1,19 @@
 /**
- * A store for verrou. Give `new Verrou()` the store
+ * A lock store for verrou. Configure it in `new Verrou()` as
  * `{ driver: { factory: () => meshStore(peer) } }`.
  *
- * It passes the driver tests of `@verrou/core` 0.5.2, which use one process. Across processes, it
- * gives less than Redis:
+ * It passes the driver tests of `@verrou/core` 0.5.2, which run in a single process. Across
+ * processes, it has some limitations compared with Redis:
  *
- * - A lock can end before its TTL: when its process ends, or after a fault (docs/guarantees.md).
- *   verrou passes no signal or token to the work, and `isExpired()` stays false. If a late write
- *   does harm, call lockmesh directly.
- * - Only the holding process knows the owner. After `restoreLock()` in another process,
+ * - A lock can be lost before its TTL expires, either when its process exits or after a failure
+ *   (see docs/guarantees.md). verrou does not pass a signal or fencing token to your callback, and
+ *   `isExpired()` stays false. If a late write would be harmful, use lockmesh directly.
+ * - Only the process that holds a lock knows its owner. After `restoreLock()` in another process,
  *   `release()` and `extend()` throw `E_LOCK_NOT_OWNED`.
- * - `forceRelease()` needs `allowSteal: true` on all peers. If the holder is unreachable, the call
- *   waits for the lease.
- * - `isLocked()` may be out of date, and is true while a voter does not answer.
- * - `acquire()` rejects without a quorum, so await `peer.ready()` at the start.
+ * - `forceRelease()` requires `allowSteal: true` on all peers. If the holder is unreachable, the
+ *   call waits for its lease to expire.
+ * - `isLocked()` may be out of date, and returns true while any voter is unresponsive.
+ * - `acquire()` rejects if there is no quorum, so await `peer.ready()` at startup.
  */
 
 import { E_LOCK_NOT_OWNED } from '@verrou/core';
@@ -35,7 +35,7 @@ export function meshStore(peer: Peer): LockStore {
   }
   function keep(lock: Lock, owner: string, ttl: number | null) {
     clearTimeout(entries.get(lock.name)?.timer);
-    // Timers take at most 24 days, so a longer TTL never expires.
+    // Timers are limited to about 24 days, so a longer TTL never expires.
     const timer = ttl && ttl < 2 ** 31 ? setTimeout(release, ttl, lock).unref() : undefined;
     entries.set(lock.name, { lock, owner, timer });
   }

@@ -1,21 +1,22 @@
 /**
- * Clients that pay invoices all the time, through a load balancer. If an instance refuses a
- * request, the balancer sends it to another one, and drops the instance until it is ready again.
+ * Clients that continuously pay invoices through a load balancer. If an instance refuses a request,
+ * the load balancer retries it on a different instance, and takes the first one out of rotation
+ * until it is ready again.
  */
 
 import { Agent, request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Instance } from './instance.ts';
 
-/** How long each client waits after a payment. */
+/** Delay after each payment, in milliseconds. */
 const pauseMs = 40;
 
-/** Every fourth payment is sent twice at the same time, as by a double click. */
+/** Every fourth payment is sent twice concurrently, to simulate a double click. */
 const doubleClickEvery = 4;
 
 /**
- * What a client sees if the server closes before it reads the request. On a reused connection, the
- * server has closed it because it was idle.
+ * Error codes that a client sees if the server closes before reading the request. On a reused
+ * connection, they mean that the server closed the connection because it was idle.
  */
 const refusalCodes = ['ECONNREFUSED', 'ECONNRESET', 'EPIPE'];
 
@@ -37,7 +38,7 @@ export class Clients {
   readonly refused: Set<string> = new Set();
   /** The number of refused requests, by reason. */
   readonly refusals: Map<string, number> = new Map();
-  /** What went wrong with the others. */
+  /** Descriptions of the requests that failed. */
   readonly failures: string[] = [];
   slowestMs = 0;
   readonly #agent = new Agent({ keepAlive: true });
@@ -71,7 +72,7 @@ export class Clients {
     }
   }
 
-  /** Sends a payment until an instance takes it. */
+  /** Retries a payment until an instance accepts it. */
   async #pay(payment: number): Promise<void> {
     const id = `payment-${payment}`;
     const path = `/invoices/${this.#invoices[payment % this.#invoices.length]}/pay`;
@@ -83,7 +84,7 @@ export class Clients {
       const listed = this.#instances.filter(({ isListed }) => isListed);
       const instance = listed[this.#requests % listed.length];
       if (instance === undefined) {
-        this.failures.push(`No instance takes ${id}`);
+        this.failures.push(`No instance is available for ${id}`);
         return;
       }
       const { state, reason } = await this.#send(instance.port, { id: requestId, path, body });
@@ -93,7 +94,7 @@ export class Clients {
         return;
       }
       if (state === 'failed' || !instance.isRestarting) {
-        this.failures.push(`${instance.id} did not take ${id}: ${reason}`);
+        this.failures.push(`${instance.id} did not accept ${id}: ${reason}`);
         return;
       }
       instance.isListed = false;

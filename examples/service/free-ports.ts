@@ -1,10 +1,10 @@
-/** Finds ports for the processes of the example. */
+/** Finds free ports for the example's processes. */
 
 import { createServer } from 'node:net';
 
 /**
- * Free ports of this machine, below the range for outgoing connections. Within that range, a peer
- * that dials could take a port before its listener has started.
+ * Returns free local ports below the ephemeral port range. Within that range, a peer's outgoing
+ * connection could take a port before the intended listener has started.
  */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const ports: number[] = [];

@@ -1,6 +1,5 @@
 /**
- * A process of the service, as an orchestrator starts and stops it. None of them outlives the
- * driver.
+ * Starts and stops a service process the way an orchestrator would. No process outlives main.ts.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -8,7 +7,7 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
-/** An instance that takes longer to start or to stop has failed. */
+/** Maximum time for an instance to start or stop before it is considered failed. */
 const changeMsMax = 15_000;
 
 const running = new Set<ChildProcess>();
@@ -16,7 +15,7 @@ const running = new Set<ChildProcess>();
 export class Instance {
   readonly id: string;
   readonly port: number;
-  /** From SIGTERM until it is ready again. Only then may it refuse requests. */
+  /** True from SIGTERM until the instance is ready again. It may refuse requests only then. */
   isRestarting = true;
   /** Whether the load balancer sends requests to it. */
   isListed = false;
@@ -38,7 +37,7 @@ export class Instance {
     child.once('exit', () => running.delete(child));
     const deadline = performance.now() + changeMsMax;
     while (!(await this.#isReady())) {
-      if (!running.has(child)) throw new Error(`${this.id} ended before it was ready`);
+      if (!running.has(child)) throw new Error(`${this.id} exited before it was ready`);
       if (performance.now() > deadline) throw new Error(`${this.id} was not ready in time`);
       await sleep(20);
     }
@@ -46,7 +45,7 @@ export class Instance {
     this.isListed = true;
   }
 
-  /** Sends SIGTERM, and waits for the end. Returns what is wrong with it, or `null`. */
+  /** Sends SIGTERM and waits for the exit. Returns an error message, or `null` for a clean exit. */
   async stop(): Promise<string | null> {
     const child = this.#process;
     if (child === null) return null;
@@ -59,7 +58,7 @@ export class Instance {
       clearTimeout(late);
     }
     const { exitCode, signalCode } = child;
-    return exitCode === 0 ? null : `${this.id} ended with ${signalCode ?? `code ${exitCode}`}`;
+    return exitCode === 0 ? null : `${this.id} exited with ${signalCode ?? `code ${exitCode}`}`;
   }
 
   async #isReady(): Promise<boolean> {

@@ -1,9 +1,9 @@
 /**
- * Three processes of service.ts under load, restarted one after the other. Ends
- * with 0 only if no request failed, and the database shows that no work was done twice.
+ * Runs three service.ts processes under load and restarts them one at a time. Exits with code 0
+ * only if no request failed and the database shows that no work was done twice.
  *
- * In a clone, run `npm run build && node dist/examples/service/main.js`.
- * `--restarts 10` says how many restarts there are.
+ * In a clone of the repository, run `npm run build && node dist/examples/service/main.js`.
+ * Use `--restarts 10` to set the number of restarts.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -24,7 +24,7 @@ const invoices = ['invoice-1', 'invoice-2', 'invoice-3', 'invoice-4', 'invoice-5
 const { values } = parseArgs({ options: { restarts: { type: 'string', default: '10' } } });
 const restarts = Number(values.restarts);
 if (!Number.isInteger(restarts) || restarts < 0) {
-  throw new TypeError(`--restarts must be a whole number, received ${values.restarts}`);
+  throw new TypeError(`--restarts must be an integer, received ${values.restarts}`);
 }
 
 const folder = mkdtempSync(join(tmpdir(), 'lockmesh-service-'));
@@ -42,7 +42,7 @@ const instances = await createInstances();
 await Promise.all(instances.map((instance) => instance.start()));
 const firstSecond = second() + 1;
 const clients = new Clients(clientCount, instances, invoices);
-/** What is wrong with how instances ended. */
+/** Error messages for instances that did not exit cleanly. */
 const badEnds: string[] = [];
 for (let count = 1; count <= restarts; count += 1) {
   await sleep(500);
@@ -92,15 +92,15 @@ function second(): number {
   return Math.floor(Date.now() / 1_000);
 }
 
-/** Prints the result. Returns whether all is well. */
+/** Prints the result. Returns whether the run passed. */
 function report({ leaders, payments, reports }: Book, wrong: readonly string[]): boolean {
   const { refusals, slowestMs } = clients;
   const terms = leaders.filter(({ event }) => event === 'leads').length;
   console.log(`\n${payments.length} payments, the slowest in ${Math.round(slowestMs)} ms`);
-  console.log(`${reports.length} reports, ${terms} terms of leaders`);
-  console.log(`${refused.size} requests refused by a restarting instance, and sent to another one`);
+  console.log(`${reports.length} reports, ${terms} leader terms`);
+  console.log(`${refused.size} requests refused by a restarting instance and retried on another`);
   for (const [reason, count] of refusals) console.log(`  ${count}: ${reason}`);
   for (const what of wrong.slice(0, troublesShown)) console.log(`WRONG: ${what}`);
-  console.log(wrong.length === 0 ? 'ok' : `FAILED: ${wrong.length} things are wrong`);
+  console.log(wrong.length === 0 ? 'ok' : `FAILED: ${wrong.length} problems found`);
   return wrong.length === 0;
 }

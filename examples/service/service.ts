@@ -1,6 +1,6 @@
 /**
- * One instance of a service that takes payments. Fastify answers requests, and the peer has a port
- * of its own. Run one instance for each voter, with its `ID` and ports.
+ * One instance of a payment service. Fastify handles HTTP requests, and the peer listens on a
+ * separate port. Run one instance per voter, each with its own `ID` and ports.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,7 +19,7 @@ const peer = await createPeer({
   secret: SECRET,
 });
 
-// A client that got no answer sends the same payment again, perhaps to another instance.
+// A client that gets no response retries the same payment, possibly on a different instance.
 app.post<{ Params: { id: string }; Body: Payment }>('/invoices/:id/pay', async (request) => {
   const { id } = request.params;
   const payment = request.body;
@@ -57,7 +57,7 @@ void election.run(async (signal, { token }) => {
   store.noteLeader('stops', token);
 });
 
-// Requests in flight still need locks, and running work needs the store. That gives this order.
+// Shutdown order matters: in-flight requests still need locks, and running jobs need the store.
 let isStopping = false;
 process.once('SIGTERM', async () => {
   isStopping = true;
@@ -65,13 +65,13 @@ process.once('SIGTERM', async () => {
   await peer.close({ drain: 10_000 });
   store.close();
 });
-// The server closes only after its last connection, also if that is idle.
+// The server does not close until all of its connections have closed, including idle ones.
 app.addHook('onSend', async (_request, reply) => {
   if (isStopping) reply.header('connection', 'close');
 });
 await app.listen({ host: '127.0.0.1', port: Number(PORT) });
 
-/** Stands for the payment provider. A real one takes the id, and does a payment only once. */
+/** A stand-in for the payment provider. A real one would use the ID as an idempotency key. */
 async function charge(_payment: Payment, signal: AbortSignal): Promise<void> {
   await sleep(5, undefined, { signal });
 }

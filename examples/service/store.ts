@@ -1,19 +1,19 @@
 /**
- * The SQLite database that all instances of the service share. A write carries the token of the
- * lock that protects it. The statement itself refuses a token that is older than the last one.
+ * The SQLite database that all service instances share. Each write carries the fencing token of the
+ * lock that protects it, and the SQL statement rejects a token older than the stored one.
  */
 
 import Database from 'libsql';
 
 export interface Payment {
-  /** The client chooses it, and sends it again when it repeats the payment. */
+  /** Payment ID, which the client chooses and reuses when it retries the payment. */
   readonly id: string;
   readonly cents: number;
 }
 
 export interface PaymentDetails {
   readonly invoice: string;
-  /** The paid part of the invoice, in cents, with this payment. */
+  /** Total amount paid on the invoice, in cents, including this payment. */
   readonly total: number;
   /** The id of the HTTP request. */
   readonly request: string;
@@ -109,6 +109,6 @@ export class Store {
 
   #writeFenced(sql: string, values: readonly (number | string)[]): void {
     const { changes } = this.#database.prepare(sql).run(...values);
-    if (changes === 0) throw new Error('Refused a write: a later holder of the lock has written');
+    if (changes === 0) throw new Error('Write rejected: a later lock holder has already written');
   }
 }

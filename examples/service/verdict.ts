@@ -1,14 +1,14 @@
-/** What is wrong in the database after a run, if anything is. */
+/** Checks the database for inconsistencies after a run. */
 
 import Database from 'libsql';
 
-/** What the clients and the driver know of a run. */
+/** What the clients and main.ts observed during a run. */
 export interface Run {
   /** The payments that the service has confirmed. */
   readonly confirmed: ReadonlySet<string>;
   /** The ids of the requests that the service has refused. */
   readonly refused: ReadonlySet<string>;
-  /** The first and the last second that need a report, counted from 1970. */
+  /** First and last second that must have a report, in Unix time. */
   readonly seconds: readonly [first: number, last: number];
 }
 
@@ -69,7 +69,9 @@ function wrongPayments({ payments }: Book, { confirmed, refused }: Run): string[
   ];
 }
 
-/** Each payment has a lock of its own, so its token is greater than the one before. */
+/**
+ * Each payment acquires the lock separately, so its token must be greater than the previous one.
+ */
 function wrongTokens({ payments }: Book): string[] {
   const lastTokens = new Map<string, number>();
   return payments.flatMap(({ id, invoice, token }) => {
@@ -79,7 +81,7 @@ function wrongTokens({ payments }: Book): string[] {
   });
 }
 
-/** Two payments at the same time would both add to the same old amount. */
+/** Two concurrent payments would both add to the same stale amount. */
 function wrongSums({ invoices, payments }: Book): string[] {
   return invoices.flatMap(({ id, paid }) => {
     const own = payments.filter(({ invoice }) => invoice === id);
@@ -88,7 +90,7 @@ function wrongSums({ invoices, payments }: Book): string[] {
   });
 }
 
-/** The name of a report is `report@`, and when it was due, in milliseconds. */
+/** A report's name is `report@` followed by its due time in milliseconds. */
 function wrongReports({ reports }: Book, { seconds: [first, last] }: Run): string[] {
   const names = reports.map(({ name }) => name);
   const due = Array.from({ length: last - first + 1 }, (_, at) => `report@${first + at}000`);

@@ -1,6 +1,7 @@
 /**
- * A simulation as a vitest test: the holder of a lock posts prices to a board. With
- * `POSTER=careless`, the poster neither checks its lock nor fences, and the test finds that bug.
+ * A simulation written as a Vitest test, in which the lock holder posts prices to a board. With
+ * `POSTER=careless`, the poster does not check its lock or use fencing, and the test catches the
+ * bug.
  */
 
 import { env } from 'node:process';
@@ -8,7 +9,7 @@ import { type SimProcess, swarm } from 'lockmesh/sim';
 import { simTest } from 'lockmesh/sim/vitest';
 import { expect } from 'vitest';
 
-/** An outside service. It refuses a post whose `fence` is smaller than the latest token. */
+/** An external service. It rejects a post whose `fence` is lower than the latest token. */
 class Board {
   readonly tokens: number[] = [];
 
@@ -18,7 +19,7 @@ class Board {
   }
 }
 
-/** The service: posts ten prices, and lets others have a turn. */
+/** The service under test. It posts ten prices and then releases the lock. */
 async function postPrices({ peer, request, sleep }: SimProcess, board: Board): Promise<void> {
   await using lock = await peer.acquire('poster');
   for (let price = 0; price < 10; price += 1) {

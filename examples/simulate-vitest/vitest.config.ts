@@ -1,6 +1,7 @@
 /**
- * Run with `npx vitest run --root examples/simulate-vitest`. Vitest lets Node load the packages in
- * node_modules. Here lockmesh is outside of node_modules, so this file must name it.
+ * Run with `npx vitest run --root examples/simulate-vitest`. Vitest normally leaves packages in
+ * node_modules for Node to load. In this repository, lockmesh is outside node_modules, so it has to
+ * be marked as external.
  */
 
 import { defineConfig, type ViteUserConfig } from 'vitest/config';
