@@ -57,8 +57,8 @@ export class DiscoveryLog {
 
   onPortInUse(): void {
     const message =
-      'The port of this peer is in use. The peer takes locks, but cannot vote, and tries the ' +
-      `port every second. ${portCure}.`;
+      "This peer's port is already in use. The peer can acquire locks but cannot vote, and it " +
+      `retries the port every second. ${portCure}.`;
     if (!this.#hasToldPort) this.#context.warner.warn({ type: 'port-in-use', message });
     this.#hasToldPort = true;
   }
@@ -70,8 +70,8 @@ export class DiscoveryLog {
 
   onMismatch(address: string, detail: string): void {
     const message =
-      `The listed peer at ${address} cannot join this mesh: ${detail}. Give all instances the ` +
-      'same discover, mesh, secret and tls.';
+      `The discovered peer at ${address} cannot join this mesh: ${detail}. Use the same ` +
+      'discover, mesh, secret and tls options on all instances.';
     this.#warnSeldom(address, { type: 'refused', message });
   }
 
@@ -81,8 +81,8 @@ export class DiscoveryLog {
     const silentMs = Math.min(runtime.monotonic() - since, runtime.wall() - (pod.startedAt ?? 0));
     if (isMismatch(cause) || Math.max(silentMs, overdueMs) < podMsMin) return;
     const message =
-      `Locks work, but ${pod.addresses[0]} is silent (${detail}). If the voters crash, no new ` +
-      `mesh can form. ${silentPodCure(pod, cause)}.`;
+      `Locks are working, but ${pod.addresses[0]} is unresponsive (${detail}). If the voters ` +
+      `crash, this will prevent a new mesh from forming. ${silentPodCure(pod, cause)}.`;
     this.#warnSeldom(`pod ${pod.name}`, { type: 'silent-address', message: printable(message) });
   }
 
@@ -97,16 +97,17 @@ export class DiscoveryLog {
     // All peers of a folder share one machine, and the user knows that.
     if (this.#source.kind === 'folder') return;
     const message =
-      'Most voters run in one zone. If it fails, no lock is granted until a new mesh has formed. ' +
-      `${zoneCure}.`;
+      'Most voters are in the same zone. If that zone fails, no locks can be granted until a new ' +
+      `mesh has formed. ${zoneCure}.`;
     this.#warnSeldom('one-zone', { type: 'one-zone', message });
   }
 
   onTwoMeshes(since: number): void {
     const forMs = Math.max(0, this.#context.runtime.wall() - since);
     const message =
-      `Two meshes ran in the last ${describeMs(forMs)}, so locks may have had two holders. The ` +
-      `newer mesh stays. Check that ${describeSource(this.#source)} lists every running instance.`;
+      `Split brain detected: two meshes were running during the last ${describeMs(forMs)}, so a ` +
+      'lock may have had two holders. The newer mesh is kept. Check that ' +
+      `${describeSource(this.#source)} lists every running instance.`;
     this.#warnSeldom(`two-meshes ${since}`, { type: 'two-meshes', message }, 'error');
   }
 
@@ -114,17 +115,19 @@ export class DiscoveryLog {
     const { log, warner } = this.#context;
     const why = {
       founding: 'it has no quorum',
-      'newer-mesh': 'a newer mesh runs',
+      'newer-mesh': 'a newer mesh is running',
       pause:
         'it was paused for longer than both discoveryDelay and the lease, or its wall clock ' +
-        'jumped ahead as far. Other instances may have replaced it. It now looks for a mesh.',
+        'jumped forward by that much. Other instances may have replaced it. It is now looking ' +
+        'for a mesh to join.',
       hidden:
         `it cannot restore its socket file in ${describeSource(this.#source)}, so other ` +
-        'instances cannot find it. Check that folder. The peer returns once it can write there.',
+        'instances cannot find it. Check that directory. The peer will rejoin once it can write ' +
+        'there.',
     }[reason];
-    const message = `This peer leaves its mesh, and loses its locks: ${why}`;
+    const message = `This peer is leaving its mesh and losing its locks because ${why}`;
     if (reason === 'pause' || reason === 'hidden') warner.warn({ type: 'restarted', message });
-    else log.write('info', `Left the mesh, because ${why}`);
+    else log.write('info', `Left the mesh because ${why}`);
   }
 
   onJoin({ foundedAt }: FoundedMesh): void {
@@ -132,11 +135,13 @@ export class DiscoveryLog {
   }
 
   onFollow({ foundedAt }: FoundedMesh): void {
-    this.#context.log.write('info', 'Joining a new mesh that has not opened yet', { foundedAt });
+    this.#context.log.write('info', 'Joining a new mesh that is still bootstrapping', {
+      foundedAt,
+    });
   }
 
   onFound(): void {
-    this.#context.log.write('info', 'Founded a new mesh, with this peer as its only voter');
+    this.#context.log.write('info', 'Bootstrapped a new mesh with this peer as its only voter');
   }
 
   #warnSeldom(kind: string, warning: PeerWarning, level?: 'error'): void {

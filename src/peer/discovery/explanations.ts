@@ -31,36 +31,39 @@ export function describeWait(wait: Wait, setting: Setting): string {
   switch (wait.code) {
     case 'asking':
       return (
-        `Forming a mesh: waiting for the answers of ${source} and of the other peers` +
+        `Forming a mesh: waiting for responses from ${source} and the other peers` +
         describeMissing(setting)
       );
     case 'joining':
       return (
-        `Joining the mesh of ${wait.detail}: this peer has not reached its voters yet. If this ` +
-        'lasts, check the network between this peer and the voters'
+        `Joining the mesh of ${wait.detail}: this peer has not reached the voters yet. If this ` +
+        'persists, check the network between this peer and the voters'
       );
     case 'discovery-delay':
       return (
-        `Forming a mesh: waiting ${describeMs(wait.leftMs)} more, until ${source} has had time ` +
+        `Forming a mesh: waiting another ${describeMs(wait.leftMs)} so that ${source} has time ` +
         'to list every instance (discoveryDelay)' +
-        (isFolder(setting) ? '' : ', and then one lease') +
+        (isFolder(setting) ? '' : ', followed by one lease period') +
         describeMissing(setting)
       );
     case 'old-locks':
       return (
-        `Forming a mesh: waiting up to ${describeMs(wait.leftMs)} more, until all locks of an ` +
-        'earlier mesh have ended (lease)'
+        `Forming a mesh: waiting up to ${describeMs(wait.leftMs)} more for any locks from a ` +
+        'previous mesh to expire (lease)'
       );
     case 'no-list':
       return `${start}: ${wait.detail.replace(/\.$/, '')}`;
     case 'port-in-use':
-      return `${start}: the port of this peer is in use, and no other peer can found. ${portCure}`;
+      return (
+        `${start}: this peer's port is already in use, and no other peer can bootstrap a mesh. ` +
+        `${portCure}`
+      );
     case 'not-listed':
       if (wait.twin) {
         return describeObstacle(
-          `another peer (${wait.twin.id}) answers at ${wait.twin.address}, the address in ` +
-            'advertise, or advertises it too. Give each instance its own address there, and not ' +
-            'that of a load balancer',
+          `another peer (${wait.twin.id}) responds at or also advertises ${wait.twin.address}, ` +
+            "which is this peer's advertise address. Set advertise to each instance's own address, " +
+            'not to a load balancer',
           hasQuorum,
         );
       }
@@ -70,7 +73,7 @@ export function describeWait(wait: Wait, setting: Setting): string {
     case 'refusing-addresses': {
       const which = wait.addresses ? `: ${fewOf(wait.addresses.map(named), wait.refusing)}` : '';
       return (
-        `${start}: ${wait.refusing} of ${wait.listed} addresses refuse the connection${which}. ` +
+        `${start}: ${wait.refusing} of ${wait.listed} addresses refused the connection${which}. ` +
         (wait.addresses?.includes(setting.advertise ?? '') ? advertiseCure : refusingCure)
       );
     }
@@ -78,10 +81,10 @@ export function describeWait(wait: Wait, setting: Setting): string {
       const { address, cause, detail, forMs } = wait;
       const pod = podAt(address, setting.pods);
       const what = isMismatch(cause)
-        ? 'does not accept this peer'
-        : `is silent for ${describeMs(forMs)}`;
+        ? 'refuses this peer'
+        : `has been unresponsive for ${describeMs(forMs)}`;
       return (
-        `${start}: ${named(address)} ${what} (${detail}), and may still grant locks. ` +
+        `${start}: ${named(address)} ${what} (${detail}) and may still be granting locks. ` +
         (pod
           ? silentPodCure(pod, cause)
           : silentCure(cause, isFolder(setting), setting.pidAt?.(address)))
@@ -95,27 +98,27 @@ export function describeWait(wait: Wait, setting: Setting): string {
 /** This is normal at a start. But the first warning must not promise a mesh that will not come. */
 function describeMissing({ addresses, list, unanswered }: Setting): string {
   if (list.length > 0 && addresses.length > 0 && !addresses.some((it) => list.includes(it))) {
-    return `. So far, the list has ${fewOf(list)}, but not this peer`;
+    return `. So far, discovery lists ${fewOf(list)} but not this peer`;
   }
-  return unanswered.length === 0 ? '' : `. So far, no peer answers at ${fewOf(unanswered)}`;
+  return unanswered.length === 0 ? '' : `. So far, no peer has responded at ${fewOf(unanswered)}`;
 }
 
 function describeUnlisted({ addresses, advertise, list, source }: Setting): string {
   const lists = `${describeSource(source)} lists ${fewOf(list)}, but not this`;
   // `lockmesh run` has an address only if it is listed.
   if (addresses.length === 0) {
-    return `${lists} process. It can only join a running mesh. Start the listed instances`;
+    return `${lists} process, so it can only join a running mesh. Start the listed instances`;
   }
   const what = `${lists} peer (${fewOf(addresses.toSorted(loopbackLast))})`;
   // For each other cause, this source reports an obstacle.
   if (source.kind === 'kubernetes') {
     if (addresses.some((address) => list.includes(address))) {
       return (
-        'the status of this pod does not show yet that this container runs. If this lasts, ' +
-        'check the kubelet, and that this container is the one that declares the port'
+        "this pod's status does not show this container as running yet. If this persists, check " +
+        'the kubelet, and check that this container is the one that declares the port'
       );
     }
-    return `${what}. This pod has no podIP yet. If this lasts, check its postStart hooks`;
+    return `${what}. This pod has no podIP yet. If this persists, check its postStart hooks`;
   }
   if (advertise !== undefined) return `${what}. Set advertise to this instance's listed address`;
   const isV6 = (address: string): boolean => address.startsWith('[');
@@ -123,44 +126,46 @@ function describeUnlisted({ addresses, advertise, list, source }: Setting): stri
     return `${what}. ${listingCures[source.kind]}`;
   }
   return (
-    `${what}. The list has only IPv${list.some(isV6) ? 6 : 4} addresses, and this peer listens ` +
-    "on none. Leave out listen.host, or set it to this instance's listed address"
+    `${what}. Discovery lists only IPv${list.some(isV6) ? 6 : 4} addresses, but this peer is not ` +
+    "listening on one. Remove listen.host, or set it to this instance's listed address"
   );
 }
 
 export function describeObstacle(obstacle: string, hasQuorum: boolean): string {
-  return `${hasQuorum ? 'A second mesh can form' : 'Cannot form a mesh'}: ${obstacle}`;
+  return `${hasQuorum ? 'Split brain is possible' : 'Cannot form a mesh'}: ${obstacle}`;
 }
 
 // The faults of `lockmesh doctor` and of the page give these cures, too.
 
-const natCure = 'Behind NAT or a mapped port, set advertise to the address of this instance alone';
+const natCure =
+  'Behind NAT or a port mapping, set advertise to an address that reaches only this instance';
 
-const advertiseCure = 'Check that the address in advertise leads to the port of this instance';
+const advertiseCure = "Check that the advertise address reaches this instance's port";
 
 export const listingCures: Readonly<Record<Source['kind'], string>> = {
   name:
-    'Use a name that lists every instance, and no load balancer: in Kubernetes, a headless ' +
-    `Service with publishNotReadyAddresses. Check listen.host. ${natCure}`,
-  kubernetes: 'End each pod that has lost its label, or was deleted by force',
+    'Use a DNS name that resolves to every instance, not to a load balancer. In Kubernetes, use ' +
+    `a headless Service with publishNotReadyAddresses. Also check listen.host. ${natCure}`,
+  kubernetes: 'Stop any pod that is still running after it lost its label or was force-deleted',
   function: `List every instance at its own address, with its listen.port. ${natCure}`,
-  folder: 'Check that this process can write to the folder',
+  folder: 'Check that this process can write to the discovery directory',
 };
 
 export const portCure: string =
-  'If an old instance still has the port, wait for its end. Otherwise, give each instance its ' +
-  'own address or port, or use a folder for processes on one machine';
+  'If an old instance is still using the port, wait for it to exit. Otherwise, give each ' +
+  'instance its own address or port, or use single-host mode if all processes run on one host';
 
 export const refusingCure: string =
-  'If instances have ended there, start them. Remove other addresses from the list, such as the ' +
-  'pods of a job or of another service: in Kubernetes, narrow the selector. If an instance runs ' +
-  'there, check its port and the firewall';
+  'If instances at those addresses have stopped, start them. Remove unrelated addresses from ' +
+  'discovery, such as the pods of a job or another service (in Kubernetes, narrow the selector). ' +
+  'If an instance is running at one of the addresses, check its port and the firewall';
 
 export const zoneCure: string =
-  'Spread the instances over three hosts, or set the option zone. Pods with a zone label need ' +
-  'three availability zones';
+  'Spread the instances across three hosts, or set the zone option. Pods with a zone label must ' +
+  'be spread across three availability zones';
 
-const eitherSide = 'Either side may be wrong. If one side grants locks, correct the other';
+const eitherSide =
+  'Either side may be misconfigured. If one side is granting locks, correct the other side';
 
 /** By the code of the fault. A peer cannot tell which side has the intended options. */
 const mismatchCures: ReadonlyMap<unknown, string> = new Map([
@@ -170,13 +175,13 @@ const mismatchCures: ReadonlyMap<unknown, string> = new Map([
       'different, and give each environment its own discover value. If not, one secret is wrong. ' +
       `Compare the secret on both sides. ${eitherSide}`,
   ],
-  ['mesh', `Compare the options mesh and discover on both sides. ${eitherSide}`],
+  ['mesh', `Compare the mesh and discover options on both sides. ${eitherSide}`],
   [
     'tls',
-    'Compare the option tls on both sides. Each certificate needs the name in discover. ' +
-      'With a selector, all need the same first DNS name',
+    'Compare the tls option on both sides. Each certificate must include the DNS name set in ' +
+      'discover. With a Kubernetes selector, all certificates must have the same first DNS name',
   ],
-  ['version', 'Upgrade lockmesh on the older side'],
+  ['version', 'Upgrade lockmesh on the peer with the older version'],
 ]);
 
 /** Whether a process answers, but does not accept this peer until an operator acts. */
@@ -191,25 +196,26 @@ export function silentCure(cause: string | undefined, isInFolder: boolean, pid?:
   if (cause === 'crowded') return 'Look for a flood of connections, or raise limits.strangersMax';
   const isMute = cause === 'timeout' || cause === 'no-route';
   const isHangUp = cause === 'closed' || cause === 'other-service';
-  if (!isMute && !isHangUp) return 'Check the log and the options of the process there';
+  if (!isMute && !isHangUp) return 'Check the log and the options of the process at that address';
   if (isInFolder) {
-    const advice = 'may be busy or paused. If this lasts, resume or end it';
+    const advice = 'may be busy or paused. If this persists, resume or terminate it';
     if (pid !== undefined) return `The process with pid ${pid} ${advice}`;
     const where =
       process.platform === 'win32'
-        ? 'the handles of Resource Monitor (resmon)'
-        : 'ss -xlp or lsof -U';
-    return `That process ${advice}. To find it, look for the folder in ${where}`;
+        ? 'the handle list in Resource Monitor (resmon)'
+        : 'the output of ss -xlp or lsof -U';
+    return `That process ${advice}. To identify it, look for the discovery directory in ${where}`;
   }
   if (isMute) {
     return (
       'Open the port in the firewall or network policy, and check that the process is not ' +
-      'paused. Only if its machine is off, remove the address from the list'
+      'paused. Remove the address from discovery only if its host is powered off'
     );
   }
   return (
-    'A proxy, a sidecar or another program may answer there, or only one side has tls. Exclude ' +
-    'the port from the sidecar. If no instance runs there, remove the address from the list'
+    'A proxy, a sidecar or another program may be responding at that address, or tls may be set ' +
+    'on only one side. If you use a sidecar, exclude the port from it. If no instance runs at ' +
+    'that address, remove it from discovery'
   );
 }
 
@@ -219,11 +225,12 @@ export function podAt(address: string, pods: readonly Pod[] = []): Pod | undefin
 
 /** The API cannot know whether a process on a lost node still runs. Only an operator can. */
 export function silentPodCure({ name, node }: Pod, cause: string | undefined): string {
-  const which = `That is the pod ${name}${node ? ` on the node ${node}` : ''}`;
+  const which = `The address belongs to pod ${name}${node ? ` on node ${node}` : ''}`;
   if (cause !== 'timeout' && cause !== 'no-route') return `${which}. ${silentCure(cause, false)}`;
   return (
-    `${which}. If it runs, open the port in the firewall or network policy. Only if its node is ` +
-    `off, run kubectl taint node ${node ?? 'NODE'} node.kubernetes.io/out-of-service:NoExecute`
+    `${which}. If the pod is running, open the port in the firewall or network policy. If its ` +
+    `node is powered off, and only then, run kubectl taint node ${node ?? 'NODE'} ` +
+    'node.kubernetes.io/out-of-service:NoExecute'
   );
 }
 
@@ -238,5 +245,5 @@ function loopbackLast(one: string, other: string): number {
 
 function fewOf(addresses: readonly string[], count = addresses.length): string {
   const more = count > 3 ? ` and ${count - 3} more` : '';
-  return addresses.slice(0, 3).join(', ') + more || 'no address';
+  return addresses.slice(0, 3).join(', ') + more || 'no addresses';
 }

@@ -73,7 +73,7 @@ export class Questions {
     const { options, runtime } = this.#context;
     if (this.#isClosed) return connection.destroy('Peer closed');
     if (this.#expiries.size >= 2 * options.linkLimits.membersMax) {
-      return connection.destroy('Too many peers ask (limits.membersMax)');
+      return connection.destroy('Too many discovery connections (limits.membersMax)');
     }
     const asker = { connection };
     const reports = new ReportCodec(connection.remote);
@@ -118,7 +118,7 @@ export class Questions {
     const own = this.#makeReport();
     const bytes = await this.#roundTrip(address, dial, reports.encode(own));
     if (!bytes)
-      throw new DialError({ code: 'timeout', detail: `no answer within ${timeoutMs} ms` });
+      throw new DialError({ code: 'timeout', detail: `no response within ${timeoutMs} ms` });
     this.#expiries.set(dial, runtime.monotonic() + idleMs);
     const theirs = reports.parse(bytes);
     if (theirs === undefined) throw new DialError({ code: 'other-service', detail: unreadable });
@@ -126,7 +126,7 @@ export class Questions {
     if (service === 'same') return { kind: 'answers', report: theirs, question: own };
     // Another service has the address now, so no instance of this service runs there.
     if (service === 'other') return { kind: 'refuses' };
-    const detail = `${theirs.id} belongs to ${theirs.service}, and this peer to ${own.service}`;
+    const detail = `${theirs.id} belongs to ${theirs.service}, but this peer belongs to ${own.service}`;
     throw new DialError({ code: 'mesh', detail });
   }
 
@@ -144,7 +144,7 @@ export class Questions {
     this.#expiries.set(dial, Infinity);
     // A peer with fixed voters may grant the same locks, so its address counts as silent (13.3).
     if ((await dial.greet()).founded === undefined) {
-      const detail = `${dial.peer} runs without the option discover`;
+      const detail = `${dial.peer} is running without the discover option`;
       throw new DialError({ code: 'mesh', detail });
     }
     await dial.prove();
@@ -175,4 +175,5 @@ export class Questions {
   }
 }
 
-const unreadable = 'the report of the other peer is unreadable. Check its version of lockmesh';
+const unreadable =
+  'the other peer sent an unreadable discovery message. Check its lockmesh version';

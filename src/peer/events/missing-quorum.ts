@@ -33,20 +33,19 @@ export function describeMissing({ hasMembers, needed, voters, whose = '' }: Miss
   const soon = voters.filter(({ votesInMs }) => votesInMs !== null);
   if (soon.length > 0 && available >= needed) {
     const waitMs = Math.max(...soon.map(({ votesInMs }) => votesInMs ?? 0));
-    const verb = soon.length === 1 ? 'votes' : 'vote';
-    const act = `${describeList(soon.map(({ id }) => id))} ${verb} in ${describeMs(waitMs)}`;
+    const act = `${describeList(soon.map(({ id }) => id))} will start voting in ${describeMs(waitMs)}`;
     const andCheck = missing.length > 0 ? `. ${check}` : '';
-    if (hasMembers) return `${act}, ${becauseOfMembers}${andCheck}`;
+    if (hasMembers) return `${act} ${becauseOfMembers}${andCheck}`;
     const cause =
       missing.length === 0
-        ? 'a voter waits for one lease after its start'
+        ? 'voters wait for one lease period after they start'
         : `${describeList(missing)} ${missing.length === 1 ? 'is' : 'are'} missing`;
-    return `${act}, because ${cause}`;
+    return `${act} because ${cause}`;
   }
   if (available >= needed) return check;
   const of = `${voters.length} voters${whose && ` ${whose}`}`;
   const count = `${available} of ${of} ${available === 1 ? 'is' : 'are'} available`;
-  return `${count}, ${needed} ${needed === 1 ? 'is' : 'are'} needed. ${check}`;
+  return `${count}, but ${needed} ${needed === 1 ? 'is' : 'are'} required. ${check}`;
 }
 
 /** Whether the voter does not vote, and waiting does not help. */
@@ -56,8 +55,8 @@ function isMissing({ votesInMs, why }: Candidate): boolean {
 
 /** No voter knows all members, so none can know that all of them have lost their locks. */
 const becauseOfMembers =
-  'because unknown members may still hold locks from before the start (members: true). To wait ' +
-  'for a shorter time, set a shorter lease, or members: false if the mesh has no members';
+  'because unknown members may still hold locks from before startup (members: true). To shorten ' +
+  'the wait, set a shorter lease, or set members: false if the mesh has no members';
 
 /** A voter as this peer sees it, with what keeps it from voting. */
 export interface VoterView extends VoterStatus, Candidate {

@@ -39,9 +39,10 @@ function aloneWarning(option: 'discover' | 'voters'): PeerWarning {
   return {
     type: 'no-voters',
     message:
-      `The option ${option} is undefined, so this peer is a mesh of its own. Other instances can ` +
-      `hold the same lock at once. Set ${option}, or the variable that it comes from. If this ` +
-      "peer must run alone, set id: 'local' and voters: { local: '' }.",
+      `The ${option} option is undefined, so this peer runs on its own and other instances can ` +
+      `hold the same lock at the same time. Set ${option}, or the environment variable that it ` +
+      "is read from. If this peer is meant to run alone, set id: 'local' and voters: { local: '' " +
+      '}.',
   };
 }
 
@@ -55,10 +56,10 @@ function usesSwarmDns({ discovery }: ResolvedOptions): boolean {
 const swarmWarning: PeerWarning = {
   type: 'isolated',
   message:
-    'The option discover looks like a Docker Swarm name (tasks.SERVICE). Swarm drops unreachable ' +
-    'tasks from DNS, so one network partition can give a lock two holders. Multi-node Swarm is ' +
-    'unsupported. Pin all tasks to one node, and set discover to a directory on a named volume: ' +
-    'see docs/deploy.md.',
+    'The discover option looks like a Docker Swarm name (tasks.SERVICE). Swarm removes ' +
+    'unreachable tasks from DNS, so a single network partition can cause split brain, where a ' +
+    'lock has two holders. Multi-node Swarm is not supported. Pin all tasks to one node, and set ' +
+    'discover to a directory on a named volume. See docs/deploy.md.',
 };
 
 /** Whether `optionsFromEnv` would take other secrets from this text. */
@@ -72,18 +73,19 @@ function isUnparsed(secret: string): boolean {
 const secretFormatWarning: PeerWarning = {
   type: 'secret-format',
   message:
-    'The option secret has a comma, a line break, or a space at one end. This peer takes the ' +
-    'whole text for one secret, while optionsFromEnv and the commands split and trim it. Use ' +
-    'optionsFromEnv, or pass an array of trimmed secrets. If running peers have the whole text, ' +
-    'keep it in that array until all have restarted.',
+    'The secret option contains a comma, a line break, or leading or trailing whitespace. This ' +
+    'peer treats the whole string as one secret, whereas optionsFromEnv and the CLI split and ' +
+    'trim it. Use optionsFromEnv, or pass an array of trimmed secrets. If running peers use the ' +
+    'whole string, keep it in the array until they have all restarted.',
 };
 
 /** A peer without `id` and `voters` waits for no other voter (rule 16.6). */
 const defaultIdWarning: PeerWarning = {
   type: 'mesh-options',
   message:
-    'The list of voters has the default id local. If that voter restarts without voters, as in ' +
-    'a rollback, it can grant locks that other peers hold. Replace it by a voter with another id.',
+    'The voters option includes the default id, local. If that voter restarts without the voters ' +
+    'option, for example after a rollback, it can grant locks that other peers hold. Replace it ' +
+    'with a voter that has a different id.',
 };
 
 function isWeak(secret: string): boolean {
@@ -102,7 +104,7 @@ function whenExposed(server: ListenServer['server'], then: () => void): void {
 const weakSecretWarning: PeerWarning = {
   type: 'weak-secret',
   message:
-    'A secret of this peer does not look like a long random key. Any client that reaches the ' +
-    'port can test guesses of it offline. Rotate to a key from npx lockmesh keygen: see ' +
-    'docs/deploy.md.',
+    "One of this peer's secrets does not look like a long random key. Any client that can reach " +
+    'the port can try to brute-force it offline. Generate a key with npx lockmesh keygen and ' +
+    'rotate to it. See docs/deploy.md.',
 };

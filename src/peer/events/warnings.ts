@@ -57,7 +57,7 @@ export class Warner {
 export function refusedWarning(refusal: Refusal): PeerWarning {
   const { byUs, cause, code, detail, peer, remote, suppressed } = refusal;
   const who = peer === null ? remote : `${peer} at ${remote}`;
-  const act = byUs ? `Refused ${who}` : `Was refused by ${who}`;
+  const act = byUs ? `Refused a connection from ${who}` : `This peer was refused by ${who}`;
   const cure = cause.option && cureOfRefusal(cause.option);
   const message = withSuppressed(
     `${act}: ${detail} (${code})${cure ? `. ${cure}` : ''}`,
@@ -75,10 +75,10 @@ export interface Lead {
 
 export function clockAheadWarning(peer: string, { aheadMs, allowedMs }: Lead): PeerWarning {
   const message =
-    `Closed the link to ${peer}: the clock for its tokens is ${aheadMs} ms ahead of the wall ` +
-    `clock of this machine. maxClockAhead allows ${allowedMs} ms. Check the wall clocks of both ` +
-    `machines. If both are right and ${peer} does not return, set maxClockAhead above ` +
-    `${aheadMs} ms on all peers.`;
+    `Closed the connection to ${peer}: the clock that it uses for fencing tokens is ${aheadMs} ` +
+    `ms ahead of this host's wall clock, but maxClockAhead allows only ${allowedMs} ms. Check ` +
+    `the clocks on both hosts. If both are correct and ${peer} does not reconnect, set ` +
+    `maxClockAhead above ${aheadMs} ms on all peers.`;
   return { type: 'clock-ahead', message, peer };
 }
 
@@ -101,7 +101,7 @@ export function noQuorumWarning({ why, voters, quorum, isFirst }: MissingVoters)
   const hint = advice === null ? '' : ` ${advice}`;
   // With `replicas`, the remaining voters can be a quorum for some names.
   const isPartial = voters.filter(({ state }) => state === 'voting').length >= quorum;
-  const effect = isPartial ? 'Some locks cannot be granted' : 'No lock can be granted';
+  const effect = isPartial ? 'Some locks cannot be granted' : 'No locks can be granted';
   return { type: 'no-quorum', message: `${effect}: ${why}.${hint}` };
 }
 
@@ -111,13 +111,13 @@ function isNotStarted({ fault }: VoterView): boolean {
 }
 
 const howToChange =
-  'Restart each changed peer with the old options. The warning of the type refused says how to ' +
+  'Restart each reconfigured peer with the old options. The "refused" warning explains how to ' +
   'change them.';
 
 const startTogether =
-  'If an orchestrator starts each instance only after the one before is ready, let it start all ' +
-  'at once. For a Kubernetes StatefulSet, set podManagementPolicy: Parallel, and ' +
-  'publishNotReadyAddresses: true on its Service.';
+  'If your orchestrator waits for each instance to be ready before it starts the next, configure ' +
+  'it to start them in parallel. For a Kubernetes StatefulSet, set podManagementPolicy: ' +
+  'Parallel, and set publishNotReadyAddresses: true on its Service.';
 
 /** A call that waits, and a lock that its caller holds. */
 export interface NestedCall {
@@ -132,103 +132,110 @@ export interface NestedCall {
 
 export function nestedWarning({ wanted, held, inner, outer, isOwn }: NestedCall): PeerWarning {
   const problem = isOwn
-    ? 'waits within a callback that holds this lock. If the callback waits for the call, the ' +
-      'call fails after a lease: use the lock object of the callback instead.'
-    : `waits while its caller holds ${describeNames(held)}, which other calls wait for. If all ` +
-      'holders wait for each other, none of them goes on: release first, or set a timeout.';
+    ? 'is waiting inside a callback that already holds this lock. If the callback awaits the ' +
+      "call, the call will fail after one lease period. Use the callback's lock object instead."
+    : `is waiting while its caller holds ${describeNames(held)}, which other calls are waiting ` +
+      'for. If the holders all wait for each other, they will deadlock. Release the held lock ' +
+      'first, or set a timeout.';
   const message =
-    `A call for ${wanted} ${problem} If the holder does not wait for the call, set holding: []. ` +
-    `The call is at ${inner ?? 'an unknown place'}. ` +
-    `The held lock was requested at ${outer ?? 'an unknown place'}.`;
+    `A call to acquire ${wanted} ${problem} If the holder does not await the call, set holding: ` +
+    `[]. The call was made at ${inner ?? 'an unknown location'}. The held lock was requested at ` +
+    `${outer ?? 'an unknown location'}.`;
   return { type: 'reentrant', message };
 }
 
 export function singletonWarning(name: string, cause: unknown): PeerWarning {
   const why = messageOf(cause);
-  const message = `Singleton ${JSON.stringify(name)} failed, and will run again soon: ${why}`;
+  const message = `Singleton ${JSON.stringify(name)} failed and will run again soon: ${why}`;
   return { type: 'singleton', message, cause, job: name };
 }
 
 export function stateFileWarning(cause: unknown): PeerWarning {
-  const effect = 'This voter retries every second, and casts no new votes until a write succeeds.';
+  const effect = 'This voter retries every second and casts no new votes until a write succeeds.';
   return { type: 'state-file', message: `${messageOf(cause)}. ${effect}`, cause };
 }
 
 export function traceWarning(cause: unknown): PeerWarning {
   const why = messageOf(cause);
-  return { type: 'trace', message: `The trace of this peer is not complete: ${why}`, cause };
+  return { type: 'trace', message: `This peer's trace is incomplete: ${why}`, cause };
 }
 
 export function setBackWarning(aheadMs: number): PeerWarning {
   const message =
-    `Restarted this peer within its process: the clock for its tokens was ${aheadMs} ms ahead of ` +
-    'the wall clock of this machine. The locks that it held are lost. It votes again once enough ' +
-    'other voters have answered.';
+    'This peer restarted in-process because the clock that it uses for fencing tokens was ' +
+    `${aheadMs} ms ahead of this host's wall clock. Any locks that it held are lost. It will ` +
+    'vote again once enough other voters have responded.';
   return { type: 'restarted', message };
 }
 
 export function staleWarning(id: string): PeerWarning {
   const message =
-    `Peer ${id} restarts within its process, and loses its locks: other peers know of a newer ` +
-    `start of ${id}. Check that no other process uses this id. If the clock of this machine was ` +
-    'set back, set stateFile.';
+    `Peer ${id} is restarting in-process and losing its locks because other peers have seen a ` +
+    `more recently started peer with the id ${id}. Check that no other process uses this id. If ` +
+    "this host's clock was set back, set the stateFile option.";
   return { type: 'restarted', message };
 }
 
 export function givesWayWarning(detail: string): PeerWarning {
   const message =
-    `This voter does not vote, because a running voter has other mesh options: ${detail}. ` +
+    `This voter is not voting because a running voter has different mesh-wide options: ${detail}. ` +
     howToChange;
   return { type: 'mesh-options', message };
 }
 
 export function otherMeshWarning(peer: string): PeerWarning {
   const message =
-    `Closed the link to ${peer}: it runs in another mesh, with other voters. Both meshes can ` +
-    'grant the same lock. If they are one service, stop the peers of one mesh. Otherwise, give ' +
-    'each service its own mesh name, and check the urls in voters.';
+    `Closed the connection to ${peer} because it belongs to a different mesh with different ` +
+    'voters. Both meshes can grant the same lock (split brain). If they are the same service, ' +
+    'stop the peers of one mesh. Otherwise, give each service its own mesh name, and check the ' +
+    'URLs in the voters option.';
   return { type: 'refused', message, peer };
 }
 
 export function certificateWarning(): PeerWarning {
   const message =
-    'Other peers refuse the certificate in tls.cert when this peer connects to them, because its ' +
-    'extended key usage allows servers only. Use a certificate that also allows client ' +
-    'authentication. With a certificate of a public authority, leave out tls.ca and set a secret.';
+    'Other peers reject the certificate in tls.cert when this peer connects to them, because its ' +
+    'extended key usage allows only server authentication. Use a certificate that also allows ' +
+    'client authentication. If the certificate is from a public CA, omit tls.ca and set a secret.';
   return { type: 'certificate', message };
 }
 
 export function unsettledWarning(voters: readonly string[]): PeerWarning {
   const message =
-    'This peer is ready, but the next crash may end its mesh: for two leases, the mesh has ' +
-    `lacked a voter, or a link to one. Its voters are ${voters.join(', ')}. Check that all ` +
-    'instances reach the ports of each other: npx lockmesh doctor';
+    'This peer is ready, but its mesh may not survive the next crash: a voter, or a connection ' +
+    `to one, has been missing for two lease periods. The voters are ${voters.join(', ')}. Run ` +
+    "npx lockmesh doctor to check that all instances can reach each other's ports.";
   return { type: 'unsettled', message };
 }
 
 export function twoVotersWarning(): PeerWarning {
   const message =
-    'With two voters, no lock is granted while one voter is down. Use three voters, or one.';
+    'With two voters, no locks can be granted while either one is down. Use three voters or one.';
   return { type: 'two-voters', message };
 }
 
 export function lonePeersWarning(other: OtherLonePeer): PeerWarning {
   if (other === 'worker') {
     const message =
-      'This peer runs in a worker of node:cluster or PM2, and has neither discover nor voters. ' +
-      `So all workers can hold the same lock at once. Use ${folderLine} in each worker. If the ` +
-      "workers must not share locks, set id: 'local' and voters: { local: '' }.";
+      'This peer is running in a node:cluster or PM2 worker without the discover or voters ' +
+      `option, so all workers can hold the same lock at the same time. Use ${folderLine} in each ` +
+      "worker. If the workers are not meant to share locks, set id: 'local' and voters: { local: " +
+      "'' }.";
     return { type: 'no-voters', message };
   }
-  const where = other === 'this-thread' ? 'Another peer' : 'A peer in another thread';
+  const where =
+    other === 'this-thread'
+      ? 'another peer in this process'
+      : 'a peer in another thread of this process';
   const act =
     other === 'this-thread'
-      ? 'Create one peer, and use it for all calls of this process. If a bundler or a test ' +
-        `runner loads your module twice, use ${folderLine}.`
+      ? 'Create one peer and share it across the process. If a bundler or a test runner loads ' +
+        `your module twice, use ${folderLine}.`
       : `Use ${folderLine} in each thread.`;
   const message =
-    `${where} of this process has no voters either, so both can hold the same lock at once. ` +
-    `${act} If the two peers must not share locks, set mesh to another name on one of them.`;
+    `Both this peer and ${where} were created without the discover or voters option, so they can ` +
+    `hold the same lock at the same time. ${act} If they are not meant to share locks, give one ` +
+    'of them a different mesh name.';
   return { type: 'no-voters', message };
 }
 
@@ -236,27 +243,27 @@ export function lonePeersWarning(other: OtherLonePeer): PeerWarning {
 export function unreleasedWarning(names: readonly string[], where: string | null): PeerWarning {
   const place =
     where === null
-      ? 'From now on, this peer records where locks are acquired, and later warnings say it.'
+      ? 'This peer will now record where locks are acquired, and include the location in future ' +
+        'warnings.'
       : `It was acquired at ${where}.`;
   const message =
-    `No code can release ${describeNames(names)} any more, because its lock object was ` +
-    'garbage-collected. ' +
-    'The lock stays held until this peer closes, or for its maxHold, because the protected ' +
-    'work may still run. ' +
-    `${place} Call release() in a finally block, or use locks.request().`;
+    `The lock on ${describeNames(names)} can no longer be released because its lock object was ` +
+    'garbage-collected. The protected work may still be running, so the lock stays held until ' +
+    `this peer closes or maxHold expires. ${place} Call release() in a finally block, or use ` +
+    'locks.request().';
   return { type: 'unreleased', message };
 }
 
 function withSuppressed(message: string, suppressed: number): string {
   if (suppressed === 0) return message;
-  const more = `${suppressed} more like it`;
-  return message.endsWith('.') ? `${message} There were ${more}.` : `${message}, and ${more}`;
+  const more = `${suppressed} similar ${suppressed === 1 ? 'warning' : 'warnings'} suppressed`;
+  return `${message} (${more})`;
 }
 
 export function authorityWarning(): PeerWarning {
   const message =
-    'All or part of tls.ca is unreadable, and Node ignores that part. So this peer may refuse ' +
-    'valid certificates of other peers. Pass complete certificates in PEM, with real line breaks ' +
-    'instead of \\n, and no indentation.';
+    'All or part of tls.ca cannot be parsed. Node ignores that part, so this peer may reject ' +
+    'valid certificates from other peers. Pass complete PEM certificates, with real line breaks ' +
+    'instead of \\n and without indentation.';
   return { type: 'certificate', message };
 }

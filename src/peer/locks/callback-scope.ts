@@ -95,7 +95,7 @@ export class CallbackScope {
 
   /** A callback failed after its lock had ended, so no caller waits for the error. */
   onLateFailure(lock: Lock, error: unknown): void {
-    const message = `A callback failed after it lost ${describeNames(lock.names)}`;
+    const message = `A callback failed after it lost the lock on ${describeNames(lock.names)}`;
     this.#context.log.write('debug', message, { err: error });
     this.#context.log.onCaught?.(error, 'work');
   }
@@ -136,9 +136,11 @@ export class CallbackScope {
     }
     return holding.map((lock: unknown) => {
       if (lock instanceof HeldLock && lock.grant.owner.context === this.#context) return lock.grant;
-      const received = lock instanceof HeldLock ? 'a lock of another peer' : describeValue(lock);
+      const received =
+        lock instanceof HeldLock ? 'a lock from a different peer' : describeValue(lock);
       throw new TypeError(
-        `Cannot acquire: holding must be locks of this peer, received ${received}`,
+        'Cannot acquire: holding must contain only locks acquired by this peer, received ' +
+          `${received}`,
       );
     });
   }

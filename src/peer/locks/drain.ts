@@ -76,9 +76,9 @@ export class Drain {
     for (const grant of [...held.values()]) this.#grants.forget(grant);
     if (names.length === 0) return;
     const message =
-      `Closing without a release of ${describeNames(names)}: the work has not ended ` +
-      `${workMsMax} ms after its signal aborted. Other callers wait for about one lease. ` +
-      'Stop the work when its signal aborts, or call close() with a longer drain.';
+      `Closing without releasing ${describeNames(names)}: the work is still running ${workMsMax} ` +
+      'ms after its signal was aborted. Other callers will have to wait for about one lease ' +
+      'period. Stop the work when its signal is aborted, or call close() with a longer drain.';
     context.log.write('warn', message);
   }
 

@@ -110,25 +110,25 @@ export function lostError(
 
 const lostBecause: Readonly<Record<LostReason, string>> = {
   lease:
-    'too few voters answered for one lease. Stop the protected work. Check status(), the ' +
-    'network, and pauses of the event loop',
+    'the lease expired because too few voters responded. Stop the protected work. Check status() ' +
+    'and the network, and look for a blocked event loop',
   'max-hold':
-    'it was held for as long as its maxHold. Stop the protected work. If the work needs more ' +
-    'time, raise maxHold',
-  stolen: 'another claim has stolen it. Stop the protected work',
+    'the lock reached its maxHold limit. Stop the protected work. If the work needs more time, ' +
+    'raise maxHold',
+  stolen: 'the lock was stolen by another caller. Stop the protected work',
   restarted:
-    'this peer restarted within its process, or left its mesh. Stop the protected work. The log ' +
-    'says why',
-  failed: 'this peer closed because of a fault. Stop the protected work. See error.cause',
+    'this peer restarted in-process or left its mesh. Stop the protected work. See the log for ' +
+    'the cause',
+  failed: 'this peer closed because of a fatal error. Stop the protected work. See error.cause',
 };
 
 function describeInterruption({ kind, ms }: Interruption): string {
   return kind === 'pause'
-    ? `this process was paused for ${describeMs(ms)}, and its lease ended. Stop the protected ` +
+    ? `this process was paused for ${describeMs(ms)}, and its lease expired. Stop the protected ` +
         'work. Move long computations to a worker thread, or set a longer lease'
-    : `the wall clock of this machine jumped ahead by ${describeMs(ms)}, which counts as time ` +
-        'held. Stop the protected work. If the machine was not suspended, let its time service ' +
-        'correct the clock in small steps';
+    : `this host's wall clock jumped forward by ${describeMs(ms)}, which counts toward the time ` +
+        'the lock was held. Stop the protected work. Unless the host was suspended, configure its ' +
+        'time service (NTP) to adjust the clock gradually';
 }
 
 /** The error of a call for a lock that its caller holds. */
@@ -144,9 +144,9 @@ function guessedReentrantError(holds: readonly string[], request: ClaimRequest):
   const names = namesAskedBy(request);
   const held = holds.find((name) => names.includes(name)) ?? holds[0] ?? '';
   const message =
-    `Cannot acquire ${describeRequest(request)}: the call waited for one lease or longer within ` +
-    `a callback that holds ${describeNames([held])}. Use the lock object of the callback. If ` +
-    'the callback does not wait for this call, set holding: [].';
+    `Cannot acquire ${describeRequest(request)}: the call waited for at least one lease period ` +
+    `inside a callback that holds ${describeNames([held])}. Use the callback's lock object ` +
+    'instead. If the callback does not await this call, set holding: [].';
   return new ReentrantError(message, { held });
 }
 
@@ -162,15 +162,15 @@ function deadlockError(
   if (request.isGuess && cycle.length === 1) return guessedReentrantError(held, request);
   const waits = cycle.map(({ peer, holds, wants }) => {
     const held = holds.length === 0 ? '' : `holds ${describeNames(holds)} and `;
-    return `${peer} ${held}waits for ${describeNames(wants)}`;
+    return `${peer} ${held}is waiting for ${describeNames(wants)}`;
   });
   const guessed = request.isGuess
-    ? ` The callback around this call holds ${describeNames(held)}. If it does not wait for ` +
-      'this call, set holding: [].'
+    ? ` The enclosing callback holds ${describeNames(held)}. If it does not await this call, set ` +
+      'holding: [].'
     : '';
   const message =
-    `Cannot acquire ${describeRequest(request)}: deadlock, ${waits.join('; ')}. Acquire all of ` +
-    `these locks in one call, or always in the same order.${guessed}`;
+    `Cannot acquire ${describeRequest(request)}: deadlock detected (${waits.join('; ')}). ` +
+    `Acquire all of these locks in one call, or always acquire them in the same order.${guessed}`;
   return new DeadlockError(message, { names: namesShownFor(request), cycle });
 }
 
@@ -191,7 +191,7 @@ function timeoutError(report: WaitReport, context: FailureContext): LockTimeoutE
   const names = namesShownFor(request);
   const holders = report.holders.map((holder) => holderOf(holder, wallMs));
   const voters = votersOf(report, context);
-  const within = timeoutMs > 0 ? `within ${timeoutMs} ms` : 'at once';
+  const within = timeoutMs > 0 ? `within ${timeoutMs} ms` : 'immediately';
   const reasons = [describeHolders(report.holders), describeAhead(report)].filter(Boolean);
   if (isBehindOlder(report)) reasons.push(behindOlder);
   const group = groupWithoutQuorum(report, quorum);
@@ -210,9 +210,9 @@ function overloadedError(
   const names = namesShownFor(request);
   const why =
     reason === 'overloaded'
-      ? 'too many voters have reached a limit. Make fewer calls at once, or raise ' +
+      ? 'too many voters have reached a limit. Make fewer concurrent calls, or raise ' +
         'limits.entriesMax or limits.waitersMax'
-      : 'this peer has reached limits.claimsMax. Make fewer calls at once, or raise this limit';
+      : 'this peer has reached limits.claimsMax. Make fewer concurrent calls, or raise the limit';
   const by = reason === 'overloaded' ? 'voters' : 'peer';
   return new OverloadedError(`Cannot acquire ${describeRequest(request)}: ${why}`, { names, by });
 }
@@ -222,7 +222,7 @@ function namesShownFor(request: ClaimRequest): readonly string[] {
   return request.shownAs === undefined ? namesAskedBy(request) : [request.shownAs];
 }
 
-const behindOlder = 'behind an older claim of this peer that waits for a quorum of voters';
+const behindOlder = 'queued behind an earlier request from this peer that is waiting for a quorum';
 
 const emptyGroup: GroupAsked = { names: [], voters: [], seen: true };
 
@@ -259,7 +259,7 @@ function describeNoQuorum(group: GroupAsked, report: WaitReport, context: Failur
   const candidates = voters
     .filter(({ id }) => group.voters.some((voter) => voter === id))
     .map((view) => candidateOf(view, report));
-  const whose = isDivided ? { whose: `of ${describeNames(group.names)}` } : {};
+  const whose = isDivided ? { whose: `for ${describeNames(group.names)}` } : {};
   return describeMissing({
     needed: group.quorum ?? quorum,
     voters: candidates,
@@ -277,13 +277,13 @@ function candidateOf(view: VoterView, { ahead, voters }: WaitReport): Candidate 
 }
 
 /** Why a voter may cast no vote although the lock is free. */
-const withheld = 'it recovers from a restart or cannot write its state file';
+const withheld = 'recovering from a restart, or unable to write its state file';
 
 const noVoteBecause: { readonly [Answer in Reply['answer']]?: string } = {
-  overloaded: 'it has reached a limit of claims',
+  overloaded: 'has reached its limit on claims',
   queued: withheld,
-  silent: 'linked, but it has not answered',
-  unlinked: 'just linked',
+  silent: 'connected, but has not responded',
+  unlinked: 'just connected',
 };
 
 function holderOf({ peer, heldForMs }: KnownHolder, wallMs: number): LockHolder {
@@ -302,7 +302,7 @@ function votersOf(report: WaitReport, { voters }: FailureContext): readonly Vote
     return {
       voter,
       answer: 'unreachable',
-      reason: reason ?? 'just linked',
+      reason: reason ?? 'just connected',
       ...(since !== undefined && { since }),
     };
   });
@@ -323,6 +323,6 @@ function describeHolders(holders: readonly KnownHolder[]): string {
 function describeAhead({ ahead, holders }: WaitReport): string {
   const count = ahead - holders.length;
   if (count <= 0) return '';
-  const claims = count === 1 ? 'claim holds or waits' : 'claims hold or wait';
+  const claims = count === 1 ? 'request is holding or waiting' : 'requests are holding or waiting';
   return `${count} ${holders.length > 0 ? 'more' : 'other'} ${claims}`;
 }

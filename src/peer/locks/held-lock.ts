@@ -93,7 +93,7 @@ export class HeldLock implements Lock {
     const grant = this.#grant;
     if (grant.state !== 'held' || this.mode === 'shared') return;
     if (grant.isOfLeader) {
-      const why = 'the lock of a leader is always exclusive';
+      const why = "a leader's lock is always exclusive";
       const message = `Cannot downgrade ${describeNames(this.names)}: ${why}`;
       throw new DOMException(message, 'InvalidStateError');
     }
@@ -127,7 +127,9 @@ const detachable = ['release'] as const;
 
 function requireLock(lock: unknown, method: string): void {
   if (lock instanceof HeldLock) return;
-  throw new TypeError(`Cannot call ${method} without its lock. Write () => lock.${method}()`);
+  throw new TypeError(
+    `Cannot call ${method} after detaching it from its lock object. Use () => lock.${method}()`,
+  );
 }
 
 /** What the peer knows about one lock. */

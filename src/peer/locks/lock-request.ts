@@ -81,8 +81,8 @@ const alternativesMax = 32;
 
 /** Advice for a call with too many names. Other peers would close the link for such a claim. */
 const inBatches =
-  'Use fewer names that each protect more, or sort the names and acquire up to ' +
-  `${namesMax} in each call, and pass the earlier locks as holding`;
+  `Use fewer, coarser-grained locks. Alternatively, sort the names, acquire up to ${namesMax} ` +
+  'per call, and pass the locks acquired so far in the holding option';
 
 /** A name that is given as an object. */
 const namedLock: RecordKind = Object.freeze({
@@ -108,12 +108,12 @@ export function acquireRequestOf(
 
 /** Why the claim must not steal; `null` if it may. */
 export function whyNotStolen(claim: ClaimRequest, allowSteal: boolean): string | null {
-  if (!allowSteal) return 'steal needs a mesh with allowSteal: true on all its peers';
+  if (!allowSteal) return 'steal requires allowSteal: true on every peer in the mesh';
   if (claim.patience === 'try') {
-    return 'steal must wait for the holder, so remove ifAvailable or the timeout of 0';
+    return 'steal has to wait for the holder, so it cannot be combined with ifAvailable or timeout: 0';
   }
   if (claim.resources.every(({ mode }) => mode === 'exclusive')) return null;
-  return "steal takes exclusive locks, received the mode 'shared'";
+  return "steal requires mode 'exclusive', received 'shared'";
 }
 
 /** Checks the arguments of `tryAcquire`. */
@@ -160,7 +160,7 @@ function withoutMode(options: unknown): unknown {
   if (!isRecord(options) || !('mode' in options)) return options;
   const { mode, ...others } = options;
   if (mode === undefined) return others;
-  return refuse(act, 'a permit is always exclusive, so remove mode', mode);
+  return refuse(act, 'mode must be omitted because a permit is always exclusive', mode);
 }
 
 /** A single permit is a plain lock. */
@@ -202,7 +202,7 @@ export function namesAskedBy(request: ClaimRequest): readonly string[] {
 
 /** The requested names, for an error message. */
 export function describeRequest({ isAny, resources, semaphore, shownAs }: ClaimRequest): string {
-  if (semaphore !== undefined) return `a permit of ${describeNames([semaphore.name])}`;
+  if (semaphore !== undefined) return `a permit from ${describeNames([semaphore.name])}`;
   const names = describeNames(shownAs === undefined ? namesOf(resources) : [shownAs]);
   return isAny && resources.length > 1 ? `any of ${names}` : names;
 }
@@ -227,7 +227,7 @@ function alternativesOf(requests: unknown, raw: RawOptions, timeoutMs: number): 
   if (requests.length < 1 || requests.length > alternativesMax) {
     return refuse(
       act,
-      `there must be 1 to ${alternativesMax} names to choose from`,
+      `the list must contain 1 to ${alternativesMax} names to choose from`,
       requests.length,
     );
   }
@@ -250,7 +250,7 @@ function termsOf(resources: readonly Resource[], raw: RawOptions, timeoutMs: num
 function resourcesOf(request: unknown, mode: Mode): readonly Resource[] {
   if (!Array.isArray(request)) return [resourceOf(request, mode)];
   const { length } = request;
-  const range = `a claim must have 1 to ${namesMax} names`;
+  const range = `a request must contain 1 to ${namesMax} names`;
   if (length < 1) return refuse(act, range, length);
   if (length > namesMax) {
     throw new TypeError(`Cannot acquire: ${range}, received ${length}. ${inBatches}`);
@@ -261,7 +261,9 @@ function resourcesOf(request: unknown, mode: Mode): readonly Resource[] {
     const other = byName.get(resource.name);
     if (other !== undefined && other.mode !== resource.mode) {
       const name = describeValue(resource.name);
-      throw new TypeError(`Cannot acquire: ${name} must be exclusive or shared, received both`);
+      throw new TypeError(
+        `Cannot acquire: ${name} must be either exclusive or shared, received both modes`,
+      );
     }
     byName.set(resource.name, resource);
   }
@@ -286,7 +288,7 @@ function timeoutOf(timeout: unknown): number {
 export function maxHoldOf(maxHold: unknown, ofAct: string = act): number {
   if (maxHold === undefined) return Number.POSITIVE_INFINITY;
   if (isMs(maxHold) && maxHold > 0) return wholeMs(maxHold);
-  return refuse(ofAct, 'maxHold must be a positive number of ms', maxHold);
+  return refuse(ofAct, 'maxHold must be a positive number of milliseconds', maxHold);
 }
 
 /** The core counts whole milliseconds. A time too long to count becomes Infinity. */

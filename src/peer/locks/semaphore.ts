@@ -17,7 +17,7 @@ import {
   tryPermitRequestOf,
 } from './lock-request.ts';
 
-const act = 'make a semaphore';
+const act = 'create a semaphore';
 
 /** Under a backlog, each waiting peer has a claim for each permit at the voters. */
 const permitsMax = 1_024;
@@ -31,11 +31,11 @@ export class MeshSemaphore implements Semaphore {
   /** @throws `TypeError` for an invalid name or number */
   constructor(calls: Calls, name: string, permits: number) {
     if (!Number.isInteger(permits) || permits < 1 || permits > permitsMax) {
-      refuse(act, `permits must be a whole number from 1 to ${permitsMax}`, permits);
+      refuse(act, `permits must be an integer from 1 to ${permitsMax}`, permits);
     }
     // The number of a permit follows the name.
     const bytesMax = nameBytesMax - `#${Math.max(10, permits - 1)}`.length;
-    this.name = nameOf(name, { act, what: 'its name', bytesMax });
+    this.name = nameOf(name, { act, what: 'the name', bytesMax });
     this.permits = permits;
     this.#calls = calls;
     this.#shape = { name, permits };

@@ -65,13 +65,16 @@ function stealing(request: ClaimRequest, allowSteal: boolean): ClaimRequest {
 
 /** The combinations that the standard refuses. */
 function refuseUnsupported(name: string, { ifAvailable, raw, steal }: WebLocksRequest): void {
-  if (name.startsWith('-')) refuse(`a name must not begin with -, received ${describeValue(name)}`);
+  if (name.startsWith('-'))
+    refuse(`a name must not start with "-", received ${describeValue(name)}`);
   const { signal, timeout = 0 } = raw;
   if (signal !== undefined && ifAvailable) {
-    refuse('ifAvailable does not wait, and so takes no signal');
+    refuse('ifAvailable cannot be combined with signal because it does not wait');
   }
   if (timeout !== 0 && ifAvailable) {
-    refuse(`ifAvailable does not wait, and so takes no timeout, received ${timeout}`);
+    refuse(
+      `ifAvailable cannot be combined with timeout because it does not wait, received ${timeout}`,
+    );
   }
   if (signal !== undefined && steal)
     refuse('steal cannot be combined with signal. Remove one of them');
