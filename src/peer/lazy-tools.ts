@@ -16,27 +16,35 @@ export async function loadService(peer: Peer, log: Log): Promise<ObserverService
     const parts = peerParts.get(peer);
     return parts && serviceOf(parts);
   } catch (err) {
-    log.write('error', 'Cannot load the code for observers. Check the installation', { err });
+    log.write(
+      'error',
+      'Cannot load the module that serves observers. Check the lockmesh installation',
+      { err },
+    );
     return undefined;
   }
 }
 
 /** The handler of `peer.page()`. */
 export function lazyPage(peer: Peer, secrets: readonly string[], options: unknown): PageHandler {
-  const act = 'serve the page';
+  const act = 'serve the dashboard';
   const { password, trustLoopback } = optionsOf(options, act, ['password', 'trustLoopback']);
   if (password !== undefined) {
     if (typeof password !== 'string')
       return refuse(act, 'password must be a string', typeof password);
     if (password.length < 8)
-      refuse(act, 'password must have 8 or more characters', password.length);
+      refuse(act, 'password must be at least 8 characters long', password.length);
     if (isPlaceholder(password)) refuse(act, 'password must not be a placeholder', password);
   }
   if (trustLoopback !== undefined && typeof trustLoopback !== 'boolean') {
     return refuse(act, 'trustLoopback must be true or false', trustLoopback);
   }
   if (trustLoopback === false && password === undefined && secrets.length === 0) {
-    refuse(act, 'without trustLoopback, a mesh without a secret needs a password', password);
+    refuse(
+      act,
+      'password is required when trustLoopback is false and the mesh has no secret',
+      password,
+    );
   }
   let loading: Promise<RequestListener> | undefined;
   return (request, response) => {

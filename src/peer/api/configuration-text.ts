@@ -6,11 +6,12 @@ import type { ConfigurationEvent } from './events.ts';
 const namedMax = 5;
 
 export function describeConfiguration({ epoch, voters, change }: ConfigurationEvent): string {
-  if (change === null) return `Epoch ${epoch}: the voters are ${voters.join(', ')}.`;
+  if (change === null) return `Configuration epoch ${epoch}: the voters are ${voters.join(', ')}.`;
   const isSame = change.voters.join() === voters.join();
-  const what = isSame ? 'the mesh options' : `the voters to ${change.voters.join(', ')}`;
+  const what = isSame ? 'the mesh-wide options' : `the voters to ${change.voters.join(', ')}`;
   const { waitingFor } = change;
   const named = waitingFor.slice(0, namedMax).join(', ');
   const more = waitingFor.length > namedMax ? ` and ${waitingFor.length - namedMax} more` : '';
-  return `Epoch ${epoch}: changing ${what}.${named && ` Waiting for ${named}${more}.`}`;
+  const waiting = named && ` Waiting for ${named}${more}.`;
+  return `Configuration epoch ${epoch}: changing ${what}.${waiting}`;
 }

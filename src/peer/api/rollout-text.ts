@@ -31,8 +31,8 @@ interface Words extends RolloutCase {
 type Describer = (words: Words) => Omit<RolloutText, 'what'> & Partial<RolloutText>;
 
 const inTwoSteps =
-  'To replace all voters, take two steps, so that each list shares a voter with the list ' +
-  'before. Or stop all peers, then start the new voters.';
+  'To replace all voters, change them in two steps so that each list shares a voter with the ' +
+  'previous list. Alternatively, stop all peers and then start the new voters.';
 
 const describers: Record<RolloutCode, Describer> = {
   'old-voters': (words) => {
@@ -41,57 +41,57 @@ const describers: Record<RolloutCode, Describer> = {
     const role = isMember ? `${who} ${verb(peers, 'is a member', 'are members')}. ` : '';
     return {
       why: role + describeCount(inForce, waitingFor, 'voter'),
-      mend: `To change the mesh, ${describeSteps(words)} To give up the change, ${undo}.`,
+      mend: `To apply the change, ${describeSteps(words)} To cancel the change, ${undo}.`,
     };
   },
   'new-voters': ({ inForce, undo, voters, waitingFor }) => {
     const [running, added] = split(waitingFor, inForce);
     const steps = [
-      added.length > 0 && `start ${listOf(added)} with them`,
-      running.length > 0 && describeRestarts(running, 'them'),
+      added.length > 0 && `start ${listOf(added)} with the new options`,
+      running.length > 0 && describeRestarts(running, 'the new options'),
     ];
     const todo = steps.filter(Boolean).join('. Then ');
     return {
       why: describeCount(voters, waitingFor, 'new voter'),
-      mend: `To change the mesh, ${todo}. To give up the change, ${undo}.`,
+      mend: `To apply the change, ${todo}. To cancel the change, ${undo}.`,
     };
   },
   absent: ({ awaited, undo }) => ({
-    why: `The mesh changes once all new voters run. It waits for ${awaited}.`,
-    mend: `Start ${awaited}, or check the urls in voters. To give up the change, ${undo}.`,
+    why: `The change is waiting for ${awaited} because all new voters must be running.`,
+    mend: `Start ${awaited}, or check the voter URLs. To cancel the change, ${undo}.`,
   }),
   recovering: ({ awaited }) => ({
-    why: `The mesh changes once all new voters have ended their start. It waits for ${awaited}.`,
-    mend: `If that takes longer than two leases, read the log of ${awaited}.`,
+    why: `The change is waiting for ${awaited} because all new voters must finish starting up.`,
+    mend: `If this takes longer than two lease periods, check the logs on ${awaited}.`,
   }),
   'old-version': ({ awaited, blocking, who }) => ({
     why:
-      `${blocking ? `${who} can take no lock. ` : ''}The mesh cannot change while an older ` +
-      `lockmesh runs on ${awaited}.`,
-    mend: `Upgrade lockmesh on ${awaited} first, with the options in force.`,
+      `${blocking ? `${who} cannot acquire locks. ` : ''}The configuration cannot change ` +
+      `while an older lockmesh version is running on ${awaited}.`,
+    mend: `Upgrade lockmesh on ${awaited} first, keeping the active options.`,
   }),
   'two-steps': ({ undo }) => ({
-    why: 'One change needs a voter that is in both lists, and at most 32 voters in all.',
-    mend: `Change the voters in two steps, by way of a list in between. First ${undo}.`,
+    why: 'The old and new lists must share a voter and contain at most 32 voters in total.',
+    mend: `Change the voters in two steps, using an intermediate list. First, ${undo}.`,
   }),
   pending: () => ({
-    why: 'Enough voters have these options, so the mesh tries to change within 8 leases.',
-    mend: 'If this stays, check the state files, and that all voters reach the new voters.',
+    why: 'Enough voters have the new options, so the change will be tried within 8 lease periods.',
+    mend: 'If this persists, check the state files and that all voters can reach the new voters.',
   }),
   outdated: ({ peers, who }) => ({
-    why: `The mesh has changed, and ${who} ${verb(peers, 'follows', 'follow')} it.`,
-    mend: `Restart ${who} with the options in force.`,
+    why: `The configuration has changed, and ${who} ${verb(peers, 'is', 'are')} following it.`,
+    mend: `Restart ${who} with the active options.`,
   }),
   removed: ({ peers, who }) => ({
     what: `${who} ${verb(peers, 'is no longer a voter', 'are no longer voters')}.`,
-    why: 'A removed voter takes locks as a member while it runs.',
+    why: 'A removed voter can still acquire locks as a member while it is running.',
     mend: `You can stop ${who}.`,
   }),
   outsiders: ({ awaited, waitingFor }) => ({
     what: `${awaited} ${verb(waitingFor, 'is', 'are')} not among the voters.`,
-    why: `The mesh has members: true while ${awaited} ${verb(waitingFor, 'runs', 'run')}.`,
+    why: `The mesh keeps members: true while ${awaited} ${verb(waitingFor, 'is', 'are')} running.`,
     mend:
-      'To add a voter, restart the voters that stay with the new list, one at a time. ' +
+      'To add a voter, restart the remaining voters one at a time with the new list. ' +
       `Otherwise, stop ${awaited}.`,
   }),
   'not-admitted': (words) => {
@@ -100,26 +100,30 @@ const describers: Record<RolloutCode, Describer> = {
     // The change needs all new voters, and more than half of the voters in force (rule 16.3).
     const canChange =
       !waitingFor.some((voter) => voters.includes(voter)) && 2 * running.length > inForce.length;
-    const other = canChange ? ` Or ${describeRoll(running, 'the new list', words)}` : '';
+    const other = canChange
+      ? ` Alternatively, ${describeRoll(running, 'the new voter list', words)}`
+      : '';
     return {
-      why: `${who} can take no lock: a mesh without members admits a peer only if all voters run.`,
+      why:
+        `${who} cannot acquire locks: a mesh without members admits a new peer only when all ` +
+        'voters are running.',
       mend: `Start ${awaited}.${other}`,
     };
   },
   'mixed-start': ({ awaited, differences, waitingFor, who }) => ({
     what: describeDifferences(differences, who, `on ${waitingFor[0]}`),
-    why: `No mesh can form, because the options of ${who} differ from those of ${awaited}.`,
+    why: `No mesh can form because the options of ${who} differ from those of ${awaited}.`,
     mend: 'Restart the voters with the same options.',
   }),
   'start-quorum': ({ awaited, undo, who }) => ({
-    why: `${who} cannot vote, because too few of the voters in these options answer.`,
+    why: `${who} cannot vote because too few of the configured voters are responding.`,
     mend: `Start ${awaited}, or ${undo}.`,
   }),
   'lost-voters': ({ awaited, voters, who }) => ({
-    why: `${who} cannot vote, because too few of the voters in force answer.`,
+    why: `${who} cannot vote because too few of the active voters are responding.`,
     mend:
-      `${awaited && `Start ${awaited}. `}After a full stop, run ${listOf(voters)} with the same ` +
-      'options: they form a new mesh after one lease.',
+      `${awaited && `Start ${awaited}. `}After a full shutdown, start ${listOf(voters)} with ` +
+      'identical options, and a new mesh will form after one lease period.',
   }),
   'running-voters': ({ awaited, voters, waitingFor, who }) => {
     const [staying, leaving] = split(waitingFor, voters);
@@ -130,9 +134,9 @@ const describers: Record<RolloutCode, Describer> = {
     const todo = steps.filter(Boolean).join(', and ');
     return {
       why:
-        `${who} cannot vote: too few of the voters in force answer, but ${awaited} still ` +
-        `${verb(waitingFor, 'votes', 'vote')}.`,
-      mend: `Start the missing voters. If they are gone, ${todo}.`,
+        `${who} cannot vote: too few of the active voters are responding, but ${awaited} ` +
+        `${verb(waitingFor, 'is', 'are')} still voting.`,
+      mend: `Start the missing voters. If they are permanently gone, ${todo}.`,
     };
   },
 };
@@ -142,7 +146,7 @@ export function describeRollout(found: RolloutCase): RolloutText {
   const who = listOf(peers);
   const undo = describeUndo(found);
   const text = describers[found.code]({ ...found, who, awaited: listOf(waitingFor), undo });
-  return { what: describeDifferences(differences, who, 'in force'), ...text };
+  return { what: describeDifferences(differences, who, 'in the active configuration'), ...text };
 }
 
 /** What to do about two peers that refuse each other for this option; `null` for the name. */
@@ -152,15 +156,15 @@ export function cureOfRefusal({ name, here, there }: OptionDifference): string |
   const areDisjoint = name === 'voters' && !here.split(' ').some((id) => theirs.includes(id));
   return areDisjoint
     ? inTwoSteps
-    : `To change ${name}, first upgrade each older lockmesh, with the old options. If the ` +
-        'versions are equal, compare the urls in voters.';
+    : `To change ${name}, first upgrade any peers that run an older lockmesh version, keeping ` +
+        'the old options. If all peers run the same version, compare the voter URLs.';
 }
 
 /** An added voter cannot start with the options in force, because they do not list it. */
 function describeUndo({ inForce, peers, voters }: RolloutCase): string {
   const [added, others] = split(peers, split(voters, inForce)[1]);
   const steps = [
-    others.length > 0 && `restart ${listOf(others)} with the options in force`,
+    others.length > 0 && `restart ${listOf(others)} with the active options`,
     added.length > 0 && `stop ${listOf(added)}`,
   ];
   return steps.filter(Boolean).join(', then ');
@@ -174,9 +178,12 @@ function describeSteps(found: RolloutCase): string {
   const restarted = 2 * leaving.length < inForce.length ? staying : waitingFor;
   const [, removed] = split(inForce, voters);
   // A restarted voter votes only after it has heard a quorum of its new list (rule 16.5).
-  const first = `make sure that ${listOf(added)} ${verb(added, 'runs', 'run')} with them. Then `;
+  const first =
+    `make sure that ${listOf(added)} ${verb(added, 'is', 'are')} running with the new options. ` +
+    'Then ';
   const last = removed.length > 0 ? ` Stop ${listOf(removed)} after the change.` : '';
-  return `${added.length > 0 ? first : ''}${describeRoll(restarted, 'them', found)}${last}`;
+  const roll = describeRoll(restarted, 'the new options', found);
+  return `${added.length > 0 ? first : ''}${roll}${last}`;
 }
 
 /** A voter that leaves can start with the new list only as a member. So it comes last. */
@@ -198,9 +205,9 @@ function split(ids: readonly string[], list: readonly string[]): [string[], stri
 function describeDifferences(all: readonly OptionDifference[], who: string, where: string): string {
   const sentences = all.map(({ name, here, there }) => {
     const [ours, theirs] = name === 'voters' ? [`[${here}]`, `[${there}]`] : [here, there];
-    return `The option ${name} is ${ours} on ${who}, and ${theirs} ${where}.`;
+    return `The ${name} option is ${ours} on ${who}, but ${theirs} ${where}.`;
   });
-  return sentences.join(' ') || 'A change of the mesh options is under way.';
+  return sentences.join(' ') || 'A change to the mesh-wide options is in progress.';
 }
 
 /** More than half of the voters must have the options (rule 16.3). */
@@ -209,7 +216,7 @@ function describeCount(all: readonly string[], lacking: readonly string[], noun:
   const needed = Math.floor(all.length / 2) + 1;
   const have = `${verb(all, noun, `${noun}s`)} ${count === 1 || all.length === 1 ? 'has' : 'have'}`;
   const are = needed === 1 ? 'is' : 'are';
-  return `${count} of ${all.length} ${have} these options, ${needed} ${are} needed.`;
+  return `${count} of ${all.length} ${have} the new options, but ${needed} ${are} required.`;
 }
 
 function verb(subjects: readonly string[], one: string, many: string): string {

@@ -22,7 +22,7 @@ export function describeValue(value: unknown): string {
     const text = value.slice(0, messageMax).replace(/(:\/\/[^\s/:]*:)\S+@/g, '$1…@');
     return printable(JSON.stringify(text.slice(0, 60))) + (text.length > 60 ? '…' : '');
   }
-  if (Array.isArray(value)) return `an array of ${value.length}`;
+  if (Array.isArray(value)) return `an array of length ${value.length}`;
   if (typeof value === 'function') return 'a function';
   if (typeof value === 'object' && value !== null) return 'an object';
   return truncate(String(value), 60);

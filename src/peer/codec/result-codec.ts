@@ -20,12 +20,15 @@ export function encodeResult(result: unknown): string {
   const bytes = roomAfter(result, packedBytesMax) < 0 ? null : new Packr(options).pack(result);
   if (bytes === null || bytes.length > resultBytesMax) {
     const size = bytes?.length ?? `over ${packedBytesMax}`;
-    throw new Error(`it has ${size} bytes, and the limit is ${resultBytesMax}. Return less`);
+    throw new Error(`it is ${size} bytes, but the limit is ${resultBytesMax}. Return less data`);
   }
   const text = bytes.toString('base64');
   const path = changedIn(result, decodeResult(text), 'result');
   if (path === null) return text;
-  throw new Error(`${path} would arrive changed. Return plain data, without functions or classes`);
+  throw new Error(
+    `${path} cannot be serialized without changing it. Return plain data, without functions or ` +
+      'class instances',
+  );
 }
 
 /** Subtracts the least bytes that a value needs, and stops below 0. Equal keys are packed once. */

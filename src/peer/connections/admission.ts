@@ -82,8 +82,8 @@ function findConflict(
   const { peer, remoteAddress } = applicant;
   if (remote.newest !== null && peer.incarnation < remote.newest) {
     const detail =
-      `a newer start of ${peer.id} is known. Its clock was set back, or another process has ` +
-      'its id';
+      `a more recently started peer with the id ${peer.id} has already been seen. Its clock was ` +
+      'set back, or another process uses the same id';
     return { code: 'stale-incarnation', detail, newest: remote.newest };
   }
   const { state } = remote;
@@ -93,7 +93,7 @@ function findConflict(
   if (nowMs - remote.heardAtMs >= mesh.options.leaseMs * silencePerLease) return null;
   const olderAddress = state.connection.remote;
   const detail =
-    `two processes use the id ${peer.id}. Peer ${us} hears them at ${olderAddress} and ` +
+    `two processes use the id ${peer.id}. Peer ${us} sees them at ${olderAddress} and ` +
     `${remoteAddress}. Give each process its own id`;
   const duplicate = { id: peer.id, addresses: [olderAddress, remoteAddress] };
   return { code: 'duplicate', detail, newest: null, facts: { duplicate } };
@@ -101,15 +101,15 @@ function findConflict(
 
 function elsewhere({ peer, remoteAddress }: Applicant, { us }: Admission): Objection {
   const detail =
-    `${peer.id} at ${remoteAddress} has other addresses for the voters than ${us}. ` +
-    'It may belong to another service, or two processes have its id. ' +
-    'Give each service its own mesh name or secret, and each process its own id';
+    `${peer.id} at ${remoteAddress} has different voter addresses than ${us}. It may belong to a ` +
+    'different service, or two processes may share its id. Give each service its own mesh name ' +
+    'or secret, and each process its own id';
   return { code: 'wrong-peer', detail, newest: null };
 }
 
 export const crossing: Objection = {
   code: 'crossing',
-  detail: 'Both peers dialled at once; the other connection stays',
+  detail: 'Both peers connected at the same time; keeping the other connection',
   newest: null,
 };
 
@@ -121,8 +121,12 @@ function checkMembership(identity: PeerIdentity, admission: Admission): Objectio
   // Two founded meshes may have the same voters and options (rule 13.9).
   if (identity.founded !== mesh.founded || mesh.founded === 0) {
     const hasFixed = identity.founded === undefined || mesh.founded === undefined;
-    const why = hasFixed ? 'only one of them has the option discover' : 'a new mesh is forming';
-    return { code: 'mesh', detail: `${us} and ${peer} are not in one mesh: ${why}`, newest: null };
+    const why = hasFixed ? 'only one of them uses the discover option' : 'a new mesh is forming';
+    return {
+      code: 'mesh',
+      detail: `${us} and ${peer} are not in the same mesh: ${why}`,
+      newest: null,
+    };
   }
   if (mesh.dialled.includes(peer)) return null;
   // Even without members, a wish to vote and the news of a change need a link (rule 16.10).
@@ -137,8 +141,8 @@ function checkMembership(identity: PeerIdentity, admission: Admission): Objectio
   // After a change, one of the two may know more. The link then tells the other (rule 12.14).
   if (!voters.includes(us) && !hasWish && !identity.hasChanged && isFirstState(mesh.state)) {
     const detail =
-      `Neither ${us} nor ${peer} is among the voters ${voters.join(' ')}. ` +
-      'Members link only with voters. Check the urls in voters';
+      `Neither ${us} nor ${peer} is among the voters ${voters.join(' ')}. Members connect only ` +
+      'to voters. Check the URLs in the voters option';
     return { code: 'not-a-member', detail, newest: null };
   }
   if (remote !== undefined || hasRoom) return null;

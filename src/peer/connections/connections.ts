@@ -295,7 +295,7 @@ export class Connections {
   }
 
   #expireDial(remote: Remote, { connection, opened }: Dialling): void {
-    const detail = `${redactUrl(remote.url ?? '')} did not answer within ${this.#dialMs} ms`;
+    const detail = `${redactUrl(remote.url ?? '')} did not respond within ${this.#dialMs} ms`;
     connection.destroy(detail);
     // Only a connection that opened and then stayed silent is reported as a refusal.
     if (!opened) return this.#onDialFailed(remote, connection, { code: 'timeout', detail });
@@ -330,7 +330,9 @@ export class Connections {
     this.#inbound.supersede(peer.id);
     this.#attach(remote, connection);
     if (before.state === 'dialling' && before.connection !== plain) {
-      before.connection.destroy('Both peers dialled at once; the other connection stays');
+      before.connection.destroy(
+        'Both peers connected at the same time; keeping the other connection',
+      );
     } else if (before.state === 'up') {
       const reason = `Replaced by a newer connection, from ${connection.remote}`;
       before.connection.close(reason);
@@ -342,7 +344,7 @@ export class Connections {
   }
 
   #turnAway(connection: Connection, peer: PeerId): void {
-    const detail = 'The mesh changes its configuration. Upgrade lockmesh on the older peer';
+    const detail = 'A configuration change is in progress. Upgrade lockmesh on the older peer';
     const remote = this.#remotes.find(peer);
     connection.close(detail);
     if (!remote?.isDialling(connection)) return;

@@ -101,7 +101,7 @@ export class Dial {
     this.cancel();
     const { peer } = this;
     if (peer === null || peer === voter) return outcome instanceof DialError ? outcome : null;
-    return new DialError({ code: 'wrong-peer', detail: `${peer} answered instead of ${voter}` });
+    return new DialError({ code: 'wrong-peer', detail: `${peer} responded instead of ${voter}` });
   }
 
   cancel(): void {
@@ -125,7 +125,7 @@ export class Dial {
       });
     });
     if (bytes === undefined) {
-      const detail = `the other side did not answer within ${Math.round(timeoutMs)} ms`;
+      const detail = `the other side did not respond within ${Math.round(timeoutMs)} ms`;
       throw new DialError({ code: 'timeout', detail });
     }
     const step = this.#handshake.receive(bytes);
@@ -137,7 +137,7 @@ export class Dial {
     if (byUs && objection.code === 'secret') {
       const side = this.#options.secrets.length === 0 ? 'here' : objection.facts?.withoutSecret;
       if (side !== undefined) return lackOfSecret(side, peer);
-      return { code: 'secret', detail: `${peer} has another secret` };
+      return { code: 'secret', detail: `${peer} uses a different secret` };
     }
     // The handshake drops unauthenticated words. An asker only shows them, so it may read them.
     const envelope = byUs || authenticated ? undefined : parseEnvelope(message);

@@ -51,7 +51,7 @@ export class Inbound {
     });
     const [oldest] = this.#clients;
     if (this.#clients.size > this.#max && oldest !== undefined) {
-      this.#cut(oldest, 'crowded', `More than ${this.#max} connections were in their handshake`);
+      this.#cut(oldest, 'crowded', `More than ${this.#max} handshakes were in progress`);
     }
   }
 
@@ -70,7 +70,7 @@ export class Inbound {
     for (const client of this.#clients) {
       if (client.handshake.peer !== peer) continue;
       this.#clients.delete(client);
-      client.connection.destroy('The peer has linked by another connection');
+      client.connection.destroy('The peer is already using another connection');
     }
   }
 

@@ -19,7 +19,7 @@ const observersMax = 16;
 
 export const tooManyObservers: Objection = {
   code: 'crowded',
-  detail: `${observersMax} observers are connected. Close one of them`,
+  detail: `${observersMax} observers are already connected. Close one of them`,
   newest: null,
 };
 

@@ -149,7 +149,7 @@ export class Remote {
     this.address = address;
     const { state } = this;
     if (state.state === 'up') return;
-    if (state.state === 'dialling') state.connection.destroy('The url of the voter has changed');
+    if (state.state === 'dialling') state.connection.destroy("The voter's URL has changed");
     this.#failures = 0;
     this.#refusals = 0;
     this.#state = { state: 'waiting', dialAtMs: this.#earliest(nowMs) };

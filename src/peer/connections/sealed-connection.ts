@@ -3,7 +3,8 @@
 import type { Seal } from '../handshake/seal.ts';
 import type { Connection, ConnectionHandlers } from '../runtime/transport.ts';
 
-const broken = 'A sealed message was changed, repeated or dropped. Check proxies and the network';
+const broken =
+  'An encrypted message was modified, replayed or dropped. Check proxies and the network';
 
 export function withSeal(connection: Connection, seal: Seal | null): Connection {
   return seal === null ? connection : new SealedConnection(connection, seal);

@@ -62,8 +62,8 @@ export function describeWait(wait: Wait, setting: Setting): string {
       if (wait.twin) {
         return describeObstacle(
           `another peer (${wait.twin.id}) responds at or also advertises ${wait.twin.address}, ` +
-            "which is this peer's advertise address. Set advertise to each instance's own address, " +
-            'not to a load balancer',
+            "which is this peer's advertise address. Set advertise to each instance's own " +
+            'address, not to a load balancer',
           hasQuorum,
         );
       }

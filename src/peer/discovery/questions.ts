@@ -126,7 +126,7 @@ export class Questions {
     if (service === 'same') return { kind: 'answers', report: theirs, question: own };
     // Another service has the address now, so no instance of this service runs there.
     if (service === 'other') return { kind: 'refuses' };
-    const detail = `${theirs.id} belongs to ${theirs.service}, but this peer belongs to ${own.service}`;
+    const detail = `${theirs.id} is in ${theirs.service}, but this peer is in ${own.service}`;
     throw new DialError({ code: 'mesh', detail });
   }
 

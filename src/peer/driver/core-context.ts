@@ -86,7 +86,7 @@ export class Life {
   closedError(act: string): PeerClosedError {
     const cause = this.failure;
     if (cause === undefined) return new PeerClosedError(`${act}: the peer was closed`);
-    const message = `${act}: the peer closed because of a fault. See error.cause`;
+    const message = `${act}: the peer closed because of a fatal error. See error.cause`;
     return new PeerClosedError(message, { cause });
   }
 }

@@ -270,7 +270,7 @@ export class Driver implements WatchedCore {
         }),
       onDown: (peer, reason) =>
         this.#guard(() => {
-          log.write('debug', `Link lost: ${reason}`, { other: peer });
+          log.write('debug', `Connection lost: ${reason}`, { other: peer });
           this.tell({ type: 'link-down', peer });
         }),
       onMessage: (peer, bytes, remote) => this.#guard(() => this.#receive(peer, bytes, remote)),
@@ -376,7 +376,9 @@ export class Driver implements WatchedCore {
       case 'frame':
         return this.#links.send(output.to, encodeFrame(output.frame));
       case 'unlink':
-        this.#context.log.write('debug', `Link closed: ${output.reason}`, { other: output.peer });
+        this.#context.log.write('debug', `Connection closed: ${output.reason}`, {
+          other: output.peer,
+        });
         if (output.reason === 'mesh' && this.#context.mesh.hasFixedIds) {
           this.#context.warner.warnSeldom(otherMeshWarning(output.peer));
         }

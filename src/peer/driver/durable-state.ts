@@ -220,28 +220,34 @@ async function read(storage: Storage, owner: string): Promise<Content> {
   });
   if (bytes === undefined) return nothing;
   if (bytes.length === 0) {
-    return refuseContent('an empty file. If it is mounted by itself, mount its folder instead');
+    return refuseContent(
+      'an empty file. If the file itself is mounted, mount its directory instead',
+    );
   }
   const decoded = decode(bytes);
-  if (!decoded.ok) return refuseContent(`damaged content (${decoded.error})`);
+  if (!decoded.ok) return refuseContent(`a corrupt file (${decoded.error})`);
   return contentOf(decoded.value, owner);
 }
 
 function contentOf(value: unknown, owner: string): Content {
   if (!isRecord(value) || value.version !== contentVersion)
-    return refuseContent('an unknown format');
+    return refuseContent('a file in an unknown format');
   if (!isCount(value.incarnation) || !isCount(value.mark))
-    return refuseContent('an unknown format');
+    return refuseContent('a file in an unknown format');
   const kept = keptOf(value);
   const content = { incarnation: incarnation(value.incarnation), mark: stamp(value.mark), kept };
   // Version 0.1.0 (`7da2199`) wrote neither field.
   if (value.owner === undefined && value.checksum === undefined) return content;
   if (value.checksum !== checksumOf(content, value.owner)) {
-    return refuseContent('damaged content (wrong checksum)');
+    return refuseContent('a corrupt file (checksum mismatch)');
   }
   if (value.owner === owner) return content;
   const mend = 'Give each peer its own file. If you renamed the peer or the mesh, delete the file';
-  return refuseOption('stateFile', `the state file of ${owner}`, `that of ${value.owner}. ${mend}`);
+  return refuseOption(
+    'stateFile',
+    `the state file of ${owner}`,
+    `the state file of ${value.owner}. ${mend}`,
+  );
 }
 
 function keptOf({ kept, keptChecksum }: Record<string, unknown>): AgreementState | undefined {
@@ -249,7 +255,7 @@ function keptOf({ kept, keptChecksum }: Record<string, unknown>): AgreementState
   if (kept === undefined && keptChecksum === undefined) return undefined;
   if (typeof kept === 'string' && keptChecksum === hashOf(kept))
     return JSON.parse(kept) ?? undefined;
-  return refuseContent('damaged content (wrong checksum)');
+  return refuseContent('a corrupt file (checksum mismatch)');
 }
 
 /** Hashes text, because another version of the codec may encode the values differently. */
@@ -262,7 +268,7 @@ function hashOf(text: string): string {
 }
 
 function refuseContent(received: string): never {
-  const expected = 'absent or a state file that this version of lockmesh can read';
-  const mend = 'Check the path. Delete a damaged state file only if the wall clocks are right';
+  const expected = 'a new file or a state file that this version of lockmesh can read';
+  const mend = 'Check the path. Delete a corrupt state file only if the wall clocks are correct';
   return refuseOption('stateFile', expected, `${received}. ${mend}`);
 }

@@ -41,20 +41,23 @@ export class ChangeError extends Error {
 }
 
 const explanations: Readonly<Record<Reason, (peers: string) => string>> = {
-  busy: () => 'this peer has proposed another change. Wait for its result',
-  'not-a-voter': () => 'this peer is no voter. Let a voter propose the change',
-  'no-members': () => 'only a mesh with members can change. Set members: true on all peers',
-  'too-many-voters': () => 'the old and the new voters are more than 32. Change them in steps',
-  'old-version': (peers) => `lockmesh is too old on ${peers}. Upgrade it first`,
-  'no-quorum': (peers) => `too few voters vote. Check ${peers}`,
-  unreachable: (peers) => `too few of the new voters answer. Start ${peers}, and check the urls`,
-  timeout: (peers) => `it still waits for ${peers}. Check them. The change may end later`,
-  restarted: () => 'this peer has restarted its core. The change may end without it',
+  busy: () => 'this peer has already proposed another change. Wait for its result',
+  'not-a-voter': () => 'this peer is not a voter. Propose the change from a voter',
+  'no-members': () =>
+    'configuration changes require a mesh that allows members. Set members: true on all peers',
+  'too-many-voters': () =>
+    'the old and new voters add up to more than 32. Change them in several steps',
+  'old-version': (peers) => `the lockmesh version on ${peers} is too old. Upgrade it first`,
+  'no-quorum': (peers) => `too few voters are voting. Check ${peers}`,
+  unreachable: (peers) =>
+    `too few of the new voters are responding. Start ${peers}, and check the URLs`,
+  timeout: (peers) => `still waiting for ${peers}. Check them. The change may complete later`,
+  restarted: () => 'this peer restarted in-process. The change may still complete without it',
 };
 
 function explainUrl({ voter, url, cause }: BadUrl): string {
   const what = `this peer cannot reach ${voter} at ${describeUrl(url)} (${cause.message})`;
-  return `${what}. Check the url, and that ${voter} runs with the option listen`;
+  return `${what}. Check the URL, and check that ${voter} is running with the listen option`;
 }
 
 export class Proposals {
@@ -128,7 +131,7 @@ function checkUrls({ addresses, voters }: Configuration): void {
   for (const [at, key] of keys.entries()) {
     const first = voters[keys.indexOf(key)];
     if (key !== null && first === voters[at]) continue;
-    const wanted = key ? `different from the url of ${first}` : 'a url such as ws://10.0.0.1:7400';
+    const wanted = key ? `different from the URL of ${first}` : 'a URL such as ws://10.0.0.1:7400';
     const fault = `voters.${voters[at]} must be ${wanted}, received ${describeUrl(addresses[at])}`;
     throw new Error(`Cannot change the mesh: ${fault}`);
   }

@@ -48,7 +48,8 @@ export class Elections {
     const asked = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
     const claim = { ...asked, value };
     const { life } = this.#context;
-    if (life.state !== 'open') throw life.closedError(`Cannot elect ${describeNames([name])}`);
+    if (life.state !== 'open')
+      throw life.closedError(`Cannot create election ${describeNames([name])}`);
     const observed = this.#observe(name);
     const onClosed = (settled: Promise<unknown>): void => this.#onClosed(election, settled);
     const election = new MeshElection(this.#context, claim, onClosed);
@@ -60,10 +61,11 @@ export class Elections {
 
   /** `peer.singleton` with `per: 'always'`. @throws `TypeError` for an invalid name or option */
   singleton(name: string, work: LeaderWork<unknown>, options: object): RunningSingleton {
-    const act = 'make a singleton';
+    const act = 'create a singleton';
     const given = Object.entries(options).filter(([, value]) => value !== undefined);
     const unknown = given.map(([option]) => option).find((option) => option !== 'per');
-    if (unknown !== undefined) refuse(act, "per: 'always' allows no other option", unknown);
+    if (unknown !== undefined)
+      refuse(act, "per: 'always' cannot be combined with other options", unknown);
     const claim = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
     const standing = new StandingSingleton(this.#context, claim, work);
     this.#standing.add(standing);
@@ -115,7 +117,7 @@ export class Elections {
     if (this.#byName.size >= options.limits.electionsMax) {
       const why =
         'this peer has reached limits.electionsMax. Close an election, or raise the limit';
-      const message = `Cannot elect ${describeNames([name])}: ${why}`;
+      const message = `Cannot create election ${describeNames([name])}: ${why}`;
       throw new OverloadedError(message, { names: [name], by: 'peer' });
     }
     const observed: Observed = { objects: new Set(), current: null, floor: 0 };
@@ -141,9 +143,9 @@ function valueIn(options: unknown): string {
   if (typeof value !== 'string') return refuse(act, 'value must be a string', value);
   const bytes = Buffer.byteLength(value);
   if (bytes > valueBytesMax) {
-    return refuse(act, `value must have at most ${valueBytesMax} bytes of UTF-8`, bytes);
+    return refuse(act, `value must be at most ${valueBytesMax} bytes in UTF-8`, bytes);
   }
-  if (!isValue(value)) return refuse(act, 'value must have no lone surrogate', value);
+  if (!isValue(value)) return refuse(act, 'value must not contain lone surrogates', value);
   if (!value.startsWith(byteOrderMark)) return value;
   return refuse(act, 'value must not begin with a byte order mark', value);
 }

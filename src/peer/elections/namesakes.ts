@@ -32,9 +32,9 @@ export class Namesakes {
       if (entry.count < 2 || this.#warned.has(name) || this.#warned.size === warningsMax) return;
       this.#warned.add(name);
       const message =
-        `The ${kind} ${describeNames([name])} waits behind earlier work of that name on this ` +
-        'peer, as after a hot reload. Restart the process, or end the earlier work first: call ' +
-        'stop() of a singleton, or close() of an election.';
+        `The ${kind} ${describeNames([name])} is queued behind earlier work with the same name ` +
+        'on this peer, which can happen after a hot reload. Restart the process, or stop the ' +
+        'earlier work first by calling stop() on the singleton or close() on the election.';
       this.#warner.warn({ type: 'same-name', message });
     });
   }

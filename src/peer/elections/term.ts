@@ -36,7 +36,10 @@ export class Term {
     lock.grant.whenEnded((error) => {
       this.abort(error);
       if (!(error instanceof LockLostError)) return;
-      context.log.write('warn', `This peer no longer leads ${this.#title}. ${error.message}`);
+      context.log.write(
+        'warn',
+        `This peer is no longer the leader for ${this.#title}. ${error.message}`,
+      );
     });
     lock.grant.onReleased = () => this.abort(resignedFrom(lock.name));
   }
@@ -69,12 +72,14 @@ export class Term {
   #warn(lastedMs: number): void {
     const { reason } = this.signal;
     const message =
-      `The work of ${this.#title} still runs ${describeMs(lastedMs)} ` +
-      `after its signal aborted (${messageOf(reason)}). Until the work settles, this peer does ` +
-      'not campaign again, and calls that stop the work wait. ' +
-      (this.lock.held ? 'This peer keeps the lock, so no other peer can lead. ' : '') +
-      'Make the work return when its signal aborts: pass the signal to each call that waits. ' +
-      'To recover now, restart this process.';
+      `The work function of ${this.#title} is still running ${describeMs(lastedMs)} after its ` +
+      `signal was aborted (${messageOf(reason)}). Until it settles, this peer will not campaign ` +
+      'again, and calls that stop the work will not resolve. ' +
+      (this.lock.held
+        ? 'This peer still holds the lock, so no other peer can become the leader. '
+        : '') +
+      'Make the function return when its signal is aborted by passing the signal to every call ' +
+      'that it awaits. To recover now, restart this process.';
     this.#context.warner.warn({ type: 'ignored-signal', message });
   }
 }

@@ -33,7 +33,8 @@ export function describeMissing({ hasMembers, needed, voters, whose = '' }: Miss
   const soon = voters.filter(({ votesInMs }) => votesInMs !== null);
   if (soon.length > 0 && available >= needed) {
     const waitMs = Math.max(...soon.map(({ votesInMs }) => votesInMs ?? 0));
-    const act = `${describeList(soon.map(({ id }) => id))} will start voting in ${describeMs(waitMs)}`;
+    const who = describeList(soon.map(({ id }) => id));
+    const act = `${who} will start voting in ${describeMs(waitMs)}`;
     const andCheck = missing.length > 0 ? `. ${check}` : '';
     if (hasMembers) return `${act} ${becauseOfMembers}${andCheck}`;
     const cause =

@@ -178,8 +178,8 @@ export function staleWarning(id: string): PeerWarning {
 
 export function givesWayWarning(detail: string): PeerWarning {
   const message =
-    `This voter is not voting because a running voter has different mesh-wide options: ${detail}. ` +
-    howToChange;
+    'This voter is not voting because a running voter has different mesh-wide options: ' +
+    `${detail}. ${howToChange}`;
   return { type: 'mesh-options', message };
 }
 

@@ -100,8 +100,8 @@ export function lackOfSecret(withoutSecret: 'here' | 'there', peer: PeerId | nul
   const other = peer ?? 'the other side';
   const detail =
     withoutSecret === 'here'
-      ? `${other} has a secret, and none was given here`
-      : `${other} has no secret, but one was given here`;
+      ? `${other} uses a secret, but none is set on this side`
+      : `${other} uses no secret, but one is set on this side`;
   return { code: 'secret', detail, withoutSecret };
 }
 
@@ -148,7 +148,7 @@ export function refuseSecret(
   secrets: readonly string[],
   { heard, proofs }: { readonly heard: Uint8Array; readonly proofs: readonly Uint8Array[] },
 ): Refused {
-  const detail = `The proof of ${peer} does not match: the secret must be the same on both peers`;
+  const detail = `${peer} failed authentication: the secret must be the same on both peers`;
   const refused = refuseUnauthenticated('secret', detail, peer);
   const { objection } = refused;
   if (hasProof([], heard, proofs)) return { ...refused, objection: { ...objection, ...isOpen } };
@@ -175,7 +175,7 @@ const meshFields: readonly (readonly [string, (mesh: MeshFingerprint) => string]
 
 const unreadable: Objection = {
   code: 'malformed',
-  detail: 'The refusal of the other side is unreadable. Check that it is a lockmesh peer',
+  detail: 'The other side sent an unreadable refusal. Check that it is a lockmesh peer',
   newest: null,
 };
 
@@ -189,7 +189,8 @@ function describeVersion({ id, versions }: Pick<Greeting, 'id' | 'versions'>): s
 
 const detailByCode: Partial<Record<RefusalCode, string>> = {
   'wrong-peer':
-    'The other side has the id of this peer, or expected another peer. Check the ids and the urls',
+    'The other side has the same id as this peer, or expected a different peer. Check the ids ' +
+    'and URLs',
   secret:
     'The other side reports that the secrets differ. Set the same secret on both, unless it ' +
     'belongs to a different environment, such as staging',

@@ -110,7 +110,7 @@ export interface Handshake {
 
 const notOurs = 'Unexpected message in the handshake. Check that the other side is a lockmesh peer';
 const nothing = new Uint8Array(0);
-const badSeal = 'The last message of the handshake was changed on its way. Check the network path';
+const badSeal = 'The last handshake message was modified in transit. Check the network path';
 
 interface Proved {
   readonly state: 'proved';
@@ -167,7 +167,8 @@ export class DiallerHandshake implements Handshake {
   #onAnswer(envelope: Envelope): HandshakeStep {
     const { id, secrets, versions } = this.#options;
     const theirs = parseGreeting(envelope.body);
-    if (theirs === undefined) return this.#refuse('malformed', 'The answer has invalid fields');
+    if (theirs === undefined)
+      return this.#refuse('malformed', 'The handshake response has invalid fields');
     this.answer = theirs;
     const version = commonVersion(versions, theirs.versions);
     if (version === undefined) {
@@ -175,7 +176,10 @@ export class DiallerHandshake implements Handshake {
     }
     if (this.peer !== null && theirs.id !== this.peer) {
       const who = theirs.id === id ? 'this peer itself' : theirs.id;
-      return this.#refuse('wrong-peer', `Dialled ${this.peer}, and ${who} answered: check its url`);
+      return this.#refuse(
+        'wrong-peer',
+        `Tried to connect to ${this.peer}, but ${who} responded: check the URL`,
+      );
     }
     const greetings = [this.#body, envelope.body] as const;
     const heard = transcript('listener', greetings);
@@ -240,14 +244,14 @@ export class ListenerHandshake implements Handshake {
     const { id, secrets, versions } = this.#options;
     const theirs = parseGreeting(envelope.body);
     if (theirs === undefined) {
-      return refuseUnauthenticated('malformed', 'The greeting has invalid fields', null);
+      return refuseUnauthenticated('malformed', 'The handshake request has invalid fields', null);
     }
     const version = commonVersion(versions, theirs.versions);
     if (version === undefined) {
       return refuseVersion(this.#options, theirs);
     }
     if (theirs.id === id) {
-      const detail = `The dialling peer also has the id ${id}. Check the ids and the urls`;
+      const detail = `The connecting peer also has the id ${id}. Check the ids and URLs`;
       return refuseUnauthenticated('wrong-peer', detail, theirs.id);
     }
     const body = encodeGreeting(this.#options);
@@ -278,7 +282,11 @@ export class ListenerHandshake implements Handshake {
     }
     const proveBody = parseProveBody(body);
     if (proveBody === undefined) {
-      return refuseUnauthenticated('malformed', 'The proof has invalid fields', peer.id);
+      return refuseUnauthenticated(
+        'malformed',
+        'The authentication message has invalid fields',
+        peer.id,
+      );
     }
     const { objection: theirs, wantsToVote } = proveBody;
     const marks = marksFor(proveBody.addresses, proveBody.mesh.voters, mesh.voters);

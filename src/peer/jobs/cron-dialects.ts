@@ -30,9 +30,12 @@ export function expressionOf(when: unknown): CronExpression {
   if (/^(CRON_)?TZ=/i.test(pattern)) {
     refuse(act, 'use the timezone option instead of a TZ= or CRON_TZ= prefix', when);
   }
-  if (pattern.startsWith('cron(')) refuse(act, 'write an AWS expression without cron( )', when);
+  if (pattern.startsWith('cron('))
+    refuse(act, 'remove the cron( ) wrapper from the AWS expression', when);
   if (!cronShape.test(pattern)) {
-    const what = "a cron text of five or six fields, such as '0 3 * * *', or a number of ms";
+    const what =
+      "a cron expression with five or six fields, such as '0 3 * * *', or an interval in " +
+      'milliseconds';
     refuse(act, `when must be ${what}`, when);
   }
   const fields = pattern.split(/\s+/);
@@ -48,7 +51,9 @@ function fromAws(fields: readonly string[]): CronExpression {
   const [minute, hour = '', day, month, weekday = '', year] = fields;
   const reject = (rule: string): never => {
     const layout = 'the AWS format (minute hour day month weekday year)';
-    const what = `? as the third or fifth of six fields selects ${layout}, where ${rule}`;
+    const what =
+      `a six-field expression with ? in the third or fifth field is read in ${layout}, where ` +
+      `${rule}`;
     return refuse(act, what, fields.join(' '));
   };
   if (year !== '*') reject('the year must be * because a schedule has no end date');

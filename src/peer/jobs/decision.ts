@@ -163,7 +163,7 @@ export class Decision {
     try {
       const content = await call.addRun(read.record, lock);
       const { outcome } = await records.write(lock, call.recordName, content);
-      if (outcome !== 'ok') throw records.noQuorumError(lock, 'a voter has left');
+      if (outcome !== 'ok') throw records.noQuorumError(lock, 'a voter has left the mesh');
       taken?.main?.lock.throwIfLost();
       call.onWritten();
     } catch (error) {

@@ -29,9 +29,12 @@ export function fireOf(fire: Fire | undefined, wall: number): JobFire {
   const value = isDateLike(at) ? at.getTime() : at;
   if (typeof value !== 'number' || !Number.isFinite(value)) {
     if (isDateLike(at))
-      throw new TypeError('Cannot run: the fire must be a valid date, received Invalid Date');
-    const expected = 'a date, a time in milliseconds, a text, or an object with a date';
-    return refuse('run', `the fire must be ${expected}`, fire);
+      throw new TypeError(
+        'Cannot run: the fire argument must be a valid date, received Invalid Date',
+      );
+    const expected =
+      'a Date, a timestamp in milliseconds, a string, or an object with a date property';
+    return refuse('run', `the fire argument must be ${expected}`, fire);
   }
   if (!Number.isInteger(value) || value < timeMin || value > timeMax)
     return { kind: 'text', value };

@@ -175,7 +175,7 @@ class ScheduledCall extends JobCall {
       const name = recordName('times', `${page}:${this.job.name}`);
       const asked = content ? records.write(lock, name, content) : records.read(lock, name);
       const { outcome, record } = await asked;
-      if (outcome !== 'ok') throw records.noQuorumError(lock, 'a voter has left');
+      if (outcome !== 'ok') throw records.noQuorumError(lock, 'a voter has left the mesh');
       return record?.value ?? '';
     };
     return { ask, wall: this.#wall, keepMs: Math.max(dayMs, this.job.rememberMs) };

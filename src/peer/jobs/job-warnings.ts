@@ -11,14 +11,15 @@ export type Skip = 'overlap' | 'too-old' | 'late';
 
 const skippedBecause: Readonly<Record<Skip, string>> = {
   overlap:
-    'an earlier run has not ended. If this repeats, make the work faster or schedule it less ' +
-    'often. lockmesh jobs shows that run.',
+    'the previous run has not finished. If this keeps happening, speed up the work or schedule ' +
+    'it less often. Use lockmesh jobs to see the run in progress.',
   'too-old':
-    'it is older than the fires that an instance with an older lockmesh has kept, so it may have ' +
-    'run already. Upgrade all instances. To run it anyway, pass a text.',
+    'it is older than the job history kept by an instance with an older lockmesh version, so it ' +
+    'may already have run. Upgrade all instances. To run it anyway, identify it with a string ' +
+    'instead of a time.',
   late:
-    'the call had to wait, and an instance with an older lockmesh may have run the fire ' +
-    'meanwhile. Upgrade all instances.',
+    'the call had to wait, and an instance with an older lockmesh version may have run this ' +
+    'occurrence in the meantime. Upgrade all instances.',
 };
 
 export function skippedWarning(job: string, fire: JobFire, reason: Skip): PeerWarning {
@@ -28,71 +29,77 @@ export function skippedWarning(job: string, fire: JobFire, reason: Skip): PeerWa
 
 export function lateWarning(job: string, fire: JobFire, ms: number): PeerWarning {
   const message =
-    `Started ${describeFire(job, fire)} ${ms} ms after its call. If this repeats, the job falls ` +
-    'behind. Check the load of the instances and the network, or schedule the job less often.';
+    `Started ${describeFire(job, fire)} ${ms} ms after it was triggered. If this keeps ` +
+    'happening, the job will fall behind. Check the load on the instances and the network, or ' +
+    'schedule the job less often.';
   return { type: 'job-late', message, ...fieldsOf(job, fire) };
 }
 
 export function noRoomError(job: string, fire: JobFire): OverloadedError {
   const message =
-    `Cannot run ${describeFire(job, fire)}: it could run twice, because the mesh had no room ` +
-    `for the due times around it. A job keeps ${(pagesMax * pageBytesMax) / 1_000} kB of them, ` +
-    'within limits.recordsMax and limits.recordBytesMax. Raise these if the voters are full, or ' +
-    'spread the fires over several jobs. To run this fire anyway, pass a text';
+    `Cannot run ${describeFire(job, fire)}: the mesh had no space to record the due times around ` +
+    `it, so it could run twice. Each job stores up to ${(pagesMax * pageBytesMax) / 1_000} kB of ` +
+    'due times, subject to limits.recordsMax and limits.recordBytesMax. Raise these limits if ' +
+    'the voters have reached them, or split the occurrences across several jobs. To run this ' +
+    'occurrence anyway, identify it with a string instead of a time';
   return new OverloadedError(message, { names: [job], by: 'voters' });
 }
 
 export function futureWarning(job: string, fire: JobFire): PeerWarning {
   const message =
-    `This instance was called for ${describeFire(job, fire)}, which is over an hour in the ` +
-    'future. A later call with this time may be skipped. Pass the time at which the fire was ' +
-    'due, in milliseconds since 1970.';
+    `This instance was asked to run ${describeFire(job, fire)}, which is more than an hour in ` +
+    'the future. A later call with the same time may be skipped. Pass the time at which the ' +
+    'occurrence was due, in milliseconds since the Unix epoch.';
   return { type: 'job-time', message, ...fieldsOf(job, fire) };
 }
 
 export function ownClockWarning(job: string): PeerWarning {
   const message =
-    `The instances call job ${describeNames([job])} with different times, as new Date() gives, ` +
-    'or only some pass a time. This peer skips one call for each recent run of another instance. ' +
-    'On all instances, pass the time at which the fire was due, a text for each fire, or nothing.';
+    `Instances are passing different times to job ${describeNames([job])} (for example, new ` +
+    'Date()), or only some of them pass a time. This peer skips one call for each recent run on ' +
+    'another instance. Make all instances pass the same kind of argument: the scheduled time, a ' +
+    'string that identifies the occurrence, or nothing.';
   return { type: 'job-time', message, job };
 }
 
 export function unsharedWarning(name: string, cause: unknown): PeerWarning {
   const message =
-    `Cannot share the result of ${describeNames([name])}: ${messageOf(cause)}. Only the callers ` +
-    'on this instance get it, and later callers get an earlier result or run the work again.';
+    `Cannot share the result of ${describeNames([name])}: ${messageOf(cause)}. Only callers on ` +
+    'this instance receive it. Later callers will receive an earlier result or run the work ' +
+    'again.';
   return { type: 'run-once', message, cause };
 }
 
 export function hiddenWarning(name: string, path: string): PeerWarning {
   const cause = new Error(`${truncate(path, 200)} is not enumerable, or its key is a symbol`);
   const message =
-    `Cannot share all of the result of ${describeNames([name])}: ${cause.message}. Only the ` +
-    'callers that have waited on this instance get that field. Return plain data.';
+    `Cannot share the full result of ${describeNames([name])}: ${cause.message}. Only callers ` +
+    'that were waiting on this instance receive that field. Return plain data.';
   return { type: 'run-once', message, cause };
 }
 
 export function resultRoomWarning(load: number): PeerWarning {
   const message =
-    `The results of runOnce take ${Math.floor(100 * load)} % of their room on this peer: ` +
-    'at most half of limits.recordsMax and limits.recordBytesMax. At 100 %, calls with new names ' +
-    'fail, or repeat their work. Use fewer names or a shorter keep, or raise these limits.';
+    `Stored runOnce results use ${Math.floor(100 * load)}% of the space available to them on ` +
+    'this peer, which is at most half of limits.recordsMax and limits.recordBytesMax. At 100%, ' +
+    'calls with new names will fail or repeat their work. Use fewer names, lower the keep ' +
+    'option, or raise these limits.';
   return { type: 'run-once', message };
 }
 
 export function recordsWarning(missing: readonly string[]): PeerWarning {
   const message =
-    `This voter could not copy the records of jobs from ${missing.join(', ')} for one lease, and ` +
-    'continues with those of the other peers. A recent fire or runOnce may run again. Restart a ' +
-    'voter only while all other voters are ready.';
+    `This voter could not copy the job history from ${missing.join(', ')} within one lease ` +
+    'period, and is continuing with the history from the other peers. A recent scheduled run or ' +
+    'runOnce call may be repeated. Restart a voter only when all other voters are ready.';
   return { type: 'records', message };
 }
 
 export function forgottenWarning(voters: readonly string[]): PeerWarning {
   const message =
-    `The mesh may have lost records of jobs in the restart of ${voters.join(', ')}. A recent ` +
-    'fire or runOnce may run again. Use three or more voters, and restart one at a time.';
+    `The mesh may have lost job history when ${voters.join(', ')} restarted. A recent scheduled ` +
+    'run or runOnce call may be repeated. Use three or more voters, and restart them one at a ' +
+    'time.';
   return { type: 'records', message };
 }
 
@@ -102,7 +109,7 @@ function fieldsOf(job: string, fire: JobFire): Pick<PeerWarning, 'due' | 'job'> 
 
 function describeFire(job: string, fire: JobFire): string {
   const of = `of job ${describeNames([job])}`;
-  if (fire.kind === 'untimed') return `a fire ${of}`;
+  if (fire.kind === 'untimed') return `an occurrence ${of}`;
   const isTime = fire.kind === 'time';
-  return `the fire ${isTime ? isoOf(fire.value) : describeValue(fire.value)} ${of}`;
+  return `occurrence ${isTime ? isoOf(fire.value) : describeValue(fire.value)} ${of}`;
 }

@@ -37,7 +37,7 @@ import { futureWarning } from './job-warnings.ts';
 import { type JobContext, keptMs } from './record-access.ts';
 import { type Run, RunLocks } from './run.ts';
 
-const act = 'make a singleton';
+const act = 'create a singleton';
 
 const checkEveryMsMin = 100;
 
@@ -50,7 +50,11 @@ const firedName: NameKind = Object.freeze({
   bytesMax: nameBytesMax - fireBytesMax,
 });
 
-const withFire: NameKind = Object.freeze({ ...lockName, act: 'run', what: 'name and fire' });
+const withFire: NameKind = Object.freeze({
+  ...lockName,
+  act: 'run',
+  what: 'the job name and the fire argument together',
+});
 
 /** `size` undecided calls are a burst. */
 const burst = { size: 16, checkEveryMs: 25, waitMsMax: 2_000 };

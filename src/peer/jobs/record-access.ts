@@ -230,7 +230,7 @@ export class RecordAccess {
     for (let open = this.#waiting.firstValue(); open; open = this.#waiting.firstValue()) {
       if (runtime.monotonic() < open.askedAt + waitMs)
         return this.#alarm.set(open.askedAt + waitMs);
-      const why = `too few voters answered for ${waitMs} ms. Check status(), and the network`;
+      const why = `too few voters responded within ${waitMs} ms. Check status() and the network`;
       open.reject(this.noQuorumError(open.lock, why));
     }
   }
@@ -264,7 +264,8 @@ function writeOf(
 
 function fullError(lock: HeldLock): OverloadedError {
   const message =
-    `Cannot run ${describeNames(lock.names)}: the voters have no room for its record. Use fewer ` +
-    'names, keep them for less time, or raise limits.recordsMax and limits.recordBytesMax';
+    `Cannot run ${describeNames(lock.names)}: the voters have no space left to record the run. ` +
+    'Use fewer names, keep their results for less time, or raise limits.recordsMax and ' +
+    'limits.recordBytesMax';
   return new OverloadedError(message, { names: lock.names, by: 'voters' });
 }

@@ -27,7 +27,7 @@ export function createRunCoordinator(
   options: RunCoordinatorOptions | undefined,
 ): RunCoordinator {
   const { core, life, runtime } = jobs.context;
-  const act = 'make a run coordinator';
+  const act = 'create a run coordinator';
   const { overlap: given = true } = optionsOf(options, act, ['overlap']);
   const overlap = flagOf(given, 'overlap', act);
   /** Ends the run of each key. */
@@ -37,7 +37,8 @@ export function createRunCoordinator(
   return {
     shouldRun: async (key, ttlMs) => {
       const lockName = `${cron}${nameOf(key, cronKey)}`;
-      if (!isMs(ttlMs)) return refuse('run', 'ttlMs must be 0 or more ms', ttlMs);
+      if (!isMs(ttlMs))
+        return refuse('run', 'ttlMs must be a non-negative number of milliseconds', ttlMs);
       const { fire, name } = partsOf(lockName);
       const job = { name, rememberMs: keptMs(ttlMs), overlap };
       const wasOpen = life.state === 'open';

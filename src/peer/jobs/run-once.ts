@@ -218,7 +218,7 @@ export class RunOnce {
       const [hidden] = hiddenIn(value);
       result.share = hidden ? shareWithHidden(value) : () => decodeResult(text);
       if (hidden) claimants.whole = { token: lock.token, share: result.share };
-      if (lock.grant.state === 'released') throw new Error('the work has released its lock');
+      if (lock.grant.state === 'released') throw new Error('the work function released its lock');
       const content = { value: text, keepMs: call.keepMs, isHistory };
       const { outcome } = await records.write(lock, call.recordName, content);
       if (outcome === 'old-voters') throw this.#oldVotersError(lock);
@@ -275,7 +275,9 @@ export class RunOnce {
   }
 
   #oldVotersError(lock: HeldLock): NoQuorumError {
-    const why = 'too many voters run an older lockmesh, which keeps no results. Upgrade them first';
+    const why =
+      'too many voters run an older lockmesh version that does not store results. Upgrade them ' +
+      'first';
     return this.#context.records.noQuorumError(lock, why);
   }
 }

@@ -10,7 +10,9 @@ import type { RunLog } from './saved-runs.ts';
 import { unreadableWarning } from './schedule-warnings.ts';
 import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
 
-const oldVoters = 'too many voters run a lockmesh that keeps no records. Upgrade all instances';
+const oldVoters =
+  'too many voters run an older lockmesh version that does not store job history. Upgrade all ' +
+  'instances';
 
 const saveAgainMsMax = 600_000;
 

@@ -110,7 +110,7 @@ export function acquireRequestOf(
 export function whyNotStolen(claim: ClaimRequest, allowSteal: boolean): string | null {
   if (!allowSteal) return 'steal requires allowSteal: true on every peer in the mesh';
   if (claim.patience === 'try') {
-    return 'steal has to wait for the holder, so it cannot be combined with ifAvailable or timeout: 0';
+    return 'steal must wait for the holder, so it cannot be used with ifAvailable or timeout: 0';
   }
   if (claim.resources.every(({ mode }) => mode === 'exclusive')) return null;
   return "steal requires mode 'exclusive', received 'shared'";

@@ -61,9 +61,9 @@ export function nameOf(name: unknown, { act, what, bytesMax }: NameKind = lockNa
   if (isPlain(name)) return name;
   const bytes = Buffer.byteLength(name);
   if (bytes < 1 || bytes > bytesMax) {
-    return refuse(act, `${what} must have 1 to ${bytesMax} bytes of UTF-8`, bytes);
+    return refuse(act, `${what} must be 1 to ${bytesMax} bytes in UTF-8`, bytes);
   }
-  if (!name.isWellFormed()) return refuse(act, `${what} must have no lone surrogate`, name);
+  if (!name.isWellFormed()) return refuse(act, `${what} must not contain lone surrogates`, name);
   if (!name.startsWith(byteOrderMark)) return name;
   return refuse(act, `${what} must not begin with a byte order mark`, name);
 }
@@ -83,10 +83,12 @@ export function recordOf(value: unknown, kind: RecordKind): RawOptions {
 
 function refuseMember(name: string, { act, known, options, what = 'options' }: RecordKind): never {
   const close = nearest(name, known);
-  const meant = close === undefined ? '' : `: perhaps ${close} was meant`;
-  const hint = options?.includes(name) ? ', which belongs in the options' : meant;
+  const meant = close === undefined ? '' : `. Did you mean ${close}?`;
+  const hint = options?.includes(name) ? ', which belongs in the options argument' : meant;
   const received = `${describeValue(name)}${hint}`;
-  throw new TypeError(`Cannot ${act}: ${what} may have ${known.join(', ')}, received ${received}`);
+  throw new TypeError(
+    `Cannot ${act}: ${what} may only contain ${known.join(', ')}, received ${received}`,
+  );
 }
 
 /**
@@ -108,7 +110,7 @@ function isCallback<Granted, T>(value: unknown): value is (granted: Granted) => 
 }
 
 export function requireWork(work: unknown, act: string): void {
-  if (typeof work !== 'function') refuse(act, 'the work must be a function', work);
+  if (typeof work !== 'function') refuse(act, 'the work argument must be a function', work);
 }
 
 export function flagOf(flag: unknown, option: string, act: string): boolean {
@@ -121,7 +123,7 @@ export function isMs(value: unknown): value is number {
 }
 
 export function msOf(ms: unknown, option: string, act: string): number {
-  return isMs(ms) ? ms : refuse(act, `${option} must be 0 or more milliseconds`, ms);
+  return isMs(ms) ? ms : refuse(act, `${option} must be a non-negative number of milliseconds`, ms);
 }
 
 export function signalOf(signal: unknown, act: string): AbortSignal | undefined {
@@ -151,7 +153,7 @@ function isPlain(name: string): boolean {
 // The options of `createPeer`
 
 /** Describes a valid id in errors. */
-export const idWanted = '1 to 64 of A-Z a-z 0-9 _ . -';
+export const idWanted = '1 to 64 characters from A-Z a-z 0-9 _ . -';
 
 /** @throws {ConfigError} always */
 export function refuseOption(field: string, wanted: string, received: string): never {
@@ -176,7 +178,7 @@ export function numberOf(
 ): number {
   const isNumber = typeof value === 'number' && value >= bounds.min && value <= bounds.max;
   if (isNumber && (bounds.whole !== true || Number.isInteger(value))) return value;
-  const kind = bounds.whole === true ? 'a whole number' : 'a number';
+  const kind = bounds.whole === true ? 'an integer' : 'a number';
   const range = `from ${group(bounds.min)} to ${group(bounds.max)}`;
   return refuseOption(field, `${kind} ${range}`, describeValue(value));
 }
@@ -191,9 +193,9 @@ export function booleanOf(field: string, value: unknown = false): boolean {
 function unknownOption(field: string, name: string, known: readonly string[]): ConfigError {
   const path = field === 'options' ? name : `${field}.${name}`;
   const close = nearest(name, known);
-  const all = `it should be one of ${known.join(', ')}`;
-  const hint = close === undefined ? all : `perhaps ${close} was meant`;
-  const message = `Cannot create peer: ${truncate(path, 100)} is an unknown option, ${hint}`;
+  const all = `Valid options are ${known.join(', ')}`;
+  const hint = close === undefined ? all : `Did you mean ${close}?`;
+  const message = `Cannot create peer: ${truncate(path, 100)} is an unknown option. ${hint}`;
   return new ConfigError(message, { field: path });
 }
 

@@ -13,7 +13,8 @@ export function isClusterWorker(): boolean {
 export function withWorkerAdvice(message: string): string {
   if (!isClusterWorker()) return message;
   return (
-    `${message.replace(/\.$/, '')}. Workers of node:cluster or PM2 cannot vote on one shared ` +
-    `port. On one machine, use ${folderLine} in each worker, without id, voters and listen.`
+    `${message.replace(/\.$/, '')}. Workers started by node:cluster or PM2 cannot vote through a ` +
+    `shared port. On a single host, use ${folderLine} in each worker, and omit id, voters and ` +
+    'listen.'
   );
 }

@@ -18,15 +18,21 @@ export function folderOf(text: string): string {
   }
   const path = text.replace(/^~/, () => homeFor(text));
   if (!isFull(path)) {
-    const wanted = 'a path with a drive on Windows, or one in your home, such as ~/.billing-locks';
-    refuseOption('discover', wanted, `${describeValue(text)}. Each drive would get its own mesh`);
+    const wanted =
+      'a path with a drive letter on Windows, or a path in your home directory such as ' +
+      '~/.billing-locks';
+    refuseOption(
+      'discover',
+      wanted,
+      `${describeValue(text)}. Without a drive letter, each drive would get its own mesh`,
+    );
   }
   const slashed = process.platform === 'win32' ? path.replaceAll('\\', '/') : path;
   const [slip] =
     /[\p{Cc}\u200b\u200e\u200f\u202a-\u202e\u2060\ufeff]|\s(?=\/|#\s|$)/u.exec(slashed) ?? [];
   if (slip === undefined) return resolve(path);
-  const wanted = 'a path without a hidden character, a comment, or a space at the end of a name';
-  const cure = `Remove ${describeValue(slip)} and any comment. Save env files with LF line ends`;
+  const wanted = 'a path without invisible characters, comments, or names that end in a space';
+  const cure = `Remove ${describeValue(slip)} and any comment. Save env files with LF line endings`;
   return refuseOption('discover', wanted, `${describeValue(path)}. ${cure}`);
 }
 
@@ -46,7 +52,7 @@ function homeFor(text: string): string {
     found = `unknown (${messageOf(error)})`;
   }
   const variable = process.platform === 'win32' ? 'USERPROFILE' : 'HOME';
-  const cure = `Set ${variable} to an absolute path, or write the full path of the folder`;
-  const wanted = `a path without ~ if the home is ${found}`;
+  const cure = `Set ${variable} to an absolute path, or use the directory's full path`;
+  const wanted = `a path without ~ when the home directory is ${found}`;
   return refuseOption('discover', wanted, `${describeValue(text)}. ${cure}`);
 }

@@ -28,14 +28,14 @@ export function listenOf(value: unknown): ResolvedListen | null {
   const listen = optionGroupOf('listen', value, ['host', 'path', 'port', 'server']);
   if (listen.server !== undefined) return onServer(listen);
   if (listen.path !== undefined) {
-    return refuseOption('listen.path', 'set together with listen.server only', 'no listen.server');
+    return refuseOption('listen.path', 'set only together with listen.server', 'no listen.server');
   }
   const port = numberOf('listen.port', listen.port, { min: 0, max: 65_535, whole: true });
   const { host } = listen;
   if (host === undefined) return { port };
   if (typeof host === 'string' && (isIPv6(host) || /^[^\s:/[\]]+$/.test(host)))
     return { host, port };
-  const wanted = 'the name or address of this machine, without a scheme, a port or brackets';
+  const wanted = "this host's name or IP address, without a scheme, port or brackets";
   return refuseOption('listen.host', wanted, describeValue(host));
 }
 
@@ -48,7 +48,7 @@ function onServer(listen: RawOptions): SharedServer {
     return refuseOption('listen.server', 'an HTTP server', describeValue(server));
   const path = listen.path ?? '/';
   if (typeof path === 'string' && isPath(path)) return { server, path };
-  const wanted = 'a URL path, which begins with / and has no space, ? or #';
+  const wanted = 'a URL path that starts with / and contains no spaces, ? or #';
   return refuseOption('listen.path', wanted, describeValue(path));
 }
 
@@ -80,8 +80,8 @@ function pemOf(field: string, value: unknown): string | Buffer {
   if (typeof value === 'string' && value.includes('-----BEGIN ')) return value;
   if (Buffer.isBuffer(value) && value.includes('-----BEGIN ')) return value;
   const isText = typeof value === 'string' || Buffer.isBuffer(value);
-  const received = isText ? 'text that is not PEM' : describeValue(value);
-  return refuseOption(field, 'a string or Buffer in PEM', received);
+  const received = isText ? 'data that is not in PEM format' : describeValue(value);
+  return refuseOption(field, 'a string or Buffer in PEM format', received);
 }
 
 /** Never shows a secret in a message. */
@@ -91,13 +91,13 @@ export function secretsOf(value: unknown): readonly string[] {
   if (value.length < 1 || value.length > secretsMax) {
     return refuseOption(
       'secret',
-      `a string or a list of 1 to ${secretsMax} strings`,
+      `a string or an array of 1 to ${secretsMax} strings`,
       `${value.length}`,
     );
   }
   const secrets = value.map((item, index) => secretOf(`secret[${index}]`, item));
   if (new Set(secrets).size === secrets.length) return secrets;
-  return refuseOption('secret', 'a list without repeats', 'the same secret twice');
+  return refuseOption('secret', 'an array without duplicates', 'the same secret twice');
 }
 
 function secretOf(field: string, value: unknown): string {
@@ -108,7 +108,7 @@ function secretOf(field: string, value: unknown): string {
   }
   if (!isPlaceholder(value)) return value;
   const received = 'a placeholder for a missing value, such as undefined, <no value> or $NAME';
-  return refuseOption(field, 'a private text, as from npx lockmesh keygen', received);
+  return refuseOption(field, 'a private value, such as a key from npx lockmesh keygen', received);
 }
 
 /**
@@ -120,9 +120,10 @@ export function requireProtection(options: Protected): void {
   if (listen === null || isInsecure || secrets.length > 0 || isPrivate(listen)) return;
   if (tls?.ca !== undefined) return requireCertificates(listen);
   const message =
-    `Cannot create peer: the listener on ${describePlace(listen)} accepts any client. Set ` +
-    'secret, tls with a ca, or host 127.0.0.1. To accept any client, set insecure: true. ' +
-    'Make a secret with: npx lockmesh keygen';
+    `Cannot create peer: the listener on ${describePlace(listen)} would accept any client ` +
+    'without authentication. Set a secret, set tls with a ca (mTLS), or listen on host ' +
+    '127.0.0.1. To allow unauthenticated clients, set insecure: true. Generate a secret with: ' +
+    'npx lockmesh keygen';
   throw new ConfigError(message, { field: 'secret' });
 }
 
@@ -130,9 +131,9 @@ export function requireProtection(options: Protected): void {
 function requireCertificates(listen: ResolvedListen): void {
   if ('port' in listen || Reflect.get(listen.server, 'requestCert')) return;
   const message =
-    'Cannot create peer: listen.server asks for no client certificate, so any client could take ' +
-    'locks. Set secret, or use an HTTPS server with ca and requestCert: true. If a proxy checks ' +
-    'the certificates, set insecure: true.';
+    'Cannot create peer: listen.server does not request client certificates, so any client could ' +
+    'acquire locks. Set a secret, or use an HTTPS server with ca and requestCert: true (mTLS). ' +
+    'If a proxy verifies the certificates, set insecure: true.';
   throw new ConfigError(message, { field: 'listen.server' });
 }
 

@@ -62,21 +62,22 @@ const excluded = {
   voters: 'the peers choose their voters',
   id: 'each process gets a new id',
   quorum: 'a majority decides',
-  replicas: 'all voters decide on each name',
-  stateFile: 'no process starts twice with one id',
+  replicas: 'every voter votes on every lock',
+  stateFile: 'an id is never reused after a restart',
 } as const;
 
-const notInFolder = 'left out if discover is a folder, because the peers use socket files there';
+const notInFolder =
+  'omitted when discover is a directory, because single-host mode uses socket files';
 
 /** @throws {ConfigError} for the first invalid option */
 export function discoveryOf(raw: RawOptions, zone: string): Omit<ResolvedDiscovery, 'wish'> {
   const source = sourceOf(raw.discover);
   for (const [name, why] of Object.entries(excluded)) {
     if (raw[name] === undefined) continue;
-    refuseOption(name, `left out if discover is set, because ${why}`, describeValue(raw[name]));
+    refuseOption(name, `omitted when discover is set, because ${why}`, describeValue(raw[name]));
   }
   if (raw.members === false)
-    refuseOption('members', 'true or left out if discover is set', 'false');
+    refuseOption('members', 'true or omitted when discover is set', 'false');
   const { defaultMs, platform } = kinds[source.kind];
   const delay = raw.discoveryDelay ?? defaultMs;
   const delayMs = Math.ceil(numberOf('discoveryDelay', delay, { min: 0, max: 3_600_000 }));
@@ -98,22 +99,22 @@ function advertiseOf(value: unknown, source: Source): string | undefined {
   const address = typeof value === 'string' ? parseAddress(value) : null;
   if (address === null) {
     const wanted =
-      'the IP address and port at which discover lists this instance, such as 10.0.0.1:7400 or ' +
+      'the IP address and port that discovery lists for this instance, such as 10.0.0.1:7400 or ' +
       '[fd00::1]:7400';
     return refuseOption('advertise', wanted, received);
   }
   if (source.kind === 'function' || address.endsWith(`:${source.port}`)) return address;
-  const wanted = `an address with the port ${source.port}, as in discover`;
+  const wanted = `an address with port ${source.port} to match discover`;
   return refuseOption(
     'advertise',
     wanted,
-    `${received}. For different ports, list them in a function`,
+    `${received}. To use different ports, set discover to a function that lists the addresses`,
   );
 }
 
 /** A url may contain a password. */
 export function describeAddress(value: unknown): string {
-  return typeof value === 'string' && /:\/\/|@/.test(value) ? 'a url' : describeValue(value);
+  return typeof value === 'string' && /:\/\/|@/.test(value) ? 'a URL' : describeValue(value);
 }
 
 /** @throws {ConfigError} unless the value names pods, a DNS name, a folder or a function */
@@ -126,13 +127,14 @@ export function sourceOf(value: unknown): Source {
   const [, name = '', digits] = /^([\w-][\w.-]{0,252}):(\d{1,5})$/.exec(text) ?? [];
   const port = Number(digits);
   if (isIP(name) !== 0) {
-    const wanted = 'a DNS name that lists all instances. For fixed addresses, use a function';
+    const wanted =
+      'a DNS name that resolves to all instances (for fixed addresses, use a function)';
     return refuseOption('discover', wanted, describeValue(value));
   }
   if (port >= 1 && port <= 65_535) return { kind: 'name', name: name.toLowerCase(), port };
   const wanted =
-    'a DNS name with a port, such as billing-peers:7400, the absolute path of a folder, such as ' +
-    '~/.billing-locks, pods, such as kubernetes:app=billing:7400, or a function that lists ' +
+    'a DNS name and port (billing-peers:7400), an absolute directory path (~/.billing-locks), a ' +
+    'Kubernetes selector and port (kubernetes:app=billing:7400), or a function that returns ' +
     'addresses';
   return refuseOption('discover', wanted, describeValue(value));
 }
@@ -160,7 +162,7 @@ export function describeSource(source: Source): string {
 
 function zoneOf(value: unknown): string {
   if (typeof value === 'string' && value.length >= 1 && value.length <= 256) return value;
-  return refuseOption('zone', 'a text of 1 to 256 characters', describeValue(value));
+  return refuseOption('zone', 'a string of 1 to 256 characters', describeValue(value));
 }
 
 /** The peer's own port (rule 13.2); `null` in a folder, where it has a socket file. */
@@ -173,22 +175,26 @@ export function listenFor(source: Source, raw: RawOptions): ResolvedListen | nul
   }
   const listen = listenOf(raw.listen) ?? ('port' in source ? { port: source.port } : null);
   if (listen === null) {
-    return refuseOption('listen', 'set if discover is a function, as in { port: 7400 }', 'none');
+    return refuseOption(
+      'listen',
+      'set when discover is a function, for example to { port: 7400 }',
+      'none',
+    );
   }
   if ('server' in listen) {
-    const wanted = 'left out if discover is set, because each peer needs its own port';
+    const wanted = 'omitted when discover is set, because each peer needs its own port';
     return refuseOption('listen.server', wanted, 'a server');
   }
   if (source.kind === 'function' || listen.port === source.port) return listen;
   // The platform maps the advertised port to this one.
   if (raw.advertise !== undefined) return listen;
-  return refuseOption('listen.port', `${source.port}, as in discover`, String(listen.port));
+  return refuseOption('listen.port', `${source.port} to match discover`, String(listen.port));
 }
 
 /** These options would do nothing, so they are probably a mistake. */
 export function requireNoDiscovery(raw: RawOptions): void {
   for (const name of ['advertise', 'discoveryDelay', 'zone']) {
     if (raw[name] !== undefined)
-      refuseOption(name, 'set together with discover only', 'no discover');
+      refuseOption(name, 'set only together with discover', 'no discover option');
   }
 }

@@ -38,7 +38,7 @@ function replicasOf({ replicas }: RawOptions, voterCount: number): number {
   if (replicas === undefined) return voterCount;
   const isOdd = typeof replicas === 'number' && Number.isInteger(replicas) && replicas % 2 === 1;
   if (isOdd && replicas >= 1 && replicas <= voterCount) return replicas;
-  const wanted = `an odd number, with ${countOf(voterCount)} from 1 to ${voterCount}`;
+  const wanted = `an odd number from 1 to ${voterCount} (the mesh has ${countOf(voterCount)})`;
   return refuseOption('replicas', wanted, describeValue(replicas));
 }
 
@@ -49,9 +49,10 @@ function quorumOf(raw: RawOptions, voterCount: number): number {
   if (quorum === 'unanimous') return voterCount;
   const isEnough = typeof quorum === 'number' && quorum >= majority && quorum <= voterCount;
   if (isEnough && Number.isInteger(quorum)) return quorum;
-  const numbers = majority === voterCount ? `${majority}` : `${majority} to ${voterCount}`;
+  const numbers =
+    majority === voterCount ? `${majority}` : `a number from ${majority} to ${voterCount}`;
   const of = raw.replicas === undefined ? countOf(voterCount) : `replicas: ${voterCount}`;
-  const wanted = `'majority', 'unanimous' or, with ${of}, ${numbers}`;
+  const wanted = `'majority', 'unanimous' or ${numbers} (with ${of})`;
   return refuseOption('quorum', wanted, describeValue(quorum));
 }
 

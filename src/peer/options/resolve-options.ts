@@ -179,7 +179,7 @@ function deadlockProbeOf(raw: RawOptions): number {
 
 function idOf(raw: RawOptions): PeerId {
   if (raw.id === undefined && raw.voters !== undefined) {
-    return refuseOption('id', `set together with voters (${idWanted})`, 'none');
+    return refuseOption('id', `set when voters is set (${idWanted})`, 'none');
   }
   const id = raw.id ?? defaultId;
   return isPeerId(id) ? id : refuseOption('id', idWanted, describeValue(id));
@@ -189,11 +189,19 @@ function idOf(raw: RawOptions): PeerId {
 function votersOf(raw: RawOptions, id: PeerId): ReadonlyMap<PeerId, string> {
   if (raw.voters === undefined) return new Map([[id, '']]);
   if (!isRecord(raw.voters)) {
-    return refuseOption('voters', 'an object of urls by id', describeValue(raw.voters));
+    return refuseOption(
+      'voters',
+      'an object that maps voter ids to URLs',
+      describeValue(raw.voters),
+    );
   }
   const entries = Object.entries(raw.voters).sort(([one], [other]) => (one < other ? -1 : 1));
   if (entries.length < 1 || entries.length > votersMax) {
-    return refuseOption('voters', `1 to ${votersMax} urls by id`, String(entries.length));
+    return refuseOption(
+      'voters',
+      `an object with 1 to ${votersMax} entries`,
+      String(entries.length),
+    );
   }
   const urls = new Map<PeerId, string>();
   for (const [voter, url] of entries) {
@@ -212,7 +220,7 @@ function requireDistinct(urls: ReadonlyMap<PeerId, string>): void {
     const other = seen.get(key);
     if (other !== undefined && key !== '') {
       const received = withWorkerAdvice(describeUrl(url));
-      refuseOption(`voters.${voter}`, `different from the url of ${other}`, received);
+      refuseOption(`voters.${voter}`, `different from the URL of ${other}`, received);
     }
     seen.set(key, voter);
   }
@@ -240,7 +248,7 @@ function stateFileOf({ stateFile: path }: RawOptions): string | null {
   if (path === undefined) return null;
   // Absolute, because the program may change its folder.
   if (typeof path === 'string' && path !== '') return resolve(path);
-  return refuseOption('stateFile', 'the path of a file', describeValue(path));
+  return refuseOption('stateFile', 'a file path', describeValue(path));
 }
 
 function loggerOf({ logger }: RawOptions): Logger | false | null {
@@ -276,7 +284,7 @@ function traceOf({ trace }: RawOptions): ResolvedOptions['trace'] {
   if (trace === undefined) return null;
   if (isListener(trace) || trace instanceof Writable) return trace;
   if (typeof trace === 'string' && trace !== '') return trace;
-  return refuseOption('trace', 'the path of a file, a stream or a function', describeValue(trace));
+  return refuseOption('trace', 'a file path, a stream or a function', describeValue(trace));
 }
 
 function isListener(value: unknown): value is TraceListener {
@@ -290,13 +298,14 @@ function requireRole({ id, listen, mesh }: ResolvedOptions): void {
     if (members) return;
     const message =
       `Cannot create peer: id must be one of the voters (${voters.join(', ')}), received ` +
-      `${describeValue(id)}. If this peer should vote, add it to voters. Otherwise, set members ` +
-      'to true on it. Unless it is a voter that leaves, the voters need that option, too';
+      `${describeValue(id)}. If this peer should vote, add it to voters. Otherwise, set members: ` +
+      'true on this peer. The voters also need members: true, unless this peer is a voter that ' +
+      'is being removed';
     throw new ConfigError(message, { field: 'id' });
   }
   const isReached = members || voters.length > 1;
   if (isReached && listen === null) {
-    refuseOption('listen', 'set, so that other peers can reach this voter', 'none');
+    refuseOption('listen', 'set so that other peers can reach this voter', 'none');
   }
 }
 
@@ -304,7 +313,7 @@ function requireSchemes(urls: ReadonlyMap<PeerId, string>, tls: TlsOptions | nul
   if (tls === null) return;
   for (const [voter, url] of urls) {
     if (url !== '' && new URL(url).protocol !== 'wss:') {
-      refuseOption(`voters.${voter}`, 'a wss url, since tls is set', describeUrl(url));
+      refuseOption(`voters.${voter}`, 'a wss:// URL when tls is set', describeUrl(url));
     }
   }
 }

@@ -9,11 +9,11 @@ import { refuseOption } from './checks.ts';
 export function voterUrlOf(field: string, value: unknown): string {
   const url = typeof value === 'string' ? value.trim() : '';
   if (isList(url)) {
-    const wanted = 'the url of one voter, without a backslash or a second url';
+    const wanted = 'a single URL without backslashes';
     return refuseOption(field, wanted, describeUrl(value));
   }
   if (isWebSocketUrl(url)) return url.replace(/^wss?/i, (scheme) => scheme.toLowerCase());
-  return refuseOption(field, 'a url such as ws://10.0.0.1:7400', describeUrl(value));
+  return refuseOption(field, 'a URL such as ws://10.0.0.1:7400', describeUrl(value));
 }
 
 /** A valid URL without its user, password and query, which may hold the credentials of a proxy. */

@@ -17,5 +17,5 @@ export function describeDenial(
   // Since Node 25, a socket file also needs the permission for the network.
   const isNetwork = error.permission === 'Net' || String(error.message).includes('--allow-net');
   const cure = isNetwork ? '--allow-net' : `${flags} for ${place}`;
-  return `Node's permission model denies the access. Start Node with ${cure}`;
+  return `Node's permission model denied access. Start Node with ${cure}`;
 }

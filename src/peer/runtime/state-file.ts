@@ -63,8 +63,8 @@ export class StateFile implements Storage {
   async #claim(path: string): Promise<void> {
     const user = users.get(path) ?? this;
     if (user !== this && user.#isOpen) {
-      const mend = 'Give each peer its own file, or await close() of the other peer first';
-      throw new Error(`another peer of this process uses it. ${mend}`);
+      const mend = 'Give each peer its own file, or await close() on the other peer first';
+      throw new Error(`another peer in this process is using it. ${mend}`);
     }
     users.set(path, this);
     // A closed peer may still write its last state.
@@ -189,28 +189,29 @@ async function syncFolder(path: string): Promise<void> {
 function explain(error: unknown): string {
   if (mayBeOpen(error)) {
     return (
-      'permission was denied; it and its folder must be readable and writable. If a virus ' +
-      'scanner keeps it open, exclude the folder from its scans'
+      'permission denied; the file and its directory must be readable and writable. If a virus ' +
+      'scanner is keeping the file open, exclude the directory from scans'
     );
   }
   switch (codeOf(error)) {
     case 'EACCES':
     case 'EPERM':
-      return 'permission was denied; it and its folder must be readable and writable';
+      return 'permission denied; the file and its directory must be readable and writable';
     case 'EBUSY':
-      return 'it cannot be replaced. If it is mounted by itself, mount its folder instead';
+      return 'the file cannot be replaced. If it is a mount point, mount its directory instead';
     case 'EISDIR':
-      return 'it is a folder, and should be a file';
+      return 'the path is a directory, not a file';
     case 'EEXIST':
     case 'ENOTDIR':
-      return 'a part of its path is a file, and should be a folder';
+      return 'a parent in the path is a file, not a directory';
     case 'ENOSPC':
       return 'the disk is full';
     case 'EROFS':
       return 'the file system is read-only';
     default:
       return (
-        describeDenial(error, 'write', 'its whole folder, which must exist') ?? messageOf(error)
+        describeDenial(error, 'write', "the file's whole directory, which must exist") ??
+        messageOf(error)
       );
   }
 }

@@ -30,8 +30,8 @@ export class CertificateWatch {
   causeOf({ code = '' }: NodeJS.ErrnoException): Cause | undefined {
     if (!this.#isAsked || !/^(ECONNRESET|EPIPE|EPROTO|ERR_SSL_.*_ALERT_.*)$/.test(code)) return;
     const detail = this.#hasCertificate
-      ? 'the other side closed the connection when it got the client certificate'
-      : 'the other side needs a client certificate, and got none';
+      ? 'the other side closed the connection after receiving the client certificate'
+      : 'the other side requires a client certificate, but none was sent';
     return { code: 'tls', detail, clientCertificate: this.#hasCertificate ? 'refused' : 'missing' };
   }
 }
@@ -57,14 +57,14 @@ export function watchClients(
 
 export const missingCertificate: Cause = {
   code: 'tls',
-  detail: 'it has no client certificate. Set tls on that side',
+  detail: 'the client sent no certificate. Set the tls option on the client',
   clientCertificate: 'missing',
 };
 
 /** @param error a code of OpenSSL */
 export function refusedCertificate(error: string): Cause {
   const detail =
-    `its client certificate fails with ${error}. It must be valid now, come from an authority ` +
-    'in tls.ca, and allow client authentication';
+    `the client certificate failed verification (${error}). It must be currently valid, be ` +
+    'issued by a CA in tls.ca, and allow client authentication';
   return { code: 'tls', detail, clientCertificate: 'refused' };
 }

@@ -19,10 +19,10 @@ export function causeOfDial(error: SocketError): Cause {
   if (tried.length > 0 && tried.every(isRefusal)) return { ...cause, code: 'connection-refused' };
   const { httpStatus: status } = cause;
   if (status === undefined) return cause;
-  const what = status === 404 ? 'path' : 'url';
+  const what = status === 404 ? 'path' : 'URL';
   return {
     ...cause,
-    detail: `another service answers there with HTTP ${status}; check the ${what}`,
+    detail: `a different service responded with HTTP ${status}; check the ${what}`,
   };
 }
 
@@ -50,5 +50,5 @@ export function refusalBy(name: string): Error {
 export function asRunning(error: NodeJS.ErrnoException): void {
   if (error.code !== 'ECONNREFUSED' && error.code !== 'ENOENT') return;
   error.code = 'EAGAIN';
-  error.message = 'its process runs, but takes no connection';
+  error.message = 'the process is running but not accepting connections';
 }

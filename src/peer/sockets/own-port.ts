@@ -146,8 +146,8 @@ const silentMs = 10 * retryMs;
 function describeWait(options: OwnPort): string {
   return withWorkerAdvice(
     `Waiting up to ${options.portTimeoutMs / 1_000} s for ${placeOf(options)}, which is in use. ` +
-      'The old process of this instance may still be stopping. If another program has the port, ' +
-      'stop that program or choose another port.',
+      "This instance's previous process may still be shutting down. If another program is using " +
+      'the port, stop that program or choose a different port.',
   );
 }
 
@@ -185,15 +185,21 @@ function explainListenError(error: NodeJS.ErrnoException, options: OwnPort): str
     case 'EADDRINUSE':
       if (options.portTimeoutMs === 0) return 'the port is in use';
       return withWorkerAdvice(
-        `the port is still in use after ${options.portTimeoutMs / 1_000} s; ` +
-          'stop the other program or choose another port (0 picks a free one)',
+        `the port is still in use after ${options.portTimeoutMs / 1_000} s; stop the other ` +
+          'program or choose a different port (0 picks a free one)',
       );
     case 'EACCES':
-      return 'permission was denied; choose a port above 1023 or grant the right to bind this one';
+      return (
+        'permission denied; choose a port above 1023 or give the process permission to bind ' +
+        'this port'
+      );
     case 'EADDRNOTAVAIL':
-      return `no interface of this machine has the address ${options.host}; choose one that it has`;
+      return (
+        `no network interface on this host has the address ${options.host}; use one of this ` +
+        "host's addresses"
+      );
     case 'ENOTFOUND':
-      return `the host name ${options.host} does not resolve; give an address of this machine`;
+      return `the host name ${options.host} does not resolve; use one of this host's addresses`;
     default:
       return messageOf(error);
   }

@@ -20,7 +20,8 @@ export function checkTls(tls: TlsOptions): void {
   } catch (error) {
     const why = messageOf(error);
     throw new ConfigError(
-      `Cannot use tls: cert, key and ca must be PEM, and key must match cert. Node reports: ${why}`,
+      'Cannot use tls: cert, key and ca must be in PEM format, and key must match cert. Node ' +
+        `reports: ${why}`,
       { field: 'tls', cause: error },
     );
   }
@@ -33,13 +34,13 @@ export function checkTls(tls: TlsOptions): void {
  */
 export function checkRenewal(tls: TlsOptions, ofPort: TlsOptions | undefined): void {
   const missing = (['cert', 'key'] as const).find((field) => !tls?.[field]);
-  if (missing) refuseRenewal(`cert and key are needed, received no ${missing}`);
+  if (missing) refuseRenewal(`both cert and key are required, received no ${missing}`);
   checkTls(tls);
   if (ofPort === undefined || Boolean(tls.ca) === Boolean(ofPort.ca)) return;
   refuseRenewal(
     tls.ca
-      ? 'the call has a ca, but this peer started without one. Restart it with tls.ca'
-      : 'the call has no ca, but this peer started with one. Pass ca again',
+      ? 'ca was passed, but this peer was started without one. Restart the peer with tls.ca'
+      : 'ca is missing, but this peer was started with one. Pass ca again',
   );
 }
 

@@ -53,8 +53,8 @@ class Upgrades {
   add(path: string, onUpgrade: OnUpgrade): void {
     if (this.#handlers.has(path)) {
       throw new ConfigError(
-        `Cannot listen: another peer has the path ${path} of this HTTP server; give each peer a ` +
-          'path of its own',
+        `Cannot listen: another peer already uses the path ${path} on this HTTP server; give ` +
+          'each peer its own path',
         { field: 'listen.path' },
       );
     }

@@ -144,12 +144,12 @@ export class WebSocketTransport implements Transport {
 
   dial(url: string): Connection {
     try {
-      if (!isWebSocketUrl(url)) throw new Error('the url must be like ws://host:port');
+      if (!isWebSocketUrl(url)) throw new Error('the URL must have the form ws://host:port');
       return this.#dial(new URL(url));
     } catch (error) {
       const remote = redactUrl(url);
       const connection = new WebSocketConnection({ remote, isExposed: false, isTls: false });
-      const cause = readCause(`Cannot dial ${remote}: ${messageOf(error)}`);
+      const cause = readCause(`Cannot connect to ${remote}: ${messageOf(error)}`);
       void Promise.resolve().then(() => connection.fail(cause));
       return connection;
     }

@@ -25,7 +25,8 @@ const firstAnswerMs = 500;
 const hostsFile =
   process.platform === 'win32' ? 'C:/Windows/System32/drivers/etc/hosts' : '/etc/hosts';
 
-const wanted = 'a DNS name that lists all instances or, on one machine, the path of a folder';
+const wanted =
+  'a DNS name that resolves to all instances, or a directory path for single-host mode';
 
 /**
  * Each instance would find only itself under such a name, and found its own mesh. A name that does
@@ -38,13 +39,17 @@ export async function checkName({ name, port }: DnsName): Promise<void> {
   const received = describeValue(`${name}:${port}`);
   const own = hostname().toLowerCase();
   if ([own, own.split('.')[0]].includes(name.replace(/\.$/, ''))) {
-    refuseOption('discover', wanted, `${received}, which is the host name of this machine`);
+    refuseOption('discover', wanted, `${received}, which is this machine's own host name`);
   }
   const answer = await inTime(lookUp(name), firstAnswerMs);
   if (!Array.isArray(answer)) return;
   const loopback = loopbackIn(answer);
   if (loopback)
-    refuseOption('discover', wanted, `${received}, which resolves to loopback (${loopback})`);
+    refuseOption(
+      'discover',
+      wanted,
+      `${received}, which resolves to a loopback address (${loopback})`,
+    );
   const fault = faultOfHostsFile(name, answer);
   if (fault) throw new ConfigError(`Cannot create peer: ${fault}`, { field: 'discover' });
 }
@@ -54,13 +59,15 @@ export async function listName({ name, port }: DnsName): Promise<SourceAnswer> {
   const answer = await inTime(lookUp(name));
   if (answer === undefined) {
     throw new Error(
-      `the look-up of ${name} took over ${answerMsMax / 1_000} s. ${await whyLate()}`,
+      `the DNS lookup for ${name} took more than ${answerMsMax / 1_000} s. ${await whyLate()}`,
     );
   }
   if (!Array.isArray(answer)) throw new Error(explain(name, answer), { cause: answer });
   const loopback = loopbackIn(answer);
   if (loopback) {
-    throw new Error(`${name} resolves to loopback (${loopback}). Set discover to ${wanted}.`);
+    throw new Error(
+      `${name} resolves to a loopback address (${loopback}). Set discover to ${wanted}.`,
+    );
   }
   const all = [...new Set(answer.flatMap(({ address }) => addressOf(address, port) ?? []))];
   const v4 = all.filter((address) => !address.startsWith('['));
@@ -75,7 +82,7 @@ function faultOfHostsFile(name: string, answer: readonly LookupAddress[]): strin
   const own = machineIps().map(({ ip }) => ip);
   if (!answer.every(({ address }) => own.includes(address)) || !isInHostsFile(name)) return;
   return (
-    `${hostsFile} maps ${name} to this machine alone, so each machine would find only itself. ` +
+    `${hostsFile} maps ${name} to this host only, so each host would discover only itself. ` +
     `Remove the name from that file, or set discover to ${wanted}`
   );
 }
@@ -94,8 +101,8 @@ async function whyLate(): Promise<string> {
   await probePool();
   if (!isPoolFull()) return 'Check the DNS server.';
   return (
-    "Node's thread pool is full, and a look-up needs it. Look for slow file, crypto or zlib " +
-    'calls, or raise UV_THREADPOOL_SIZE.'
+    "DNS lookups use Node's thread pool, which is full. Look for slow file system, crypto or " +
+    'zlib calls, or raise UV_THREADPOOL_SIZE.'
   );
 }
 
@@ -111,7 +118,7 @@ function loopbackIn(answer: readonly LookupAddress[]): string | undefined {
 
 function explain(name: string, { code, message }: NodeJS.ErrnoException): string {
   return code === 'ENOTFOUND'
-    ? `${name} does not resolve (ENOTFOUND). Check the name, and that the platform also lists ` +
-        'instances that are not ready.'
-    : `the look-up of ${name} failed (${code ?? message}). Check the DNS server.`;
+    ? `${name} does not resolve (ENOTFOUND). Check the name, and check that your platform also ` +
+        'publishes DNS records for instances that are not ready.'
+    : `the DNS lookup for ${name} failed (${code ?? message}). Check the DNS server.`;
 }

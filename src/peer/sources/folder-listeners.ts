@@ -74,8 +74,9 @@ function targetOf(link: string): string | undefined {
 
 export function describeHiddenListener(folder: string): string {
   return (
-    `a peer listens under the path ${printable(folder)}, but has no file in this folder. It may ` +
-    'still grant locks. If the folder was deleted, resume or end that process: ss -xlp names it. ' +
-    'If each instance has a private folder, as with PrivateTmp, choose one that all share'
+    `a peer is listening on a socket under ${printable(folder)}, but its socket file is not in ` +
+    'that directory. That peer may still be granting locks. If the directory was deleted, find ' +
+    'the process with ss -xlp, and resume or terminate it. If each instance has a private ' +
+    'directory (for example, with PrivateTmp), choose one that they all share'
   );
 }

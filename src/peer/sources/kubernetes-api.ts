@@ -46,16 +46,16 @@ export async function fetchPods(query: PodQuery): Promise<readonly HostedPod[]> 
   });
   const reading = send(query, agent, token).then((response) => read(query, response));
   const answer = await inTime(reading, answerMsMax).finally(() => agent.destroy());
-  if (answer === undefined) throw fault(query, `did not answer within ${answerMsMax / 1_000} s`);
+  if (answer === undefined) throw fault(query, `did not respond within ${answerMsMax / 1_000} s`);
   const { status, body } = answer;
   if (status !== 200) {
     const words = isRecord(body) && typeof body.message === 'string' ? ` (${body.message})` : '';
     const shown = printable(words.replaceAll(token, '…').slice(0, 400));
-    throw fault(query, `answered HTTP ${status}${shown}`, cureOf(status, query));
+    throw fault(query, `responded with HTTP ${status}${shown}`, cureOf(status, query));
   }
   const pods = readPods(body, query.port);
   if (pods !== null) return pods;
-  throw fault(query, 'sent no complete list of pods', proxyCure);
+  throw fault(query, 'did not return a complete list of pods', proxyCure);
 }
 
 /** Some releases of Node match no IPv6 address in a certificate, so OpenSSL compares it. */
@@ -105,14 +105,15 @@ async function read(query: PodQuery, response: IncomingMessage) {
   }
   if (bytes <= answerBytesMax) return { status: response.statusCode, body };
   const what = `sent more than ${answerBytesMax / 1e6} MB`;
-  throw fault(query, what, 'Narrow the selector to the pods of this service');
+  throw fault(query, what, "Narrow the selector to this service's pods");
 }
 
-const proxyCure = 'Check the API server, and any proxy before it';
+const proxyCure = 'Check the API server and any proxy in front of it';
 
 const certificateCure =
-  'Check that KUBERNETES_SERVICE_HOST and the ca.crt of the service account belong to this ' +
-  'cluster, and that no proxy answers there. On Node 21 to 22.8, ca.crt needs the root too';
+  "Check that KUBERNETES_SERVICE_HOST and the service account's ca.crt belong to this cluster, " +
+  'and that no proxy is intercepting the request. On Node 21 to 22.8, ca.crt must also include ' +
+  'the root certificate';
 
 function cureOf(status: number | undefined, { account, selector }: PodQuery): string {
   switch (status) {
@@ -120,17 +121,20 @@ function cureOf(status: number | undefined, { account, selector }: PodQuery): st
       return `Correct the selector in discover. Test it with kubectl get pods -l '${selector}'`;
     case 401:
       return (
-        'The token of this pod has expired, or is invalid. Check that its service account ' +
-        'exists, and replace the pod. If this pod was deleted by force, end its process now: new ' +
-        'pods cannot find it, and may grant its locks again'
+        "This pod's service account token is expired or invalid. Check that the service account " +
+        'exists, and replace the pod. If this pod was force-deleted, terminate its process now: ' +
+        'new pods cannot discover it and may grant the locks that it holds'
       );
     case 403:
       return (
-        'Give the service account of this pod a Role with the verb list on pods, and a ' +
-        `RoleBinding, in the namespace ${account.namespace}`
+        "Check RBAC: this pod's service account needs a Role that allows the list verb on pods, " +
+        `and a RoleBinding, in namespace ${account.namespace}`
       );
     case 429:
-      return 'It throttles requests. Lower its load, or give this service account a FlowSchema';
+      return (
+        'The API server is throttling requests. Reduce its load, or give this service account ' +
+        'a FlowSchema'
+      );
     default:
       return proxyCure;
   }

@@ -38,12 +38,12 @@ export async function listPods(
   if (own.all.some((address) => list.includes(address))) {
     return hasQuorum ? answer : { ...answer, obstacle: whyTooSlow(wallNow() - wall) };
   }
-  const selector = `the selector ${query.selector} in the namespace ${query.account.namespace}`;
+  const selector = `the selector ${query.selector} in namespace ${query.account.namespace}`;
   // An observer, or a peer whose port is in use.
   if (own.all.length === 0) {
     const obstacle =
-      `${selector} matches no pod with a podIP and containerPort: ${query.port}. Check the ` +
-      'labels and the ports of the pods';
+      `${selector} matches no pod that has a podIP and containerPort: ${query.port}. Check the ` +
+      "pods' labels and ports";
     return list.length > 0 ? answer : { ...answer, obstacle };
   }
   const self = named ?? all.find(isHere) ?? all.find(mayBeThisPod);
@@ -51,9 +51,9 @@ export async function listPods(
   // An unlisted member may be a job. But if the voters are missing too, the source is wrong.
   const isWrong = hasQuorum && obstacle && list.length === 0;
   const doubt = facts.replacesAllVoters
-    ? `This peer stays unready, because no pod of the ${pod?.workload} could vote after this ` +
-      `rollout. Add containerPort: ${query.port} again.`
-    : isWrong && `No pod is listed: ${obstacle}.`;
+    ? `This peer will not become ready, because no pod of ${pod?.workload} would be able to vote ` +
+      `after this rolling update. Add containerPort: ${query.port} back to the pod template.`
+    : isWrong && `Discovery lists no pods: ${obstacle}.`;
   return { ...answer, obstacle, ...(doubt && { doubt }) };
 }
 
@@ -61,8 +61,9 @@ export async function listPods(
 function whyTooSlow(ms: number): string | undefined {
   if (ms <= blindMs) return undefined;
   return (
-    `the Kubernetes API took ${describeMs(ms)} for a list, but a founding needs one every ` +
-    `${describeMs(blindMs)}. Lower its load, or give this service account a FlowSchema`
+    `the Kubernetes API took ${describeMs(ms)} to list the pods, but bootstrapping needs a new ` +
+    `list every ${describeMs(blindMs)}. Reduce the load on the API server, or give this service ` +
+    'account a FlowSchema'
   );
 }
 
@@ -78,14 +79,17 @@ function mayBeThisPod(pod: HostedPod): boolean {
 
 /** A missing `podIP` is normal at a start. The peer names it after `discoveryDelay`. */
 function whyUnlisted(self: Pod | undefined, selector: string, port: number): string | undefined {
-  const so = 'so this peer can only join a running mesh. If it is an instance of the service,';
+  const so =
+    'so this peer can only join a running mesh. If this pod is an instance of the service,';
   if (self === undefined) {
     return `${selector} does not match this pod, ${so} correct the selector or the pod's labels`;
   }
   if (self.container === null) {
-    return `this pod does not declare the TCP port ${port}, ${so} add containerPort: ${port}`;
+    return `this pod does not declare TCP port ${port}, ${so} add containerPort: ${port}`;
   }
   const [address] = self.addresses;
-  const cure = 'Leave out listen.host and advertise';
-  return address && `this pod is listed at ${address}, but this peer has another address. ${cure}`;
+  const cure = 'Remove the listen.host and advertise options';
+  return (
+    address && `this pod is listed at ${address}, but this peer has a different address. ${cure}`
+  );
 }

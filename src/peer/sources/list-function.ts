@@ -10,21 +10,21 @@ import { answerMsMax, inTime, nextTurn } from './answer-time.ts';
 
 const addressesMax = 10_000;
 
-const cure = "Return an array with one 'ip:port' for each instance, as in ['10.0.0.1:7400'].";
+const cure = "Return an array with one 'ip:port' string per instance, such as ['10.0.0.1:7400'].";
 
 export async function callList(list: ListAddresses): Promise<SourceAnswer> {
   await nextTurn();
   const answer = await inTime(call(list).then(answerOf));
   if (answer !== undefined) return answer;
-  const what = `did not answer within ${answerMsMax / 1_000} s`;
-  throw fault(what, 'Check the service that it asks, and give its request a timeout.');
+  const what = `did not return a result within ${answerMsMax / 1_000} s`;
+  throw fault(what, 'Check the service that it queries, and set a timeout on that request.');
 }
 
 /** One invalid entry rejects the whole answer, because a founder needs the complete list. */
 function answerOf(answer: unknown): SourceAnswer {
   if (!Array.isArray(answer)) throw fault(`returned ${describeAddress(answer)}`, cure);
   if (answer.length > addressesMax) {
-    const what = `returned ${answer.length} addresses, and the limit is ${addressesMax}`;
+    const what = `returned ${answer.length} addresses, but the limit is ${addressesMax}`;
     throw fault(what, 'List only the instances of this service.');
   }
   return { list: Array.from(answer, addressIn) };
@@ -35,7 +35,7 @@ async function call(list: ListAddresses): Promise<unknown> {
     return await list();
   } catch (error) {
     const why = printable(messageOf(error).slice(0, 300));
-    throw fault(`failed (${why})`, 'Check the function, and the service that it asks.');
+    throw fault(`failed (${why})`, 'Check the function and the service that it queries.');
   }
 }
 
@@ -43,7 +43,10 @@ function addressIn(entry: unknown, index: number): string {
   const address = typeof entry === 'string' ? parseAddress(entry) : null;
   if (address !== null) return address;
   const what = `returned ${describeAddress(entry)} at index ${index}`;
-  throw fault(what, `${cure} Resolve host names first, and write IPv6 as '[fd00::1]:7400'.`);
+  throw fault(
+    what,
+    `${cure} Resolve host names first, and write IPv6 addresses as '[fd00::1]:7400'.`,
+  );
 }
 
 function fault(what: string, advice: string): Error {

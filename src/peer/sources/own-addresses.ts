@@ -92,22 +92,23 @@ export class OwnAddresses {
   #whyMissing({ extra = [], list }: SourceAnswer): string | undefined {
     if (this.#isUnreadable) {
       return (
-        'may list this peer, but the peer cannot read its network interfaces. Set listen.host or ' +
-        'advertise to its listed address. With RestrictAddressFamilies of systemd, add AF_NETLINK'
+        'may list this peer, but the peer cannot check because it cannot read its network ' +
+        "interfaces. Set listen.host or advertise to its listed address. If you use systemd's " +
+        'RestrictAddressFamilies, add AF_NETLINK'
       );
     }
     const [common] = list.flatMap((address) => this.#interfaces.get(address) ?? []);
     if (common !== undefined && this.#advertise === undefined) {
       return (
-        `lists this peer at ${common.ip}, on the interface ${common.name}. Many machines ` +
-        'can have that address. List each instance at an address of its own. If no other ' +
-        `machine has this one, set listen.host to ${common.ip}`
+        `lists this peer at ${common.ip} (interface ${common.name}), an address that many hosts ` +
+        'can share. List each instance at a unique address. If no other host has this address, ' +
+        `set listen.host to ${common.ip}`
       );
     }
     if (!extra.some((address) => this.#own.includes(address))) return undefined;
     return (
-      'has IPv4 records, but only an IPv6 record for this peer. Give all instances an IPv4 ' +
-      'record, or none'
+      'has IPv4 records, but only an IPv6 record for this peer. Give either all instances or ' +
+      'none of them an IPv4 record'
     );
   }
 }
@@ -116,15 +117,15 @@ function whyShared(listed: readonly string[]): string | undefined {
   const repeated = listed.find((address, at) => listed.indexOf(address) < at);
   if (repeated === undefined) return undefined;
   return (
-    `lists the address of this peer (${repeated}) more than once, so several machines may have ` +
-    'it. List each instance once, at an address that the other machines can dial'
+    `lists this peer's address (${repeated}) more than once, so several hosts may share it. List ` +
+    'each instance once, at an address that the other hosts can reach'
   );
 }
 
 function describeLocal(address: string): string {
   return (
-    `This peer is listed only at ${address}, where other machines cannot find it. Each machine ` +
-    'then forms its own mesh. List an address that they can dial. If all instances run on this ' +
-    `machine, set listen.host to ${ipOf(address)}.`
+    `This peer is listed only at ${address}, which other hosts cannot reach, so each host will ` +
+    'form its own mesh (split brain). List an address that the other hosts can reach. If all ' +
+    `instances run on this host, set listen.host to ${ipOf(address)}.`
   );
 }

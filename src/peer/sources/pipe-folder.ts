@@ -121,8 +121,8 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
   #checkLocal(path: string): void {
     if (!/^\\\\(?![?.]\\[a-z]:)/i.test(path)) return;
     const fault =
-      'is on a network drive, but a folder works on one machine only. Choose a folder on a local ' +
-      'disk. For several machines, use a DNS name.';
+      'is on a network drive, but single-host mode does not work across hosts. Choose a ' +
+      'directory on a local disk. To run across hosts, use a DNS name.';
     throw new FolderError(this.#path, fault);
   }
 
@@ -146,8 +146,9 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
     try {
       if (this.#probe(name) === 'held') return release;
       const fault =
-        'cannot show whether a process runs, because its disk or this runtime lets others open a ' +
-        'held file. Use Node, and choose a folder on a local NTFS disk, such as ~/.billing-locks.';
+        'cannot be used to detect running processes, because its disk or this runtime does not ' +
+        'support opening a file exclusively. Use Node, and choose a directory on a local NTFS ' +
+        'disk, such as ~/.billing-locks.';
       throw new FolderError(this.#path, fault);
     } catch (error) {
       release();

@@ -25,34 +25,36 @@ const platformVariables = [
 const dockerDesktop = 0x6a656a63;
 
 const containerCure =
-  'Set discover to a DNS name or to kubernetes:SELECTOR:PORT. If all instances run on one ' +
-  'machine, mount one folder of that machine in each.';
+  'Set discover to a DNS name or to kubernetes:SELECTOR:PORT. If all instances run on one host, ' +
+  'mount the same host directory in each of them.';
 
 const doubts = {
   service:
-    'as with PrivateTmp or DynamicUser of systemd. Instances in other units form their own mesh, ' +
-    'and can hold the same locks. Choose a folder that all instances share, for example in the ' +
-    'home of their user.',
+    "for example because of systemd's PrivateTmp or DynamicUser. Instances in other units will " +
+    'form their own mesh and can hold the same locks. Choose a directory that all instances ' +
+    "share, for example in their user's home directory.",
   container:
-    'because it is on no volume. If other containers or pods run this service, each forms its ' +
-    `own mesh, and can hold the same locks. ${containerCure}`,
+    'because it is not on a volume. If other containers or pods run this service, each will form ' +
+    `its own mesh and can hold the same locks. ${containerCure}`,
   pod:
-    'as with an emptyDir. If other pods run this service, each forms its own mesh, and can hold ' +
-    `the same locks. ${containerCure}`,
+    'for example because it is an emptyDir. If other pods run this service, each will form its ' +
+    `own mesh and can hold the same locks. ${containerCure}`,
 };
 
 /** A warning if the folder is private. The workers of one service or pod may still share it. */
 export function doubtAbout(folder: string): string | undefined {
   if (statfsSync(folder).type === dockerDesktop) {
     return (
-      `The folder ${printable(folder)} is a bind mount of Docker Desktop, whose socket files do ` +
-      'not reach the host. Instances on the host form their own mesh, and can hold the same ' +
-      'locks. Run all instances in containers with one named volume, or all on the host.'
+      `The discovery directory ${printable(folder)} is a Docker Desktop bind mount, which does ` +
+      'not share socket files with the host. Instances on the host will form their own mesh and ' +
+      'can hold the same locks. Run all instances in containers that share one named volume, or ' +
+      'run them all on the host.'
     );
   }
   const scope = privateScopeOf(realPathOf(folder), readProc('self/mountinfo'), process.env);
   if (scope === null) return undefined;
-  return `The folder ${printable(folder)} is private to this ${scope}, ${doubts[scope]}`;
+  const what = `The discovery directory ${printable(folder)} is private to this ${scope}`;
+  return `${what}, ${doubts[scope]}`;
 }
 
 /** What the path is private to. `null` if it may be shared, or if no other instance is likely. */

@@ -13,7 +13,8 @@ export interface ServiceAccount {
   readonly namespace: string;
 }
 
-export const reachCure = 'Check the API server, and that no network policy or sidecar blocks it';
+export const reachCure =
+  'Check the API server, and check that no network policy or sidecar is blocking it';
 
 /** Has no `cause`, because a cause with ENOTFOUND would count as an empty list. */
 export class KubernetesError extends Error {
@@ -40,14 +41,15 @@ export function findServiceAccount(): ServiceAccount {
     }
     if (host && digits) {
       throw new KubernetesError(
-        `KUBERNETES_SERVICE_${portName} has no port: ${JSON.stringify(digits)}`,
-        'Set it to the port of the API server, such as 443',
+        `KUBERNETES_SERVICE_${portName} is not a valid port: ${JSON.stringify(digits)}`,
+        "Set it to the API server's port, such as 443",
       );
     }
-    const variable = host ? `${portName} has no port` : 'HOST is not set';
+    const variable = host ? `${portName} is not set to a port` : 'HOST is not set';
     throw new KubernetesError(
-      `discover asks Kubernetes, but KUBERNETES_SERVICE_${variable}`,
-      'Run this in a pod, as with kubectl exec. Elsewhere, set discover to a folder or a DNS name',
+      `discover uses the Kubernetes API, but KUBERNETES_SERVICE_${variable}`,
+      'Run this inside a pod, for example with kubectl exec. Outside Kubernetes, set discover ' +
+        'to a directory or a DNS name',
     );
   } catch (error) {
     throw new ConfigError(`Cannot create peer: ${messageOf(error)}`, { field: 'discover' });
@@ -60,13 +62,14 @@ export function readAccountFile(name: 'ca.crt' | 'namespace' | 'token'): string 
     const text = readFileSync(`${folder}/${name}`, 'utf8').trim();
     // With an empty `ca`, Node would trust the public authorities.
     if (text === '') throw new Error(`${folder}/${name} is empty`);
-    if (name !== 'ca.crt' && /[^!-~]/.test(text)) throw new Error(`${folder}/${name} is damaged`);
+    if (name !== 'ca.crt' && /[^!-~]/.test(text)) throw new Error(`${folder}/${name} is corrupt`);
     return text;
   } catch (error) {
     throw new KubernetesError(
-      `the service account of this pod is unreadable (${messageOf(error)})`,
+      `cannot read this pod's service account credentials (${messageOf(error)})`,
       describeDenial(error, 'read', `${folder}/*`) ??
-        'Set automountServiceAccountToken: true in the pod, and let its user read that file',
+        'Set automountServiceAccountToken: true in the pod spec, and make the file readable by ' +
+          "the pod's user",
     );
   }
 }

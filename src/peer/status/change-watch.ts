@@ -66,12 +66,16 @@ export class ChangeWatch {
       // This comes before a change to silent voters is abandoned (rule 12.12).
       const ms = Math.min(mesh.options.leaseMs, state.target.leaseMs) / 4;
       this.#longWait = runtime.setTimer(ms, () => {
-        this.#report('warn', ' The change is slow. Check the peers that it waits for.');
+        this.#report(
+          'warn',
+          ' The configuration change is taking longer than expected. Check the peers that it ' +
+            'is waiting for.',
+        );
       });
     }
     if (isNewEpoch) this.#report('info', news);
     else if (state.target !== null) this.#report('info');
-    else this.#report('warn', ' A change was abandoned. Check the new voters.');
+    else this.#report('warn', ' A configuration change was abandoned. Check the new voters.');
   }
 
   /** A new core runs. Discovery may have put it into another mesh, or into none. */
@@ -122,7 +126,7 @@ function describeNews(
   if (before === null || epoch <= before.epoch || target !== null) return '';
   const options = differencesOf(configuration, before.configuration)
     .filter(({ name }) => name !== 'voters')
-    .map(({ name, here }) => ` The option ${name} is ${here} now.`);
+    .map(({ name, here }) => ` The ${name} option is now ${here}.`);
   const removed = before.configuration.voters.filter((id) => !configuration.voters.includes(id));
   return options.join('') + (removed.length > 0 ? ` You can stop ${removed.join(', ')}.` : '');
 }

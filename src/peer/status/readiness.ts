@@ -144,7 +144,7 @@ export class Readiness {
     if (!reminder?.hasReported || this.#hasFailed) return;
     const absence = `${describeMs(reminder.lastedMs)} without a quorum of voters`;
     // A log that shows the warning also shows this line, because both have the same level.
-    this.#context.log.write('warn', `Locks can be granted now, after ${absence}.`);
+    this.#context.log.write('warn', `Locks can now be granted, after ${absence}.`);
   }
 
   #warn(): void {
@@ -169,10 +169,10 @@ export class Readiness {
     if (whyNoMesh !== null) return whyNoMesh;
     const { ownVote, quorum, records } = this.#needs;
     if (quorum && ownVote && !records)
-      return 'it still copies the records of jobs from other peers';
+      return 'it is still copying the job history from other peers';
     if (this.#awaitsServer) {
-      const cause = 'the HTTP server in listen.server does not listen yet';
-      return `${cause}. Call its listen() before ready()`;
+      const cause = 'the HTTP server in listen.server is not listening yet';
+      return `${cause}. Call the server's listen() before ready()`;
     }
     return describeMissing({
       needed: votersForAll(mesh),

@@ -98,7 +98,7 @@ export class RolloutWatch {
       const status = this.status();
       // The wait may have ended since the last look.
       if (status?.blocking !== blocking) return;
-      const message = `${status.message} This peer has waited for ${describeMs(lastedMs)}.`;
+      const message = `${status.message} This peer has been waiting for ${describeMs(lastedMs)}.`;
       warner.warn({ type: 'mesh-options', message });
     });
   }

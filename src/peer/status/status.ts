@@ -99,19 +99,19 @@ interface Waits {
 function whyUnready(sources: ViewSources, { isCopying, whyUnsettled }: Waits): string {
   if (whyUnsettled !== undefined) return whyUnsettled;
   const mesh = sources.mesh.options;
-  if (mesh.voters.length === 0) return 'this peer has no mesh yet';
+  if (mesh.voters.length === 0) return 'this peer has not joined a mesh yet';
   const voting = mesh.voters.filter((id) => stateOf(id, sources) === 'voting').length;
   const needed = votersForAll(mesh);
   const cause = sources.rollout?.blocking ? `: ${ofOptions}` : '';
   if (voting < needed)
-    return `${voting} of ${mesh.voters.length} voters vote, ${needed} must${cause}`;
+    return `${voting} of ${mesh.voters.length} voters voting, ${needed} required${cause}`;
   const votes = stateOf(sources.options.id, sources) === 'voting';
   return votes && isCopying
-    ? 'this voter copies the records of jobs'
-    : `this voter does not vote${cause}`;
+    ? 'this voter is copying the job history'
+    : `this voter is not voting${cause}`;
 }
 
-const ofOptions = 'the peers have different mesh options';
+const ofOptions = 'the peers have different mesh-wide options';
 
 /** All voters, sorted by id. */
 export function viewVoters(sources: ViewSources): readonly VoterView[] {
@@ -140,11 +140,12 @@ function whyNoVote(voter: VoterStatus, { driver, durable, wallMs }: ViewSources)
   if (state === 'voting') return null;
   if (state === 'unreachable') return `unreachable for ${describeMs(wallMs - since)}, ${reason}`;
   if (reason !== null) return reason;
-  if (self && driver.givesWay) return 'does not vote, because a voter has other mesh options';
+  if (self && driver.givesWay)
+    return 'not voting because another voter has different mesh-wide options';
   const isSetBack = self && durable.setBackFrom !== undefined;
   return isSetBack
-    ? 'its clock was set back, it waits for other voters'
-    : 'recovers from a restart';
+    ? 'waiting for other voters because its clock was set back'
+    : 'recovering from a restart';
 }
 
 /** The longest remaining lease of a recovery (rule 7.3); `null` if the voter waits for more. */
@@ -217,12 +218,12 @@ function ownReason(state: VoterState, { durable, rollout }: ViewSources): string
 
 /** Why a voter is unreachable. */
 function reasonOf(link: LinkStatus | undefined, { mesh, options }: ViewSources): string {
-  if (link === undefined) return 'never linked';
+  if (link === undefined) return 'never connected';
   if (link.state !== 'up') {
-    return link.lastError ?? (link.address === null ? 'it has not connected' : 'dialling');
+    return link.lastError ?? (link.address === null ? 'it has not connected' : 'connecting');
   }
   const { members, voters } = mesh.options;
   const isAdmitted = members || voters.includes(options.id);
   // An admitted peer only waits for the voter's greeting (rule 16.10).
-  return isAdmitted ? 'just linked' : 'linked, but the mesh has not admitted this peer yet';
+  return isAdmitted ? 'just connected' : 'connected, but the mesh has not admitted this peer yet';
 }

@@ -37,7 +37,7 @@ async function openFile(path: string, limits: TraceLimits): Promise<TraceSink> {
   } catch (error) {
     file.destroy();
     const why = describeDenial(error, 'write', path) ?? messageOf(error);
-    const message = `Cannot create peer: trace must be a file that can be written: ${why}`;
+    const message = `Cannot create peer: trace must be a writable file: ${why}`;
     throw new ConfigError(message, { field: 'trace', cause: error });
   }
 }
@@ -91,7 +91,7 @@ class StreamSink implements TraceSink {
     const line = `${JSON.stringify(record)}\n`;
     this.#bytesLeft -= Buffer.byteLength(line);
     if (this.#bytesLeft < 0) {
-      const why = 'the file has reached limits.traceFileBytesMax, so tracing ends';
+      const why = 'the file reached limits.traceFileBytesMax, so tracing has stopped';
       this.#giveUp(new RangeError(why));
     } else if (this.#stream.writable) this.#stream.write(line);
     else this.#giveUp(this.#stream.errored ?? new Error('the stream has ended'));
@@ -112,9 +112,9 @@ class StreamSink implements TraceSink {
   #noteBacklog(): void {
     const isBehind = this.#stream.writableLength > this.#backlogBytesMax;
     if (isBehind && !this.#isBehind) {
-      const why = 'records are dropped, because the file or stream is too slow';
+      const why = 'trace records are being dropped because the file or stream is too slow';
       this.onTrouble(
-        new RangeError(`${why}. Use a faster one, or raise limits.traceBacklogBytesMax`),
+        new RangeError(`${why}. Use a faster destination, or raise limits.traceBacklogBytesMax`),
       );
     }
     this.#isBehind = isBehind;
