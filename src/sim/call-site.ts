@@ -11,7 +11,7 @@ const own = fileURLToPath(new URL('../', import.meta.url));
 
 /** A place in the calling code, unread. */
 export interface CallSite {
-  /** `test/orders.test.ts:12:5`, from the working directory; `an unknown place` without one. */
+  /** `test/orders.test.ts:12:5`, from the working directory; `an unknown location` without one. */
   toString(): string;
 }
 
@@ -28,7 +28,7 @@ export function callSite(framesMax: number): CallSite {
   Error.stackTraceLimit = before;
   // On Windows, vitest writes the paths of a stack with forward slashes.
   const isOwn = (path: string): boolean => normalize(path).startsWith(own);
-  return { toString: () => firstPlace(trace.stack, isOwn) ?? 'an unknown place' };
+  return { toString: () => firstPlace(trace.stack, isOwn) ?? 'an unknown location' };
 }
 
 /** `at f (file:1:2)`, `at async file:1:2`; what has no line, such as `Array.map`, has no match. */

@@ -1,7 +1,7 @@
 /**
- * Arbitraries for testing simulations with fast-check.
+ * Arbitraries for property-based testing of simulations with fast-check.
  *
- * Install fast-check 3, 4 or 5. Version 5 needs Node 22.12.
+ * Requires fast-check 3, 4 or 5. Version 5 requires Node 22.12 or later.
  *
  * @module lockmesh/sim/fast-check
  */

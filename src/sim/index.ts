@@ -1,6 +1,6 @@
 /**
- * The simulator, for testing code that uses locks. It runs real peers on simulated clocks, disks
- * and connections. The same seed gives the same run.
+ * A deterministic simulator for testing code that uses locks. It runs real peers on simulated
+ * clocks, disks and connections. The same seed always produces the same run.
  *
  * @module lockmesh/sim
  */

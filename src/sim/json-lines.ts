@@ -30,7 +30,9 @@ export function parseLine(text: string): ParsedLine {
   }
   // Other text may be a secret file that a pattern of the shell has matched.
   const isJson = /^\uFFFD*\0?[[{]/.test(text);
-  const received = isJson ? `${shorten(text)}. ${hintFor(text) ?? reason}` : 'other text';
+  const received = isJson
+    ? `${shorten(text)}. ${hintFor(text) ?? reason}`
+    : 'text that is not JSON';
   return { ok: false, problem: `must be a JSON object, received ${received}` };
 }
 
@@ -59,9 +61,9 @@ function isDense(text: string): boolean {
 }
 
 function hintFor(text: string): string | null {
-  if (/^\uFFFD*\0?\{\0/.test(text)) return 'The text is UTF-16. Decode it as such';
+  if (/^\uFFFD*\0?\{\0/.test(text)) return 'The file is encoded as UTF-16. Convert it to UTF-8';
   if (text === '{' || text.startsWith('[')) return 'Write one object on each line, as jq -c does';
-  if (text.endsWith('},')) return 'Remove the comma at its end';
-  if (text.startsWith('{') && !text.endsWith('}')) return 'The line is cut. Mend or remove it';
+  if (text.endsWith('},')) return 'Remove the trailing comma';
+  if (text.startsWith('{') && !text.endsWith('}')) return 'The line is truncated. Fix or remove it';
   return null;
 }

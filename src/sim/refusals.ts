@@ -18,7 +18,7 @@ export function refuse(act: string, wanted: string, received: unknown): never {
 }
 
 /** A length of time, in milliseconds. */
-export function msOf(act: string, value: unknown, what = 'the time'): number {
+export function msOf(act: string, value: unknown, what = 'the duration'): number {
   if (typeof value === 'number' && value >= 0 && value <= msMax) return value;
   const wanted = `${what} must be a number of milliseconds from 0 to ${msMax}`;
   return refuse(act, wanted, value);
@@ -64,5 +64,6 @@ export function knownOptions(act: string, value: unknown, known: readonly string
     refuse(act, 'options must be an object', value);
   }
   const unknown = Object.keys(value).find((name) => !known.includes(name));
-  if (unknown !== undefined) refuse(act, `options may have ${known.join(', ')}`, unknown);
+  if (unknown !== undefined)
+    refuse(act, `the option name must be one of ${known.join(', ')}`, unknown);
 }

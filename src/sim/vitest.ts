@@ -30,10 +30,10 @@ const replayVariable = 'LOCKMESH_SIM_REPLAY';
 /** How long a test may take in real time, unless it says so: it ends in virtual time by itself. */
 const wallMsMax = 600_000;
 
-/** The options of a simulation, plus a limit in real time. */
+/** The options of a simulation, plus a real-time limit. */
 export interface SimTestOptions extends SimOptions {
   /**
-   * How long all seeds together may take in real time, in milliseconds; then vitest gives up.
+   * Maximum real time for all seeds combined, in milliseconds. This is the vitest test timeout.
    *
    * @default 600_000
    */
@@ -47,7 +47,7 @@ export type DeclareSimTest = (name: string, options: SimTestOptions, scenario: S
 export interface SimTest extends DeclareSimTest {
   /** Declares the test with vitest's `test.only`. */
   readonly only: DeclareSimTest;
-  /** Declares the test, and does not run it. */
+  /** Declares the test but skips it. */
   readonly skip: DeclareSimTest;
 }
 
@@ -59,9 +59,11 @@ type Declare = (
 ) => void;
 
 /**
- * Declares a vitest test that runs a scenario once for each seed; see `runSim` in `lockmesh/sim`. A
- * failure prints a command that repeats only the failed run. The command sets
- * `LOCKMESH_SIM_REPLAY`, which skips simulations that have different options.
+ * Declares a vitest test that runs a scenario once for each seed. See `runSim` in `lockmesh/sim`.
+ *
+ * If a run fails, the report includes a command that repeats only that run. The command sets the
+ * `LOCKMESH_SIM_REPLAY` environment variable. While it is set, simulations whose options differ
+ * from those of the failed run are skipped.
  *
  * @example
  * ```ts
@@ -86,7 +88,7 @@ function declaring(declare: Declare): DeclareSimTest {
       const replay = options.replay || env[replayVariable];
       const isOther = replay && parseToken(replay).fingerprint !== resolveSim(options).fingerprint;
       if (isOther && !options.replay)
-        context.skip(`${replayVariable} names a run with different options`);
+        context.skip(`${replayVariable} refers to a run with different options`);
       const describeRepeat = (token: string): string => lineFor(token, context);
       await runSeeds({ ...options, replay }, scenario, describeRepeat);
     };

@@ -25,13 +25,13 @@ export class Answers extends Checker {
 
   #onGranted(claim: Claim, round: RoundNumber): void {
     if (round !== claim.number) {
-      this.violate(`${describeClaim(claim)}, is numbered ${round}`);
+      this.violate(`${describeClaim(claim)}, was granted with the wrong number (${round})`);
     }
     for (const other of this.model.claims.olderWaiting(claim)) {
       // A stealing claim waits only for other stealing claims (rule 8.8).
       if (claim.asked.patience === 'steal' && other.asked.patience !== 'steal') continue;
       if (beganLater(other, claim)) continue;
-      this.violate(`out of order: ${describeClaim(claim)}; ${describeClaim(other)}, still waits`);
+      this.violate(`out of order: ${describeClaim(claim)}, overtook ${describeClaim(other)}`);
     }
   }
 

@@ -39,11 +39,11 @@ export class AtRest extends Checker {
     const { entries, rounds, awaiting } = core.core.sizes;
     const left = Object.entries({ entries, rounds, awaiting }).filter(([, count]) => count > 0);
     for (const [what, count] of left) {
-      this.violate(`at rest, ${describeCore(core)} keeps ${count} ${what}`);
+      this.violate(`at rest, ${describeCore(core)} still has ${count} ${what}`);
     }
     for (const claim of core.claims.values()) {
-      const is = claim.state === 'held' ? 'is held' : 'waits';
-      this.violate(`at rest, ${describeClaim(claim)}, still ${is}`);
+      const is = claim.state === 'held' ? ', is still held' : ' is still waiting';
+      this.violate(`at rest, ${describeClaim(claim)}${is}`);
     }
   }
 
@@ -65,7 +65,7 @@ export class AtRest extends Checker {
     let isComplete = true;
     for (const core of cores) {
       if (core.isVoter && !core.isVoting) {
-        this.violate(`at rest, ${describeCore(core)} does not vote`);
+        this.violate(`at rest, ${describeCore(core)} is a voter but is not voting`);
       }
       for (const other of cores) {
         if (other === core || !(core.isVoter || other.isVoter)) continue;
@@ -76,7 +76,7 @@ export class AtRest extends Checker {
     const { openCount } = this.model.world.network;
     // A pair without a link may have a connection in its handshake.
     if (openCount === links / 2 || (openCount > links / 2 && !isComplete)) return;
-    this.violate(`at rest, ${openCount} connections are open for ${links / 2} linked pairs`);
+    this.violate(`at rest, ${openCount} connections are open for ${links / 2} pairs of peers`);
   }
 
   #isLinked(core: CoreView, other: CoreView): boolean {
@@ -86,11 +86,11 @@ export class AtRest extends Checker {
     if (!other.links.has(core.core.peer) && this.#hasJustLeft(other, core)) return false;
     const who = `at rest, ${describeCore(core)}`;
     if (link.incarnation !== other.core.incarnation) {
-      this.violate(`${who} is linked with an older incarnation of ${describeCore(other)}`);
+      this.violate(`${who} is connected to an earlier process of ${describeCore(other)}`);
     } else if (link.recovers) {
       this.violate(`${who} believes ${describeCore(other)} to be in recovery`);
     } else if (!other.links.has(core.core.peer)) {
-      this.violate(`${who} has a link to ${describeCore(other)}, which has no link back`);
+      this.violate(`${who} is connected to ${describeCore(other)}, but not the other way around`);
     }
     return true;
   }

@@ -25,9 +25,9 @@ export class Bounds extends Checker {
     model.keptAlive.push((core, link) => this.#onKeptAlive(core, link));
     model.sent.push((core, link, message) => {
       if (message.type !== 'vote' || message.after.length <= core.mesh.limits.lookAhead) return;
-      const after = `a vote after ${message.after.length} rounds`;
+      const after = `a vote that waits for ${message.after.length} other claims`;
       const { lookAhead } = core.mesh.limits;
-      this.violate(`${describeCore(core)} casts ${after} for ${link.peer}, at most ${lookAhead}`);
+      this.violate(`${describeCore(core)} sent ${link.peer} ${after} (limit: ${lookAhead})`);
     });
   }
 
@@ -39,7 +39,9 @@ export class Bounds extends Checker {
     }
     this.#stepsAtOnce += 1;
     if (this.#stepsAtOnce === stepsAtOnceMax) {
-      this.violate(`${stepsAtOnceMax} steps at one instant, the last by ${describeCore(core)}`);
+      this.violate(
+        `${stepsAtOnceMax} steps ran while no time passed, the last on ${describeCore(core)}`,
+      );
     }
     this.#steps += 1;
     if (this.#steps % lookSteps === 0) this.#checkSizes(core, core.core.sizes);
@@ -62,7 +64,7 @@ export class Bounds extends Checker {
 
   #check(core: CoreView, what: string, { size, most }: { size: number; most: number }): void {
     if (size <= most) return;
-    this.violate(`${describeCore(core)} keeps ${size} ${what}, at most ${most}`);
+    this.violate(`${describeCore(core)} keeps ${size} ${what}, but the limit is ${most}`);
   }
 
   /** An empty frame is allowed only after an idle time, or if an echo is due (rule 6.2). */
@@ -70,7 +72,7 @@ export class Bounds extends Checker {
     const silentMs = core.time.now - sentAt;
     const dueMs = Math.min(Math.floor(core.mesh.leaseMs / 6), 3_000);
     if (silentMs >= dueMs || receivedStamp - echoed >= core.mesh.leaseMs / 12) return;
-    const who = `${describeCore(core)} sends an empty frame to ${peer}`;
-    this.violate(`${who} ${silentMs} ms after the last, due after ${dueMs}`);
+    const who = `${describeCore(core)} sent a keep-alive to ${peer}`;
+    this.violate(`${who} ${silentMs} ms after its last frame, but the interval is ${dueMs} ms`);
   }
 }

@@ -32,7 +32,7 @@ export class Carry extends Checker {
         faultOf(claim, old) ??
         this.#faultOfDeadline(claim, old) ??
         (isOrphan && old ? this.#faultOfOrphan(old) : null);
-      if (fault !== null) this.violate(`${describeClaim(claim)}, is carried, but ${fault}`);
+      if (fault !== null) this.violate(`${describeClaim(claim)}, was carried over, but ${fault}`);
     });
   }
 
@@ -49,16 +49,16 @@ export class Carry extends Checker {
   #faultOfDeadline(claim: Claim, old: Claim | undefined): string | null {
     if (old === undefined || !this.#measured.has(old)) return null;
     const gainMs = deadlineOf(claim) - deadlineOf(old);
-    return gainMs > roundingMs ? `its deadline is ${gainMs} ms later` : null;
+    return gainMs > roundingMs ? `its deadline was extended by ${gainMs} ms` : null;
   }
 }
 
 function faultOf(claim: Claim, old: Claim | undefined): string | null {
-  if (claim.core.steps > 1) return 'not in the first step of a core';
-  if (old?.state !== 'held') return 'the previous core did not hold it';
-  if (termsOf(claim) !== termsOf(old)) return `it was ${termsOf(old)}`;
+  if (claim.core.steps > 1) return 'only after the peer had started in the new mesh';
+  if (old?.state !== 'held') return 'the peer did not hold it before';
+  if (termsOf(claim) !== termsOf(old)) return `it was originally ${termsOf(old)}`;
   const gainMs = endOf(claim) - endOf(old);
-  return gainMs > 0 ? `its maxHold ends ${gainMs} ms later` : null;
+  return gainMs > 0 ? `its maxHold was extended by ${gainMs} ms` : null;
 }
 
 function termsOf({ asked, grant }: Claim): string {

@@ -3,9 +3,9 @@
 import { printable } from '../../peer/api/printable.ts';
 import type { MeshModel } from '../model/mesh-model.ts';
 
-/** A check found that a guarantee was violated. */
+/** Reports that a check found a violated guarantee. */
 export class Violation extends Error {
-  /** The check that found it, e.g. `exclusion`. */
+  /** Name of the check that found the violation, such as `exclusion`. */
   readonly check: string;
   /** The time of the violation, in milliseconds of virtual time. */
   readonly atMs: number;

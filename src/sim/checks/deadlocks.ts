@@ -35,8 +35,8 @@ export class Deadlocks extends Checker {
   readonly #spans = new ClaimSpans(this.model);
   readonly #now = (): number => this.#spans.now;
   readonly #searches = new Searches(this.model, this.#now, (core, { round, origin, attempt }) => {
-    const what = `attempt ${attempt} of ${origin} from its round ${round}`;
-    this.violate(`${describeCore(core)} forwards ${what} twice`);
+    const what = `deadlock probe ${attempt} of ${origin} from its request ${round}`;
+    this.violate(`${describeCore(core)} forwarded ${what} twice`);
   });
   /** The locks of the caller whose claim fails in this step. */
   #holding: readonly Claim[] = [];
@@ -51,7 +51,7 @@ export class Deadlocks extends Checker {
     model.stepped.push((core) => {
       for (const { asked } of this.#holding) {
         if (core.core.holds(asked.claim)) continue;
-        this.violate(`claim ${asked.claim} ends silently after a deadlock of its caller`);
+        this.violate(`claim ${asked.claim} was dropped without notice after its caller deadlocked`);
       }
       this.#holding = none;
     });
@@ -60,8 +60,12 @@ export class Deadlocks extends Checker {
   #onFailed(claim: Claim, cycle: readonly Hop[]): void {
     const why = this.#whyNone(claim, cycle);
     if (why !== null) {
-      const way = cycle.map(({ peer, round, via }) => `${peer}'s ${via}, for its ${round}`);
-      this.violate(`${describeClaim(claim)}, fails for a deadlock: ${way.join('; ')}; ${why}`);
+      const way = cycle.map(
+        ({ peer, round, via }) => `${peer}'s request ${via} (waiting in ${round})`,
+      );
+      this.violate(
+        `${describeClaim(claim)} failed with a false deadlock (${way.join('; ')}): ${why}`,
+      );
     }
     const { core, asked } = claim;
     const held = (asked.holding ?? none).flatMap((id) => core.claims.get(id) ?? none);
@@ -72,7 +76,8 @@ export class Deadlocks extends Checker {
   #whyNone(claim: Claim, cycle: readonly Hop[]): string | null {
     const origin = this.#spans.of(claim);
     const last = cycle.at(-1);
-    if (origin === undefined || last?.round !== claim.number) return 'the cycle does not end at it';
+    if (origin === undefined || last?.round !== claim.number)
+      return 'the cycle does not end at this claim';
     const { peer, incarnation } = claim.core.core;
     const searches = this.#searches.of(roundId(peer, incarnation, claim.number));
     const aroundAts = searches.map((search) => aroundAt(search, cycle));
@@ -81,17 +86,17 @@ export class Deadlocks extends Checker {
     let waiter = origin;
     for (const hop of cycle) {
       const next: ClaimSpan | undefined = hop === last ? origin : this.#find(hop, hop.round);
-      if (next === undefined) return `${hop.peer} has no round ${hop.round}`;
+      if (next === undefined) return `${hop.peer} has no request ${hop.round}`;
       const isYounger = next !== origin && isOlder(agedOf(next), agedOf(origin)) === false;
-      if (isYounger) return `${describeClaim(next.claim)}, is younger`;
+      if (isYounger) return `the cycle contains a younger claim, ${describeClaim(next.claim)}`;
       const inBetween = hop.via === hop.round;
       const target = inBetween ? next : this.#find(hop, hop.via, next.claim);
-      if (target === undefined) return `${hop.peer} does not hold ${hop.via} meanwhile`;
+      if (target === undefined) return `${hop.peer} did not hold request ${hop.via} while waiting`;
       during = both(during, waitOf(next));
       const known = this.#known(hop.voter, searches, during);
       const kept = keptOutBy(waiter, target, known);
       during = both(during, inBetween ? { ...kept, from: 0 } : kept);
-      if (isEmpty(during)) return `the waits do not overlap from ${hop.peer}'s ${hop.via} on`;
+      if (isEmpty(during)) return `the waits stop overlapping at ${hop.peer}'s request ${hop.via}`;
       waiter = next;
     }
     return null;

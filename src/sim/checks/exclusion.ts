@@ -20,7 +20,7 @@ export class Exclusion extends Checker {
       const clocks = describeClocks(rival.core.host);
       this.violate(
         `two holders: ${describeClaim(claim)}; it conflicts with ${describeClaim(rival)}, which ` +
-          `is still held by the clocks of ${rival.core.host.name} (${clocks})`,
+          `is still valid according to the clocks of ${rival.core.host.name} (${clocks})`,
       );
     }
   }

@@ -19,14 +19,14 @@ export class LostIsFinal extends Checker {
       if (overdueMs < 0 || !core.held.has(claim)) continue;
       this.#object(claim, `had been invalid for ${overdueMs} ms`);
     }
-    for (const claim of after) if (claim.validForMs <= 0) this.#object(claim, 'is invalid');
+    for (const claim of after) if (claim.validForMs <= 0) this.#object(claim, 'was invalid');
   }
 
   #object(claim: Claim, was: string): void {
     const { core, validForMs } = claim;
     this.violate(
-      `${describeClaim(claim)}, ${was} when ${core.host.name} took a step. It is not lost, ` +
-        `and is valid for ${validForMs} ms after it (${describeClocks(core.host)})`,
+      `${describeClaim(claim)}, ${was} when ${core.host.name} took a step, but was not ` +
+        `reported as lost. It is now valid for ${validForMs} ms (${describeClocks(core.host)})`,
     );
   }
 }

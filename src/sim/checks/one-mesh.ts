@@ -68,7 +68,9 @@ export class OneMesh extends Checker {
       for (const claim of held) {
         const isKnown = gathered.has(`${core.peer} ${claim.grant?.token}`);
         if (isKnown || !core.holds(claim.asked.claim)) continue;
-        this.violate(`${describeCore(founder)} opens its mesh without ${describeClaim(claim)}`);
+        this.violate(
+          `${describeCore(founder)} bootstrapped without keeping ${describeClaim(claim)}`,
+        );
       }
     }
   }
@@ -83,8 +85,8 @@ export class OneMesh extends Checker {
     const other = able.find(({ origin }) => origin !== one?.origin);
     if (one === undefined || other === undefined) return;
     this.violate(
-      `two meshes can hold locks: that of ${describeCore(one)}, and that of ` +
-        `${describeCore(other)}. Check that discovery lists every running instance within ` +
+      `split brain: ${describeCore(one)} and ${describeCore(other)} are in different meshes, and ` +
+        'both meshes can hold locks. Check that discovery lists every running instance within ' +
         'discoveryDelay, and that no running peer refuses connections.',
     );
   }

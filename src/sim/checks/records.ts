@@ -80,7 +80,7 @@ export class Records extends Checker {
     const request = claim && this.#requests.get(claim);
     const register = request && this.#registers.get(request.name);
     if (!claim || !request || !register) {
-      return this.violate(`${describeCore(core)} ends a request that claim ${id} does not have`);
+      return this.violate(`${describeCore(core)} completed a request that claim ${id} never made`);
     }
     this.#requests.delete(claim);
     if (outcome !== 'ok') return;
@@ -91,7 +91,7 @@ export class Records extends Checker {
     const own = register.writes.findLast(isOwn) ?? before.writes.findLast(isOwn);
     if (before.safe !== null && (own === undefined || isBefore(record, before.safe))) {
       const got = record === null ? 'no record' : `an older record, with token ${record.token},`;
-      this.#onMissed(core, before, `${describeCore(core)} gets ${got} for ${name}`);
+      this.#onMissed(core, before, `${describeCore(core)} got ${got} for ${name}`);
     }
     // A later holder has already written a newer record.
     if (register.safe && register.safe !== before.safe && isBefore(record, register.safe)) return;
@@ -112,7 +112,7 @@ export class Records extends Checker {
     if (safe === null || writes.some(({ keptUntilUs }) => keptUntilUs <= kernel.nowUs)) return;
     const excuse = this.#losses.excuseFor(safe, core);
     if (excuse !== null) effects.count(excuse);
-    else this.violate(`${what}, but a quorum has had the one with token ${safe.token}`);
+    else this.violate(`${what}, but a quorum had stored the record with token ${safe.token}`);
   }
 
   /** A voter keeps a promise for at least a lease (rule 14.8). */
@@ -132,8 +132,8 @@ export class Records extends Checker {
 
   #onSent(core: CoreView, link: LinkView, message: Message): void {
     if (!isRecordMessage(message)) return;
-    const sends = `${describeCore(core)} sends ${message.type} to ${link.peer}`;
-    if (link.version < 3) this.violate(`${sends}, on a link of version ${link.version}`);
+    const sends = `${describeCore(core)} sent a ${message.type} message to ${link.peer}`;
+    if (link.version < 3) this.violate(`${sends} over protocol version ${link.version}`);
     if (this.#registers.size === 0) this.violate(`${sends}, but no peer has used a record`);
     if (message.type !== 'record') return;
     const question = this.#questions.get(link)?.get(message.request);
@@ -141,7 +141,7 @@ export class Records extends Checker {
     if (question === undefined || ['stale', 'full'].includes(message.outcome)) return;
     const { name, promised, token } = question;
     if (token < promised) {
-      this.violate(`${sends} for ${name} with token ${token}, but it has promised ${promised}`);
+      this.violate(`${sends} for ${name} with token ${token}, but had promised token ${promised}`);
     }
     const promises = this.#promises.get(core) ?? new Map<string, Question>();
     this.#promises.set(core, promises);

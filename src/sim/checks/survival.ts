@@ -105,7 +105,7 @@ export class Survival extends Checker {
     });
     if (!hasEnough) return;
     this.violate(
-      `${describeClaim(claim)}, was lost, but ${present.healthy.join(' ')} were healthy`,
+      `${describeClaim(claim)}, was lost although ${present.healthy.join(', ')} were healthy`,
     );
   }
 

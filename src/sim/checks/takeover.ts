@@ -15,12 +15,12 @@ export class Takeover extends Checker {
     model.begun.push(({ core, process }) => processes.set(core.peer, process));
     const requireExit = (core: CoreView, peer: PeerId, action: string): void => {
       if (processes.get(peer)?.isAlive === false) return;
-      this.violate(`${describeCore(core)} ${action} of ${peer}, whose process runs`);
+      this.violate(`${describeCore(core)} ${action} of ${peer}, whose process is still running`);
     };
     model.taken.push((core, input) => {
-      if (input.type === 'peer-ended') requireExit(core, input.peer, 'frees the locks');
+      if (input.type === 'peer-ended') requireExit(core, input.peer, 'freed the locks');
       if (input.type !== 'renew') return;
-      for (const peer of input.exited) requireExit(core, peer, 'renews the votes');
+      for (const peer of input.exited) requireExit(core, peer, 'renewed the votes');
     });
   }
 }

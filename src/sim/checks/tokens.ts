@@ -44,7 +44,7 @@ export class Tokens extends Checker {
       if (before !== null && (isCarried ? token < before.token : token <= before.token)) {
         const now = describeClaim(claim);
         this.violate(
-          `tokens of ${name} do not increase: ${now}; before it, ${describeGrant(name, before)}`,
+          `tokens for ${name} did not increase: ${now}, came after ${describeGrant(name, before)}`,
         );
       }
       if (mode === 'exclusive' && token > (on.exclusive?.token ?? -1)) on.exclusive = granted;

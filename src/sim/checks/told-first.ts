@@ -80,8 +80,8 @@ export class ToldFirst extends Checker {
       const { host, hamperedUs, steppedUs } = rival.core;
       if (hamperedUs >= steppedUs || !host.machine.isPrompt) continue;
       this.violate(
-        `${describeClaim(claim)}; before it, ${describeClaim(rival)}, was lost without notice, ` +
-          `though its process has run ever since it last stepped, at ${msOf(steppedUs)} ms ` +
+        `${describeClaim(claim)}, replaced ${describeClaim(rival)}, which was lost silently ` +
+          `although its process had been running since its last step at ${msOf(steppedUs)} ms ` +
           `(${describeClocks(host)})`,
       );
     }
@@ -101,7 +101,7 @@ export class ToldFirst extends Checker {
     if (claim === undefined) return void this.#notifiedEarly.add(token);
     pending?.delete(token);
     if (!lock.held && lock.signal.aborted) return;
-    const odd = lock.held ? 'its lock still says that it is held' : 'its signal has not aborted';
+    const odd = lock.held ? 'lock.held is still true' : 'its signal has not aborted';
     this.violate(`${describeClaim(claim)}, was reported as lost, but ${odd}`);
   }
 

@@ -25,7 +25,7 @@ export function describeNames(resources: readonly Resource[]): string {
 
 /** What the clocks of a machine show, and whether it runs. */
 export function describeClocks({ machine }: Host): string {
-  const stands = machine.isPaused ? ', standing still' : '';
+  const stands = machine.isPaused ? ', paused' : '';
   return `monotonic ${machine.monotonicMs()} ms, wall ${machine.wallMs()} ms${stands}`;
 }
 

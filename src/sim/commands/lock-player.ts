@@ -6,7 +6,7 @@ import type { Sim } from '../scenario/sim.ts';
 import type { SimNode } from '../scenario/sim-node.ts';
 import { type Attempt, type AttemptOutcome, LockModel } from './lock-model.ts';
 
-/** One command; nodes are given by their index in `sim.nodes`. */
+/** A command in a {@link LockScript}. Nodes are identified by their index in `sim.nodes`. */
 export type LockCommand =
   | {
       readonly do: 'acquire';
@@ -21,40 +21,43 @@ export type LockCommand =
       readonly mode: LockMode;
     }
   | { readonly do: 'steal'; readonly node: number; readonly name: string }
-  /** An index into the held locks, in the order of their grants. It wraps around. */
+  /** `which` is an index into the held locks, in grant order. It wraps around if too large. */
   | { readonly do: 'release' | 'downgrade'; readonly which: number }
   | { readonly do: 'crash' | 'restart' | 'isolate'; readonly node: number }
   | { readonly do: 'heal' }
   | { readonly do: 'wait'; readonly ms: number };
 
-/** A lock on one of several names. */
+/** A lock that was acquired on one of several names. */
 export interface One<Held> {
   readonly name: string;
   readonly held: Held;
 }
 
-/** What is tested: the peers themselves, or something built on them. */
+/** The lock implementation under test: either the peers themselves or a wrapper around them. */
 export interface LockSubject<Held> {
-  /** Whether it is held, as its holder sees it. */
+  /** Returns whether the lock is still held, from its holder's point of view. */
   isHeld(held: Held): boolean;
   /** Releases the lock. */
   release(held: Held): Promise<unknown>;
-  /** Takes a lock without waiting for its holder; `null` if the lock is busy. */
+  /** Acquires a lock without waiting for the current holder. Returns `null` if the lock is busy. */
   tryAcquire(node: SimNode, name: string, mode: LockMode): Promise<Held | null>;
   /**
-   * Takes a lock on one of these names, or returns `null` if all are busy. If this method is
-   * absent, its commands do nothing.
+   * Acquires a lock on one of the given names, or returns `null` if all of them are busy. If you
+   * omit this method, `acquire-any` commands do nothing.
    */
   tryAcquireAny?(
     node: SimNode,
     names: readonly string[],
     mode: LockMode,
   ): Promise<One<Held> | null>;
-  /** Changes an exclusive lock to a shared lock. If absent, downgrade commands do nothing. */
+  /**
+   * Downgrades an exclusive lock to a shared lock. If you omit this method, `downgrade` commands do
+   * nothing.
+   */
   downgrade?(held: Held): Promise<unknown>;
   /**
-   * Steals a lock from its holder, exclusively. Returns `null` after `timeoutMs`. If this method is
-   * absent, steal commands do nothing.
+   * Steals a lock from its holder, in exclusive mode. Returns `null` if that takes longer than
+   * `timeoutMs`. If you omit this method, `steal` commands do nothing.
    */
   steal?(node: SimNode, name: string, timeoutMs: number): Promise<Held | null>;
 }

@@ -16,7 +16,7 @@ import { Stream } from '../world/random.ts';
 import { actFields, hostsMax, isWhole, votersMax } from './parse-plan.ts';
 import { type Act, type Operation, type Plan, type PlanStep, planVersion } from './plan.ts';
 
-/** A way to place faults. */
+/** A strategy for choosing when and where faults occur. */
 export type StrategyName =
   | 'calm'
   | 'uniform'
@@ -36,24 +36,24 @@ const strategies: Readonly<Record<StrategyName, Strategy | null>> = {
   openings: stalls,
 };
 
-/** Options of `simPlan`. The seed decides each option that is absent. */
+/** Options for `simPlan`. Omitted options are chosen at random, based on the seed. */
 export interface DrawOptions extends MeshWishes {
   /**
-   * Which kinds of faults there may be; none if empty.
+   * The kinds of faults to allow. An empty array disables faults.
    *
-   * @default those of `swarm()`
+   * @default the same kinds as `swarm()`
    */
   readonly faults?: readonly FaultKind[] | undefined;
   /**
-   * Whether the plan has claims.
+   * Whether the plan includes lock requests.
    *
    * @default true
    */
   readonly hasClients?: boolean | undefined;
   /**
-   * How faults are placed.
+   * The strategy for choosing when and where faults occur.
    *
-   * @default drawn
+   * @default chosen at random
    */
   readonly strategy?: StrategyName | undefined;
 }
@@ -80,7 +80,7 @@ const isFlag = (value: unknown): boolean => typeof value === 'boolean';
 const membersMax = hostsMax - votersMax;
 
 const checks: readonly Check[] = [
-  ['faults', 'a list of kinds of faults', (value) => Array.isArray(value) && value.every(isKind)],
+  ['faults', 'a list of fault kinds', (value) => Array.isArray(value) && value.every(isKind)],
   ['hasClients', 'true or false', isFlag],
   ['hasDisk', 'true or false', isFlag],
   ['leaseMs', 'a whole number from 100 to 60000', (value) => isWhole(value, 100, 60_000)],
@@ -102,7 +102,7 @@ function isKind(value: unknown): boolean {
 
 function refuse(what: string, wanted: string, value: unknown): never {
   const shown = JSON.stringify(value) ?? typeof value;
-  throw new TypeError(`Cannot draw plan: ${what} must be ${wanted}, received ${shown}`);
+  throw new TypeError(`Cannot generate plan: ${what} must be ${wanted}, received ${shown}`);
 }
 
 /** For how many leases the steps of a plan begin. */

@@ -14,21 +14,25 @@ import {
 import { knownOptions, wordOf } from '../refusals.ts';
 
 /**
- * - `mutex`: `:acquire` and `:release`, for `knossos.model/mutex`. Their value, which that model
- *   ignores, is `{:client k}` for hold k, with the fencing token as its `:fence`, for models that
- *   know owners and fences. A lost lock is a `:release` with `:lost true`; looks are left out.
- * - `cas-register`: `:cas [nil k]` for a grant of hold k, `:cas [k nil]` for its end, `:read k` for
- *   a look that found it held, for `knossos.model/cas-register`, which begins with nil.
+ * The Jepsen model to export a history for. Below, `k` is a number that identifies one held lock.
+ *
+ * - `mutex`: writes `:acquire` and `:release` operations for `knossos.model/mutex`. Their value is
+ *   `{:client k}`, with the fencing token in `:fence`. Knossos ignores this value, but models that
+ *   track owners and fencing tokens can use it. A lost lock is written as a `:release` with
+ *   `:lost true`, and `look` operations are omitted.
+ * - `cas-register`: writes operations for `knossos.model/cas-register`, whose initial value is nil.
+ *   A grant is `:cas [nil k]`, a release or loss is `:cas [k nil]`, and a `look` that found the
+ *   lock held is `:read k`.
  */
 export type JepsenModel = 'mutex' | 'cas-register';
 
 /**
- * Writes a history in Jepsen's format. If the history has several lock names, each value is a tuple
- * of name and value, as in `jepsen.independent`.
+ * Serializes a history in Jepsen's format. If the history contains several lock names, each value
+ * is a tuple of name and value, as in `jepsen.independent`.
  *
- * @deprecated Use `checkHistory`, or convert the lines of `formatHistory`.
- * @throws {HistoryError} if an operation is malformed, or Jepsen's models do not support it: it is
- * shared, has several names, or takes several permits
+ * @deprecated Use `checkHistory`, or convert the output of `formatHistory`.
+ * @throws {HistoryError} if an operation is malformed, or if Jepsen's models do not support it
+ * because it is shared, has several names or takes several permits
  */
 export function toJepsen(
   history: readonly HistoryOperation[],
@@ -105,19 +109,19 @@ function requirePlain(operation: HistoryOperation, index: number): void {
 }
 
 /**
- * Writes a history, a line for each operation:
+ * Serializes a history for Porcupine, with one line for each operation:
  *
  * ```json
  * {"ClientId":0,"Input":{"op":"acquire","names":[{"name":"x","mode":"exclusive"}],"hold":1,
  * "permits":1,"client":"a"},"Call":12,"Output":{"result":"ok","token":7},"Return":15}
  * ```
  *
- * `hold` numbers the locks that are held; `token` is `null` where there is none, since 0 may be
- * one. Porcupine knows no operation without a return: those with the result `unknown` return after
- * all others, and a model must let them have happened or not. Times that are no whole numbers are
- * replaced by their ranks.
+ * `hold` is a number that identifies a held lock. A missing `token` is `null`, because 0 is a valid
+ * token. Porcupine requires every operation to return, so operations with the result `unknown`
+ * return after all others. Your model must allow for them either having happened or not.
+ * Non-integer times are replaced by their ranks.
  *
- * @deprecated Use `checkHistory`, or convert the lines of `formatHistory`.
+ * @deprecated Use `checkHistory`, or convert the output of `formatHistory`.
  * @throws {HistoryError} when an operation is malformed
  */
 export function toPorcupine(history: readonly HistoryOperation[]): string {

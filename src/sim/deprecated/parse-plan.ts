@@ -29,9 +29,9 @@ const delayUsMax = 60_000_000;
 const stepsMax = 10_000;
 
 /**
- * The plan that `value` is: plain data, as JSON has it.
+ * Validates `value`, such as the result of `JSON.parse`, and returns it as a plan.
  *
- * @throws `TypeError` naming the field, what it is and what it should be
+ * @throws `TypeError` for an invalid field, with its name, its value and what was expected
  * @deprecated Write the faults in the scenario, or use `swarm()`.
  */
 export function parsePlan(value: unknown): Plan {
@@ -47,7 +47,7 @@ function planOf(value: unknown): Plan {
   const plan = objectOf(value, 'plan', ['version', 'seed', 'mesh', 'healAtMs', 'steps']);
   const { version } = plan;
   if (version !== planVersion) {
-    reject('version', `${planVersion}, as this version of lockmesh runs plans`, version);
+    reject('version', `${planVersion} (the only version that this release supports)`, version);
   }
   const seed = whole(0, Number.MAX_SAFE_INTEGER)(plan.seed, 'seed');
   const mesh = meshOf(record(plan.mesh, 'mesh'));
@@ -262,5 +262,5 @@ function objectOf<Key extends string>(
   const given: object = record(value, path);
   const other = Object.keys(given).find((key) => keys.every((known) => known !== key));
   if (other === undefined) return { ...given };
-  throw new InvalidValue(`${path} may have only ${keys.join(', ')}, received ${other}`);
+  throw new InvalidValue(`${path} may only have the fields ${keys.join(', ')}, received ${other}`);
 }

@@ -11,7 +11,7 @@ import type { Plan } from './plan.ts';
  * Generates plans, each with a mesh, some claims, and the faults of a swarm. A failing plan shrinks
  * to fewer steps.
  *
- * @deprecated Use `runSim` with `faults: swarm()` and `seeds`. It shrinks a failure by itself.
+ * @deprecated Use `runSim` with `faults: swarm()` and `seeds`. It shrinks failures automatically.
  * @throws `TypeError` for invalid options
  */
 export function simPlan(options: DrawOptions = {}): Arbitrary<Plan> {

@@ -2,7 +2,7 @@
 
 import type { Fault, PlanMesh, When } from '../faults/fault.ts';
 
-/** The `version` of a valid plan. The package exports only its type: `typeof planVersion`. */
+/** The `version` of a valid plan. Only its type is exported, as `typeof planVersion`. */
 export const planVersion = 2;
 
 /**
@@ -14,59 +14,63 @@ export interface Plan {
   readonly version: number;
   readonly seed: number;
   readonly mesh: PlanMesh;
-  /** When faults end and the mesh has to show that it recovers, in milliseconds from its start. */
+  /** Time at which all faults end and the mesh must recover, in milliseconds from the start. */
   readonly healAtMs: number;
   readonly steps: readonly PlanStep[];
 }
 
-/** Something that happens in a run, and when. */
+/** An action in a plan, and the time at which it happens. */
 export interface PlanStep {
   readonly when: When;
   readonly act: Act;
 }
 
-/** A step of a client, or a fault. Times are in milliseconds; `forMs` is how long a fault lasts. */
+/**
+ * A client action or a fault. Times are in milliseconds, and `forMs` is the duration of a fault.
+ */
 export type Act = Operation | Looking | Fault;
 
-/** One claim from its call to its end, or an action on the election named by the first name. */
+/** A lock request and its release, or an action on the election that `names[0]` identifies. */
 export interface Operation {
   readonly do: 'acquire';
   readonly host: number;
   readonly names: readonly string[];
   readonly mode: 'exclusive' | 'shared';
   /**
-   * How the client behaves. It requests all of the names, or any one of them.
+   * The behavior of the client. It requests either all of the names or any one of them.
    *
-   * - A polite client releases the lock when it is contended.
-   * - A sharing client downgrades after half of its time.
-   * - A stealing client requests an exclusive lock.
-   * - A leader campaigns until it has led for its total time. With `resign`, it resigns halfway.
-   * - With `always`, the work fails halfway, and is stopped after its total time.
-   * - An observer watches the election for its time. 0 means as long as its peer lives.
-   * - A nesting client requests the names one by one, and declares the locks that it holds. With
-   *   `nest unsaid`, it declares nothing and gives up in time. The other variants downgrade or
-   *   release each lock after a while.
+   * - `polite`: releases the lock as soon as it is contended.
+   * - `share`: downgrades the lock halfway through `holdMs`.
+   * - `steal`: steals the lock, always in exclusive mode.
+   * - `lead`: campaigns until it has been the leader for a total of `holdMs`. With `resign`, it
+   *   resigns halfway through.
+   * - `always`: runs work that fails halfway through and is stopped after a total of `holdMs`.
+   * - `observe`: watches the election for `holdMs`. If that is 0, it watches as long as its peer is
+   *   running.
+   * - `nest`: requests the names one by one, and declares the locks that it already holds. With
+   *   `nest unsaid`, it declares nothing and eventually gives up. The other two variants downgrade
+   *   or release each lock after a while.
    */
   readonly patience:
     | ('wait' | 'try' | 'any' | 'try any' | 'polite' | 'share' | 'steal')
     | ('lead' | 'resign' | 'always' | 'observe')
     | ('nest' | 'nest unsaid' | 'nest and share' | 'nest and let go');
-  /** The time from grant to release. A nesting client divides it among its names. */
+  /** Time from grant to release, in milliseconds. A `nest` client divides it among its names. */
   readonly holdMs: number;
-  /** The call's own limit; 0: none. */
+  /** The `timeout` of the call, or 0 for none. */
   readonly timeoutMs: number;
-  /** The call's signal aborts after so long; 0: never. */
+  /** Time until the call's signal aborts, in milliseconds, or 0 if it never aborts. */
   readonly giveUpMs: number;
-  /** The call's `maxHold`; 0: none. */
+  /** The `maxHold` of the call, or 0 for none. */
   readonly maxHoldMs: number;
-  /** The call's `linger`; 0: none. */
+  /** The `linger` of the call, or 0 for none. */
   readonly lingerMs: number;
 }
 
-/** A `query` of the locks on all voters. */
+/** A `query` that collects the lock state from all voters. */
 export interface Looking {
   readonly do: 'look';
   readonly host: number;
-  /** `null` for all. */
+  /** The lock name to query, or `null` for all locks. */
   readonly name: string | null;
 }

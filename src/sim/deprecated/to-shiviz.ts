@@ -10,7 +10,7 @@ const header = '(?<host>\\S*) (?<clock>{.*})\\n(?<event>.*)';
  * Writes a trace for ShiViz.
  *
  * @deprecated Use `traceToHtml`.
- * @returns the text of a file that it reads; renewals of leases are left out
+ * @returns the contents of a ShiViz log file, without lease renewals
  */
 export function traceToShiviz(trace: Trace): string {
   const lines = [header, ''];

@@ -19,7 +19,7 @@ type Name = (host: number) => string;
 function describeWhen(when: When, name: Name): string {
   if ('atMs' in when) return `${when.atMs} ms`;
   const { point, host, nth } = when;
-  const times = nth === 1 ? '' : `, time ${nth}`;
+  const times = nth === 1 ? '' : ` (#${nth})`;
   return `${point}${host === null ? '' : ` at ${name(host)}`}${times}`;
 }
 
@@ -38,34 +38,34 @@ function describeHurt(fault: Fault, name: Name): string {
     case 'pause':
       return `${name(fault.host)} is paused`;
     case 'suspend':
-      return `${name(fault.host)} is suspended with its monotonic clock`;
+      return `${name(fault.host)} is suspended, and its monotonic clock stops`;
     case 'slow':
-      return `${name(fault.host)} takes ${fault.turnUs} µs a turn`;
+      return `${name(fault.host)} takes ${fault.turnUs} µs per event loop turn`;
     case 'jump':
-      return `${name(fault.host)}'s wall clock is set by ${fault.ms} ms`;
+      return `${name(fault.host)}'s wall clock jumps by ${fault.ms} ms`;
     case 'strobe':
-      return `${name(fault.host)}'s wall clock is set by ${fault.ms} ms and back, ${every(fault)}`;
+      return `${name(fault.host)}'s wall clock jumps by ${fault.ms} ms and back ${every(fault)}`;
     case 'drift':
-      return `${name(fault.host)}'s monotonic clock runs ${fault.ppm} ppm fast`;
+      return `${name(fault.host)}'s monotonic clock drifts by ${fault.ppm} ppm`;
     case 'storm':
       return `all connections of ${name(fault.host)} are reset`;
     case 'disk':
       return fault.fails
-        ? `${name(fault.host)}'s disk refuses writes`
-        : `${name(fault.host)}'s disk takes ${fault.extraMs} ms longer`;
+        ? `writes to ${name(fault.host)}'s disk fail`
+        : `writes to ${name(fault.host)}'s disk take ${fault.extraMs} ms longer`;
     case 'duplicate':
       return `a second process called ${name(fault.host)} starts`;
     case 'join':
-      return `a member joins, to ${fault.leaves}`;
+      return `a member joins and will later ${fault.leaves}`;
     case 'misfit':
-      return 'a peer of another mesh tries to connect';
+      return 'a peer with different mesh-wide options tries to connect';
     default:
       return describeCut(fault, name);
   }
 }
 
 function every({ everyMs }: { readonly everyMs: number }): string {
-  return `each ${everyMs} ms`;
+  return `every ${everyMs} ms`;
 }
 
 type Cut = Extract<
@@ -76,29 +76,29 @@ type Cut = Extract<
 function describeCut(fault: Cut, name: Name): string {
   switch (fault.do) {
     case 'hold':
-      return `nothing passes from ${name(fault.from)} to ${name(fault.to)}`;
+      return `traffic from ${name(fault.from)} to ${name(fault.to)} is blocked`;
     case 'reset': {
       const delays = fault.toldMs.join(' and ');
-      return `${name(fault.a)} and ${name(fault.b)} lose their connection, told after ${delays} ms`;
+      return `${name(fault.a)} and ${name(fault.b)} are disconnected and notice after ${delays} ms`;
     }
     case 'half-open': {
       const notified = { a: name(fault.a), b: name(fault.b), none: 'neither end' }[fault.told];
       return `${name(fault.a)} and ${name(fault.b)} lose their connection, and ${notified} notices`;
     }
     case 'refuse':
-      return `dials between ${name(fault.a)} and ${name(fault.b)} are refused`;
+      return `connections between ${name(fault.a)} and ${name(fault.b)} are refused`;
     case 'lag': {
-      const much = `${fault.factor} times slower and ${fault.extraMs} ms late`;
+      const much = `${fault.factor} times slower, plus a delay of ${fault.extraMs} ms`;
       return `messages from ${name(fault.from)} to ${name(fault.to)} are ${much}`;
     }
     case 'hostile': {
-      const often = `${fault.ppm / 10_000} % of what ${name(fault.from)} sends to`;
-      return `${often} ${name(fault.to)} is ${fault.mishap}`;
+      const often = `${fault.ppm / 10_000}% of the messages from ${name(fault.from)} to`;
+      return `${often} ${name(fault.to)} are ${fault.mishap}`;
     }
     case 'partition': {
       const parts = fault.order.map(name).join(', ');
       const breaks = fault.breaks ? ', and connections break' : '';
-      const period = fault.periodMs > 0 ? `, on and off each ${fault.periodMs} ms` : '';
+      const period = fault.periodMs > 0 ? `, on and off every ${fault.periodMs} ms` : '';
       return `partition (${fault.shape}) of ${parts}${breaks}${period}`;
     }
   }

@@ -8,21 +8,22 @@ import type { Death } from '../world/network.ts';
 import type { Point } from '../world/point.ts';
 
 /**
- * Which nodes a partition separates, by their order.
+ * The shape of a network partition. "First" and "second" refer to the order of the nodes.
  *
- * - `halves`: the first half from the second.
- * - `minority`: the first few, fewer than half, from the others.
- * - `isolate`: the first from all others.
- * - `bridge`: two halves from each other. The first node reaches both.
- * - `ring`: each node reaches a majority, and no two nodes the same one. Three nodes stay linked.
- * - `one-way`: nothing passes from the first half to the second. The other direction works.
- * - `swizzle`: each node from all others, one after the other.
+ * - `halves`: separates the first half of the nodes from the second half.
+ * - `minority`: separates the first few nodes (fewer than half) from the rest.
+ * - `isolate`: separates the first node from all others.
+ * - `bridge`: separates two halves from each other, but the first node can still reach both.
+ * - `ring`: each node can reach a majority, but no two nodes reach the same majority. A mesh of
+ *   three nodes stays fully connected.
+ * - `one-way`: blocks traffic from the first half to the second. The other direction still works.
+ * - `swizzle`: isolates the nodes one after another, then reconnects them in the same order.
  */
 export type Shape = 'halves' | 'isolate' | 'minority' | 'bridge' | 'ring' | 'one-way' | 'swizzle';
 
-/** Something that goes wrong; times are in milliseconds, `forMs` is how long it lasts. */
+/** A fault to inject. Times are in milliseconds, and `forMs` is the duration of the fault. */
 export type Fault =
-  /** The process dies, and starts again after `forMs`. */
+  /** The process crashes, and restarts after `forMs`. */
   | {
       readonly do: 'crash';
       readonly host: number;
@@ -30,22 +31,22 @@ export type Fault =
       readonly disk: Kill['disk'];
       readonly forMs: number;
     }
-  /** The peer is closed by its application, and starts again after `forMs`. */
+  /** The application closes its peer, and restarts after `forMs`. */
   | { readonly do: 'stop'; readonly host: number; readonly drainMs: number; readonly forMs: number }
   /** The process is paused. Its clocks continue to run. */
   | { readonly do: 'pause'; readonly host: number; readonly forMs: number }
   /** The machine and its monotonic clock stop. The wall clock continues to run. */
   | { readonly do: 'suspend'; readonly host: number; readonly forMs: number }
-  /** Each turn takes that long. */
+  /** Each turn of the event loop takes `turnUs` microseconds. */
   | {
       readonly do: 'slow';
       readonly host: number;
       readonly turnUs: number;
       readonly forMs: number;
     }
-  /** The wall clock is set `ms` ahead; negative: back. */
+  /** The wall clock jumps forward by `ms`, or backward if `ms` is negative. */
   | { readonly do: 'jump'; readonly host: number; readonly ms: number }
-  /** The wall clock is set ahead and back by `ms`, in turns. */
+  /** The wall clock alternately jumps forward and backward by `ms`. */
   | {
       readonly do: 'strobe';
       readonly host: number;
@@ -53,34 +54,34 @@ export type Fault =
       readonly everyMs: number;
       readonly forMs: number;
     }
-  /** The monotonic clock runs at another rate from now on. */
+  /** The monotonic clock runs at a different rate from now on. */
   | { readonly do: 'drift'; readonly host: number; readonly ppm: number }
-  /** Nothing passes in one direction; what is sent meanwhile comes when it is over. */
+  /** Traffic in one direction is blocked. Messages are delivered once the fault ends. */
   | {
       readonly do: 'hold';
       readonly from: number;
       readonly to: number;
       readonly forMs: number;
     }
-  /** The connections of a pair break; each end notices after its own delay. */
+  /** The connections between two hosts break. Each side notices after its own delay. */
   | {
       readonly do: 'reset';
       readonly a: number;
       readonly b: number;
       readonly toldMs: readonly [number, number];
     }
-  /** The connections of a pair go silent; the end `told` notices at once. */
+  /** The connections between two hosts go dead. Only the `told` side notices immediately. */
   | {
       readonly do: 'half-open';
       readonly a: number;
       readonly b: number;
       readonly told: 'a' | 'b' | 'none';
     }
-  /** All connections of a host break, and both ends know. */
+  /** All connections of a host break, and both sides notice. */
   | { readonly do: 'storm'; readonly host: number }
-  /** Dials between a pair are refused. */
+  /** Connection attempts between two hosts are refused. */
   | { readonly do: 'refuse'; readonly a: number; readonly b: number; readonly forMs: number }
-  /** A direction is slower by a factor. */
+  /** Latency in one direction is multiplied by `factor`. */
   | {
       readonly do: 'lag';
       readonly from: number;
@@ -89,7 +90,7 @@ export type Fault =
       readonly extraMs: number;
       readonly forMs: number;
     }
-  /** Single messages in one direction suffer a mishap, at a rate in parts per million. */
+  /** `mishap` affects individual messages in one direction, at a rate in parts per million. */
   | {
       readonly do: 'hostile';
       readonly from: number;
@@ -98,24 +99,24 @@ export type Fault =
       readonly ppm: number;
       readonly forMs: number;
     }
-  /** The network is partitioned. `order` lists the hosts of the shape by index. */
+  /** The network is partitioned. `order` lists the host indices that the shape applies to. */
   | {
       readonly do: 'partition';
       readonly shape: Shape;
       readonly order: readonly number[];
-      /** Whether connections across break, or just carry nothing. */
+      /** Whether connections across the partition break, rather than just stop delivering. */
       readonly breaks: boolean;
-      /** 0: steady; else it comes and goes. */
+      /** Interval at which the partition turns on and off, or 0 if it stays on. */
       readonly periodMs: number;
       readonly forMs: number;
     }
-  /** A second process with the id of a host starts on another machine. */
+  /** A second process starts on a different machine, using the same id as `host`. */
   | { readonly do: 'duplicate'; readonly host: number; readonly forMs: number }
-  /** A new member joins, if the mesh has any, takes locks now and then, and leaves. */
+  /** If the mesh allows members, a new one joins, occasionally acquires locks, and leaves. */
   | { readonly do: 'join'; readonly leaves: 'close' | 'crash'; readonly forMs: number }
-  /** A peer with other mesh options tries to connect. */
+  /** A peer with different mesh-wide options tries to connect. */
   | { readonly do: 'misfit'; readonly forMs: number }
-  /** Writes to the disk of a host fail, or take longer. */
+  /** Disk writes on a host fail or are delayed. */
   | {
       readonly do: 'disk';
       readonly host: number;
@@ -127,11 +128,11 @@ export type Fault =
 /** The kinds of faults. */
 export type FaultKind = Fault['do'];
 
-/** When a step happens; in milliseconds from the start of the steps, or at a point. */
+/** The trigger of a step: a time in milliseconds since the steps began, or a protocol point. */
 export type When =
   | { readonly atMs: number }
   | {
-      /** At the `nth` passing (from 1), by that host, or by any where `null`. */
+      /** Triggers the `nth` time (from 1) that `host` reaches this point. `null` means any host. */
       readonly point: Point;
       readonly host: number | null;
       readonly nth: number;
@@ -146,26 +147,29 @@ export interface FaultStep {
 /** The peers and the network of a run. */
 export interface PlanMesh {
   readonly voters: number;
-  /** Peers that do not vote. */
+  /** Number of peers that do not vote. */
   readonly members: number;
   readonly quorum: number;
-  /** How many voters decide on each name: all of them, unless it is given. */
+  /** Number of voters for each lock name. Defaults to all voters. */
   readonly replicas?: number;
   readonly leaseMs: number;
   readonly prepareTimeoutMs: number;
-  /** The peers' `deadlockProbeAfter`: its default, unless it is given. */
+  /** The `deadlockProbeAfter` option of the peers. If omitted, its default applies. */
   readonly deadlockProbeMs?: number;
   /** Whether voters keep state files. */
   readonly hasDisk: boolean;
-  /** Whether the steps begin when all are linked and vote; else when their processes start. */
+  /**
+   * Whether the steps begin only once all peers are connected and voting. Otherwise they begin as
+   * soon as the processes start.
+   */
   readonly isWarm: boolean;
   readonly latency: Latency;
-  /** One for each host. */
+  /** The clock settings, one for each host. */
   readonly clocks: readonly ClockSetting[];
   readonly limits: PlanLimits;
 }
 
-/** Limits of the peers. Small values exercise rare code paths. */
+/** The `limits` of the peers. Small values exercise rarely used code paths. */
 export interface PlanLimits {
   /** See `endingsMax` of `PeerLimits`. */
   readonly endingsMax: number;

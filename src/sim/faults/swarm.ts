@@ -19,30 +19,31 @@ import {
 /** A kind of fault that {@link swarm} can generate. */
 export type SimFaultKind = Exclude<FaultKind, 'duplicate' | 'join' | 'misfit'>;
 
-/** Options of {@link swarm}. */
+/** Options for {@link swarm}. */
 export interface SwarmOptions {
   /**
-   * The period in which timed faults begin, in virtual milliseconds from the scenario's start.
-   * Faults at a point of the protocol can begin later, until `sim.heal()`. A fault lasts up to a
-   * few leases, or this period for a slow link. Some clock changes are permanent.
+   * Length of the period in which timed faults can start, in milliseconds of virtual time from the
+   * start of the scenario. Faults that are triggered by a protocol point can start later, until you
+   * call `sim.heal()`. A fault lasts up to a few leases, but a slow connection can last as long as
+   * this period. Some clock changes are permanent.
    *
    * @default 60_000
    */
   readonly for?: number | undefined;
   /**
-   * Whether other processes appear, too: a second process with the id of a node, a peer with other
-   * mesh options, and, if the mesh has members, a member that takes the lock `x` and leaves.
-   * Invalid with `discovery`.
+   * Whether to also start processes that are not among the nodes: one that reuses the id of a node,
+   * and one with different mesh-wide options. If the mesh has members, an extra member also joins,
+   * acquires the lock `x` and leaves. Cannot be combined with `discovery`.
    *
    * @default false
    */
   readonly guests?: boolean | undefined;
   /**
-   * The allowed kinds of faults. Each seed uses a subset, and plans at least one fault if any kind
-   * applies to the nodes. `disk` and `strobe` need a disk on every voter. With `discovery`,
-   * `refuse` is left out, which can leave a seed without faults.
+   * The kinds of faults to allow. Each seed uses a subset of them, and schedules at least one fault
+   * if any of the kinds applies to the nodes. `disk` and `strobe` require a disk on every voter.
+   * With `discovery`, `refuse` is skipped, so a seed may end up with no faults.
    *
-   * @default all of them
+   * @default all kinds
    */
   readonly kinds?: readonly SimFaultKind[] | undefined;
 }
@@ -51,9 +52,9 @@ export interface SwarmOptions {
 export interface Swarm {
   /** The allowed kinds of faults. */
   readonly kinds: readonly SimFaultKind[];
-  /** The period in which timed faults begin, in milliseconds. */
+  /** Length of the period in which timed faults can start, in milliseconds. */
   readonly forMs: number;
-  /** Present if other processes appear, too. */
+  /** Set if the swarm also starts processes that are not among the nodes. */
   readonly guests?: true;
 }
 
@@ -81,9 +82,9 @@ const allKinds: Readonly<Record<SimFaultKind, true>> = Object.freeze({
 const swarms = new WeakSet<object>();
 
 /**
- * Returns a value for the option `faults` that injects a different mix of faults for each seed. The
- * faults include crashes, pauses, partitions, slow or broken links, and wrong clocks. Some begin at
- * points of the protocol. The scenario does not need to end them.
+ * Returns a value for the `faults` option that injects a different mix of faults for each seed. The
+ * faults include crashes, pauses, partitions, slow or broken connections, and inaccurate clocks.
+ * Some are triggered at specific points in the protocol. The scenario does not need to heal them.
  *
  * @throws `TypeError` for invalid options
  * @example
@@ -92,13 +93,13 @@ const swarms = new WeakSet<object>();
  *
  * const faults = swarm({ for: 10_000, kinds: ['crash', 'pause', 'partition'] });
  * await runSim({ seeds: 3, faults }, async (sim) => {
- *   await sim.sleep(10_000); // your programs run meanwhile
+ *   await sim.sleep(10_000); // your programs run in the meantime
  *   await sim.converge(60_000);
  * });
  * ```
  */
 export function swarm(options: SwarmOptions = {}): Swarm {
-  const act = 'draw faults';
+  const act = 'generate faults';
   knownOptions(act, options, ['for', 'guests', 'kinds']);
   const names: readonly string[] = Object.keys(allKinds);
   const all = names.filter((name): name is SimFaultKind => name in allKinds);

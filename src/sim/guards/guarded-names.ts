@@ -54,7 +54,7 @@ function clocks(): readonly GuardedName[] {
 }
 
 function waits(): readonly GuardedName[] {
-  const instead = 'use sleep() of the program, or sim.sleep';
+  const instead = "use the program's sleep() or sim.sleep()";
   const scheduler = { prefix: 'timersPromises.scheduler.', instead };
   return [
     ...named(globalThis, { prefix: '', instead }, timerNames),
@@ -67,7 +67,7 @@ function waits(): readonly GuardedName[] {
 const timerNames = ['setTimeout', 'setInterval', 'setImmediate'];
 
 function chance(): readonly GuardedName[] {
-  const instead = 'use random() of the program, or sim.random';
+  const instead = "use the program's random() or sim.random";
   return [
     ...named(Math, { prefix: 'Math.', instead }, ['random']),
     // `getRandomValues` of node:crypto forwards each call to this function.
@@ -89,7 +89,7 @@ function chance(): readonly GuardedName[] {
 }
 
 function network(): readonly GuardedName[] {
-  const instead = 'use a mock, or connect() or request() of the program';
+  const instead = "use a mock, or the program's connect() or request()";
   const queries = (module: object) => functionsOf(module, /^(lookup|resolve|reverse)/);
   return [
     ...named(globalThis, { prefix: '', instead }, ['fetch']),
@@ -107,7 +107,7 @@ function network(): readonly GuardedName[] {
 }
 
 function otherThreads(): readonly GuardedName[] {
-  const instead = 'do it outside of the run';
+  const instead = 'call it outside the run';
   const { ChildProcess } = childProcess;
   const channels = ['MessageChannel', 'BroadcastChannel'];
   return [
@@ -127,7 +127,7 @@ function otherThreads(): readonly GuardedName[] {
 }
 
 function files(): readonly GuardedName[] {
-  const instead = 'use its Sync form, or do it before the run';
+  const instead = 'use the synchronous version, or call it before the run';
   return [
     ...named(fsPromises, { prefix: 'fs.promises.', instead }, functionsOf(fsPromises, /^[a-z]/)),
     ...named(fs, { prefix: 'fs.', instead }, [
@@ -143,7 +143,7 @@ function files(): readonly GuardedName[] {
 
 /** The other functions that Node runs in its thread pool. */
 function pool(): readonly GuardedName[] {
-  const instead = 'use its Sync form, or do it before the run';
+  const instead = 'use the synchronous version, or call it before the run';
   const { subtle } = crypto.webcrypto;
   const subtleNames = functionsOf(Object.getPrototypeOf(subtle), /^(?!constructor)/);
   return [

@@ -11,19 +11,19 @@ export interface RefusedCall {
 }
 
 /**
- * Simulated code used `process.hrtime`, or a real timer, random generator, socket, process or file.
- * The call is refused, because two runs of the same seed could differ. `Sync` calls for files are
- * allowed, and so is `fs.write`, which loggers use.
+ * Thrown when simulated code uses `process.hrtime` or a real timer, random number generator,
+ * socket, process or file. These calls are blocked because they could make two runs of the same
+ * seed differ. Synchronous file system calls are allowed, and so is `fs.write`, which loggers use.
  */
 export class RealWorldError extends Error {
   override readonly name = 'RealWorldError';
-  /** Stable: branch on this rather than on the message. */
+  /** A stable error code. Check this instead of the message, which may change. */
   readonly code = 'ERR_SIM_REAL_WORLD';
-  /** What was called: `Math.random`. */
+  /** Name of the function that was called, such as `Math.random`. */
   readonly call: string;
   /**
-   * The place of the call, such as `src/service.ts:12:3`, relative to the working directory. `null`
-   * if Node itself made the call.
+   * Source location of the call, relative to the working directory, such as `src/service.ts:12:3`.
+   * It is `null` if Node itself made the call.
    */
   readonly callSite: string | null;
 
@@ -34,7 +34,7 @@ export class RealWorldError extends Error {
   constructor({ label, instead }: RefusedCall, below: (...args: never[]) => unknown) {
     const callSite = placeAbove(below);
     const place = callSite === null ? byNode : `called at ${callSite}`;
-    super(`Cannot call ${label} in a simulation: ${instead}, ${place}`);
+    super(`Cannot call ${label} in a simulation: ${instead} (${place})`);
     this.call = label;
     this.callSite = callSite;
     Error.captureStackTrace(this, below);

@@ -10,18 +10,18 @@ import { Search } from './search.ts';
 import { sweep } from './sweep.ts';
 import { explain, type HistoryVerdict } from './verdict.ts';
 
-/** Options of {@link checkHistory}. */
+/** Options for {@link checkHistory}. */
 export interface CheckHistoryOptions extends Partial<HistoryModel> {
   /**
-   * How many configurations to search before the verdict is `unknown`. A configuration is one
-   * possible outcome of the operations that are in progress at one moment.
+   * Maximum number of states to search before giving up with the verdict `unknown`. A state is one
+   * possible outcome of the operations that are in progress at a given moment.
    *
    * @default 2_000_000
    */
   readonly budget?: number | undefined;
   /**
-   * Whether to use the full search even if a faster method applies. The verdict is the same,
-   * unless the search uses up its `budget`.
+   * Whether to run the full search even when a faster method is available. The verdict is the same
+   * either way, unless the search exhausts its `budget`.
    *
    * @default false
    */
@@ -29,7 +29,7 @@ export interface CheckHistoryOptions extends Partial<HistoryModel> {
 }
 
 /**
- * Checks whether `history` is linearizable. Its operations may be listed in any order.
+ * Checks whether `history` is linearizable. The operations can be listed in any order.
  *
  * @param options by default, the model is chosen from the contents of the history
  * @throws {HistoryError} if an operation is malformed, or the model does not support it
@@ -49,7 +49,7 @@ export function checkHistory(
   history: readonly HistoryOperation[],
   options: CheckHistoryOptions = {},
 ): HistoryVerdict {
-  const act = 'judge history';
+  const act = 'check history';
   knownOptions(act, options, ['budget', 'model', 'searchesAll', 'strict']);
   requireOperations(history);
   const { strict = false, budget: left = 2_000_000, searchesAll = false } = options;

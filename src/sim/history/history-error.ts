@@ -2,10 +2,10 @@
 
 import { printable } from '../../peer/api/printable.ts';
 
-/** A history is invalid. The message says where, and what was expected. */
+/** Thrown when a history is invalid. The message includes the location and what was expected. */
 export class HistoryError extends Error {
   override readonly name = 'HistoryError';
-  /** Stable: branch on this rather than on the message. */
+  /** A stable error code. Check this instead of the message, which may change. */
   readonly code = 'ERR_SIM_HISTORY';
 
   constructor(message: string = '', options?: ErrorOptions) {

@@ -3,7 +3,7 @@
 import { HistoryError } from './history-error.ts';
 import { type HistoryOperation, isGranted, isShared } from './operation.ts';
 
-/** The models by name; a semaphore by how many permits it has, as `semaphore:3`. */
+/** The name of a model. For a semaphore, it includes the number of permits, as in `semaphore:3`. */
 export type HistoryModelName =
   | 'exclusive'
   | 'fenced'
@@ -15,17 +15,21 @@ export type HistoryModelName =
 /** The model that a history is checked against. */
 export interface HistoryModel {
   /**
-   * - `exclusive`: a name has one holder.
-   * - `fenced`: and each grant has a greater token than all before it.
-   * - `shared`: a name has one exclusive holder, or any number of shared ones.
-   * - `shared-fenced`: and of two grants that exclude each other, the later has a greater token.
-   * - `semaphore:N`: its holders have N permits, together.
-   * - `tokens`: only the tokens count, as where leases cannot be relied on.
+   * The rules that the history must satisfy.
+   *
+   * - `exclusive`: each name has at most one holder.
+   * - `fenced`: like `exclusive`, and each grant has a higher fencing token than all earlier
+   *   grants.
+   * - `shared`: each name has either one exclusive holder or any number of shared holders.
+   * - `shared-fenced`: like `shared`, and if two grants conflict, the later one has a higher token.
+   * - `semaphore:N`: the holders of a name have at most N permits in total.
+   * - `tokens`: only the fencing tokens are checked. Use this when leases cannot be relied on.
    */
   readonly model: HistoryModelName;
   /**
-   * Whether `busy` and `timeout` are legal only if a conflicting lock was held during the call.
-   * Under faults, a mesh may also refuse because of a crashed holder's lease or an aborted claim.
+   * Whether a `busy` or `timeout` result is legal only if a conflicting lock was held during the
+   * call. When there are faults, a mesh can also deny a request because of an aborted claim, or
+   * because a crashed holder's lease has not expired yet.
    *
    * @default false
    */
@@ -53,7 +57,7 @@ export function rulesOf(name: HistoryModelName, isStrict: boolean): LockRules {
   const permits = /^semaphore:([1-9]\d{0,8})$/.exec(name)?.[1];
   if (name !== 'exclusive' && !isFenced && !shares && permits === undefined) {
     throw new HistoryError(
-      'Cannot judge history: model must be exclusive, fenced, shared, shared-fenced, tokens or ' +
+      'Cannot check history: model must be exclusive, fenced, shared, shared-fenced, tokens or ' +
         `semaphore:N, received ${JSON.stringify(name)}`,
     );
   }

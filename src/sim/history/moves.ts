@@ -89,7 +89,7 @@ function movesOf(history: readonly HistoryOperation[], rules: LockRules): readon
     const misfit = misfitOf(operation, rules);
     if (misfit !== null) {
       const what = `operation ${index + 1} ${misfit}`;
-      throw new HistoryError(`Cannot judge history as ${rules.name}: ${what}`);
+      throw new HistoryError(`Cannot check history against the ${rules.name} model: ${what}`);
     }
     const weigh = (): readonly Want[] =>
       namesOf(operation).map(({ name, mode }) => {
@@ -129,7 +129,7 @@ function kindOf({ op, result }: HistoryOperation, rules: LockRules): MoveKind | 
 function misfitOf(operation: HistoryOperation, rules: LockRules): string | null {
   const { permits = 1, token } = operation;
   if (permits > 1 && !rules.name.startsWith('semaphore')) {
-    return `takes ${permits} permits, which needs the model semaphore:N`;
+    return `takes ${permits} permits, which requires the semaphore:N model`;
   }
   if (permits > rules.capacity) return `takes ${permits} permits, more than the semaphore has`;
   if (!rules.shares && isShared(operation)) return 'is shared';

@@ -19,10 +19,10 @@ const resultsOf: Readonly<Record<HistoryAct, readonly HistoryResult[]>> = {
 const acts: readonly string[] = Object.keys(resultsOf);
 
 /**
- * Parses a history. Each line is a JSON object with the fields of {@link HistoryOperation}. Empty
- * lines, a byte order mark and unknown fields are ignored.
+ * Parses a history from newline-delimited JSON. Each line is an object with the fields of
+ * {@link HistoryOperation}. Empty lines, a byte order mark and unknown fields are ignored.
  *
- * @throws {HistoryError} for the first malformed line, with its number (from 1) and the reason
+ * @throws {HistoryError} for the first malformed line, with the line number (from 1) and the reason
  * @example
  * ```ts
  * import { parseHistory } from 'lockmesh/sim';
@@ -48,7 +48,7 @@ export function readOperations(lines: readonly JsonLine[]): HistoryOperation[] {
 }
 
 /**
- * Writes a history, as {@link parseHistory} reads it.
+ * Serializes a history as newline-delimited JSON, which {@link parseHistory} can read.
  *
  * @example
  * ```ts
@@ -66,7 +66,7 @@ export function formatHistory(history: readonly HistoryOperation[]): string {
 /** @throws {HistoryError} for the first malformed operation */
 export function requireOperations(
   history: readonly HistoryOperation[],
-  act: 'judge' | 'export' = 'judge',
+  act: 'check' | 'export' = 'check',
 ): void {
   for (const [index, operation] of history.entries()) {
     const fault = faultOf(operation);
@@ -79,11 +79,11 @@ export function requireOperations(
 function faultOf(value: unknown): string | null {
   if (!isRecord(value)) return `must be an object, received ${showValue(value)}`;
   const { client, hold, op, permits, token } = value;
-  if (typeof client !== 'string') return wanted('client', 'text', client);
+  if (typeof client !== 'string') return wanted('client', 'a string', client);
   if (!isAct(op)) return wanted('op', `one of ${acts.join(', ')}`, op);
-  if (hold !== undefined && typeof hold !== 'string') return wanted('hold', 'text', hold);
+  if (hold !== undefined && typeof hold !== 'string') return wanted('hold', 'a string', hold);
   if (permits !== undefined && !(Number.isSafeInteger(permits) && Number(permits) >= 1)) {
-    return wanted('permits', 'a whole number from 1', permits);
+    return wanted('permits', 'a whole number of at least 1', permits);
   }
   // JSON.parse rounds greater numbers, so two different tokens could become equal.
   if (token !== undefined && !Number.isSafeInteger(token)) {
@@ -94,7 +94,7 @@ function faultOf(value: unknown): string | null {
 
 function faultOfNames({ names, mode }: Record<string, unknown>): string | null {
   if (!isMode(mode)) return wanted('mode', 'exclusive or shared', mode);
-  const what = 'a list of one name or more, each a text or an object with name and mode';
+  const what = 'a non-empty list in which each item is a string or an object with name and mode';
   if (!Array.isArray(names) || names.length === 0) return wanted('names', what, names);
   if (names.length === 1 && typeof names[0] === 'string') return null;
   const seen = new Set<string>();
@@ -104,7 +104,7 @@ function faultOfNames({ names, mode }: Record<string, unknown>): string | null {
     if (isRecord(each) && !isMode(each.mode)) {
       return wanted('mode', 'exclusive or shared', each.mode);
     }
-    if (seen.has(name)) return wanted('names', 'different from each other', names);
+    if (seen.has(name)) return wanted('names', 'unique', names);
     seen.add(name);
   }
   return null;
@@ -114,7 +114,9 @@ function faultOfTimes({ call, return: returned }: Record<string, unknown>): stri
   if (!isTime(call)) return wanted('call', 'a number', call);
   if (returned === null) return null;
   if (!isTime(returned)) return wanted('return', 'a number, or null', returned);
-  return returned < call ? wanted('return', `at least ${call}, the call`, returned) : null;
+  return returned < call
+    ? wanted('return', `at least ${call} (the time of the call)`, returned)
+    : null;
 }
 
 function faultOfResult(

@@ -3,13 +3,14 @@
 import type { LockMode } from '../../peer/api/lock.ts';
 
 /**
- * The kind of an operation.
+ * The kind of operation.
  *
- * - `acquire` waits for a lock, `try` does not.
- * - `downgrade` changes an exclusive lock to a shared lock, for all its names.
- * - `release` releases the lock.
- * - `lost`: the lock ended without a release, because its lease expired or its holder crashed.
- * - `look`: the holder checked whether it still holds the lock.
+ * - `acquire`: requests a lock and waits for it.
+ * - `try`: requests a lock without waiting.
+ * - `downgrade`: changes an exclusive lock to a shared lock, for all of its names.
+ * - `release`: releases the lock.
+ * - `lost`: the lock was lost, because its lease expired or its holder crashed.
+ * - `look`: the holder checks whether it still holds the lock.
  */
 export type HistoryAct = 'acquire' | 'try' | 'downgrade' | 'release' | 'lost' | 'look';
 
@@ -17,11 +18,11 @@ export type HistoryAct = 'acquire' | 'try' | 'downgrade' | 'release' | 'lost' | 
  * The result of an operation.
  *
  * - `ok`: the operation succeeded. For `acquire` and `try`, the lock was granted.
- * - `busy`, `timeout`: not granted, because another holder had the lock, or kept it too long.
- * - `failed`: not granted for another reason. The operation had no effect.
- * - `held`: a `look` found that the lock is held.
- * - `gone`: a `look`, `release` or `downgrade` found that the lock had ended.
- * - `unknown`: the operation may take effect at any time after its call, or never.
+ * - `busy`, `timeout`: the lock was not granted, because someone else held it or kept it too long.
+ * - `failed`: the lock was not granted for some other reason. The operation had no effect.
+ * - `held`: a `look` found that the lock is still held.
+ * - `gone`: a `look`, `release` or `downgrade` found that the lock was no longer held.
+ * - `unknown`: the operation may take effect at any time after it was called, or never.
  */
 export type HistoryResult = 'ok' | 'busy' | 'timeout' | 'failed' | 'held' | 'gone' | 'unknown';
 
@@ -32,35 +33,47 @@ export interface HistoryName {
   readonly mode?: LockMode;
 }
 
-/** One operation of one client. */
+/** A single operation by a client. */
 export interface HistoryOperation {
   /** The id of the calling client. */
   readonly client: string;
-  /** The kind of the operation. */
+  /** The kind of operation. */
   readonly op: HistoryAct;
-  /** All names of the lock; at least one. */
+  /** The names that the lock covers. At least one is required. */
   readonly names: readonly (string | HistoryName)[];
-  /** The mode for names that have no mode of their own. @default 'exclusive' */
+  /**
+   * The mode for names that do not specify their own.
+   *
+   * @default 'exclusive'
+   */
   readonly mode?: LockMode;
-  /** How many permits of a semaphore. @default 1 */
+  /**
+   * Number of semaphore permits.
+   *
+   * @default 1
+   */
   readonly permits?: number;
   /**
-   * An id that all operations on one held lock share, from its acquire to its end. Required if a
-   * client holds several locks on the same names at once.
+   * An id shared by all operations on the same held lock, from acquisition to release or loss.
+   * Required if a client holds several locks on the same names at the same time.
    *
-   * @default made of the client and the names
+   * @default derived from the client and the names
    */
   readonly hold?: string;
-  /** The time of the call, in any unit. All operations must use the same clock. */
+  /**
+   * The time at which the operation was called, in any unit. All operations must use the same
+   * clock.
+   */
   readonly call: number;
   /**
-   * The time of the return, or `null` if the history ended first. If one operation returns at
-   * exactly the time at which another is called, the two count as concurrent.
+   * The time at which the operation returned, or `null` if it was still pending when the history
+   * ended. If one operation returns at exactly the time that another is called, the two count as
+   * concurrent.
    */
   readonly return: number | null;
-  /** The result. `unknown` if the operation has not returned. */
+  /** The result, or `unknown` if the operation has not returned. */
   readonly result: HistoryResult;
-  /** The fencing token of a grant: a whole number, at most 2^53 - 1. */
+  /** The fencing token of a grant. Must be an integer no greater than 2^53 - 1. */
   readonly token?: number;
 }
 

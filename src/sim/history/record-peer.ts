@@ -31,7 +31,7 @@ import { knownOptions } from '../refusals.ts';
 import { type HeldOf, RecordedLock } from './recorded-lock.ts';
 import type { HistoryRecorder } from './recorder.ts';
 
-/** How to record a peer. */
+/** Options for {@link recordPeer}. */
 export interface RecordPeerOptions {
   /**
    * The client id in the history. Use a new id after a restart, because the new peer does not
@@ -43,9 +43,10 @@ export interface RecordPeerOptions {
 }
 
 /**
- * Wraps `peer`, and records each call, grant, read of `held` and end of a lock in `recorder`.
- * At each grant, it also checks whether the other recorded locks on those names are still held.
- * Elections, singletons, run coordinators and `runOnce` are not recorded.
+ * Returns a wrapper around `peer` that records lock activity in `recorder`: every call, grant,
+ * release and loss, and every read of `held`. On each grant, the wrapper also checks whether other
+ * recorded locks on the same names are still held. Elections, singletons, run coordinators and
+ * `runOnce` are not recorded.
  *
  * @example
  * ```ts

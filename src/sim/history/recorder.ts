@@ -5,33 +5,35 @@ import { knownOptions } from '../refusals.ts';
 import { HistoryError } from './history-error.ts';
 import type { HistoryOperation, HistoryResult } from './operation.ts';
 
-/** How to record. */
+/** Options for {@link HistoryRecorder}. */
 export interface HistoryRecorderOptions {
   /**
    * Returns the current time, in any unit. All operations must use the same clock, and it must
-   * never go back. A finer clock orders more operations. For a real run, use for example
-   * `() => Number(process.hrtime.bigint())`.
+   * never go backward. The higher its resolution, the more operations can be ordered. Outside a
+   * simulation, you can use `() => Number(process.hrtime.bigint())`.
    */
   now(): number;
   /**
-   * The maximum difference between the clocks of the machines, in the unit of `now`. The recorder
-   * extends each operation by this amount at both ends.
+   * Maximum clock skew between the machines, in the same unit as `now`. The recorder widens the
+   * time span of each operation by this amount at both ends.
    *
    * @default 0
    */
   readonly error?: number | undefined;
-  /** Receives each operation once it has returned, for instance to write it to a file. */
+  /** Called with each operation after it returns, for example to write it to a file. */
   readonly onOperation?: ((operation: HistoryOperation) => void) | undefined;
 }
 
 /** The fields of an operation that are known when it is called. */
 export type HistoryAsk = Omit<HistoryOperation, 'call' | 'return' | 'result' | 'token'>;
 
-/** An operation that has been called. */
+/** A handle for recording the result of a pending operation. */
 export interface HistoryCall {
   /** Records the result. Only the first call has an effect. */
   answer(result: HistoryResult, token?: number): void;
-  /** Removes an unanswered operation, for example because its arguments were invalid. */
+  /**
+   * Removes a pending operation from the history, for example because its arguments were invalid.
+   */
   cancel(): void;
 }
 
@@ -43,14 +45,18 @@ export interface RecordedHold {
   die(): void;
 }
 
-/** Keeps a history of operations, in the order in which they were recorded. */
+/** Collects a history of lock operations, in the order in which they were recorded. */
 export class HistoryRecorder {
   readonly #options: HistoryRecorderOptions;
   readonly #history: (HistoryOperation | null)[] = [];
   readonly #holds = new Set<RecordedHold>();
   #numbers = 0;
 
-  /** @throws {HistoryError} unless `now` is a function, and `error` is a number of at least 0 */
+  /**
+   * Creates a recorder with an empty history.
+   *
+   * @throws {HistoryError} if `now` is not a function, or `error` is not a non-negative number
+   */
   constructor(options: HistoryRecorderOptions) {
     if (typeof options?.now !== 'function') {
       const what = `now must be a function, received ${showValue(options?.now)}`;
@@ -68,7 +74,7 @@ export class HistoryRecorder {
     this.#options = options;
   }
 
-  /** All operations so far; those that have not returned are `unknown`. */
+  /** All operations recorded so far. Pending operations have the result `unknown`. */
   get operations(): readonly HistoryOperation[] {
     return this.#history.filter((operation) => operation !== null);
   }
@@ -104,7 +110,7 @@ export class HistoryRecorder {
   /**
    * Records that a lock was lost at some time after `since`.
    *
-   * @param isKnown whether the lock has certainly ended; otherwise it may also end later
+   * @param isKnown whether the lock is known to be lost already; if not, the loss may happen later
    */
   lost(asked: Omit<HistoryAsk, 'op'>, since: number, isKnown = true): void {
     const operation: HistoryOperation = {
@@ -118,7 +124,10 @@ export class HistoryRecorder {
     this.#options.onOperation?.(operation);
   }
 
-  /** Records the end of a client's process. Its locks from `recordPeer` may end from now on. */
+  /**
+   * Records that a client's process has exited. From this point on, any locks that it acquired
+   * through `recordPeer` may be lost.
+   */
   died(client: string): void {
     for (const hold of [...this.#holds]) if (hold.client === client) hold.die();
   }

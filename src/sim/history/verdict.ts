@@ -15,37 +15,39 @@ export interface HistoryHolder {
   readonly operation: number;
 }
 
-/** The history is linearizable: its operations could have happened one at a time. */
+/** The verdict for a linearizable history, whose operations could have happened one at a time. */
 export interface HistoryOk {
   readonly verdict: 'ok';
   readonly model: HistoryModelName;
-  /** How many operations there were. */
+  /** Number of operations in the history. */
   readonly operations: number;
 }
 
-/** The history is not linearizable: the model allows no order of its operations. */
+/**
+ * The verdict for a history that is not linearizable: no order of its operations fits the model.
+ */
 export interface HistoryIllegal {
   readonly verdict: 'illegal';
   readonly model: HistoryModelName;
   readonly operations: number;
-  /** The index in the history of the operation that fits no legal order. */
+  /** The index in the history of the operation that does not fit into any legal order. */
   readonly unplaced: number;
-  /** Why that operation is illegal. */
+  /** The reason why the `unplaced` operation is illegal. */
   readonly reason: string;
-  /** The locks that were held at that time. */
+  /** The locks that were held at the time of the `unplaced` operation. */
   readonly holders: readonly HistoryHolder[];
-  /** The indices of a subset of operations that is already illegal, in the order of their calls. */
+  /** The indices of a subset of the operations that is illegal on its own, in call order. */
   readonly because: readonly number[];
-  /** A readable explanation, on several lines. */
+  /** A human-readable, multi-line explanation. */
   readonly message: string;
 }
 
-/** The check could not decide whether the history is linearizable. */
+/** The verdict when the check could not determine whether the history is linearizable. */
 export interface HistoryUnknown {
   readonly verdict: 'unknown';
   readonly model: HistoryModelName;
   readonly operations: number;
-  /** Why it could not be decided. */
+  /** The reason why the check was inconclusive. */
   readonly reason: string;
 }
 
@@ -66,10 +68,10 @@ export function explain(
   const reason = printable(reasonFor(history, stuck));
   const shown = because.slice(0, shownMax);
   const message = [
-    `Illegal as ${model}: operation ${move.index + 1} cannot be placed`,
+    `Illegal under the ${model} model: operation ${move.index + 1} does not fit any valid order`,
     `  ${describeOperation(history, move.index)}`,
-    `  since ${reason}`,
-    `No order of these ${because.length} is possible:`,
+    `  because ${reason}`,
+    `These operations (${because.length}) have no valid order:`,
     ...shown.map((index) => `  ${describeOperation(history, index)}`),
     ...(because.length > shown.length ? [`  and ${because.length - shown.length} more`] : []),
   ]
@@ -86,19 +88,19 @@ function reasonFor(history: readonly HistoryOperation[], { move, obstacle }: Stu
     case 'taken':
       return `${who}, and that lock is still held`;
     case 'held already':
-      return `${who}, which is the same hold and has not ended`;
+      return `${who}, and that lock has the same hold id and was not released`;
     case 'token':
-      return `its token must be greater than that of ${who}`;
+      return `${who}, and a later grant must have a higher token`;
     case 'still held':
-      return `${who}, and no operation has ended that lock`;
+      return `${who}, and that lock was neither released nor lost`;
     case 'free':
       return who === ''
         ? 'no client holds any of its names'
         : `only ${who}, which does not block it`;
     case 'not held':
       return move.kind === 'end'
-        ? 'the lock that it ends was never granted, or has already ended'
-        : 'the lock was never granted, or has already ended';
+        ? 'the lock that it gives up was never granted, or was already released or lost'
+        : 'the lock was never granted, or was already released or lost';
   }
 }
 
@@ -108,7 +110,7 @@ function describeHolder(history: readonly HistoryOperation[], grant: Move): stri
   const token = history[grant.index]?.token;
   const what = names.map((name) => JSON.stringify(name)).join(', ');
   const tokenText = token === undefined ? '' : ` with token ${token}`;
-  return `${client} ${holds} ${what}${tokenText} by operation ${grant.index + 1}`;
+  return `${client} ${holds} ${what}${tokenText} (operation ${grant.index + 1})`;
 }
 
 function holderOf(history: readonly HistoryOperation[], { index }: Move): HistoryHolder {

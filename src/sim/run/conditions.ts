@@ -59,7 +59,7 @@ export class Conditions {
 }
 
 function asyncCondition(): TypeError {
-  return new TypeError('Cannot wait until: the condition must be synchronous, received a promise');
+  return new TypeError('Cannot wait: the condition must be synchronous, received a promise');
 }
 
 function withResolvers(): {

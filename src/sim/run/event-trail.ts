@@ -51,7 +51,7 @@ function describeTask({ kind, actor, detail }: Task): string | null {
     case 'resume':
       return null;
     case 'sleep':
-      return actor === null ? 'the scenario goes on' : `${who} wakes up`;
+      return actor === null ? 'the scenario resumes' : `${who} wakes up`;
     default:
       return `${who}: ${kind} ${detail}`.trimEnd();
   }

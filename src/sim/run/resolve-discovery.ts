@@ -16,10 +16,11 @@ export function discoveryOf(options: SimDiscoveryOptions): DiscoverySetting {
   const source = wordOf(act, options.source ?? 'dns', sources);
   const isFolder = source === 'folder';
   const misplaced = ofNames.find((name) => isFolder && options[name] !== undefined);
-  if (misplaced !== undefined) refuse(act, 'a folder takes no other option', misplaced);
+  if (misplaced !== undefined) refuse(act, "source 'folder' accepts no other options", misplaced);
   const isExact = isFolder || source === 'kubernetes';
   const unused = ofDns.find((name) => isExact && options[name] !== undefined);
-  if (unused !== undefined) refuse(act, 'kubernetes takes only lag, reuse and zones', unused);
+  if (unused !== undefined)
+    refuse(act, "source 'kubernetes' accepts only lag, reuse and zones", unused);
   const { cache = isExact ? 0 : 30_000, cachePerZone = false, lag = 2_000, reuse = 0 } = options;
   if (typeof cachePerZone !== 'boolean') {
     refuse(act, 'cachePerZone must be true or false', cachePerZone);

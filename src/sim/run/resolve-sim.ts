@@ -192,7 +192,7 @@ function nodesOf({ nodes = 3, peer = {} }: SimOptions): readonly ResolvedNode[] 
       resolved: resolveOptions(options),
       ...(spare && { isSpare: true }),
       ...(proposes in node && { hasUniqueIds: true }),
-      clock: clockOf(`the clock of ${id}`, clock),
+      clock: clockOf(`${id}'s clock`, clock),
     };
   });
 }
@@ -207,12 +207,12 @@ function instancesOf({ nodes = 3 }: SimOptions, sim: InstanceSim): readonly Reso
   }
   const all = typeof nodes === 'number' ? countedNodes(nodes) : listedNodes(nodes);
   return all.map(({ id, clock = {}, disk, spare, votes }, index) => {
-    if (spare) refuse(act, 'with discovery, use sim.deployment.add() in place of a spare node', id);
+    if (spare) refuse(act, 'with discovery, use sim.deployment.add() instead of a spare node', id);
     if (disk !== undefined || votes !== undefined) {
       const wanted = 'with discovery, a node must omit votes and disk: the mesh chooses its voters';
       refuse(act, wanted, id);
     }
-    return { ...instanceOf(sim, { id, index }), clock: clockOf(`the clock of ${id}`, clock) };
+    return { ...instanceOf(sim, { id, index }), clock: clockOf(`${id}'s clock`, clock) };
   });
 }
 
@@ -244,9 +244,9 @@ export function instanceOf(
 function requireFaultsOfInstances(faults: Swarm | Plan | null, nodes: readonly unknown[]): void {
   if (faults === null) return;
   if (!isSwarm(faults)) refuse(act, 'with discovery, faults must come from swarm()', faults);
-  if (faults.guests) refuse(act, 'with discovery, swarm() must have no guests', faults.guests);
+  if (faults.guests) refuse(act, 'with discovery, swarm() must not enable guests', faults.guests);
   if (nodes.length > 0) return;
-  refuse(act, 'swarm() draws its faults for a mesh, so nodes must be at least 1', 0);
+  refuse(act, 'nodes must be at least 1 when faults come from swarm()', 0);
 }
 
 /** @throws `TypeError` for an option that the simulation sets by itself */
@@ -264,7 +264,7 @@ export function peerOptionsOf(act: string, own: SimPeerOptions = {}): SimPeerOpt
     'voters',
   ];
   if ('discover' in own) {
-    refuse(act, 'peer must omit discover. Set the option discovery: {} instead', own.discover);
+    refuse(act, 'peer must omit discover (use the discovery option instead)', own.discover);
   }
   const taken = Object.keys(own).find((name) => set.includes(name));
   const why = 'peer must omit the options that the simulation sets';
@@ -294,15 +294,15 @@ function listedNodes(nodes: readonly (string | SimNodeOptions)[]): readonly SimN
     if (node === undefined) refuse(act, 'a node must be an id or an object', node);
     knownOptions(act, node, Object.keys(nodeNames));
     if (typeof node.id !== 'string' || !/^[a-z][a-z0-9-]{0,31}$/.test(node.id)) {
-      const wanted = 'a node id must be 1 to 32 of a-z, 0-9 and -, beginning with a letter';
+      const wanted = 'a node id must be 1 to 32 characters (a-z, 0-9, -) and start with a letter';
       refuse(act, wanted, node.id);
     }
     if (node.id === outside) refuse(act, 'a node id must not be a reserved name', node.id);
-    if (known.has(node.id)) refuse(act, 'node ids must differ', node.id);
+    if (known.has(node.id)) refuse(act, 'node ids must be unique', node.id);
     flagOf('votes', node.votes, true);
     flagOf('disk', node.disk, false);
     if (flagOf('spare', node.spare, false) && node.votes) {
-      refuse(act, 'a spare node must omit votes: restart() gives it its voters', node.id);
+      refuse(act, 'a spare node must omit votes (pass voters to restart() instead)', node.id);
     }
     known.add(node.id);
   }
@@ -315,10 +315,10 @@ function clockOf(what: string, clock: unknown): Partial<ClockSetting> {
   const offset = given.get('offset');
   const drift = given.get('drift');
   const day = 86_400_000;
-  const offsetBounds = { what: `offset of ${what}`, least: -365 * day, most: 365 * day };
+  const offsetBounds = { what: `the offset of ${what}`, least: -365 * day, most: 365 * day };
   return {
     ...(offset === undefined ? {} : { offsetMs: numberOf(act, offset, offsetBounds) }),
-    ...(drift === undefined ? {} : { driftPpm: driftOf(act, drift, `drift of ${what}`) }),
+    ...(drift === undefined ? {} : { driftPpm: driftOf(act, drift, `the drift of ${what}`) }),
   };
 }
 
@@ -335,7 +335,11 @@ function latencyOf(network: unknown): Latency {
   if (named !== undefined) return named;
   if (isLatency(network)) return network;
   const names = Object.keys(latencies).join(', ');
-  return refuse(act, `network must be ${names}, milliseconds, or a distribution`, network);
+  return refuse(
+    act,
+    `network must be a preset (${names}), a number of milliseconds or a distribution`,
+    network,
+  );
 }
 
 function faultsOf(faults: unknown, nodes: readonly ResolvedNode[]): Swarm | Plan | null {
@@ -344,7 +348,7 @@ function faultsOf(faults: unknown, nodes: readonly ResolvedNode[]): Swarm | Plan
     const haveDisks = nodes.every(({ votes, hasDisk }) => !votes || hasDisk);
     if (haveDisks || !needsDisks(faults)) return faults;
     const wanted =
-      'the chosen kinds of faults need a disk on every voter, as in ' +
+      'the selected fault kinds require a disk on every voter, as in ' +
       "nodes: [{ id: 'a', disk: true }]";
     return refuse(act, wanted, faults.kinds.join(' and '));
   }

@@ -18,7 +18,7 @@ import { SimHangError } from './sim-errors.ts';
 import { formatMs } from './waits.ts';
 import type { Witness } from './witness.ts';
 
-/** The body of a simulated test. It is called once for each run, and fails the run by throwing. */
+/** The body of a simulated test. It is called once per run. If it throws, the run fails. */
 export type Scenario = (sim: Sim) => void | Promise<void>;
 
 /** The inputs of one run. */
@@ -101,7 +101,7 @@ async function live(runState: RunState, scenario: Scenario): Promise<void> {
   if (runState.options.isCold) {
     for (const start of started) start.catch((error: unknown) => runState.fail('scenario', error));
   } else {
-    const wait = runState.waits.begin(null, 'has not begun: a peer is not ready');
+    const wait = runState.waits.begin(null, 'has been waiting for all peers to be ready');
     const peers = await Promise.all(started);
     await Promise.all(peers.map((peer) => peer.ready()));
     runState.waits.end(wait);
@@ -113,11 +113,11 @@ async function live(runState: RunState, scenario: Scenario): Promise<void> {
 function whyHalted(runState: RunState, halt: Halt): string {
   const whys: Readonly<Record<Halt, string>> = {
     'nothing-left':
-      'Nothing is left to happen, and the scenario has not ended. ' +
+      'The scenario has not finished, but no events are left to run. ' +
       'Check for a promise that never settles.',
-    standstill: `More than ${tasksAtOnceMax} events at one instant: check for an endless loop`,
-    'task-limit': `The scenario did not end within ${tasksMax} events`,
-    'time-limit': `The scenario did not end within ${formatMs(runState.options.timeoutMs)}`,
+    standstill: `More than ${tasksAtOnceMax} events ran in zero time. Check for an infinite loop`,
+    'task-limit': `The scenario did not finish within ${tasksMax} events`,
+    'time-limit': `The scenario did not finish within ${formatMs(runState.options.timeoutMs)}`,
   };
   return whys[halt];
 }
@@ -125,7 +125,7 @@ function whyHalted(runState: RunState, halt: Halt): string {
 function hangError(runState: RunState, why: string): SimHangError {
   const nodes = runState.hosts.map(({ name, peer, machine }) => {
     const state = peer === null ? 'down' : peer.status().state;
-    return `${name} is ${state}${machine.isPaused ? ', and paused' : ''}`;
+    return `${name} is ${state}${machine.isPaused ? ' (paused)' : ''}`;
   });
   return new SimHangError(why, { nodes, waits: runState.waits.describe() });
 }

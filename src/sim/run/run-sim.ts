@@ -20,28 +20,29 @@ import { Witness } from './witness.ts';
 
 /** The result of a simulation in which every seed passed. */
 export interface SimReport {
-  /** The sums of {@link Sim.effects} over all runs. */
+  /** The counts in {@link Sim.effects}, summed over all runs. */
   readonly effects: Readonly<Record<string, number>>;
-  /** How many locks were granted. */
+  /** Number of locks granted. */
   readonly grants: number;
   /**
-   * How many locks were granted during a fault. Most faults count for at least 500 ms, even if they
-   * are shorter. `link.drop()`, `link.break()` and `clock.freeze()` do not count.
+   * Number of locks granted while a fault was active. Most faults count as active for at least
+   * 500 ms, even if they are shorter. `link.drop()`, `link.break()` and `clock.freeze()` do not
+   * count as faults here.
    */
   readonly grantsUnderFault: number;
-  /** A hash of all events. Equal runs have equal hashes. */
+  /** A hash of all events. Identical runs have the same hash. */
   readonly hash: string;
-  /** Frames between peers that carried no message, and only renewed leases. */
+  /** Number of keep-alive frames between peers. These carry no messages and only renew leases. */
   readonly keepAlives: number;
-  /** Messages between peers that were delivered. */
+  /** Number of messages delivered between peers. */
   readonly messages: number;
-  /** How many seeds were run. */
+  /** Number of seeds that were run. */
   readonly seeds: number;
   /** The total virtual time of all runs, in milliseconds. */
   readonly simulatedMs: number;
   /**
-   * The goals that were reached, sorted. With `checks`, the list includes built-in goals, such as
-   * `a claim was lost by its lease`.
+   * The goals that were reached, sorted by name. If `checks` is enabled, this includes built-in
+   * goals such as `a claim was lost by its lease`.
    */
   readonly witnessed: readonly string[];
 }
@@ -54,20 +55,24 @@ const shrinkRunsMax = 120;
 
 /**
  * Runs a scenario on a mesh of real peers with simulated clocks, disks and connections. The
- * scenario and its programs are ordinary async code. `Date`, `performance.now` and
- * `AbortSignal.timeout` follow the simulated clocks: a program's node, or true time in the
- * scenario. Other timers, sockets and random generators throw, and fail the run, so that the same
- * seed gives the same run. The run does not notice rare clocks, such as `Intl`, `os.uptime` and
- * `performance.mark`, or a reference that was taken before it.
+ * scenario and the programs that it runs on nodes are ordinary async code.
  *
- * Waiting takes no real time. Several simulations can run at the same time in one process.
+ * `Date`, `performance.now` and `AbortSignal.timeout` are simulated. In a program they use the
+ * clocks of its node, and in the scenario they use the simulation's virtual time. To keep runs
+ * deterministic, all other timers, sockets and random number generators throw and fail the run. The
+ * simulator does not detect less common clocks, such as `Intl`, `os.uptime` and `performance.mark`,
+ * or calls through a function reference that was saved before the run.
+ *
+ * Waiting takes no real time. Several simulations can run concurrently in one process.
  *
  * @returns a report, once every seed has passed
- * @throws {SimFailure} at the first seed that fails: the scenario or a program threw, a check
- * failed, the code used a real timer, random generator, file or socket, or the run hung
+ * @throws {SimFailure} for the first seed that fails. A seed fails if the scenario or a program
+ * throws, a check fails, the run hangs, or the code uses a real timer, random number generator,
+ * file or socket
  * @throws {SimGoalsError} if a goal was not reached by any seed
- * @throws `TypeError` for invalid options, or a `replay` token from another protocol version, or
- * from a run with other `nodes`, `peer`, `network`, `faults`, `cold` or `discovery`
+ * @throws `TypeError` for invalid options, or if the `replay` token is from a different protocol
+ * version or from a run with different `nodes`, `peer`, `network`, `faults`, `cold` or `discovery`
+ * options
  * @throws {ConfigError} for invalid peer options
  * @example
  * ```ts
@@ -105,13 +110,13 @@ export async function runSeeds(
   }
 }
 
-/** @throws `TypeError` when the token names a run with other options */
+/** @throws `TypeError` when the token names a run with different options */
 function nameOf(token: string, { fingerprint }: ResolvedSim): SimRunName {
   const name = parseToken(token);
   if (name.fingerprint === fingerprint) return name;
-  const wanted = `Restore them, or use a token that contains ${fingerprint}`;
+  const wanted = `Restore those options, or use a token that contains ${fingerprint}`;
   const names = 'nodes, peer, network, faults, cold or discovery';
-  const why = `the token is from a run with other options (${names})`;
+  const why = `the token is from a run with different options (${names})`;
   return refuse('replay', `${why}. ${wanted}`, token);
 }
 
@@ -219,7 +224,7 @@ class Seeds {
     if (difference === null) return;
     const { event, first, second } = difference;
     const message =
-      `Two runs of one seed differ at event ${event}: ${first}; then ${second}. ` +
+      `Two runs of the same seed differ at event ${event}: first ${first}, then ${second}. ` +
       'Check for state that the scenario keeps between runs.';
     const recorder = this.#createRecorder();
     if (recorder !== undefined) await this.#play(seed, steps, recorder);

@@ -3,22 +3,22 @@
 import { isError } from '../../peer/api/words.ts';
 import { formatMs } from './waits.ts';
 
-/** A wait of the scenario timed out, in virtual time. */
+/** Thrown when a wait in the scenario exceeds its timeout, measured in virtual time. */
 export class SimTimeoutError extends Error {
   override readonly name = 'SimTimeoutError';
-  /** Stable: branch on this rather than on the message. */
+  /** A stable error code. Check this instead of the message, which may change. */
   readonly code = 'ERR_SIM_TIMEOUT';
 }
 
 /**
- * The run hung: it reached a limit, or no event was left, before the scenario ended. The message
- * lists the pending waits.
+ * Reports that a run hung: it reached a limit or ran out of events before the scenario finished.
+ * The message lists the calls that were still waiting.
  */
 export class SimHangError extends Error {
   override readonly name = 'SimHangError';
-  /** Stable: branch on this rather than on the message. */
+  /** A stable error code. Check this instead of the message, which may change. */
   readonly code = 'ERR_SIM_HANG';
-  /** The pending waits, each with its start time and its place in the code. */
+  /** The calls that were still waiting, each with its start time and source location. */
   readonly waits: readonly string[];
 
   /** @internal */
@@ -32,19 +32,19 @@ export class SimHangError extends Error {
   }
 }
 
-/** Two runs of one seed were not the same: the scenario depends on something besides the seed. */
+/** Reports that two runs of the same seed differed, so the scenario is not deterministic. */
 export class SimDifferenceError extends Error {
   override readonly name = 'SimDifferenceError';
-  /** Stable: branch on this rather than on the message. */
+  /** A stable error code. Check this instead of the message, which may change. */
   readonly code = 'ERR_SIM_DIFFERENCE';
 }
 
-/** At least one goal was not reached by any seed. */
+/** Thrown when at least one goal was not reached by any seed. */
 export class SimGoalsError extends Error {
   override readonly name = 'SimGoalsError';
-  /** Stable: branch on this rather than on the message. */
+  /** A stable error code. Check this instead of the message, which may change. */
   readonly code = 'ERR_SIM_GOALS';
-  /** The goals, sorted. */
+  /** The goals that were not reached, sorted by name. */
   readonly goals: readonly string[];
 
   /** @internal */
@@ -60,49 +60,55 @@ export class SimGoalsError extends Error {
 export interface SimFailureDetails {
   /** The time of the failure, in milliseconds of virtual time. */
   readonly at: number;
-  /** What went wrong: the scenario's own error, or what a check found. */
+  /** The underlying error, either thrown by the scenario or reported by a check. */
   readonly cause: unknown;
   /** The last events before the failure, in order. */
   readonly events: readonly string[];
   /**
-   * The faults of the option `faults` that the failure needs; all with `shrink: false`. Empty if
-   * `source` is `twice`.
+   * The injected faults (from the `faults` option) that are needed to reproduce the failure. With
+   * `shrink: false`, all injected faults are listed. Empty if `source` is `twice`.
    */
   readonly faults: readonly string[];
-  /** Says how to repeat the run. */
+  /** The call or command that repeats the run. */
   readonly repeat: string;
   /** The seed that failed. */
   readonly seed: number;
-  /** What failed: `scenario`, `node a`, `hang`, `real world`, `twice`, or a check's name. */
+  /**
+   * The source of the failure: `scenario`, a node (such as `node a`), `hang`, `real world`,
+   * `twice`, or the name of a check.
+   */
   readonly source: string;
-  /** Identifies this run. Pass it as the option `replay` to repeat the run. */
+  /** A token that identifies this run. Pass it as the `replay` option to repeat the run. */
   readonly token: string;
 }
 
 /** How many of the last events a message shows. */
 const shownMax = 12;
 
-/** A run of a simulation failed; the message says how to repeat it. */
+/** Thrown when a simulation run fails. The message explains how to repeat the run. */
 export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'> {
   override readonly name = 'SimFailure';
-  /** Stable: branch on this rather than on the message. */
+  /** A stable error code. Check this instead of the message, which may change. */
   readonly code = 'ERR_SIM_FAILURE';
   /** The time of the failure, in milliseconds of virtual time. */
   readonly at: number;
   /** The last events before the failure, in order. */
   readonly events: readonly string[];
   /**
-   * The faults of the option `faults` that the failure needs; all with `shrink: false`. Empty if
-   * `source` is `twice`.
+   * The injected faults (from the `faults` option) that are needed to reproduce the failure. With
+   * `shrink: false`, all injected faults are listed. Empty if `source` is `twice`.
    */
   readonly faults: readonly string[];
-  /** Says how to repeat the run. */
+  /** The call or command that repeats the run. */
   readonly repeat: string;
   /** The seed that failed. */
   readonly seed: number;
-  /** What failed: `scenario`, `node a`, `hang`, `real world`, `twice`, or a check's name. */
+  /**
+   * The source of the failure: `scenario`, a node (such as `node a`), `hang`, `real world`,
+   * `twice`, or the name of a check.
+   */
   readonly source: string;
-  /** Identifies this run. Pass it as the option `replay` to repeat the run. */
+  /** A token that identifies this run. Pass it as the `replay` option to repeat the run. */
   readonly token: string;
 
   /** @internal */
@@ -121,10 +127,10 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
 function messageOf({ at, cause, events, faults, repeat, seed, source }: SimFailureDetails): string {
   const what = isError(cause) ? cause.message : String(cause);
   return [
-    `Seed ${seed} fails after ${formatMs(at)} (${source}): ${what}`,
+    `Seed ${seed} failed after ${formatMs(at)} (${source}): ${what}`,
     ...(faults.length > 0 ? ['Faults:', ...indented(faults)] : []),
     ...(events.length > 0 ? ['Last events:', ...indented(events.slice(-shownMax))] : []),
-    `Repeat it: ${repeat}`,
+    `To reproduce: ${repeat}`,
   ].join('\n');
 }
 

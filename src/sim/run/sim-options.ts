@@ -6,55 +6,60 @@ import type { Swarm } from '../faults/swarm.ts';
 import type { Trace } from '../trace/trace-event.ts';
 import type { Latency } from '../world/latency.ts';
 
-/** A network by name; see `network` of {@link SimOptions}. */
+/** The name of a network latency preset. See `network` in {@link SimOptions}. */
 export type SimNetwork = 'loopback' | 'local' | 'region' | 'world' | 'jittery';
 
-/** How the clocks of a node differ from true time when the run begins. */
+/** The initial clock skew and clock drift of a node, relative to the simulation's virtual time. */
 export interface SimClockOptions {
   /**
-   * The drift of the monotonic clock in parts per million (ppm). Positive is fast, negative is
-   * slow. Peers assume that the rates of any two clocks differ by at most `maxClockDrift`, which
-   * equals 10,000 ppm by default.
+   * Drift of the monotonic clock, in parts per million (ppm). A positive value makes it run fast,
+   * and a negative value slow. Peers assume that the rates of any two clocks differ by at most
+   * `maxClockDrift`, whose default corresponds to 10,000 ppm.
    *
-   * @default drawn from the seed, -20 to 20
+   * @default a seeded random value from -20 to 20
    */
   readonly drift?: number | undefined;
   /**
-   * How far the wall clock is ahead, in milliseconds; negative when it is behind.
+   * Offset of the wall clock, in milliseconds. Positive means ahead, and negative means behind.
    *
-   * @default drawn from the seed, -50 to 50
+   * @default a seeded random value from -50 to 50
    */
   readonly offset?: number | undefined;
 }
 
-/** One node: a machine, and the peer on it. */
+/** Options for a node, which is a simulated machine that runs one peer. */
 export interface SimNodeOptions {
-  /** How its clocks differ from true time. */
+  /** The clock skew and clock drift of the node. */
   readonly clock?: SimClockOptions | undefined;
   /**
-   * Whether its peer keeps a state file.
+   * Whether the node's peer keeps a state file.
    *
    * @default false
    */
   readonly disk?: boolean | undefined;
-  /** The id of the node and its peer: 1 to 32 characters of `a-z 0-9 -`, first a letter. */
+  /**
+   * The id of the node and its peer. It must start with a letter and consist of 1 to 32 characters
+   * from `a-z`, `0-9` and `-`.
+   */
   readonly id: string;
   /**
-   * Whether the node stays down until its `restart()`, as a machine that a rollout adds. It is not
-   * among the first voters, and `sim.heal()` does not start it.
+   * Whether the node stays down until you call its `restart()`, like a machine that is added during
+   * a rolling update. A spare node is not one of the initial voters, and `sim.heal()` does not
+   * start it.
    *
    * @default false
    */
   readonly spare?: boolean | undefined;
   /**
-   * Whether the peer is a voter. If a node is neither that nor spare, the mesh has `members`.
+   * Whether the peer is a voter. If any node is neither a voter nor a spare, the `members` option
+   * is enabled for the mesh.
    *
    * @default true, except for a spare node
    */
   readonly votes?: boolean | undefined;
 }
 
-/** The options of `createPeer` that a simulation does not set by itself. */
+/** The options of `createPeer`, except those that the simulator sets for you. */
 export type SimPeerOptions = Omit<
   PeerOptions,
   | 'advertise'
@@ -72,44 +77,44 @@ export type SimPeerOptions = Omit<
 /** The peer options that a restart can change. With `discovery`, omit `voters` and `members`. */
 export type SimChangedOptions = SimPeerOptions & {
   /**
-   * Whether the mesh takes members. A node outside its `voters` needs `true`.
+   * Whether the mesh accepts members. Must be `true` for a node that is not in its own `voters`.
    *
-   * @default as before; `true` for a node outside its `voters`
+   * @default unchanged, or `true` for a node that is not in its own `voters`
    */
   readonly members?: boolean | undefined;
   /**
-   * The ids of the voters. An id with a port, such as `'b:7500'`, gives that voter another address
-   * than the usual port 7400. A voter listens at the address in its own list.
+   * The ids of the voters. To move a voter from the default port 7400, add a port to its id, as in
+   * `'b:7500'`. Each voter listens on the port that its own `voters` list specifies for it.
    *
-   * @default as before
+   * @default unchanged
    */
   readonly voters?: readonly string[] | undefined;
 };
 
-/** The simulated discovery of peers with `discover`. Times are in milliseconds. */
+/** Options for the simulated discovery source behind `discover`. Times are in milliseconds. */
 export interface SimDiscoveryOptions {
   /**
-   * How long a DNS server repeats an answer.
+   * Time for which a DNS server caches an answer.
    *
    * @default 30_000
    */
   readonly cache?: number | undefined;
   /**
-   * Whether each zone has its own DNS server. Otherwise, each question goes to one of two servers.
+   * Whether each zone has its own DNS server. Otherwise, each query goes to one of two servers.
    *
    * @default false
    */
   readonly cachePerZone?: boolean | undefined;
   /**
-   * The longest time until the platform lists a new instance, or stops listing a removed one. The
-   * seed draws each time. With `kubernetes`, the `podIP` and each status of a container are this
-   * late, and the time may exceed `discoveryDelay`.
+   * Maximum delay before discovery lists a new instance or stops listing a removed one. Each actual
+   * delay is chosen at random, based on the seed. With `kubernetes`, the delay applies to the
+   * `podIP` and to every container status update, and it may exceed `discoveryDelay`.
    *
    * @default 2_000
    */
   readonly lag?: number | undefined;
   /**
-   * The most addresses in one answer. The seed chooses them.
+   * Maximum number of addresses in one answer. They are chosen at random, based on the seed.
    *
    * @default no limit
    */
@@ -121,29 +126,32 @@ export interface SimDiscoveryOptions {
    */
   readonly reuse?: number | undefined;
   /**
-   * What `discover` names.
+   * The kind of discovery source to simulate.
    *
-   * - `dns`: a name that lists the instances.
-   * - `cluster-ip`: a name with the one address of a load balancer. No mesh can form.
-   * - `folder`: a folder on one machine. Its list is exact, so it takes none of the other options.
-   * - `kubernetes`: the pods that the API lists. It takes only `lag`, `reuse` and `zones`.
+   * - `dns`: a DNS name that resolves to the addresses of all instances.
+   * - `cluster-ip`: a DNS name that resolves only to a load balancer. No mesh can form.
+   * - `folder`: single-host mode. The discovery directory is always accurate, so none of the other
+   *   options are accepted.
+   * - `kubernetes`: the pods listed by the Kubernetes API. Accepts only `lag`, `reuse` and `zones`.
    *
    * @default 'dns'
    */
   readonly source?: 'dns' | 'cluster-ip' | 'folder' | 'kubernetes' | undefined;
   /**
-   * The number of zones. Instances take `zone-1`, `zone-2` … in turn, unless `peer` sets `zone`.
+   * Number of zones. Instances are assigned to `zone-1`, `zone-2` and so on in round-robin order,
+   * unless the `peer` option sets `zone`.
    *
    * @default 3
    */
   readonly zones?: number | undefined;
 }
 
-/** How to run a simulation. */
+/** Options for {@link runSim}. */
 export interface SimOptions {
   /**
-   * Whether the run checks the guarantees of lockmesh, such as exclusion and fencing. It leaves out
-   * those that the wrong clocks of the run can break. `'promises'` means the same as `true`.
+   * Whether to check the guarantees of lockmesh, such as mutual exclusion and fencing, during the
+   * run. If the run's clocks are inaccurate enough to break a guarantee, that check is skipped.
+   * `'promises'` is an alias for `true`.
    *
    * @default true
    */
@@ -156,17 +164,18 @@ export interface SimOptions {
    */
   readonly cold?: boolean | undefined;
   /**
-   * Gives all peers the option `discover`, behind a simulated discovery. `nodes` are then the first
-   * instances, and may be 0. `sim.deployment` adds and removes instances. `{}` takes all defaults.
+   * Enables simulated discovery, and sets the `discover` option on every peer. `nodes` then
+   * specifies the initial instances, and can be 0. Use `sim.deployment` to add and remove
+   * instances. Pass `{}` to use the defaults.
    *
-   * @default none: the mesh has fixed voters
+   * @default none, so the mesh has fixed voters
    */
   readonly discovery?: SimDiscoveryOptions | undefined;
   /**
-   * The faults to inject. `swarm()` generates faults from the seed. A plan supplies only its
-   * faults; its operations and its mesh are ignored. Plans are deprecated.
+   * The faults to inject. Use `swarm()` to generate faults from the seed. If you pass a plan
+   * (deprecated), only its faults are used, and its operations and mesh are ignored.
    *
-   * @default nothing
+   * @default none
    */
   readonly faults?: Swarm | Plan | undefined;
   /**
@@ -177,7 +186,8 @@ export interface SimOptions {
    */
   readonly goals?: readonly string[] | undefined;
   /**
-   * The one-way delay between nodes: a fixed number of milliseconds, a distribution, or a name.
+   * The one-way latency between nodes: a fixed number of milliseconds, a distribution, or one of
+   * these presets:
    *
    * - `loopback`: 0.05 ms.
    * - `local`: about 0.3 ms.
@@ -196,48 +206,49 @@ export interface SimOptions {
    */
   readonly nodes?: number | readonly (string | SimNodeOptions)[] | undefined;
   /**
-   * The options of all peers, or a function that returns the options for one node. Peers log
-   * only if you pass a `logger`.
+   * Options for all peers, or a function that returns the options for a given node. Peers log only
+   * if you pass a `logger`.
    *
-   * @default those of `createPeer`
+   * @default the defaults of `createPeer`
    */
   readonly peer?: SimPeerOptions | ((node: { readonly id: string }) => SimPeerOptions) | undefined;
   /**
-   * The token of a failure. The simulation repeats that one run and ignores `seeds`. `undefined`
-   * and `''` mean no replay.
+   * The token from a failure report. If it is set, the simulation repeats only that run and ignores
+   * `seeds`. `undefined` and `''` disable replay.
    */
   readonly replay?: string | undefined;
   /**
-   * The seeds to run, in order, until one fails. A number `n` means the seeds 1 to `n`. More seeds
-   * find more bugs, and each seed costs one run of the scenario.
+   * The seeds to run. They run in order until one fails. A number `n` stands for the seeds 1 to
+   * `n`. More seeds find more bugs but take longer, because the scenario runs once per seed.
    *
    * @default 1
    */
   readonly seeds?: number | readonly number[] | undefined;
   /**
-   * Whether to rerun a failing seed with fewer faults, to find the faults that the failure needs.
+   * Whether to rerun a failing seed with fewer faults, to find out which ones cause the failure.
    *
    * @default true
    */
   readonly shrink?: boolean | undefined;
   /**
-   * How long a run may take, in milliseconds of virtual time, the start of the mesh included. Then
-   * the run fails, and lists the pending waits.
+   * Maximum duration of a run, in milliseconds of virtual time, including mesh startup. A run that
+   * exceeds it fails and lists the calls that were still waiting.
    *
    * @default 600_000
    */
   readonly timeout?: number | undefined;
   /**
-   * Receives the trace of one run, for example to pass it to `traceToHtml`. After a failure, this
-   * is the failing run with the fewest faults, or one more run of the seed that failed `twice`.
-   * Otherwise it is the run of the last seed, or of `replay`.
+   * Called with the trace of one run, which you can pass to `traceToHtml`, for example. If the
+   * simulation fails, you get the failing run with the fewest faults. If the `twice` comparison
+   * fails, you get an additional run of that seed. Otherwise you get the run of the last seed, or
+   * the run selected by `replay`.
    *
-   * @default none is recorded
+   * @default no trace is recorded
    */
   readonly trace?: ((trace: Trace) => void) | undefined;
   /**
-   * Whether to run each seed twice, and fail if the two runs differ. A difference means that the
-   * scenario depends on something besides the seed.
+   * Whether to run each seed twice and fail if the two runs differ. A difference means that the
+   * scenario depends on something other than the seed.
    *
    * @default false
    */

@@ -39,7 +39,7 @@ export function parseToken(token: unknown): SimRunName {
   if (match === null) return refuse(act, shape, token);
   const [, version = '2', fingerprint = '', seed = '', bits] = match;
   if (Number(version) !== tokenVersion) {
-    const why = 'the token is from another version of lockmesh, whose runs differ';
+    const why = 'the token is from a different version of lockmesh, which produces different runs';
     return refuse(act, `${why}. Use that version, or run the seeds again for a new token`, token);
   }
   const number = Number.parseInt(seed, 36);

@@ -10,7 +10,7 @@ import type { SeenStep, WorldListener } from '../world/world.ts';
 export interface Wait {
   /** The process that waits; `null` for the scenario. */
   readonly actor: Actor | null;
-  /** A description, such as `sleeps for 5 ms`. */
+  /** A description, such as `has been sleeping (5 ms)`. */
   readonly what: string;
   readonly sinceMs: number;
   /** `null` unless call sites are recorded. Recording costs more than the rest of a call. */
@@ -53,7 +53,7 @@ export class Waits {
     const dead = all.filter(({ actor }) => actor?.isAlive === false);
     const lines = [
       ...living.map(describeWait),
-      ...dead.map((wait) => `${describeWait(wait)}, and its process is dead`),
+      ...dead.map((wait) => `${describeWait(wait)}, but its process has exited`),
     ];
     if (lines.length <= listedMax) return lines;
     return [...lines.slice(0, listedMax), `and ${lines.length - listedMax} more`];
@@ -63,7 +63,7 @@ export class Waits {
 function describeWait({ actor, what, sinceMs, site }: Wait): string {
   const who = actor === null ? 'the scenario' : actor.name;
   const where = site === null ? '' : ` (${site})`;
-  return `${who} ${what}, since ${formatMs(sinceMs)}${where}`;
+  return `${who} ${what} since ${formatMs(sinceMs)}${where}`;
 }
 
 /** Formats a time, as in `1,234.567 ms`. */
@@ -86,7 +86,7 @@ export class AcquireWaits implements WorldListener {
   onStep({ host, core, step: { input, outputs } }: SeenStep): void {
     if (input.type === 'acquire') {
       const names = input.resources.map(({ name }) => JSON.stringify(name)).join(', ');
-      const wait = this.#waits.begin(host.process, `asks for ${names}`, framesMax);
+      const wait = this.#waits.begin(host.process, `has been requesting ${names}`, framesMax);
       const ofCore = this.#pending.get(core) ?? new Map<ClaimId, Wait>();
       this.#pending.set(core, ofCore.set(input.claim, wait));
     } else if (input.type === 'release') this.#end(core, input.claim);

@@ -16,11 +16,11 @@ interface Receiver {
 }
 
 /**
- * One end of a channel. Each message arrives whole, in order and once, or the channel closes.
- * Messages are copied as JSON.
+ * One end of a channel between two programs. As long as the channel stays open, messages arrive
+ * intact, in order and exactly once. Messages are serialized as JSON.
  */
 export class SimChannel implements AsyncIterable<unknown> {
-  /** The other end: the id of its node, and a port. */
+  /** The address of the other end, as a node id and a port. */
   readonly remote: string;
   readonly #runState: RunState;
   readonly #process: Process;
@@ -49,7 +49,7 @@ export class SimChannel implements AsyncIterable<unknown> {
     });
   }
 
-  /** Whether it is closed: nothing is sent or received any more. */
+  /** Whether the channel is closed. A closed channel no longer sends or receives messages. */
   get isClosed(): boolean {
     return this.#state === 'closed';
   }
@@ -64,13 +64,13 @@ export class SimChannel implements AsyncIterable<unknown> {
   /**
    * Waits for the next message.
    *
-   * @throws {Error} once the channel is closed and no unread message is left
+   * @throws {Error} if the channel is closed and all of its messages have been read
    */
   receive(): Promise<unknown> {
     if (this.#arrived.length > 0) return Promise.resolve(this.#arrived.shift());
     if (this.isClosed) return Promise.reject(this.#closedError());
     const { waits } = this.#runState;
-    const wait = waits.begin(this.#process, `waits for a message from ${this.remote}`);
+    const wait = waits.begin(this.#process, `has been waiting for a message from ${this.remote}`);
     return new Promise((resolve, reject) => {
       this.#receivers.push({
         resolve: (message) => {
@@ -94,7 +94,10 @@ export class SimChannel implements AsyncIterable<unknown> {
     }
   }
 
-  /** Closes the channel after the sent messages. If it is still connecting, they are lost. */
+  /**
+   * Closes the channel after delivering the messages that were already sent. If the channel is
+   * still connecting, those messages are lost.
+   */
   close(reason = 'done'): void {
     if (this.isClosed) return;
     this.#connection.close(reason);
@@ -185,5 +188,5 @@ export function listenOn(
 
 function requireService(act: string, service: unknown): void {
   if (typeof service === 'string' && service !== '') return;
-  refuse(act, 'the service must be a name', service);
+  refuse(act, 'the service must be a non-empty string', service);
 }

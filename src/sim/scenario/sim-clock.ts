@@ -20,31 +20,31 @@ export class SimClock {
     this.#index = index;
   }
 
-  /** What the wall clock shows, in milliseconds since 1970. */
+  /** The current wall clock time, in milliseconds since the Unix epoch. */
   get wall(): number {
     return this.#host.machine.wallMs();
   }
 
-  /** What the monotonic clock shows, in milliseconds. */
+  /** The current monotonic clock time, in milliseconds. */
   get monotonic(): number {
     return this.#host.machine.monotonicMs();
   }
 
   /**
-   * Sets the wall clock, as an operator or a time service does.
+   * Steps the wall clock forward or backward, as an operator or a time service would.
    *
    * @param ms the change in milliseconds; a negative value sets the clock back
-   * @throws `TypeError` for an invalid time
+   * @throws `TypeError` for an invalid duration
    */
   jump(ms: number): void {
-    const bounds = { what: 'the time', least: -yearMs, most: yearMs };
+    const bounds = { what: 'the offset', least: -yearMs, most: yearMs };
     numberOf(`set the clock of ${this.#host.name}`, ms, bounds);
     this.#runState.begin({ do: 'jump', host: this.#index, ms });
   }
 
   /**
-   * Changes the rate of the monotonic clock. If the rates of two nodes differ by more than the
-   * `maxClockDrift` of the peers (1 % unless set), two of them may hold one lock.
+   * Changes the rate of the monotonic clock. If the clock rates of two nodes differ by more than
+   * the peers' `maxClockDrift` (1% by default), both nodes may hold the same lock at the same time.
    *
    * @param ppm the drift in parts per million; positive is fast, negative is slow
    * @throws `TypeError` for an invalid rate
@@ -64,7 +64,7 @@ export class SimClock {
     this.#host.process.onClockChange();
   }
 
-  /** Ends `freeze()`. The clock continues from where it stopped, unless the node is suspended. */
+  /** Undoes `freeze()`. The clock continues from where it stopped, unless the node is suspended. */
   thaw(): void {
     this.#host.machine.clock.thaw(this.#runState.world.kernel.nowUs, this);
     this.#host.process.onClockChange();

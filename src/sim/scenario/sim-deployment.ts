@@ -14,50 +14,50 @@ import { type SimCrashOptions, SimNode, type SimNodeName } from './sim-node.ts';
 import type { SimService } from './sim-process.ts';
 import { waitUntil } from './sim-waiting.ts';
 
-/** Options of {@link SimDeployment.add}. */
+/** Options for {@link SimDeployment.add}. */
 export interface SimAddOptions {
   /**
-   * How long the process takes to start, in milliseconds. Its address refuses until then.
+   * Startup time of the process, in milliseconds. Until it is up, connections to it are refused.
    *
-   * @default drawn from the seed, 250 to 5,000
+   * @default a seeded random value from 250 to 5,000
    */
   readonly boot?: number | undefined;
   /**
-   * The time until discovery lists the instance, in milliseconds, caches not included.
+   * Delay before discovery lists the instance, in milliseconds, not counting caches.
    *
-   * @default drawn from the seed, up to the `lag` of the option `discovery`
+   * @default a seeded random value up to `discovery.lag`
    */
   readonly lag?: number | undefined;
-  /** Options of the peer that differ from those of the other instances, such as its `zone`. */
+  /** Peer options to override for this instance, such as `zone`. */
   readonly peer?: SimPeerOptions | undefined;
 }
 
-/** Options of {@link SimDeployment.kill}. */
+/** Options for {@link SimDeployment.kill}. */
 export interface SimKillOptions extends Pick<SimCrashOptions, 'network'> {
   /**
-   * How long discovery still lists the instance, in milliseconds, caches not included.
+   * Delay before discovery stops listing the instance, in milliseconds, not counting caches.
    *
-   * @default drawn from the seed, up to the `lag` of the option `discovery`
+   * @default a seeded random value up to `discovery.lag`
    */
   readonly lag?: number | undefined;
 }
 
-/** Options of {@link SimDeployment.roll}. */
+/** Options for {@link SimDeployment.roll}. */
 export interface SimRollOptions extends SimStopOptions {
-  /** Peer options that change with this release. All later instances have them, too. */
+  /** Peer options to change in this rolling update. They also apply to instances added later. */
   readonly peer?: SimPeerOptions | undefined;
 }
 
-/** Where and how long the answers of discovery are wrong. */
+/** Options for {@link SimDeployment.failAnswers} and {@link SimDeployment.freezeAnswers}. */
 export interface SimAnswerOptions {
   /**
-   * How long the fault lasts, in milliseconds.
+   * Duration of the fault, in milliseconds.
    *
    * @default until `sim.heal()`
    */
   readonly for?: number | undefined;
   /**
-   * The zone whose instances get the wrong answers.
+   * The zone whose instances are affected.
    *
    * @default all zones
    */
@@ -77,7 +77,7 @@ interface DeploymentSetup {
 const graceMs = 30_000;
 
 /**
- * The instances of a simulation with the option `discovery`. Each instance is a node.
+ * Manages the instances of a simulation that uses the `discovery` option. Each instance is a node.
  *
  * @example
  * ```ts
@@ -98,7 +98,7 @@ const graceMs = 30_000;
  *   await deployment.roll({ drain: 5_000 });
  *   console.log(losses); // => 0
  *
- *   // The service also outlives its only voter.
+ *   // The service also survives the loss of its only voter.
  *   for (const { id } of deployment.voters) deployment.kill(id);
  *   const before = imports;
  *   await sim.until(() => imports > before + 1, { timeout: 120_000 });
@@ -122,12 +122,12 @@ export class SimDeployment {
     this.#chance = Stream.of(setup.runState.seed, 'deployment');
   }
 
-  /** The instances that the platform keeps, oldest first. A crashed instance is one of them. */
+  /** The current instances, oldest first. This includes crashed instances, but not removed ones. */
   get instances(): readonly SimNode[] {
     return this.#setup.nodes.filter((node) => !this.#hostOf(node).isGone);
   }
 
-  /** The instances whose peers are ready and vote. */
+  /** The instances whose peers are ready and are voters. */
   get voters(): readonly SimNode[] {
     return this.instances.filter((node) => {
       return isReady(node) && node.peer.status().voters.some(({ id }) => id === node.peer.id);
@@ -135,7 +135,7 @@ export class SimDeployment {
   }
 
   /**
-   * Runs a program on each instance, also on those that are added later. See {@link SimNode.run}.
+   * Runs a program on every instance, including those added later. See {@link SimNode.run}.
    *
    * @throws `TypeError` if `service` is not a function
    * @example
@@ -152,9 +152,9 @@ export class SimDeployment {
 
   /**
    * Adds an instance in the next zone. The fourth node of a run gets the id `d`, the fifth `e`, and
-   * so on. An id that is taken is skipped.
+   * so on. Ids that are already in use are skipped.
    *
-   * @throws `TypeError` for invalid options, or more than 256 instances
+   * @throws `TypeError` for invalid options, or if there would be more than 256 instances
    * @throws {ConfigError} for invalid peer options
    * @example
    * ```ts
@@ -188,12 +188,13 @@ export class SimDeployment {
   }
 
   /**
-   * Stops an instance, as {@link SimNode.stop} does, and removes it. Its address is then
-   * as after `kill`. The stop begins within 2 s, or after a pause. If the process has not ended
-   * 30 s after its `drain`, it is killed.
+   * Shuts down an instance gracefully, like {@link SimNode.stop}, and removes it. The shutdown
+   * starts within 2 s or, if the instance is paused, after it resumes. If the process is still
+   * running 30 s after the `drain` period, it is killed. Afterward, its address behaves as it does
+   * after `kill()`.
    *
-   * @returns once the process has ended
-   * @throws `TypeError` for an unknown node, or invalid options
+   * @returns a promise that resolves once the process has exited
+   * @throws `TypeError` for an unknown node or invalid options
    * @example
    * ```ts
    * await sim.deployment.remove('a', { drain: 5_000 });
@@ -222,10 +223,11 @@ export class SimDeployment {
   }
 
   /**
-   * Kills the process of an instance, and removes the instance. Its address is then silent, except
-   * in a folder. After {@link SimNode.crash}, the instance stays listed and its address refuses.
+   * Kills an instance's process and removes the instance. Except in single-host mode, connection
+   * attempts to its address then get no response. By contrast, after {@link SimNode.crash},
+   * discovery still lists the instance and connections to it are refused.
    *
-   * @throws `TypeError` for an unknown node, or invalid options
+   * @throws `TypeError` for an unknown node or invalid options
    * @example
    * ```ts
    * for (const { id } of sim.deployment.voters.slice(0, 1)) sim.deployment.kill(id);
@@ -247,10 +249,12 @@ export class SimDeployment {
   }
 
   /**
-   * Adds instances, or stops and removes random ones, until there are `count`.
+   * Scales the deployment to `count` instances, by adding new ones or by stopping and removing
+   * randomly chosen ones.
    *
-   * @returns once the removed processes have ended. The new ones may still start
-   * @throws `TypeError` for an invalid count, or invalid options
+   * @returns a promise that resolves once the removed processes have exited. New instances may
+   * still be starting
+   * @throws `TypeError` for an invalid count or invalid options
    * @example
    * ```ts
    * await sim.deployment.scale(5);
@@ -267,10 +271,10 @@ export class SimDeployment {
   }
 
   /**
-   * Replaces all instances, a quarter at a time. It removes old instances once their replacements
-   * are ready.
+   * Performs a rolling update that replaces all instances, a quarter at a time. Old instances are
+   * removed once their replacements are ready.
    *
-   * @returns once the last old process has ended
+   * @returns a promise that resolves once the last old process has exited
    * @throws `TypeError` for invalid options
    * @throws {ConfigError} for invalid peer options
    * @example
@@ -303,8 +307,8 @@ export class SimDeployment {
   }
 
   /**
-   * Separates a zone, or some nodes, from the other instances. In contrast to `sim.partition`, this
-   * also holds for instances that are added later.
+   * Cuts off a zone or a list of nodes from the other instances. Unlike `sim.partition`, the
+   * partition also applies to instances that are added later.
    *
    * @throws `TypeError` for an unknown zone or node, or invalid options
    * @example
@@ -328,24 +332,25 @@ export class SimDeployment {
   }
 
   /**
-   * Takes a running instance off the list for good. This breaks the assumption of `discover`.
+   * Permanently hides a running instance from discovery. This violates the assumption behind
+   * `discover` that every running instance is listed.
    *
-   * @throws `TypeError` for an unknown node, or a `source` other than `dns` and `kubernetes`
+   * @throws `TypeError` for an unknown node, or if `discovery.source` is not `dns` or `kubernetes`
    */
   unlist(which: SimNodeName): void {
     const act = 'unlist an instance';
     const { instance } = this.#hostOf(this.#setup.find(act, which));
     const source = this.#runState.options.discovery?.source;
     if (source !== 'dns' && source !== 'kubernetes') {
-      refuse(act, "the source of discovery must be 'dns' or 'kubernetes'", source);
+      refuse(act, "discovery.source must be 'dns' or 'kubernetes'", source);
     }
     if (instance !== null) this.#setup.discovery.unlist(instance);
   }
 
   /**
-   * Lets discovery fail, as in an outage of DNS or of the API server.
+   * Makes discovery lookups fail, as they would during a DNS or Kubernetes API server outage.
    *
-   * @throws `TypeError` for an unknown zone, or invalid options
+   * @throws `TypeError` for an unknown zone or invalid options
    * @example
    * ```ts
    * sim.deployment.failAnswers({ for: 60_000 });
@@ -357,27 +362,29 @@ export class SimDeployment {
   }
 
   /**
-   * Lets discovery repeat its present list. This breaks the assumption of `discover`.
+   * Makes discovery keep returning its current list of instances. This violates the assumption
+   * behind `discover` that every running instance is listed.
    *
-   * @throws `TypeError` for an unknown zone, or invalid options
+   * @throws `TypeError` for an unknown zone or invalid options
    */
   freezeAnswers(options: SimAnswerOptions = {}): void {
     this.#disturb('is frozen', options);
   }
 
   /**
-   * A run fails if two meshes can hold locks at once. This call allows that for `ms` from now, and
-   * replaces an earlier call. Use it to test how your service bears two holders.
+   * Allows split brain for the next `ms` milliseconds. Normally, a run fails if two meshes can hold
+   * locks at the same time. Use this to test how your service copes when a lock has two holders.
+   * Each call replaces the previous one.
    *
-   * @throws `TypeError` for an invalid time
+   * @throws `TypeError` for an invalid duration
    */
   allowTwoMeshes(ms: number): void {
-    const untilMs = this.#runState.nowMs + msOf('allow two meshes', ms);
+    const untilMs = this.#runState.nowMs + msOf('allow split brain', ms);
     this.#runState.judge?.allowTwoMeshes(untilMs);
   }
 
   #disturb(how: 'fails' | 'is frozen', options: SimAnswerOptions): void {
-    const act = 'disturb discovery';
+    const act = 'inject a discovery fault';
     knownOptions(act, options, ['for', 'zone']);
     const zone = options.zone === undefined ? null : this.#zoneOf(act, options.zone);
     const what = `discovery ${how} in ${zone ?? 'all zones'}`;
@@ -414,7 +421,7 @@ export class SimDeployment {
   }
 
   #hostOf({ id, index }: SimNode): Host {
-    return this.#runState.hosts[index] ?? refuse('find the node', 'it must be of this run', id);
+    return this.#runState.hosts[index] ?? refuse('find the node', 'it must belong to this run', id);
   }
 }
 

@@ -8,10 +8,10 @@ import type { SimNodeName } from './sim-node.ts';
 /** The name of a zone, or a list of nodes. */
 export type SimGroup = string | readonly SimNodeName[];
 
-/** Options of {@link SimDeployment.isolate}. */
+/** Options for {@link SimDeployment.isolate}. */
 export interface SimIsolateOptions {
   /**
-   * How long the partition lasts, in milliseconds.
+   * Duration of the partition, in milliseconds.
    *
    * @default until `sim.heal()`
    */
@@ -23,8 +23,9 @@ export interface SimIsolateOptions {
    */
   readonly from?: SimGroup | undefined;
   /**
-   * Whether a firewall resets the connections, and refuses new ones. This breaks the assumption of
-   * `discover`. Otherwise, the other side is silent.
+   * Whether to simulate a firewall that resets existing connections and refuses new ones. This
+   * violates the assumption behind `discover` that a running peer never refuses connections. If
+   * `false`, the other side simply stops responding.
    *
    * @default false
    */

@@ -21,7 +21,7 @@ export class SimDrop {
     this.#type = type;
   }
 
-  /** How many frames were lost so far. */
+  /** Number of frames dropped so far. */
   get count(): number {
     return this.#count;
   }
@@ -56,11 +56,11 @@ export class SimDrop {
   }
 }
 
-/** One direction between two nodes. The other direction is a link of its own. */
+/** The network path from one node to another. The opposite direction is a separate link. */
 export class SimLink {
-  /** The id of the node that sends. */
+  /** The id of the sending node. */
   readonly from: string;
-  /** The id of the node that receives. */
+  /** The id of the receiving node. */
   readonly to: string;
   readonly #runState: RunState;
   readonly #link: Link;
@@ -81,23 +81,26 @@ export class SimLink {
     return this.#link.isHeld;
   }
 
-  /** Blocks the link. Its messages arrive after `release()`, if their connection is still open. */
+  /**
+   * Blocks the link. Messages are queued, and are delivered after `release()` if their connection
+   * is still open.
+   */
   hold(): void {
     const link = this.#link;
     link.hold();
     this.#undo.add(this.#runState.spoil(() => link.release(), link));
   }
 
-  /** Undoes every `hold` and `slow` of this link. */
+  /** Undoes all `hold()` and `slow()` calls on this link. */
   release(): void {
     for (const undo of this.#undo) undo();
     this.#undo.clear();
   }
 
   /**
-   * Makes the link slower.
+   * Increases the latency of the link.
    *
-   * @param factor multiplies the delay of each message; at least 1
+   * @param factor the multiplier for the delay of each message; at least 1
    * @throws `TypeError` for an invalid factor
    */
   slow(factor: number): void {
@@ -113,11 +116,12 @@ export class SimLink {
 
   /**
    * Drops frames, which a real WebSocket never does. The receiver detects the gap, and the two
-   * peers reconnect. Messages that share a frame are lost together. Channel messages and calls of
-   * `request` are not dropped.
+   * peers reconnect. Messages in the same frame are lost together. Channel messages and `request`
+   * calls are not affected.
    *
-   * @param type drops only frames that contain a message of this type; by default, all frames
-   * @returns the rule. It lasts until `sim.heal()`. Limit it by `once()`, `times(n)` or `stop()`
+   * @param type if set, only frames that contain a message of this type are dropped
+   * @returns a rule that stays active until `sim.heal()`. Use its `once()`, `times(n)` or `stop()`
+   * method to limit it
    * @throws `TypeError` for an unknown type
    */
   drop(type?: SimMessageType): SimDrop {
@@ -132,7 +136,7 @@ export class SimLink {
     return drop;
   }
 
-  /** Breaks the connections of the two nodes, in both directions; both ends notice at once. */
+  /** Breaks the connections between the two nodes in both directions. Both notice immediately. */
   break(): void {
     this.#runState.world.network.reset(this.from, this.to, [0, 0]);
   }

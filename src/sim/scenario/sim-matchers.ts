@@ -8,8 +8,9 @@ import { Sim } from './sim.ts';
 /** The matchers that `lockmesh/sim/vitest` adds. */
 export interface SimMatchers {
   /**
-   * Ends all faults of a `Sim`. Expects that within `ms` of virtual time every node is up, is
-   * ready, and sees every voter vote. Await the result.
+   * Heals all faults in a `Sim`, then asserts that the mesh converged within `ms` milliseconds of
+   * virtual time: every node is up and ready, and reports all voters as voting. This matcher is
+   * asynchronous, so you must await it.
    *
    * @example
    * ```ts
@@ -22,7 +23,7 @@ export interface SimMatchers {
    */
   toConvergeWithin(ms: number): Promise<void>;
   /**
-   * Expects that a `Sim` or a `SimReport` has reached the goal.
+   * Asserts that a `Sim` or a `SimReport` has reached the given goal.
    *
    * @example
    * ```ts
@@ -41,33 +42,33 @@ export interface SimMatchers {
 export interface SimVerdict {
   /** Whether the value matches. */
   readonly pass: boolean;
-  /** Returns the text to show if the expectation fails. */
+  /** Returns the message to show if the assertion fails. */
   readonly message: () => string;
 }
 
-/** The matchers, in the form that `expect.extend` takes. */
+/** The simulator's custom matchers, ready to be passed to `expect.extend`. */
 export const simMatchers = {
   async toConvergeWithin(received: unknown, ms: number): Promise<SimVerdict> {
     if (!(received instanceof Sim))
-      return refuse('expect', 'toConvergeWithin takes a Sim', received);
+      return refuse('run the matcher', 'toConvergeWithin expects a Sim', received);
     try {
       await received.converge(ms);
-      return { pass: true, message: () => `The mesh converges within ${ms} ms` };
+      return { pass: true, message: () => `The mesh converged within ${ms} ms` };
     } catch (error) {
       if (!(error instanceof SimTimeoutError)) throw error;
-      return { pass: false, message: () => `The mesh does not converge: ${error.message}` };
+      return { pass: false, message: () => `The mesh did not converge: ${error.message}` };
     }
   },
 
   toHaveWitnessed(received: unknown, goal: string): SimVerdict {
     if (!hasWitnessed(received)) {
-      return refuse('expect', 'toHaveWitnessed takes a Sim or a SimReport', received);
+      return refuse('run the matcher', 'toHaveWitnessed expects a Sim or a SimReport', received);
     }
     const { witnessed } = received;
-    const known = witnessed.map((each) => JSON.stringify(each)).join(', ') || 'nothing';
+    const known = witnessed.map((each) => JSON.stringify(each)).join(', ') || 'none';
     return {
       pass: witnessed.includes(goal),
-      message: () => `${JSON.stringify(goal)} is expected; witnessed: ${known}`,
+      message: () => `Goal: ${JSON.stringify(goal)}. Goals reached: ${known}`,
     };
   },
 };

@@ -17,40 +17,40 @@ import { isAssertion, Program } from './sim-program.ts';
 /** The id of a node, or its index in `sim.nodes`. */
 export type SimNodeName = string | number;
 
-/** Options of {@link SimNode.crash}. */
+/** Options for {@link SimNode.crash}. */
 export interface SimCrashOptions {
   /**
-   * What happens to the node's disk, if it has one. A write in progress is kept or lost, or the
-   * whole disk is erased.
+   * The effect on the node's disk, if it has one. A write in progress is either kept or lost, or
+   * the whole disk is erased.
    *
    * @default 'last write lost'
    */
   readonly disk?: 'last write kept' | 'last write lost' | 'wiped' | undefined;
   /**
-   * What the other nodes see.
+   * The way the crash appears to the other nodes.
    *
-   * - `reset`: the connections break. The data in transit arrives, unless the reset is faster.
-   * - `reset, tail lost`: the connections break, and the data in transit is lost.
-   * - `silent`: the node stops answering, as in a power failure.
+   * - `reset`: the connections break. Data in transit still arrives, unless the reset overtakes it.
+   * - `reset, tail lost`: the connections break, and data in transit is lost.
+   * - `silent`: the node stops responding, as in a power failure.
    *
    * @default 'reset, tail lost'
    */
   readonly network?: 'reset' | 'reset, tail lost' | 'silent' | undefined;
 }
 
-/** How to stop a node as a deploy does. */
+/** Options for the graceful shutdown of a node. */
 export interface SimStopOptions {
   /**
-   * How long to wait for the release of held locks, in milliseconds; see the peer's `close()`.
+   * Maximum time to wait for held locks to be released, in milliseconds. See `peer.close()`.
    *
    * @default 0
    */
   readonly drain?: number | undefined;
 }
 
-/** How a node starts again. */
+/** Options for {@link SimNode.restart}. */
 export interface SimRestartOptions {
-  /** Peer options that change with this start, as in a rollout. The others stay as they are. */
+  /** Peer options to change, as in a rolling update. All other options keep their values. */
   readonly peer?: SimChangedOptions | undefined;
 }
 
@@ -62,9 +62,11 @@ export const hostOfNode: WeakMap<SimNode, Host> = new WeakMap();
 
 /** One node of a simulated mesh. */
 export class SimNode {
-  /** Its clocks, which may be wrong. */
+  /** The node's clocks, which may be skewed or drifting. */
   readonly clock: SimClock;
-  /** The id of the node and its peer. With `discovery`, each process has another `peer.id`. */
+  /**
+   * The id of the node and its peer. With `discovery`, each process has its own `peer.id` instead.
+   */
   readonly id: string;
   /** The node's index in `sim.nodes`. */
   readonly index: number;
@@ -113,7 +115,9 @@ export class SimNode {
     return this.#host.isUp;
   }
 
-  /** The zone of its machine. Without `discovery`, each node is a zone, which has its id. */
+  /**
+   * The node's zone. Without `discovery`, each node is in its own zone, named after the node's id.
+   */
   get zone(): string {
     return this.#host.instance?.zone ?? this.id;
   }
@@ -131,7 +135,7 @@ export class SimNode {
   get peer(): Peer {
     const { peer } = this.#host;
     if (peer !== null) return peer;
-    throw new Error(`Cannot use the peer of ${this.id}: the node is down, await restart() first`);
+    throw new Error(`Cannot use the peer of ${this.id}: the node is down. Await restart() first`);
   }
 
   /**
@@ -142,13 +146,15 @@ export class SimNode {
   get sizes(): NodeSizes {
     const { core } = this.#host;
     if (core !== null) return core.sizes;
-    throw new Error(`Cannot read the sizes of ${this.id}: the node is down, await restart() first`);
+    throw new Error(`Cannot read the sizes of ${this.id}: the node is down. Await restart() first`);
   }
 
   /**
    * Kills the process, like `kill -9` or a power failure. Its memory is lost, and its pending calls
-   * never return. The node stays down until `restart()`, `sim.heal()`, or the end of a swarm's
-   * fault that had stopped it. Does nothing if the process has ended.
+   * never return. Does nothing if the process has already exited.
+   *
+   * The node stays down until you call `restart()` or `sim.heal()`. If a `swarm()` fault had
+   * already stopped the node, it also restarts when that fault ends.
    *
    * @throws `TypeError` for invalid options
    * @example
@@ -167,12 +173,14 @@ export class SimNode {
   }
 
   /**
-   * Stops the process, as a deploy does. The `signal` of each program aborts, then the peer closes,
-   * then the process ends. The node stays down, as after `crash()`. Does nothing if the process has
-   * ended or still starts. The stop begins at once, but a paused node sends nothing until it
-   * resumes. So a pause can delay the end.
+   * Shuts down the process gracefully, as during a deployment. First the `signal` of each program
+   * aborts, then the peer closes, and finally the process exits. The node stays down, as it does
+   * after `crash()`. Does nothing if the process has already exited or is still starting.
    *
-   * @returns once the process has ended
+   * The shutdown starts immediately, but a paused node sends nothing until it resumes, so a pause
+   * can delay the exit.
+   *
+   * @returns a promise that resolves once the process has exited
    * @throws `TypeError` for invalid options
    * @example
    * ```ts
@@ -186,16 +194,16 @@ export class SimNode {
     knownOptions(act, options, ['drain']);
     const drainMs = Math.round(msOf(act, options.drain ?? 0, 'drain'));
     if (!this.#host.isRunning) return;
-    const ended = this.#waits('stops', this.#onDeath);
+    const ended = this.#waits('stop', this.#onDeath);
     this.#revivals.push(this.#begin({ do: 'stop', host: this.index, drainMs, forMs: 0 }));
     await ended;
   }
 
   /**
-   * Stops the process as `stop()` does, and makes the node a spare one. Only `restart()` starts it
-   * again, and its disk stays as it is.
+   * Stops the process like `stop()`, and turns the node into a spare. Only `restart()` starts it
+   * again. Its disk is preserved.
    *
-   * @throws `TypeError` for invalid options, or with the option `discovery`
+   * @throws `TypeError` for invalid options, or if the simulation uses the `discovery` option
    * @example
    * ```ts
    * await sim.node('c').remove();
@@ -218,17 +226,19 @@ export class SimNode {
   }
 
   /**
-   * Starts the process and the programs that were passed to `run`. A node that is up is stopped
-   * first, so resume a paused one before. This also starts a spare node. To join fixed voters, it
-   * needs `peer.voters` that include it, or a mesh with members.
+   * Starts the process and the programs that were passed to `run`. If the node is up, it is stopped
+   * first, so resume a paused node before you restart it.
    *
-   * The node keeps changed options for later restarts. Two holders of a lock fail the run, even if
-   * your rollout has broken an assumption of fixed voters.
+   * This method also starts a spare node. To join a mesh with fixed voters, the spare must be
+   * listed in `peer.voters`, or the mesh must accept members.
    *
-   * @returns the new peer, once it is open; it then connects to the other peers
+   * Changed options also apply to later restarts. The run fails if a lock ever has two holders,
+   * even if the cause is a rolling update that violates the assumptions for fixed voters.
+   *
+   * @returns the new peer, once it has been created; it then connects to the other peers
    * @throws `TypeError` for invalid options
    * @throws {ConfigError} for invalid peer options
-   * @throws {Error} for an instance that was removed
+   * @throws {Error} if the instance was removed from the deployment
    * @example
    * ```ts
    * for (const node of sim.nodes) await (await node.restart({ peer: { lease: 5_000 } })).ready();
@@ -238,7 +248,7 @@ export class SimNode {
    * ```ts
    * import { runSim } from 'lockmesh/sim';
    *
-   * // Replaces the voter c by d.
+   * // Replace voter c with d.
    * await runSim({ nodes: ['a', 'b', 'c', { id: 'd', spare: true }] }, async (sim) => {
    *   for (const id of ['d', 'a', 'b']) {
    *     const peer = await sim.node(id).restart({ peer: { voters: ['a', 'b', 'd'] } });
@@ -267,7 +277,7 @@ export class SimNode {
       this.#host.isGone = false;
       this.#runState.judge?.noteOptions(this.#host, mesh);
     }
-    const started = this.#waits<Peer>('starts', this.#onStart);
+    const started = this.#waits<Peer>('start', this.#onStart);
     this.resume();
     for (const end of this.#revivals.splice(0)) end();
     // A scheduled fault may have stopped the process.
@@ -277,11 +287,11 @@ export class SimNode {
 
   /**
    * Pauses the process, like a long garbage collection. Its clocks continue to run. Timers and
-   * messages that become due during the pause are handled in one burst afterwards. If pauses
-   * overlap, the last one that ends resumes the process.
+   * messages that become due during the pause are handled in one burst afterward. If several pauses
+   * overlap, the process resumes when the last one ends.
    *
-   * @param ms for how many milliseconds; without it, until `resume()` or `sim.heal()`
-   * @throws `TypeError` for an invalid time
+   * @param ms the duration in milliseconds; by default, until `resume()` or `sim.heal()`
+   * @throws `TypeError` for an invalid duration
    * @example
    * ```ts
    * const lock = await sim.node('a').peer.acquire('import');
@@ -313,8 +323,8 @@ export class SimNode {
    * Suspends the machine, like closing the lid of a laptop. The process and its monotonic clock
    * stop. The wall clock continues to run.
    *
-   * @param ms for how many milliseconds; without it, until `resume()` or `sim.heal()`
-   * @throws `TypeError` for an invalid time
+   * @param ms the duration in milliseconds; by default, until `resume()` or `sim.heal()`
+   * @throws `TypeError` for an invalid duration
    * @example
    * ```ts
    * sim.node('a').suspend(60_000);
@@ -327,18 +337,19 @@ export class SimNode {
   }
 
   /**
-   * Runs a program on this node: the part of your service that uses locks. The program starts from
-   * its beginning each time the process starts. Its waits through {@link SimProcess} return late
-   * after a pause, and never after a crash.
+   * Runs a program on this node. A program is the part of your service that uses locks. It runs
+   * from the beginning each time the process starts. Asynchronous calls on {@link SimProcess}
+   * return late if the process is paused, and never return if it crashes.
    *
-   * The run fails if the program throws, or a listener of a peer, an election or a signal. After a
-   * stop, they may throw the reason of `signal`, or a `PeerClosedError`. A singleton with
-   * `per: 'always'`, a logger, and a callback that has lost its lock may throw, as in production. A
-   * failed assertion in them still fails the run.
+   * The run fails if the program throws, or if a listener on a peer, an election or a signal
+   * throws. Once the node is stopping, they are allowed to throw `signal.reason` or a
+   * `PeerClosedError`. As in production, errors are tolerated from a singleton with
+   * `per: 'always'`, from a logger, and from a callback that has lost its lock. However, a failed
+   * assertion in any of these still fails the run.
    *
-   * Virtual time advances only while the program waits. A loop that never waits fails the run, or
-   * blocks the test forever. Sleep before each retry. Return when `signal` aborts. An endless wait
-   * fails the run only if the scenario awaits the program.
+   * Virtual time advances only while the program is waiting. A loop that never waits either fails
+   * the run or blocks the test forever, so sleep before each retry, and return when `signal`
+   * aborts. A program that waits forever fails the run only if the scenario awaits it.
    *
    * @returns the first result that the program returns
    * @throws `TypeError` if `service` is not a function
@@ -382,7 +393,7 @@ export class SimNode {
   /** Adds a callback to `list`, and resolves at its call. The scenario waits meanwhile. */
   #waits<Value = void>(what: string, list: ((value: Value) => void)[]): Promise<Value> {
     const { kernel } = this.#runState.world;
-    const wait = this.#runState.waits.begin(null, `waits until ${this.id} ${what}`);
+    const wait = this.#runState.waits.begin(null, `has been waiting for ${this.id} to ${what}`);
     return new Promise((resolve) => {
       list.push((value) => {
         this.#runState.waits.end(wait);

@@ -4,37 +4,37 @@ import type { Fault, Shape } from '../faults/fault.ts';
 import { booleanOf, msOf, refuse, wordOf } from '../refusals.ts';
 import type { RunState } from '../run/run-state.ts';
 
-/** How a partition is made, and for how long. */
+/** Options for {@link Sim.partition}. */
 export interface SimPartitionOptions {
   /**
-   * Whether the connections across the partition break at once, and both ends notice. Otherwise
-   * they go silent, and the peers must detect that.
+   * Whether connections across the partition break immediately, so that both sides notice.
+   * Otherwise they just stop delivering messages, and the peers have to detect the failure.
    *
    * @default false
    */
   readonly breaks?: boolean | undefined;
   /**
-   * Turns the partition on and off. Each phase lasts this many milliseconds. Works with all
-   * shapes except `swizzle`, but not with groups.
+   * Interval at which the partition turns on and off, in milliseconds. Works with all shapes except
+   * `swizzle`. Cannot be used with explicit groups.
    *
    * @default the partition stays on
    */
   readonly every?: number | undefined;
   /**
-   * How long the partition lasts, in milliseconds. Required for the shape `swizzle`.
+   * Duration of the partition, in milliseconds. Required for the `swizzle` shape.
    *
    * @default until it is healed
    */
   readonly for?: number | undefined;
   /**
-   * The nodes of a shape in order, by id or index. Other nodes are not part of the partition.
+   * The nodes that the shape applies to, in order, by id or index. Other nodes are not affected.
    *
-   * @default the order of the nodes
+   * @default all nodes, in their original order
    */
   readonly order?: readonly (string | number)[] | undefined;
 }
 
-/** A partition that `sim.partition` has created. */
+/** A partition created by `sim.partition`. */
 export interface SimPartition {
   /** Ends the partition. Further calls do nothing. */
   heal(): void;
@@ -70,7 +70,7 @@ export function beginPartition(
   const periodMs = Math.round(msOf('partition', every, 'every'));
   const faults: Fault[] = [];
   if (groups !== null) {
-    if (periodMs > 0) refuse('partition', '`every` needs a shape, not groups', every);
+    if (periodMs > 0) refuse('partition', 'the `every` option requires a shape, not groups', every);
     faults.push(...faultsBetween(groups, breaks));
   } else if (shape !== null) {
     requireShape(shape, forMs);
@@ -91,7 +91,7 @@ function requireShape(shape: Shape, forMs: number): void {
     of: names.filter((name): name is Shape => name in shapes),
   });
   if (shape === 'swizzle' && forMs === 0) {
-    refuse('partition', 'the shape swizzle needs the option `for`', undefined);
+    refuse('partition', 'the swizzle shape requires the `for` option', undefined);
   }
 }
 

@@ -8,22 +8,23 @@ import { Stream } from '../world/random.ts';
 import { callOutside } from './outside.ts';
 import { connectTo, listenOn, type SimChannel } from './sim-channel.ts';
 
-/** How to sleep. */
+/** Options for the `sleep` function of a {@link SimProcess}. */
 export interface SimSleepOptions {
-  /** Ends the sleep early: it then rejects with the signal's reason. */
+  /** A signal that cancels the sleep. The promise then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
 }
 
 /**
- * The environment of a program, from the start of its process to the end. The functions do not use
- * `this`, so you can pass them separately to the service under test.
+ * The environment that a program receives. It is valid for the lifetime of the process. Its
+ * functions do not use `this`, so you can pass them individually to the service under test.
  *
- * `Date`, `performance.now()`, `performance.timeOrigin` and `AbortSignal.timeout()` follow the
- * clocks of the node. Such a timeout fires late after a pause, and never after a crash. The
- * scenario and the function of a `request` read true time, which begins at 2026-01-01T00:00Z.
+ * `Date`, `performance.now()`, `performance.timeOrigin` and `AbortSignal.timeout()` use the node's
+ * clocks. A timeout signal aborts late if the process is paused, and never aborts if it crashes.
+ * The scenario and functions passed to `request` use the simulation's virtual time instead, which
+ * starts at 2026-01-01T00:00Z.
  *
- * pino works with stdout, stderr, a stream in memory or `pino.destination(file)`, but not with a
- * `transport`. If you create the destination within a run, set `sync: true`.
+ * You can use pino with stdout, stderr, an in-memory stream or `pino.destination(file)`, but not
+ * with a `transport`. If you create the destination during a run, set `sync: true`.
  */
 export interface SimProcess {
   /** The id of the node. */
@@ -31,8 +32,8 @@ export interface SimProcess {
   /** The peer of this process. */
   readonly peer: Peer;
   /**
-   * Aborts when the scenario or a swarm stops the node gracefully, before the peer closes. It
-   * does not abort in a crash.
+   * Aborts when the scenario or a `swarm()` fault shuts down the node gracefully, before the peer
+   * closes. It does not abort on a crash.
    */
   readonly signal: AbortSignal;
   /**
@@ -43,9 +44,9 @@ export interface SimProcess {
   readonly connect: (node: string, service: string) => SimChannel;
   /** Calls `onChannel` for each channel that is opened to `service` on this node. */
   readonly listen: (service: string, onChannel: (channel: SimChannel) => void) => void;
-  /** What the monotonic clock of the node shows, in milliseconds. */
+  /** Returns the time on the node's monotonic clock, in milliseconds. */
   readonly now: () => number;
-  /** Returns a random number from the seed: at least 0 and less than 1. */
+  /** Returns a seeded random number from 0 (inclusive) to 1 (exclusive). */
   readonly random: () => number;
   /**
    * Calls a system outside the mesh, such as a database. `act` runs after one network delay, even
@@ -53,12 +54,13 @@ export interface SimProcess {
    */
   readonly request: <Result>(act: () => Result | Promise<Result>) => Promise<Result>;
   /**
-   * Waits for `ms` on this node's clock. Returns late after a pause, and never after a crash.
+   * Waits for `ms` milliseconds on this node's clock. Returns late if the process is paused, and
+   * never returns if it crashes.
    *
-   * @throws `TypeError` for an invalid time
+   * @throws `TypeError` for an invalid duration
    */
   readonly sleep: (ms: number, options?: SimSleepOptions) => Promise<void>;
-  /** What the wall clock of the node shows, in milliseconds since 1970. */
+  /** Returns the time on the node's wall clock, in milliseconds since the Unix epoch. */
   readonly wall: () => number;
 }
 
@@ -108,7 +110,7 @@ function sleepOn(
   if (signal?.aborted === true) {
     return runState.world.onAsk(process.name, true) ?? Promise.reject(signal.reason);
   }
-  const wait = runState.waits.begin(process, `sleeps for ${ms} ms`);
+  const wait = runState.waits.begin(process, `has been sleeping (${ms} ms)`);
   return new Promise((resolve, reject) => {
     const onAbort = (): void => {
       if (!process.isAlive) return;

@@ -5,7 +5,7 @@ import { Stream } from '../world/random.ts';
 
 const wholes = { least: -Number.MAX_SAFE_INTEGER, most: Number.MAX_SAFE_INTEGER, whole: true };
 
-/** A random generator. The same seed gives the same values on every machine. */
+/** A seeded random number generator. The same seed produces the same values on every machine. */
 export class SimRandom {
   readonly #stream: Stream;
 
@@ -14,29 +14,33 @@ export class SimRandom {
     this.#stream = Stream.of(seed, 'scenario');
   }
 
-  /** A number that is at least 0 and less than 1. */
+  /** Returns a random number from 0 (inclusive) to 1 (exclusive). */
   next(): number {
     return this.#stream.next() / 0x1_0000_0000;
   }
 
   /**
-   * A whole number, both bounds included.
+   * Returns a random integer from `least` to `most`, inclusive.
    *
-   * @throws `TypeError` unless both are whole numbers
+   * @throws `TypeError` if either bound is not an integer, or `most` is less than `least`
    */
   between(least: number, most: number): number {
-    numberOf('draw', least, { what: 'the bounds', ...wholes });
-    numberOf('draw', most, { what: 'the greater bound', ...wholes, least });
+    numberOf('generate a random value', least, { what: 'the lower bound', ...wholes });
+    numberOf('generate a random value', most, { what: 'the upper bound', ...wholes, least });
     return this.#stream.between(least, most);
   }
 
   /**
-   * Returns `true` with the given probability, from 0 to 1.
+   * Returns `true` with the given probability.
    *
-   * @throws `TypeError` for any other number
+   * @throws `TypeError` if `probability` is not between 0 and 1
    */
   chance(probability: number): boolean {
-    numberOf('draw', probability, { what: 'the probability', least: 0, most: 1 });
+    numberOf('generate a random value', probability, {
+      what: 'the probability',
+      least: 0,
+      most: 1,
+    });
     return this.#stream.chance(probability);
   }
 
@@ -49,7 +53,7 @@ export class SimRandom {
     const at = this.#stream.below(items.length);
     // The list may contain `undefined` as an item.
     for (const item of items.slice(at, at + 1)) return item;
-    return refuse('draw', 'the list must have an item', items);
+    return refuse('generate a random value', 'the list must not be empty', items);
   }
 
   /** Returns the items in random order. */

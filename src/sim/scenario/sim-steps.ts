@@ -14,10 +14,10 @@ const movesMax = 200;
 type Ends = readonly [to: string, from: string];
 
 /**
- * Delivers the messages between nodes one by one; see {@link Sim.stepwise}. Keep-alives and channel
- * messages pass automatically, unless another message is queued before them.
+ * Delivers messages between nodes one at a time. See {@link Sim.stepwise}. Keep-alives and channel
+ * messages are delivered automatically, unless another message is queued ahead of them.
  *
- * A delivery takes no virtual time. Its promise resolves after the node has handled it.
+ * A delivery takes no virtual time. Its promise resolves once the node has handled the delivery.
  */
 export class SimSteps {
   readonly #runState: RunState;
@@ -47,8 +47,8 @@ export class SimSteps {
   }
 
   /**
-   * Delivers the next frame from `from` to `node`. A frame contains the messages of one turn of the
-   * sender's event loop. This call also crosses a partition.
+   * Delivers the next frame that `from` sent to `node`, even across a partition. A frame contains
+   * the messages from one turn of the sender's event loop.
    *
    * @returns whether a frame was waiting
    */
@@ -68,9 +68,9 @@ export class SimSteps {
   }
 
   /**
-   * Makes `node` notice that its connection to `from` has ended. Undelivered messages are lost.
+   * Makes `node` notice that its connection to `from` has closed. Undelivered messages are lost.
    *
-   * @returns whether a connection had ended
+   * @returns whether there was a closed connection to notice
    */
   async part(node: SimNodeName, from: SimNodeName): Promise<boolean> {
     const ends: Ends = [this.#idOf(node), this.#idOf(from)];
@@ -85,10 +85,12 @@ export class SimSteps {
   }
 
   /**
-   * Makes `node` see a new connection to `from`, after the old connection has ended. Delivers only
-   * the part of the handshake that this needs. The accepting end sees a connection first, so if
-   * `node` is the dialling end, both ends see it. If necessary, both ends first notice the end of
-   * the old connection, and up to 100 ms of the reconnect delay pass.
+   * Reconnects `node` to `from` after their previous connection has closed. Only as much of the
+   * handshake is delivered as `node` needs to see the new connection. The accepting side always
+   * sees a connection first, so if `node` is the connecting side, both sides see it.
+   *
+   * If necessary, this method first makes both sides notice that the old connection has closed, and
+   * waits up to 100 ms for the reconnect delay.
    *
    * @returns whether `node` has a new connection
    */
@@ -119,7 +121,7 @@ export class SimSteps {
     this.#runState.world.network.sever(this.#idOf(one), this.#idOf(other));
   }
 
-  /** Returns to automatic delivery. Partitions and `link.hold()` stay. */
+  /** Restores automatic delivery. Partitions and `link.hold()` remain in effect. */
   open(): void {
     const { network } = this.#runState.world;
     network.onLink.delete(this.#hold);
@@ -162,7 +164,7 @@ export class SimSteps {
 
   /** Waits `ms`, and then for the tasks that follow at the same instant. */
   async #settle(ms: number): Promise<void> {
-    const wait = this.#runState.waits.begin(null, 'moves one thing');
+    const wait = this.#runState.waits.begin(null, 'has been waiting for a stepwise delivery');
     await this.#later(ms);
     await this.#later(0);
     this.#runState.waits.end(wait);

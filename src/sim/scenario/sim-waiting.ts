@@ -6,12 +6,12 @@ import { SimTimeoutError } from '../run/sim-errors.ts';
 import { formatMs } from '../run/waits.ts';
 import { type Passing, type Point, pointNames } from '../world/point.ts';
 
-/** How to wait for a condition. */
+/** Options for {@link Sim.until}. */
 export interface SimUntilOptions {
   /**
-   * How long to wait, in milliseconds of virtual time; then the call rejects.
+   * Maximum time to wait before the call rejects, in milliseconds of virtual time.
    *
-   * @default as long as the run lasts
+   * @default until the run ends
    */
   readonly timeout?: number | undefined;
   /**
@@ -22,13 +22,15 @@ export interface SimUntilOptions {
   readonly what?: string | undefined;
 }
 
-/** Reports that a node has passed a point of the protocol. */
+/** The result of {@link Sim.at}, which reports that a node has reached a protocol point. */
 export interface SimPassing {
-  /** When, in milliseconds of virtual time. */
+  /** The time at which the point was reached, in milliseconds of virtual time. */
   readonly at: number;
-  /** The id of the node that passed it. */
+  /** The id of the node that reached the point. */
   readonly node: string;
-  /** The node at the other end of the message or link. `null` for other kinds of points. */
+  /**
+   * The node at the other end of the message or connection, or `null` for other kinds of points.
+   */
   readonly other: string | null;
 }
 
@@ -53,11 +55,11 @@ export async function waitUntil(
   condition: () => unknown,
   options: SimUntilOptions,
 ): Promise<void> {
-  const act = 'wait until';
+  const act = 'wait';
   functionOf(act, condition, 'the condition');
   knownOptions(act, options, ['timeout', 'what']);
   const timeout = timeoutOf(act, options.timeout);
-  const what = `waits until ${options.what ?? written(condition)}`;
+  const what = `waiting until ${options.what ?? written(condition)}`;
   await bounded(runState, { what, timeout }, () => {
     const { met, giveUp } = runState.conditions.until(condition);
     return { result: met, giveUp };
@@ -72,8 +74,8 @@ export async function waitAt(runState: RunState, barrier: Barrier): Promise<SimP
   const bounds = { what: 'nth', least: 1, most: 1_000_000_000, whole: true };
   const nth = numberOf(act, barrier.nth ?? 1, bounds);
   const timeout = timeoutOf(act, barrier.timeout);
-  const where = node === null ? '' : ` of ${node}`;
-  const what = `waits at "${point}"${where}${nth === 1 ? '' : `, passing ${nth}`}`;
+  const where = node === null ? '' : ` on ${node}`;
+  const what = `waiting for "${point}"${where}${nth === 1 ? '' : ` (#${nth})`}`;
   const passing = await bounded(runState, { what, timeout }, () =>
     passingOf(runState, barrier, nth),
   );
@@ -113,11 +115,9 @@ async function bounded<Result>(
   { what, timeout }: { readonly what: string; readonly timeout: number | null },
   begin: () => Pending<Result>,
 ): Promise<Result> {
-  const wait = runState.waits.begin(null, what, framesMax);
+  const wait = runState.waits.begin(null, `has been ${what}`, framesMax);
   const { result, giveUp } = begin();
-  const error = new SimTimeoutError(
-    `Timed out after ${formatMs(timeout ?? 0)}: the scenario ${what}`,
-  );
+  const error = new SimTimeoutError(`Timed out after ${formatMs(timeout ?? 0)} ${what}`);
   const timer = timeout === null ? null : runState.later(timeout, () => giveUp(error));
   try {
     return await result;

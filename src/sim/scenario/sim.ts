@@ -15,33 +15,33 @@ import { type SimPassing, type SimUntilOptions, waitAt, waitUntil } from './sim-
 
 export type { SimNodeName } from './sim-node.ts';
 
-/** Options of {@link Sim.at}. */
+/** Options for {@link Sim.at}. */
 export interface SimAtOptions {
-  /** The node that must pass the point. By default, any node. */
+  /** The node that must reach the point. Defaults to any node. */
   readonly node?: SimNodeName | undefined;
   /**
-   * How many times the point must be passed, counted from the call.
+   * Number of times that the point must be reached after this call.
    *
    * @default 1
    */
   readonly nth?: number | undefined;
   /**
-   * How long to wait, in milliseconds of virtual time; then the call rejects.
+   * Maximum time to wait before the call rejects, in milliseconds of virtual time.
    *
-   * @default as long as the run lasts
+   * @default until the run ends
    */
   readonly timeout?: number | undefined;
-  /** The node at the other end of the message or link. By default, any node. */
+  /** The node at the other end of the message or connection. Defaults to any node. */
   readonly with?: SimNodeName | undefined;
 }
 
-/** What the peers of a mesh agree on. With `discovery`, only `lease` has a meaning. */
+/** The mesh-wide options of a simulation. With `discovery`, only `lease` is meaningful. */
 export interface SimMesh {
-  /** How long a silent peer keeps its locks, in milliseconds. */
+  /** Time for which an unresponsive peer keeps its locks, in milliseconds. */
   readonly lease: number;
-  /** How many of a lock's voters must agree to grant it. */
+  /** Number of voters that must agree to grant a lock. */
   readonly quorum: number;
-  /** How many voters each lock has. */
+  /** Number of voters for each lock. */
   readonly replicas: number;
   /** The ids of the voters, sorted. With `discovery`, see `sim.deployment.voters` instead. */
   readonly voters: readonly string[];
@@ -50,11 +50,16 @@ export interface SimMesh {
 /** The state of each run, for lockmesh's own campaign. */
 export const runStateOfSim: WeakMap<Sim, RunState> = new WeakMap();
 
-/** One run of a scenario. */
+/** A single simulation run. The scenario receives this object as its argument. */
 export class Sim {
-  /** The nodes, in the order of the options. Added instances follow, and removed ones stay. */
+  /**
+   * The nodes, in the order in which the `nodes` option lists them. Instances that are added later
+   * are appended, and removed instances stay in the list.
+   */
   readonly nodes: readonly SimNode[];
-  /** The scenario's random generator. Using it does not affect other random values of the run. */
+  /**
+   * The scenario's random number generator. Using it does not affect other randomness in the run.
+   */
   readonly random: SimRandom;
   /** The seed of this run. */
   readonly seed: number;
@@ -76,37 +81,41 @@ export class Sim {
   }
 
   /**
-   * Adds, replaces and removes the instances of a simulation with the option `discovery`.
+   * The deployment, which you can use to add, replace and remove instances.
    *
-   * @throws `TypeError` without that option
+   * @throws `TypeError` if the simulation does not use the `discovery` option
    */
   get deployment(): SimDeployment {
-    const wanted = 'the simulation must have the option discovery, such as discovery: {}';
+    const wanted = 'the simulation must set the discovery option (for example, discovery: {})';
     return this.#deployment ?? refuse('use the deployment', wanted, undefined);
   }
 
-  /** True time: the virtual milliseconds since the run began. Each node has its own clocks. */
+  /**
+   * The virtual time since the run began, in milliseconds. This is the simulation's reference
+   * clock, and the nodes' own clocks can differ from it.
+   */
   get now(): number {
     return this.#runState.nowMs;
   }
 
   /**
-   * What has gone wrong so far, by kind: `{ 'messages lost': 12, … }`. A run without faults can
-   * also lose a few connections and messages, while its peers link.
+   * Counts of the disruptions so far, by kind, such as `{ 'messages lost': 12, … }`. Even a run
+   * without faults can lose a few connections and messages while its peers are connecting.
    *
-   * If a quorum of a job's voters crashes at once, a fire may run again. The run does not fail for
-   * that, but counts `records lost with a quorum` or `records lost in a founding`.
+   * If a quorum of a job's voters crash at the same time, an occurrence of the job may run again.
+   * This does not fail the run, but is counted as `records lost with a quorum` or
+   * `records lost in a founding`.
    */
   get effects(): Readonly<Record<string, number>> {
     return this.#runState.world.effects.all();
   }
 
-  /** The options with which this mesh began. For those in force, see `status()` of a peer. */
+  /** The initial mesh-wide options. For the current values, call `status()` on a peer. */
   get mesh(): SimMesh {
     return this.#runState.mesh;
   }
 
-  /** The goals that this run has reached so far; see `witnessed` of the report. */
+  /** The goals that this run has reached so far. See `witnessed` in {@link SimReport}. */
   get witnessed(): readonly string[] {
     return this.#runState.witnessed;
   }
@@ -125,10 +134,10 @@ export class Sim {
   }
 
   /**
-   * Returns the one-way link from one node to another. Either end may be `'outside'`, which stands
-   * for the systems that programs call with `request`.
+   * Returns the one-way network link from one node to another. Either end can be `'outside'`, which
+   * stands for the external systems that programs call through `request`.
    *
-   * @throws `TypeError` when there is no such node, or both are the same
+   * @throws `TypeError` for an unknown node, or if `from` and `to` are the same
    * @example
    * ```ts
    * sim.link('a', 'b').slow(10);
@@ -173,7 +182,7 @@ export class Sim {
     const groups = Array.isArray(how) ? this.#groups(how) : null;
     const shape = typeof how === 'string' ? how : null;
     if (groups === null && shape === null) {
-      return refuse('partition', 'give a shape, or groups of nodes', how);
+      return refuse('partition', 'expected a shape or groups of nodes', how);
     }
     knownOptions('partition', options, ['breaks', 'every', 'for', 'order']);
     const order = this.#order(options.order ?? this.#present.map(({ id }) => id));
@@ -181,9 +190,10 @@ export class Sim {
   }
 
   /**
-   * Ends all faults: partitions, faults of links, and pauses. Cancels the current and future
-   * faults of the option `faults`. Starts the processes that have ended or are stopping, except on
-   * spare and removed nodes. Frozen clocks run again. Jumps and drifts stay.
+   * Heals all faults, including partitions, link faults and pauses, and cancels all current and
+   * future faults from the `faults` option. Processes that have exited or are stopping are
+   * restarted, except on spare and removed nodes. Frozen clocks resume, but clock jumps and drift
+   * are not undone.
    *
    * @example
    * ```ts
@@ -197,9 +207,11 @@ export class Sim {
   }
 
   /**
-   * Ends the faults of these nodes, and of the links between them. Other partitions, crashes and
-   * pauses last until `heal()`, and new ones throw before it. `link.hold()` and
-   * `deployment.isolate()` are exceptions. Use `healOnly` to test that a quorum is enough.
+   * Heals the faults on the given nodes and on the links between them. Use it to test that a quorum
+   * is enough to make progress.
+   *
+   * All other partitions, crashes and pauses last until you call `heal()`. Until then, starting a
+   * new one throws, although `link.hold()` and `deployment.isolate()` are still allowed.
    *
    * @throws `TypeError` for an unknown node
    * @example
@@ -216,9 +228,11 @@ export class Sim {
   }
 
   /**
-   * Fails the run if a peer still keeps a lock, a claim, a spare timer or a spare connection. Call
-   * it when the mesh has settled after all faults, calls and channels. That usually takes two
-   * leases and 2 s, or 2 minutes with `discovery`. With `checks: false`, it does nothing.
+   * Checks for leaks. The run fails if any peer still has a lock, a claim, or a leftover timer or
+   * connection. Does nothing with `checks: false`.
+   *
+   * Call it after all faults, calls and channels have finished and the mesh has settled. Settling
+   * usually takes two leases plus 2 s, or 2 minutes with `discovery`.
    *
    * @example
    * ```ts
@@ -232,13 +246,13 @@ export class Sim {
   }
 
   /**
-   * Stops automatic delivery between nodes, also for instances that you add later. Use the returned
-   * object to deliver messages one by one. Its `open()`, or `sim.heal()`, restores automatic
-   * delivery.
+   * Stops automatic message delivery between nodes, including instances that you add later. Use the
+   * returned object to deliver messages one at a time. To restore automatic delivery, call its
+   * `open()` method or `sim.heal()`.
    *
    * @example
    * ```ts
-   * await sim.sleep(5_000); // the messages of the start arrive
+   * await sim.sleep(5_000); // let the startup messages arrive
    * const steps = sim.stepwise();
    * const request = sim.node('a').peer.acquire('import');
    * await sim.sleep(10);
@@ -252,9 +266,9 @@ export class Sim {
   }
 
   /**
-   * Waits for `ms` of virtual time, independent of the clocks of the nodes.
+   * Waits for `ms` milliseconds of virtual time, regardless of the nodes' clocks.
    *
-   * @throws `TypeError` for an invalid time
+   * @throws `TypeError` for an invalid duration
    * @example
    * ```ts
    * const before = sim.now;
@@ -264,7 +278,7 @@ export class Sim {
    */
   sleep(ms: number): Promise<void> {
     msOf('sleep', ms);
-    const wait = this.#runState.waits.begin(null, `sleeps for ${ms} ms`);
+    const wait = this.#runState.waits.begin(null, `has been sleeping (${ms} ms)`);
     return new Promise((resolve) => {
       this.#runState.later(ms, () => {
         this.#runState.waits.end(wait);
@@ -274,12 +288,12 @@ export class Sim {
   }
 
   /**
-   * Waits until a condition holds. The condition is checked now and after each event. The caller
-   * continues before the next event.
+   * Waits until a condition is true. The condition is checked immediately and after each event.
+   * Once it is true, the caller resumes before the next event.
    *
-   * @throws {SimTimeoutError} when it does not hold within `options.timeout`
-   * @throws what the condition throws
-   * @throws `TypeError` for invalid options, or when the condition returns a promise
+   * @throws {SimTimeoutError} if the condition does not become true within `options.timeout`
+   * @throws any error that the condition throws
+   * @throws `TypeError` for invalid options, or if the condition returns a promise
    * @example
    * ```ts
    * const lock = await sim.node('a').peer.acquire('import');
@@ -292,12 +306,12 @@ export class Sim {
   }
 
   /**
-   * Waits until a node passes a point of the protocol. Resolves at the end of that node's turn,
-   * before any other event. For example, after `commit sent` the message is in transit and has not
-   * arrived yet.
+   * Waits until a node reaches a given point in the protocol. Resolves at the end of that node's
+   * event loop turn, before any other event. For example, after `commit sent`, the message is in
+   * transit but has not arrived yet.
    *
-   * @throws {SimTimeoutError} when it is not passed within `options.timeout`
-   * @throws `TypeError` for an unknown point, or invalid options
+   * @throws {SimTimeoutError} if the point is not reached within `options.timeout`
+   * @throws `TypeError` for an unknown point or invalid options
    * @example
    * ```ts
    * void sim.node('a').run(({ peer }) => peer.acquire('import'));
@@ -315,11 +329,11 @@ export class Sim {
   }
 
   /**
-   * Declares a goal, which is a situation that some runs must reach. `isReached` says whether this
-   * run has reached it. If no seed reaches the goal, the simulation fails, because that situation
-   * was never tested.
+   * Declares a goal, which is a situation that at least one run must reach. Pass `isReached` to
+   * indicate whether this run has reached it. If no seed reaches the goal, the simulation fails,
+   * because that situation was never tested.
    *
-   * @throws `TypeError` unless the goal is a string
+   * @throws `TypeError` if `goal` is not a string
    * @example
    * ```ts
    * const lock = await sim.node('a').peer.acquire('import');
@@ -334,7 +348,7 @@ export class Sim {
   }
 
   /**
-   * Adds a line to the events that a failure report shows.
+   * Adds a line to the event log that is shown in failure reports.
    *
    * @example
    * ```ts
@@ -346,12 +360,13 @@ export class Sim {
   }
 
   /**
-   * Ends all faults, and waits until every node is up, its peer is ready and sees every voter vote.
-   * All peers must have the same voters, and a working connection to each of them. Spare and
-   * removed nodes count only while they are among the voters.
+   * Heals all faults and waits for the mesh to converge. The mesh has converged when every node is
+   * up, and every peer is ready and reports all voters as voting. All peers must also agree on the
+   * voters and have a working connection to each of them. Spare and removed nodes are ignored
+   * unless they are listed as voters.
    *
-   * @param ms how long that may take, in milliseconds of virtual time
-   * @throws {SimTimeoutError} when it takes longer
+   * @param ms the maximum time to wait, in milliseconds of virtual time
+   * @throws {SimTimeoutError} if the mesh does not converge in time
    * @example
    * ```ts
    * sim.node('a').crash();
@@ -373,7 +388,7 @@ export class Sim {
       return voters.every(({ id, self }) => self || living.some(({ peer }) => peer?.id === id));
     };
     const votersOf = ({ peer }: SimNode) => String(peer.status().voters.map(({ id }) => id));
-    const what = 'every peer is ready and sees every voter vote';
+    const what = 'every peer is ready and reports all voters as voting';
     // To save time, test only one unready node until it is ready.
     let [ill] = this.#present;
     const areAllWell = (): boolean => {
@@ -395,7 +410,11 @@ export class Sim {
     const found = this.nodes.find(({ id, index }) => which === id || which === index);
     if (found !== undefined) return found;
     const ids = this.nodes.map(({ id }) => id).join(', ');
-    return refuse(act, `a node must be one of ${ids}, or 0 to ${this.nodes.length - 1}`, which);
+    return refuse(
+      act,
+      `a node must be one of ${ids}, or an index from 0 to ${this.nodes.length - 1}`,
+      which,
+    );
   }
 
   /** Validates the order of nodes, and returns their indices. */

@@ -30,7 +30,9 @@ import { findUnrecorded } from './unrecorded.ts';
 
 /** A problem that `checkTrace` found. */
 export interface TraceFinding {
-  /** The check that found the problem. `replay` means that the replay differs from the record. */
+  /**
+   * The check that found the problem. `replay` means that the replay differs from the recording.
+   */
   readonly check: string;
   /** The id of the event. */
   readonly event: string;
@@ -39,29 +41,32 @@ export interface TraceFinding {
 
 /** The result of `checkTrace`. */
 export interface TraceReport {
-  /** The first 100 problems, in order. The trace is sound only if `unjudged` is empty, too. */
+  /**
+   * The first 100 problems, in order. A trace passes only if this and `unjudged` are both empty.
+   */
   readonly findings: readonly TraceFinding[];
-  /** How many steps were replayed and compared. */
+  /** Number of steps that were replayed and compared. */
   readonly compared: number;
-  /** How many grants were checked. */
+  /** Number of grants that were checked. */
   readonly grants: number;
   /**
-   * The processes that ran another version of the protocol, and were judged by their recorded
-   * outputs. If there are any, only the checks `exclusion`, `tokens` and `answers` ran on the mesh.
+   * The processes that ran a different protocol version, so that only their recorded outputs could
+   * be checked. If there are any, only the `exclusion`, `tokens` and `answers` checks ran, for the
+   * whole mesh.
    */
   readonly notReplayed: readonly string[];
   /** The parts that could not be checked, and why. */
   readonly unjudged: readonly string[];
 }
 
-/** Options of {@link checkTrace}. */
+/** Options for {@link checkTrace}. */
 export interface CheckTraceOptions {
   /**
-   * The maximum difference between the wall clocks of two machines, in milliseconds. In a trace
-   * without true time, two holders are reported only if they overlap by more than this. A larger
-   * value misses short overlaps. A smaller value can report clock differences as overlaps.
+   * Maximum clock skew between any two machines, in milliseconds. In a trace from real peers, two
+   * holders of a lock are reported only if they overlap by more than this. If the value is too
+   * large, short overlaps are missed. If it is too small, clock skew can be reported as an overlap.
    *
-   * @default 100, or 0 if the trace has true time
+   * @default 100, or 0 for a trace from the simulator
    */
   readonly clockSkew?: number | undefined;
   /**
@@ -74,9 +79,9 @@ export interface CheckTraceOptions {
 }
 
 /**
- * Checks a trace. Replays the recorded inputs of each peer, compares the outputs with the recorded
- * outputs, and runs some of the simulator's checks on each step. A peer that ran another protocol
- * version is not replayed: see {@link TraceReport.notReplayed}.
+ * Checks a trace for violations. It replays the recorded inputs of each peer, compares the outputs
+ * with the recorded ones, and runs some of the simulator's checks on each step. Peers that ran a
+ * different protocol version are not replayed. See {@link TraceReport.notReplayed}.
  *
  * @throws `TypeError` for invalid options
  * @example
@@ -96,7 +101,7 @@ export function checkTrace(trace: Trace, options: CheckTraceOptions = {}): Trace
   knownOptions(act, options, ['clockSkew', 'without']);
   const skewMs = options.clockSkew ?? (isTimed(trace) ? 0 : 100);
   const isSkew = typeof skewMs === 'number' && skewMs >= 0;
-  if (!isSkew) refuse(act, 'clockSkew must be 0 or more ms', skewMs);
+  if (!isSkew) refuse(act, 'clockSkew must be a non-negative number of milliseconds', skewMs);
   const without = options.without ?? [];
   if (!Array.isArray(without)) refuse(act, 'without must be a list', without);
   const names = { what: 'a name in without', of: checkNames };
@@ -207,27 +212,29 @@ class Replay {
     }
     if (others !== '') {
       this.#unjudged.push(
-        `the rules of the protocol, because ${others} ran another version of it. ` +
-          'These processes were not replayed, and were judged by their recorded outputs',
+        `the protocol rules, because ${others} ran a different protocol version. ` +
+          'These processes were not replayed, so only their recorded outputs were checked',
       );
     }
     if (late !== '') {
       this.#unjudged.push(
-        `the rules of the protocol and earlier calls, because the first steps of ${late} are ` +
-          'missing. The later calls were judged by their recorded outputs',
+        `the protocol rules and earlier calls, because the first steps of ${late} are ` +
+          'missing. For later calls, only the recorded outputs were checked',
       );
     }
   }
 
   #begin(event: PeerEvent): Running | null {
     if (event.type !== 'start') {
-      this.#unjudged.push(`${event.process}: its trace begins with ${event.id}, not its start`);
+      this.#unjudged.push(
+        `${event.process}, because its trace begins at ${event.id} and has no start event`,
+      );
       return null;
     }
     const { options, now, wall, process, sequence } = event;
     const name = `${event.peer} ${event.incarnation}`;
     if (this.#incarnations.has(name)) {
-      this.#find('replay', `${process} has the incarnation of another`);
+      this.#find('replay', `${process} has the same peer id and incarnation as another process`);
     }
     this.#incarnations.add(name);
     const { nowUs } = this.#world.kernel;
@@ -250,7 +257,9 @@ class Replay {
     if (event.sequence !== running.sequence + 1 && running.state !== 'stopped') {
       running.state = 'stopped';
       const gap = `${running.sequence + 1} to ${event.sequence - 1}`;
-      this.#unjudged.push(`${event.process} from ${event.id} on: ${gap} are missing`);
+      this.#unjudged.push(
+        `${event.process} from ${event.id} onward, because events ${gap} are missing`,
+      );
     }
     running.sequence = event.sequence;
     if (event.type === 'end') this.#end(event, running);
@@ -270,7 +279,7 @@ class Replay {
     const diverge = (state: Running['state'], message: string): void => {
       running.state = state;
       this.#find('replay', message);
-      this.#unjudged.push(`whether ${process} does the same again after ${id}`);
+      this.#unjudged.push(`whether ${process} replays identically after ${id}`);
     };
     try {
       const again = core.step(input);

@@ -79,7 +79,7 @@ export function isKeepAlive({ messages }: Frame): boolean {
 export function titleOf(event: TraceEvent): string {
   switch (event.type) {
     case 'fault':
-      return event.phase === 'ends' ? `Over: ${event.what}` : event.what;
+      return event.phase === 'ends' ? `Ended: ${event.what}` : event.what;
     case 'violation':
       return `${event.check}: ${event.message.split('\n', 1)[0]}`;
     case 'start':
@@ -99,7 +99,7 @@ export function titleOf(event: TraceEvent): string {
 function startOf({ discovery, kept }: NodeOptions): string {
   if (discovery === undefined) return 'starts';
   if (!kept?.state.epoch) return 'starts without a mesh';
-  return discovery.isFounder ? 'founds a mesh' : 'joins a mesh';
+  return discovery.isFounder ? 'bootstraps a mesh' : 'joins a mesh';
 }
 
 /** The details, one to a line. */
@@ -135,48 +135,48 @@ export function labelOf({ messages }: Frame): string {
 function actOf({ input, outputs }: PeerEvent & { readonly type: 'step' }): string {
   switch (input.type) {
     case 'acquire': {
-      const verb = input.patience === 'try' ? 'tries for' : 'asks for';
+      const verb = input.patience === 'try' ? 'tries to acquire' : 'requests';
       return `${verb} ${describeResources(input.resources)} (claim ${input.claim})`;
     }
     case 'release':
-      return `lets claim ${input.claim} go`;
+      return `releases claim ${input.claim}`;
     case 'downgrade':
-      return `shares what claim ${input.claim} holds`;
+      return `downgrades claim ${input.claim}`;
     case 'heed':
-      return `asks who wants what claim ${input.claim} holds`;
+      return `watches claim ${input.claim} for contention`;
     case 'look':
-      return `looks who has ${input.name ?? 'what'}`;
+      return `queries ${input.name ?? 'all locks'}`;
     case 'observe':
       return `observes the election ${input.name}`;
     case 'unobserve':
-      return `observes the election ${input.name} no more`;
+      return `stops observing the election ${input.name}`;
     case 'propose':
       return `proposes the voters ${input.configuration.voters.join(', ')}`;
     case 'read':
     case 'write':
       return `${input.type}s the record ${input.name} (claim ${input.claim})`;
     case 'peek':
-      return `asks whether the record ${input.name} has changed`;
+      return `checks whether the record ${input.name} has changed`;
     case 'inherit':
-      return `takes ${input.slots.length} records from its last core`;
+      return `carries over ${input.slots.length} records`;
     case 'open':
-      return 'has gathered all locks, and begins to vote';
+      return 'has collected all existing locks and starts voting';
     case 'renew':
       return `renews its locks (exited voters: ${input.exited.join(', ') || 'none'})`;
     case 'survivor-ended':
-      return `awaits no records of ${input.peer}`;
+      return `stops waiting for records from ${input.peer}`;
     case 'carry':
-      return `keeps ${describeResources(input.locks.flatMap(({ resources }) => resources))}`;
+      return `carries over ${describeResources(input.locks.flatMap(({ resources }) => resources))}`;
     case 'peer-ended':
-      return `sees that ${input.peer} has ended`;
+      return `detects that ${input.peer} has exited`;
     case 'link-up':
-      return `linked with ${input.peer}`;
+      return `connected to ${input.peer}`;
     case 'link-down':
-      return `link with ${input.peer} lost`;
+      return `disconnected from ${input.peer}`;
     case 'options-differ':
-      return `${input.peer} runs with other mesh options`;
+      return `${input.peer} has different mesh-wide options`;
     case 'frame':
-      return `hears ${input.peer}: ${labelOf(input.frame)}`;
+      return `receives ${labelOf(input.frame)} from ${input.peer}`;
     case 'saved':
     case 'persisted':
       return 'its state file is written';
@@ -195,7 +195,7 @@ function sentBy(outputs: readonly Output[]): string {
     labels.set(label, [...(labels.get(label) ?? []), output.to]);
   }
   const words = [...labels].map(([label, to]) => `${label} to ${to.join(' ')}`);
-  return words.length === 0 ? '' : `says ${words.join('; ')}`;
+  return words.length === 0 ? '' : `sends ${words.join('; ')}`;
 }
 
 function outcomeOf(output: Output): readonly string[] {
@@ -207,17 +207,17 @@ function outcomeOf(output: Output): readonly string[] {
     case 'lost':
       return [`claim ${output.claim} lost: ${output.reason}`];
     case 'wanted':
-      return [`claim ${output.claim} is wanted by others`];
+      return [`claim ${output.claim} is contended`];
     case 'recorded':
       return [`record of claim ${output.claim}: ${output.outcome}`];
     case 'looked':
       return [`sees ${output.sights.length} claims`];
     case 'leader':
-      return [`${output.leader?.peer ?? 'no peer'} leads in ${output.name}`];
+      return [`${output.leader?.peer ?? 'no peer'} is the leader of ${output.name}`];
     case 'unlink':
-      return [`gives up its link with ${output.peer}: ${output.reason}`];
+      return [`closes its connection to ${output.peer}: ${output.reason}`];
     case 'quorum':
-      return [output.present ? 'a quorum votes' : 'no quorum votes'];
+      return [output.present ? 'has a quorum' : 'has no quorum'];
     case 'voter':
       return [`${output.voter} is ${output.state}`];
     default:

@@ -4,7 +4,8 @@ import { printableJson } from '../../peer/api/printable.ts';
 import type { Trace } from './trace-event.ts';
 
 /**
- * Returns one line of JSON for each event, each with a newline. `Infinity` becomes `null`.
+ * Serializes a trace as newline-delimited JSON, one event per line. Every line ends with a newline,
+ * and `Infinity` is written as `null`.
  *
  * @example
  * ```ts

@@ -192,7 +192,7 @@ const sight = object<RoundInfo>(
     ticket: stamp,
     token: stamp,
   },
-  'a sight',
+  'a query result',
 );
 
 const leader = object<LeaderView>({
@@ -336,7 +336,7 @@ export function readEvent(value: unknown): RecordedEvent {
   if (options.id === head.peer && options.incarnation === head.incarnation) {
     return { ...head, type, version, ...(protocol !== undefined && { protocol }), options };
   }
-  return read.reject('options', 'those of the peer and incarnation of the line', options);
+  return read.reject('options', 'for the same peer and incarnation as the line', options);
 }
 
 function readOptions(value: unknown): NodeOptions {
@@ -352,7 +352,7 @@ function readOptions(value: unknown): NodeOptions {
   try {
     resolveOptions(peerOptionsOf(options));
   } catch (error) {
-    throw new read.InvalidValue(`options must be those of a peer: ${(error as Error).message}`);
+    throw new read.InvalidValue(`options must be valid peer options: ${(error as Error).message}`);
   }
   return options;
 }
@@ -381,7 +381,7 @@ function readFrame(value: unknown): Frame {
     if (!parsed.ok) throw new Error(parsed.error);
     return parsed.frame;
   } catch (error) {
-    return read.reject('frame', `one (${(error as Error).message})`, value);
+    return read.reject('frame', `a valid frame (${(error as Error).message})`, value);
   }
 }
 

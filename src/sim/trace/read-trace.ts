@@ -7,12 +7,12 @@ import { readEvent } from './read-event.ts';
 import { InvalidValue } from './readers.ts';
 import type { RecordedEvent, Trace } from './trace-event.ts';
 
-/** A line of a trace is malformed. */
+/** Thrown when a trace contains a malformed line. */
 export class TraceSyntaxError extends Error {
   override readonly name = 'TraceSyntaxError';
-  /** Stable: branch on this rather than on the message. */
+  /** A stable error code. Check this instead of the message, which may change. */
   readonly code = 'ERR_TRACE_SYNTAX';
-  /** The number of the line, from 1. */
+  /** The line number, starting at 1. */
   readonly line: number;
 
   /** @internal */
@@ -23,17 +23,18 @@ export class TraceSyntaxError extends Error {
 }
 
 /**
- * Parses the trace files of peers or of a simulation. Merges their events into one order, with
- * vector clocks and causes. Ignores a line that a process left unfinished when it ended.
+ * Parses trace files written by peers or by a simulation, and merges their events into a single
+ * sequence, annotated with vector clocks and causes. A line that was left incomplete because its
+ * process exited is ignored.
  *
- * @param texts the contents of the files: lines of JSON
+ * @param texts the contents of the files, as newline-delimited JSON
  * @throws {TraceSyntaxError} for a malformed line
  * @example
  * ```ts
  * import { createPeer } from 'lockmesh';
  * import { readTrace } from 'lockmesh/sim';
  *
- * const lines: string[] = []; // or the text of the file in the option `trace`
+ * const lines: string[] = []; // or read the file that the `trace` option points to
  * const traced = await createPeer({ trace: (record) => lines.push(JSON.stringify(record)) });
  * await traced.close();
  * console.log(readTrace(lines.join('\n')).at(-1)?.type); // => 'end'

@@ -22,12 +22,12 @@ export function checked<Value>(
   return (value, name) => (isValid(value) ? (value as Value) : reject(name, wanted, value));
 }
 
-export const text: Reader<string> = checked('a text', (value) => typeof value === 'string');
+export const text: Reader<string> = checked('a string', (value) => typeof value === 'string');
 export const flag: Reader<boolean> = checked('true or false', (each) => typeof each === 'boolean');
 export const record: Reader<Record<string, unknown>> = checked('an object', isRecord);
 
 export function whole<Value extends number>(least = 0): Reader<Value> {
-  const wanted = `a whole number from ${least}`;
+  const wanted = `a whole number of at least ${least}`;
   return checked(wanted, (value) => Number.isSafeInteger(value) && Number(value) >= least);
 }
 

@@ -9,7 +9,7 @@ import type { PageData } from './page/page-data.ts';
 import { type Timeline, type TimelineEvent, timelineOf } from './timeline.ts';
 import { isOfPeer, type Trace, type WorldEvent } from './trace-event.ts';
 
-/** Options of {@link traceToHtml}. */
+/** Options for {@link traceToHtml}. */
 export interface HtmlOptions {
   /**
    * The title of the page.
@@ -18,8 +18,8 @@ export interface HtmlOptions {
    */
   readonly title?: string | undefined;
   /**
-   * The result of `checkTrace` for this trace. The page shows its findings at their events, and
-   * what it did not judge. Without a report, the page says that the trace was not checked.
+   * The result of `checkTrace` for this trace. The page shows each finding next to its event, and
+   * lists anything that could not be checked. Without a report, the trace is marked as not checked.
    *
    * @default none
    */
@@ -27,9 +27,9 @@ export interface HtmlOptions {
 }
 
 /**
- * Draws a trace as a self-contained HTML page.
+ * Renders a trace as a self-contained HTML page.
  *
- * @returns the page, to be written to a file and opened in a browser
+ * @returns the HTML, which you can write to a file and open in a browser
  * @example
  * ```ts
  * import { runSim, traceToHtml } from 'lockmesh/sim';
@@ -98,11 +98,11 @@ function verdictOf(
   const isBroken = report?.findings.length || events.some(({ kind }) => kind === 'violation');
   if (isBroken) return ['broken', 'A check failed'];
   if (report === undefined) return ['open', 'Not checked'];
-  return report.unjudged.length > 0 ? ['open', 'Not fully checked'] : ['sound', 'No violation'];
+  return report.unjudged.length > 0 ? ['open', 'Not fully checked'] : ['sound', 'No violations'];
 }
 
 function unjudgedOf(report: TraceReport | undefined): string {
-  return (report?.unjudged ?? []).map((why) => `<p>Not judged: ${escaped(why)}</p>`).join('');
+  return (report?.unjudged ?? []).map((why) => `<p>Not checked: ${escaped(why)}</p>`).join('');
 }
 
 function headerOf(timeline: Timeline, title: string, report: TraceReport | undefined): string {
@@ -120,7 +120,7 @@ function headerOf(timeline: Timeline, title: string, report: TraceReport | undef
 <option value="-1">All resources</option>${names.join('')}
 </select>
 <button type="button" id="keepAlives" aria-pressed="false">Keep-alives</button>
-<button type="button" id="axis" aria-pressed="false">True to time</button>
+<button type="button" id="axis" aria-pressed="false">Time to scale</button>
 <button type="button" id="out" aria-label="Zoom out">−</button>
 <button type="button" id="in" aria-label="Zoom in">+</button>
 <button type="button" id="fit">Fit</button>
@@ -130,19 +130,19 @@ function headerOf(timeline: Timeline, title: string, report: TraceReport | undef
 }
 
 const legend: readonly (readonly [string, string, string])[] = [
-  ['call', '', 'the application calls'],
+  ['call', '', 'API call'],
   ['granted', '', 'granted'],
   ['failed', '', 'failed'],
   ['lost', '', 'lost'],
-  ['heard', '', 'a message is heard or sent'],
-  ['link', '', 'a link comes or goes'],
-  ['life', 'box', 'a process starts or ends'],
-  ['fault', 'box', 'something is wrong'],
-  ['violation', 'box', 'a check failed'],
+  ['heard', '', 'message sent or received'],
+  ['link', '', 'connection opened or closed'],
+  ['life', 'box', 'process started or exited'],
+  ['fault', 'box', 'fault'],
+  ['violation', 'box', 'check failed'],
 ];
 
 const keys = `<span class="keys"><kbd>←</kbd> <kbd>→</kbd> step,
-<kbd>↑</kbd> <kbd>↓</kbd> on the lane, <kbd>c</kbd> cause, <kbd>v</kbd> violation,
+<kbd>↑</kbd> <kbd>↓</kbd> step within a lane, <kbd>c</kbd> cause, <kbd>v</kbd> violation,
 <kbd>+</kbd> <kbd>−</kbd> zoom, <kbd>0</kbd> fit</span>`;
 
 const shapes = legend.map(([colour, shape, text]) => {
@@ -186,7 +186,7 @@ function factsOf({ event, resources }: TimelineEvent): readonly (readonly [strin
     ['process', event.process],
     ['monotonic', `${event.now} ms`],
     ['wall', `${event.wall} ms`],
-    ...(resources.length === 0 ? [] : [['about', resources.join(', ')] as const]),
+    ...(resources.length === 0 ? [] : [['resources', resources.join(', ')] as const]),
     ['clock', clock.join(', ')],
   ];
 }

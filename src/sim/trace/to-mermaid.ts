@@ -5,11 +5,11 @@ import { knownOptions, numberOf } from '../refusals.ts';
 import { type TimelineEvent, timelineOf } from './timeline.ts';
 import type { Trace } from './trace-event.ts';
 
-/** How much of a trace is drawn. */
+/** Options for {@link traceToMermaid}. */
 export interface MermaidOptions {
   /**
-   * The maximum number of events to draw, counted from the end of the trace. Most code hosts do not
-   * render diagrams that are larger than the default.
+   * Maximum number of events to draw, counted from the end of the trace. Most code hosting sites do
+   * not render diagrams that are larger than the default.
    *
    * @default 150
    */
@@ -20,9 +20,9 @@ export interface MermaidOptions {
 const noted = new Set(['call', 'failed', 'fault', 'granted', 'life', 'lost', 'violation']);
 
 /**
- * Draws the end of a trace.
+ * Renders the last events of a trace as a Mermaid sequence diagram.
  *
- * @returns the text of a `sequenceDiagram`
+ * @returns the Mermaid source of the `sequenceDiagram`
  * @example
  * ```ts
  * import { runSim, traceToMermaid } from 'lockmesh/sim';

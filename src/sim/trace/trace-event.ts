@@ -2,11 +2,11 @@
 
 import type { TraceRecord } from '../../peer/api/trace-record.ts';
 
-/** What the simulator adds to the record of a peer. */
+/** The fields that the simulator adds to a peer's trace records. */
 export interface FromSimulator {
-  /** True time in milliseconds. */
+  /** The virtual time of the event, in milliseconds. */
   readonly at?: number;
-  /** The machine. It distinguishes processes that use the same peer id. */
+  /** The name of the machine. It distinguishes processes that use the same peer id. */
   readonly host?: string;
   /** Whether the process was killed. */
   readonly killed?: true;
@@ -15,9 +15,9 @@ export interface FromSimulator {
 /** The start or the end of a fault. */
 export interface TraceFault {
   readonly type: 'fault';
-  /** True time in milliseconds. */
+  /** The virtual time of the event, in milliseconds. */
   readonly at: number;
-  /** The number of the fault in its run, from 1. Its start and its end have the same number. */
+  /** The number of the fault within its run, starting at 1. Its start and end events share it. */
   readonly fault: number;
   readonly phase: 'begins' | 'ends' | 'once';
   /** The affected machines. */
@@ -26,12 +26,12 @@ export interface TraceFault {
   readonly what: string;
 }
 
-/** A check found a violation. */
+/** A violation that a check found. */
 export interface TraceViolation {
   readonly type: 'violation';
-  /** True time in milliseconds. */
+  /** The virtual time of the event, in milliseconds. */
   readonly at: number;
-  /** The check that found it. */
+  /** The name of the check that found the violation. */
   readonly check: string;
   readonly message: string;
 }
@@ -44,23 +44,27 @@ export type RecordedEvent = RecordedStep | TraceFault | TraceViolation;
 
 /** The position of an event in a trace. */
 export interface TracePlace {
-  /** Unique within the trace. */
+  /** The id of the event, which is unique within the trace. */
   readonly id: string;
   /**
-   * The id of the event that caused this event. `null` if unknown, as for a timer or an API call.
+   * The id of the event that caused this one, or `null` if unknown, as for a timer or an API call.
    */
   readonly cause: string | null;
 }
 
-/** The place of an event of a peer. */
+/** The position of a peer's event in a trace. */
 export interface PeerPlace extends TracePlace {
-  /** The timeline of the event: its machine if known, otherwise the id of its peer. */
+  /** The timeline that the event belongs to: the machine name if known, otherwise the peer id. */
   readonly lane: string;
-  /** One incarnation: `a` for the first of lane a that is known, then `a#2`, `a#3`, …. */
+  /**
+   * The process that recorded the event. The first known process in lane `a` is called `a`, and
+   * later ones are `a#2`, `a#3` and so on.
+   */
   readonly process: string;
   /**
-   * The vector clock: for each process, how many of its events led to this event, including the
-   * event itself. If neither of two events led to the other, their order is unknown.
+   * The vector clock of the event. For each process, it counts the events that causally precede
+   * this one, plus the event itself. If neither of two events precedes the other, their order is
+   * unknown.
    */
   readonly clock: Readonly<Record<string, number>>;
 }
@@ -74,7 +78,7 @@ export type WorldEvent = (TraceFault | TraceViolation) & TracePlace;
 /** One event of a trace. */
 export type TraceEvent = PeerEvent | WorldEvent;
 
-/** Events in an order in which they may have happened: causes come before their effects. */
+/** A list of events in causal order, so that causes always come before their effects. */
 export type Trace = readonly TraceEvent[];
 
 export function isOfPeer(event: TraceEvent): event is PeerEvent {

@@ -23,9 +23,13 @@ export function findUnrecorded(events: readonly TimedEvent[]): readonly string[]
     if (input.type !== 'frame' || cause !== null || missing.has(input.peer)) continue;
     const last = lasts.get(linked.get(`${process} ${input.peer}`) ?? input.peer);
     if (last === undefined) {
-      missing.set(input.peer, `${input.peer}: it sent the frame of ${id}, but has no records`);
+      missing.set(
+        input.peer,
+        `${input.peer}, because its trace is missing (${id} received a frame from it)`,
+      );
     } else if (at > last.at + lastMomentsMs) {
-      missing.set(input.peer, `${last.process} after ${last.id}: it sent the later frame of ${id}`);
+      const why = `its trace ends early (${id} received a later frame from it)`;
+      missing.set(input.peer, `${last.process} after ${last.id}, because ${why}`);
     }
   }
   return [...missing.values()];

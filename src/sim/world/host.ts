@@ -53,7 +53,7 @@ interface HostWorld {
   onFailure(host: Host, error: unknown): void;
 }
 
-/** How a process is killed. */
+/** The effects of killing a process on its connections and its disk. */
 export interface Kill {
   readonly network: Death;
   /** Whether a write in progress is kept or lost, or the whole disk is erased. */

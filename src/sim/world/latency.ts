@@ -7,8 +7,8 @@ export type Latency =
   /** `leastUs` plus an exponentially distributed delay with the mean `meanUs`. */
   | { readonly kind: 'exponential'; readonly leastUs: number; readonly meanUs: number }
   /**
-   * A long tail: half of the delays are within `medianUs`, and one in forty exceeds four times
-   * that.
+   * A long-tailed distribution. Half of the delays are at most `medianUs`, and one in forty is more
+   * than four times as long.
    */
   | { readonly kind: 'log-normal'; readonly medianUs: number }
   /** `usualUs`, but `rareUs` for one message in a thousand. */

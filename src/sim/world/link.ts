@@ -33,7 +33,7 @@ export function kindOfMessage(bytes: Uint8Array): 'handshake' | 'frame' | 'empty
   return parsed.frame.messages.length === 0 ? 'empty' : 'frame';
 }
 
-/** What a hostile link may do to one message. */
+/** The ways in which a `hostile` fault can affect a message. */
 export type Mishap =
   | 'lost'
   | 'repeated'

@@ -5,11 +5,11 @@
 
 import type { Stream } from './random.ts';
 
-/** How the clocks of a machine differ from true time at the start. */
+/** The initial clock skew and clock drift of a machine, relative to virtual time. */
 export interface ClockSetting {
-  /** How far the wall clock is ahead, in milliseconds; negative when it is behind. */
+  /** Offset of the wall clock, in milliseconds. Positive means ahead, and negative means behind. */
   readonly offsetMs: number;
-  /** The drift of the monotonic clock in parts per million. Positive is fast, negative is slow. */
+  /** Drift of the monotonic clock, in parts per million. Positive is fast, and negative is slow. */
   readonly driftPpm: number;
 }
 

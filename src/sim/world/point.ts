@@ -9,14 +9,14 @@ import { type Host, nodeOfPeer } from './host.ts';
 import type { SeenStep, WorldListener } from './world.ts';
 
 /**
- * A moment in the protocol that a scenario can wait for.
+ * A point in the protocol that a scenario can wait for.
  *
- * - `commit sent`, `vote delivered` …: a message of that type left a host, or arrived at one. Sent:
- *   handed to the network, not delivered yet.
- * - `all votes in`: a claim has just been granted. Its COMMIT may already be in transit.
- * - `claim failed`, `claim lost`: the core has reported this outcome.
- * - `link up`, `link down`: as the host sees it.
- * - `mark asked`: a voter has asked for a high-water mark to be made durable.
+ * - `commit sent`, `vote delivered` and so on: a node has sent or received a message of that type.
+ *   A sent message has been handed to the network, but has not been delivered yet.
+ * - `all votes in`: a claim has just been granted. Its `commit` message may already be in transit.
+ * - `claim failed`, `claim lost`: a lock request has failed, or a held lock was lost.
+ * - `link up`, `link down`: a node has seen a connection to another peer open or close.
+ * - `mark asked`: a voter has requested that its high-water mark be written to disk.
  */
 export type Point =
   | `${Message['type']} sent`

@@ -82,7 +82,7 @@ function showDetails(): void {
   const panel = byId('details');
   panel.replaceChildren();
   if (view.selected < 0) {
-    panel.append(element('p', 'Select an event: click it, or step with the arrow keys.', 'empty'));
+    panel.append(element('p', 'Click an event to select it, or use the arrow keys.', 'empty'));
     return;
   }
   const event = eventAt(view.selected);
@@ -91,7 +91,7 @@ function showDetails(): void {
   if (event.cause >= 0) {
     const lane = lanes[eventAt(event.cause).lane];
     const prefix = lane === undefined ? '' : `${lane} `;
-    panel.append(element('h3', 'Led to by'), jump(event.cause, prefix));
+    panel.append(element('h3', 'Caused by'), jump(event.cause, prefix));
   }
   const led = (outgoing.get(view.selected) ?? []).filter((message) => !message.isKeepAlive);
   if (led.length > 0) panel.append(element('h3', 'Led to'));
@@ -101,7 +101,7 @@ function showDetails(): void {
     panel.append(row);
   }
   if (event.lines.length === 0) return;
-  panel.append(element('h3', 'In full'), element('pre', event.lines.join('\n')));
+  panel.append(element('h3', 'Details'), element('pre', event.lines.join('\n')));
 }
 
 function filter(change: Partial<Settings>): void {
