@@ -1,6 +1,6 @@
 /**
- * Distributed locks without a server: peers embedded in each instance of an application agree by
- * two-phase commit.
+ * Distributed locks without a lock server. Each instance of your application embeds a peer, and the
+ * peers agree on each lock using two-phase commit.
  *
  * @module lockmesh
  */

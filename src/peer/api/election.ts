@@ -8,59 +8,63 @@ import type { Lock } from './lock.ts';
 
 /** The leader of an election. */
 export interface Leader {
-  /** Its id. */
+  /** The id of the leader's peer. */
   readonly peer: string;
-  /** The `value` of its {@link ElectOptions}. */
+  /** The `value` that the leader set in its {@link ElectOptions}. */
   readonly value: string;
-  /** The fencing token of its lock. A later leader has a greater one. */
+  /** The fencing token of the leader's lock. Each new leader has a higher token. */
   readonly token: number;
 }
 
-/** Options of `peer.elect`. */
+/** Options for `peer.elect()`. */
 export interface ElectOptions {
   /**
-   * What all peers in the election see of this peer while it leads, e.g. its address: at most 1,024
-   * bytes of UTF-8, without lone surrogates.
+   * Value to publish to all peers in the election while this peer is the leader, such as its
+   * address. It is limited to 1,024 bytes of UTF-8, without lone surrogates.
    *
-   * @default '', only the id of the peer
+   * @default '' (other peers only see the leader's id)
    */
   readonly value?: string | undefined;
 }
 
-/** Options of {@link Election.run}. */
+/** Options for {@link Election.run}. */
 export interface CampaignOptions {
-  /** Ends the campaign, or the work. */
+  /** Signal that cancels the campaign, or aborts the work if this peer is already the leader. */
   readonly signal?: AbortSignal | undefined;
 }
 
 /**
- * The work of a leader.
+ * The function that a peer runs while it is the leader.
  *
- * @param signal aborts before another peer may lead, unless the process is paused. Its reason is a
- * {@link LockLostError}, a {@link PeerClosedError}, the reason of the signal of `run`, or an
- * `AbortError` after `resign()`, `close()` or `stop()`
- * @param lock is held while the work runs; its `token` fences what the leader writes. It is
- * released after the work. If the work calls `release()` earlier, this peer resigns: `signal`
- * aborts, and the result of the work is dropped. `downgrade()` rejects with an `InvalidStateError`
+ * @param signal aborts before another peer can become the leader, unless the process is paused. Its
+ * reason is a {@link LockLostError}, a {@link PeerClosedError}, the reason of the signal passed to
+ * `run`, or an `AbortError` after `resign()`, `close()` or `stop()`
+ * @param lock the leader's lock, which is held while the work runs and released afterward. Use its
+ * `token` as the fencing token for the leader's writes. Calling `release()` early resigns the
+ * leadership: `signal` aborts and the result of the work is discarded. Calling `downgrade()`
+ * rejects with an `InvalidStateError`
  */
 export type LeaderWork<T> = (signal: AbortSignal, lock: Lock) => T;
 
-/** A listener for a new leader. It gets `null` if no leader is known. */
+/** A listener for leader changes. It receives `null` if there is no known leader. */
 export type LeaderListener = (leader: Leader | null) => void;
 
 /**
- * An election: this peer sees who leads, and may campaign; see `peer.elect`. It is an
- * `EventEmitter`, so `once` and `on` of node:events accept it. Give them a `signal`, because a
- * closed election emits nothing.
+ * A leader election, created by `peer.elect()`. Use it to observe the current leader or to campaign
+ * for leadership.
+ *
+ * An election is an `EventEmitter`, so it works with the `once` and `on` functions from
+ * `node:events`. Pass them a `signal` to avoid waiting forever, because a closed election emits no
+ * events.
  *
  * @example
  * ```ts
  * import { once } from 'node:events';
  *
  * const election = peer.elect('scheduler');
- * void election.run((signal) => once(signal, 'abort')); // on the instances that may lead
+ * void election.run((signal) => once(signal, 'abort')); // only on candidate instances
  *
- * const signal = AbortSignal.timeout(10_000); // waits for a leader
+ * const signal = AbortSignal.timeout(10_000); // limits the wait for a leader
  * while (election.current === null) await once(election, 'change', { signal });
  * ```
  */
@@ -68,42 +72,50 @@ export interface Election extends AsyncDisposable, EventEmitter {
   /** The name of the election, and of the lock that its leader holds. */
   readonly name: string;
   /**
-   * The leader, as far as this peer knows; `null` if none is known. It changes one message after
-   * the grant if the leader votes, otherwise after two. Tokens never decrease. The leader may have
-   * lost the lead a moment ago, so fence everything that must be safe.
+   * The current leader as seen by this peer, or `null` if there is no known leader. After a new
+   * leader is granted the lock, the update takes one network hop to arrive if the leader is a
+   * voter, and two otherwise. The leader's token never decreases from one update to the next.
+   *
+   * The value can be slightly out of date, so use the fencing token for any operation that must not
+   * be performed by a former leader.
    */
   readonly current: Leader | null;
   /**
-   * Whether the `run` of this object does the work now, and holds the lock. Each read checks the
-   * clock. `change` can come before the work starts, so compare `leader.peer` with `peer.id` there.
+   * Whether this object's `run` call currently holds the lock and is running its work. The clock is
+   * checked on every read. The `change` event can be emitted before the work starts, so in a
+   * `change` listener, compare `leader.peer` with `peer.id` instead.
    */
   readonly isLeader: boolean;
 
   /**
-   * Campaigns until this peer leads, and then runs `work`. If the peer loses the lead, the signal
-   * aborts. `run` then waits until `work` has settled, ignores its result, and campaigns again.
-   * Work that blocks the event loop until it returns gets no abort, so its result counts. `run`
-   * continues while the mesh has no quorum, or is overloaded.
+   * Campaigns until this peer becomes the leader, and then runs `work`. The campaign continues even
+   * while the mesh is overloaded or has no quorum.
    *
-   * Work that still runs a second after its signal aborted causes the warning `ignored-signal`.
-   * Until it settles, this peer does not campaign, and `resign()` and `close()` do not resolve.
-   * `peer.close()` does. If this peer still holds the lock, no other peer can lead either.
+   * If the peer loses leadership, the signal passed to `work` aborts. `run` then waits for `work`
+   * to settle, discards its result, and campaigns again. Work that blocks the event loop until it
+   * returns never sees the abort, so its result is not discarded.
    *
-   * If you call `peer.elect` again with this name, the second `run` also waits until `work` has
-   * settled. It starts earlier only if `work` releases its held lock, or itself calls the second
-   * `run` after a loss.
+   * If the work is still running one second after its signal aborted, the peer emits an
+   * `ignored-signal` warning. Until the work settles, this peer does not campaign, and the
+   * election's `resign()` and `close()` methods do not resolve (`peer.close()` still does). If this
+   * peer still holds the lock, no other peer can become the leader either.
    *
-   * A program may start it without awaiting it: no promise rejects unhandled because the program
-   * closes the election or its peer.
+   * If you call `peer.elect` again with the same name, the second election's `run` also waits for
+   * `work` to settle. It only starts earlier if `work` releases the lock while still holding it, or
+   * if `work` itself calls the second `run` after losing leadership.
    *
-   * @returns what `work` returns, after this peer has released the lead. `undefined` after
-   * `peer.close()`, once `work` has settled. The type does not say so: if `work` returns a value,
-   * declare the result as `Value | undefined`
-   * @throws what `work` throws while this peer leads; the reason of `options.signal`, an
-   * `AbortError` after `close()`, or the error of a peer that closed because of a fault, each once
-   * `work` has settled; {@link ReentrantError} within a callback that holds a lock of this name; an
-   * `InvalidStateError` if this election is closed, or already has a `run`; a `TypeError` for
-   * invalid arguments
+   * You do not have to await this method. Closing the election or the peer never causes an
+   * unhandled rejection.
+   *
+   * @returns the result of `work`, after this peer has given up leadership. After `peer.close()`,
+   * the promise resolves to `undefined` once `work` has settled. The return type does not reflect
+   * this, so if `work` returns a value, declare the result as `Value | undefined`
+   * @throws any error that `work` throws while this peer is the leader
+   * @throws the abort reason if `options.signal` aborts, an `AbortError` if `close()` is called, or
+   * the fatal error that closed the peer. In each case, the call first waits for `work` to settle
+   * @throws {ReentrantError} if called inside a callback that holds a lock with the election's name
+   * @throws `InvalidStateError` if this election is closed or another `run` call is in progress
+   * @throws `TypeError` if an argument is invalid
    * @example
    * ```ts
    * const election = peer.elect('compaction');
@@ -116,11 +128,11 @@ export interface Election extends AsyncDisposable, EventEmitter {
   run<T>(work: LeaderWork<T>, options?: CampaignOptions): Promise<Awaited<T>>;
 
   /**
-   * Gives up the lead, if this peer has it, and campaigns again behind the waiting peers. If no
-   * other peer waits, this peer leads again at once.
+   * Steps down if this peer is the leader, and campaigns again from the back of the queue. If no
+   * other peer is waiting, this peer immediately becomes the leader again.
    *
-   * @returns a promise that resolves once the work has settled and the lock is released; at once if
-   * the work itself calls it
+   * @returns a promise that resolves when the work has settled and the lock is released. If called
+   * from within the work, it resolves immediately
    * @example
    * ```ts
    * import { once } from 'node:events';
@@ -134,9 +146,11 @@ export interface Election extends AsyncDisposable, EventEmitter {
   resign(): Promise<void>;
 
   /**
-   * Ends a `run`, which rejects with an `AbortError`. `current` is `null` from then on.
+   * Leaves the election. Any `run` call in progress rejects with an `AbortError`, and `current`
+   * becomes `null`.
    *
-   * @returns a promise that resolves once the work has settled; at once if the work itself calls it
+   * @returns a promise that resolves when the work has settled. If called from within the work, it
+   * resolves immediately
    * @example
    * ```ts
    * const election = peer.elect('scheduler');
@@ -147,9 +161,10 @@ export interface Election extends AsyncDisposable, EventEmitter {
   close(): Promise<void>;
 
   /**
-   * Calls `listener` each time `current` changes, but not because the election or its peer closes.
-   * A listener that is added right after `elect()` also receives a leader that exists already. If
-   * you add it later, read `current` first. If a listener throws, the error is logged.
+   * Adds a listener that is called whenever `current` changes, except when the change is caused by
+   * closing the election or the peer. A listener added immediately after `elect()` is also called
+   * for an existing leader. If you add it later, read `current` first. Errors thrown by a listener
+   * are logged.
    *
    * @example
    * ```ts
@@ -158,10 +173,10 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * ```
    */
   on(event: 'change', listener: LeaderListener): this;
-  /** An election never emits `error`, but node:events adds this listener. @hidden */
+  /** An election never emits `error`, but `node:events` adds a listener for it. @hidden */
   on(event: 'error', listener: (error: Error) => void): this;
   /**
-   * As `on`, but calls `listener` only once.
+   * Adds a one-time listener for the next leader change.
    *
    * @example
    * ```ts
@@ -184,14 +199,14 @@ export interface Election extends AsyncDisposable, EventEmitter {
   off(event: 'change', listener: LeaderListener): this;
   /** @hidden */
   off(event: 'error', listener: (error: Error) => void): this;
-  /** The same as `on`. @hidden */
+  /** Alias for `on`. @hidden */
   addListener(event: 'change', listener: LeaderListener): this;
   /** @hidden */
   addListener(event: 'error', listener: (error: Error) => void): this;
-  /** The same as `off`. @hidden */
+  /** Alias for `off`. @hidden */
   removeListener(event: 'change', listener: LeaderListener): this;
   /** @hidden */
   removeListener(event: 'error', listener: (error: Error) => void): this;
-  /** 0 by default: an election allows any number of listeners. @hidden */
+  /** Returns the listener limit, which defaults to 0 (unlimited). @hidden */
   getMaxListeners(): number;
 }

@@ -3,16 +3,16 @@
 import { printable } from './printable.ts';
 
 /**
- * The `code` of a {@link LockmeshError} is stable, so use it in your program. The message is for
- * people. lockmesh throws no error from a timer or a socket, and its own promises never reject
- * unhandled.
+ * Every {@link LockmeshError} has a stable `code`. Check the code in your application rather than
+ * the message, which is meant for humans. lockmesh never throws from a timer or socket callback,
+ * and its internal promises never cause unhandled rejections.
  *
- * These errors have no such code:
+ * The following errors do not have a lockmesh code:
  *
  * - If your `signal` aborts, the call rejects with `signal.reason`.
- * - An invalid name, mode or option of a call causes a `TypeError`. In `peer.locks`, some cause a
- *   `NotSupportedError`, as in browsers.
- * - Elections can cause an `AbortError` or an `InvalidStateError`.
+ * - An invalid name, mode or option in a call causes a `TypeError`. In `peer.locks`, some invalid
+ *   arguments cause a `NotSupportedError` instead, as they do in browsers.
+ * - Election methods can fail with an `AbortError` or an `InvalidStateError`.
  */
 export type ErrorCode =
   | 'ERR_CONFIG'
@@ -26,86 +26,99 @@ export type ErrorCode =
   | 'ERR_PEER_CLOSED'
   | 'ERR_REENTRANT';
 
-/** The base class of the errors that have an {@link ErrorCode}. docs/api/errors.md lists them. */
+/** Base class for all errors that have an {@link ErrorCode}. See docs/api/errors.md for a list. */
 export abstract class LockmeshError extends Error {
-  /** Stable: use it in your program, not the message. */
+  /** Stable error code. Check it in your application instead of matching on the message. */
   abstract readonly code: ErrorCode;
 
-  /** Escapes hidden characters, because a message may quote a name or the text of another peer. */
+  /**
+   * Escapes nonprintable characters in the message, which may quote a lock name or text from
+   * another peer.
+   */
   constructor(message?: string, options?: ErrorOptions) {
     super(typeof message === 'string' ? printable(message) : message, options);
   }
 }
 
-/** A peer that holds a lock, as far as the voters know. */
+/** A peer that holds a lock, according to the voters. */
 export interface LockHolder {
   /** The id of the peer. */
   readonly peer: string;
   /**
-   * When it was granted, in milliseconds since 1970 by this machine's clock. If it is `null`, the
-   * claim of this peer is ahead, but may still wait.
+   * Time at which the lock was granted, in milliseconds since the Unix epoch (local clock). If it
+   * is `null`, that peer is ahead in the queue but may still be waiting for the lock.
    */
   readonly since: number | null;
 }
 
-/** What one voter had answered to a claim when the claim failed. */
+/** One voter's response to a lock request, as of the time the request failed. */
 export interface VoterAnswer {
   /** The id of the voter. */
   readonly voter: string;
   /**
-   * - `yes`: it votes for the claim.
-   * - `behind`: it votes for the claim as soon as the claims ahead have ended.
-   * - `queued`: it has recorded the claim, and does not vote yet.
-   * - `busy`: it refused, because the lock is held and the claim does not wait.
-   * - `overloaded`: it refused, because it has reached a limit of claims.
-   * - `silent`: it is linked, and has not answered.
-   * - `unasked`: it is linked, and was not asked. The claim waits for a quorum of voters, or
-   *   an older claim of this peer comes first.
-   * - `unreachable`: there is no link to it.
+   * The voter's response:
+   *
+   * - `yes`: the voter voted for the request.
+   * - `behind`: the voter's vote takes effect as soon as the requests ahead in the queue are
+   *   finished.
+   * - `queued`: the voter queued the request, but has not voted for it yet.
+   * - `busy`: the voter rejected a non-blocking request because the lock is held.
+   * - `overloaded`: the voter rejected the request because it has reached a limit on claims.
+   * - `silent`: the voter is connected, but has not responded.
+   * - `unasked`: the voter is connected, but the request was not sent to it. The request is waiting
+   *   for a quorum, or is queued behind an earlier request from this peer.
+   * - `unreachable`: this peer has no connection to the voter.
    */
   readonly answer:
     | ('yes' | 'behind' | 'queued' | 'busy' | 'overloaded')
     | ('silent' | 'unasked' | 'unreachable');
-  /** Why the voter is unreachable, or does not vote although the lock is free; else absent. */
+  /**
+   * Reason why the voter is unreachable, or is not voting even though the lock is available. Absent
+   * in all other cases.
+   */
   readonly reason?: string;
-  /** Since when it cannot be reached, in milliseconds since 1970; absent for a linked voter. */
+  /**
+   * Time at which the voter became unreachable, in milliseconds since the Unix epoch. Absent if the
+   * voter is connected.
+   */
   readonly since?: number;
 }
 
 /** The fields of a {@link LockTimeoutError}. */
 export interface LockTimeoutDetails {
-  /** The names that were asked for. */
+  /** The requested lock names. */
   readonly names: readonly string[];
-  /** How long the call waited at most, in milliseconds. */
+  /** The call's timeout, in milliseconds. */
   readonly timeout: number;
-  /** The holders of the requested names. Each voter reports at most 8. */
+  /** The holders of the requested locks. Each voter reports at most 8. */
   readonly holders: readonly LockHolder[];
-  /** About how many claims were ahead, including those of the holders. */
+  /** Approximate number of requests that were ahead in the queue, including the holders. */
   readonly ahead: number;
-  /** What each voter had answered. */
+  /** Each voter's response. */
   readonly voters: readonly VoterAnswer[];
 }
 
 /**
- * The lock was not granted within the `timeout` of the call. Try later, raise `timeout`, or limit
- * the holder by `maxHold`.
+ * The lock was not granted within the call's `timeout`. Try again later, increase `timeout`, or use
+ * `maxHold` to limit how long holders keep the lock.
  *
- * `holders` names the holders, and `ahead` estimates the earlier claims. In the message,
- * `held or requested by b` means that the claim of `b` is ahead, but may still wait.
- * `npx lockmesh locks NAME` then shows the holder. If the holder hangs, restart its process.
+ * The `holders` property lists the current holders, and `ahead` estimates how many requests were
+ * ahead in the queue. If the message says `held or requested by b`, peer `b` is ahead in the queue
+ * but may still be waiting itself. Run `npx lockmesh locks NAME` to find the actual holder. If the
+ * holder has hung, restart its process.
  */
 export class LockTimeoutError extends LockmeshError implements LockTimeoutDetails {
   override readonly name = 'LockTimeoutError';
   readonly code = 'ERR_LOCK_TIMEOUT';
-  /** The names that were asked for. */
+  /** The requested lock names. */
   readonly names: readonly string[];
-  /** How long the call waited at most, in milliseconds. */
+  /** The call's timeout, in milliseconds. */
   readonly timeout: number;
-  /** The holders of the requested names. Each voter reports at most 8. */
+  /** The holders of the requested locks. Each voter reports at most 8. */
   readonly holders: readonly LockHolder[];
-  /** About how many claims were ahead, including those of the holders. */
+  /** Approximate number of requests that were ahead in the queue, including the holders. */
   readonly ahead: number;
-  /** What each voter had answered. */
+  /** Each voter's response. */
   readonly voters: readonly VoterAnswer[];
 
   constructor(message: string, details: LockTimeoutDetails) {
@@ -120,38 +133,53 @@ export class LockTimeoutError extends LockmeshError implements LockTimeoutDetail
 
 /** The fields of a {@link NoQuorumError}. */
 export interface NoQuorumDetails {
-  /** The names that were asked for. */
+  /** The requested lock names. */
   readonly names: readonly string[];
-  /** How many voters of the group must answer. */
+  /** Number of voters in `group` that must respond. */
   readonly quorum: number;
-  /** The ids of the voters that are asked: all, or with `replicas` a group that lacks a quorum. */
+  /**
+   * The ids of the voters that were queried. This is all voters or, with `replicas`, a group of
+   * voters that has no quorum.
+   */
   readonly group: readonly string[];
-  /** What each voter of the group had answered, or why and since when it cannot be reached. */
+  /**
+   * The response of each voter in `group`. For an unreachable voter, it includes the reason and the
+   * time at which the voter became unreachable.
+   */
   readonly voters: readonly VoterAnswer[];
 }
 
 /**
- * Too few voters answered within `prepareTimeout`, or this peer has had no quorum since its start.
- * `voters` says which voters are missing, and why. The peer continues to dial them. Try later, and
- * see docs/api/warnings.md#no-quorum.
+ * Too few voters responded within `prepareTimeout`, or this peer has not had a quorum since it
+ * started. The `voters` property shows which voters are missing and why. The peer keeps trying to
+ * connect to them, so try again later. For troubleshooting steps, see
+ * docs/api/warnings.md#no-quorum.
  *
- * With `discover`, a waiting call outlasts a missing quorum, up to its `timeout`. With fixed
- * voters, it does so only until the peer was ready once. These calls still fail:
+ * With `discover`, a call that waits for a lock keeps waiting while there is no quorum, until its
+ * `timeout` expires. With fixed voters, calls only wait for a quorum until the peer first becomes
+ * ready. The following calls can fail with this error in either case:
  *
- * - `tryAcquire` rejects after `prepareTimeout`, and the fire of a job within about one lease.
- * - A `steal` may reject if its peer reaches no quorum, or if round trips take over two fifths of
- *   the lease.
+ * - `tryAcquire` rejects after `prepareTimeout`.
+ * - A call that triggers a singleton job rejects within about one lease.
+ * - A call that uses `steal` may reject if its peer cannot reach a quorum, or if round trips take
+ *   longer than two fifths of the lease.
  */
 export class NoQuorumError extends LockmeshError implements NoQuorumDetails {
   override readonly name = 'NoQuorumError';
   readonly code = 'ERR_NO_QUORUM';
-  /** The names that were asked for. */
+  /** The requested lock names. */
   readonly names: readonly string[];
-  /** How many voters of the group must answer. */
+  /** Number of voters in `group` that must respond. */
   readonly quorum: number;
-  /** The ids of the voters that are asked: all, or with `replicas` a group that lacks a quorum. */
+  /**
+   * The ids of the voters that were queried. This is all voters or, with `replicas`, a group of
+   * voters that has no quorum.
+   */
   readonly group: readonly string[];
-  /** What each voter of the group had answered, or why and since when it cannot be reached. */
+  /**
+   * The response of each voter in `group`. For an unreachable voter, it includes the reason and the
+   * time at which the voter became unreachable.
+   */
   readonly voters: readonly VoterAnswer[];
 
   constructor(message: string, details: NoQuorumDetails) {
@@ -165,44 +193,44 @@ export class NoQuorumError extends LockmeshError implements NoQuorumDetails {
 
 /** The fields of a {@link LockLostError}. */
 export interface LockLostDetails {
-  /** The names that were held. */
+  /** The names of the lost lock. */
   readonly names: readonly string[];
-  /** The fencing token that the lock had. */
+  /** The fencing token of the lost lock. */
   readonly token: number;
-  /** Why it was lost. */
+  /** The reason the lock was lost. */
   readonly reason: LostReason;
-  /** The error that caused the loss, if there is one. */
+  /** The error that caused the loss, if any. */
   readonly cause?: unknown;
 }
 
 /**
- * Why a lock was lost.
+ * The reason a lock was lost.
  *
- * - `lease`: too few voters answered for one lease. The message says so if a pause of this process,
- *   or a wall clock that jumped ahead, has ended the lease.
- * - `max-hold`: the lock was held for its `maxHold`.
- * - `restarted`: this peer restarted within its process, or left its mesh. The log says why.
- * - `stolen`: a stealing claim took the lock. The error is a {@link LockStolenError}.
- * - `failed`: this peer closed because of a fault. `cause` says which.
+ * - `lease`: the lease expired because too few voters responded. If it expired because this process
+ *   was paused or the wall clock jumped forward, the error message says so.
+ * - `max-hold`: the lock's `maxHold` time expired.
+ * - `restarted`: this peer restarted internally or left its mesh. Check the log for the cause.
+ * - `stolen`: another caller took the lock using `steal`. The error is a {@link LockStolenError}.
+ * - `failed`: this peer closed because of a fatal error, which is available as `cause`.
  */
 export type LostReason = 'lease' | 'max-hold' | 'restarted' | 'stolen' | 'failed';
 
 /**
- * A held lock was lost before its release. Stop the protected work. The field `reason` says why,
- * and the message says how to prevent the next loss.
+ * A lock was lost before it was released. Stop the work that the lock protects. The `reason`
+ * property identifies the cause, and the message explains how to prevent it from happening again.
  *
- * This error is the `reason` of the lock's `signal`. `throwIfLost()` throws it, and
- * `locks.request()` rejects with it. The outcome of the callback is then unknown, because the
- * callback may go on and commit.
+ * This error is the abort `reason` of the lock's `signal`, and is thrown by `throwIfLost()`.
+ * `locks.request()` also rejects with it. In that case, the outcome of the work is unknown, because
+ * the callback may keep running and commit its changes.
  */
 export class LockLostError extends LockmeshError implements LockLostDetails {
   override readonly name: 'LockLostError' | 'AbortError' = 'LockLostError';
   readonly code: 'ERR_LOCK_LOST' | 'ERR_LOCK_STOLEN' = 'ERR_LOCK_LOST';
-  /** The names that were held. */
+  /** The names of the lost lock. */
   readonly names: readonly string[];
-  /** The fencing token that the lock had; a later holder's is greater. */
+  /** The fencing token of the lost lock. Later holders have higher tokens. */
   readonly token: number;
-  /** Why it was lost. */
+  /** The reason the lock was lost. */
   readonly reason: LostReason;
 
   constructor(message: string, details: LockLostDetails) {
@@ -214,41 +242,44 @@ export class LockLostError extends LockmeshError implements LockLostDetails {
 }
 
 /**
- * A stealing claim took the lock (`allowSteal`). Stop the protected work. The error is also a
- * {@link LockLostError}. Its `name` is `AbortError`, as in the Web Locks API.
+ * Another caller took the lock using `steal` (see `allowSteal`). Stop the work that the lock
+ * protects. This error extends {@link LockLostError}, and its `name` is `AbortError`, as in the Web
+ * Locks API.
  */
 export class LockStolenError extends LockLostError {
   override readonly name = 'AbortError';
   override readonly code = 'ERR_LOCK_STOLEN';
 }
 
-/** One of the claims that wait for each other. */
+/** One of the lock requests involved in a deadlock. */
 export interface DeadlockedClaim {
-  /** The id of the peer that made it. */
+  /** The id of the peer that made the request. */
   readonly peer: string;
   /**
-   * The first 4 names of the caller's lock that blocks the previous claim; empty if it only waits.
+   * Names of this caller's lock that blocks the previous request in the cycle (the first 4 only).
+   * Empty if the caller is only waiting.
    */
   readonly holds: readonly string[];
-  /** What the claim waits for, up to 4 names. */
+  /** Up to 4 of the names that the request is waiting for. */
   readonly wants: readonly string[];
 }
 
 /**
- * Callers hold locks, and wait for each other. This claim is the youngest of the `cycle`, and fails
- * so that the others can continue. Release your locks, and begin again. To prevent a deadlock,
- * request all locks in one call, or always in the same order.
+ * A deadlock was detected: several callers are each waiting for a lock that another one holds. This
+ * call is the most recent one in the `cycle`, and was rejected so that the others can continue.
+ * Release your locks and try again. To prevent deadlocks, request all locks in a single call, or
+ * always acquire them in the same order.
  *
- * lockmesh finds a deadlock only if the calls name their locks in `holding`, or run within a
- * callback of `locks.request`. Otherwise, set a `timeout`. Also set one for `acquireAny`, because
- * its deadlocks with other callers are not found.
+ * Deadlock detection only works for calls that list their locks in `holding` or run inside a
+ * `locks.request` callback. Set a `timeout` on other calls. You should also set one on
+ * `acquireAny`, because deadlocks between it and other callers are not detected.
  */
 export class DeadlockError extends LockmeshError {
   override readonly name = 'DeadlockError';
   readonly code = 'ERR_DEADLOCK';
-  /** The names that were asked for. */
+  /** The requested lock names. */
   readonly names: readonly string[];
-  /** This claim, then the claim that holds what this one waits for, and so on. */
+  /** The requests in the deadlock, starting with this one. Each is waiting for the next. */
   readonly cycle: readonly DeadlockedClaim[];
 
   constructor(
@@ -262,15 +293,15 @@ export class DeadlockError extends LockmeshError {
 }
 
 /**
- * A limit was reached, at this peer or at too many voters. `by` says where. Make fewer calls at
- * once, or raise the limit that the message names.
+ * A resource limit was reached, either on this peer or on too many voters, as indicated by the `by`
+ * property. Reduce the number of concurrent calls, or increase the limit mentioned in the message.
  */
 export class OverloadedError extends LockmeshError {
   override readonly name = 'OverloadedError';
   readonly code = 'ERR_OVERLOADED';
-  /** The names that were asked for. */
+  /** The requested lock names. */
   readonly names: readonly string[];
-  /** Where the limit was reached. */
+  /** Whether the limit was reached on this peer or on the voters. */
   readonly by: 'peer' | 'voters';
 
   constructor(message: string, details: { names: readonly string[]; by: 'peer' | 'voters' }) {
@@ -281,11 +312,12 @@ export class OverloadedError extends LockmeshError {
 }
 
 /**
- * The peer is closed or closing, and takes no new claims. Make no calls after `close()`. If a fault
- * closed the peer, `cause` says which: restart the process.
+ * The peer is closed or closing, and no longer accepts lock requests. Avoid making calls after
+ * `close()`. If the peer was closed by a fatal error, that error is available as `cause`, and you
+ * should restart the process.
  *
- * This error is also the `reason` of `peer.closing`, and of the `signal` of a lock that `close()`
- * ended.
+ * This error is also the abort `reason` of `peer.closing`, and of the `signal` of any lock that
+ * `close()` revokes.
  */
 export class PeerClosedError extends LockmeshError {
   override readonly name = 'PeerClosedError';
@@ -293,14 +325,15 @@ export class PeerClosedError extends LockmeshError {
 }
 
 /**
- * The caller already holds the lock. A lock in `holding` has the name, or the call waited for one
- * lease within a callback of `locks.request` that holds it. Use the existing lock object. If the
- * callback does not wait for the call, set `holding: []`.
+ * The caller requested a lock that it already holds, and locks are not reentrant. Either the lock
+ * is listed in `holding`, or the call waited for one lease inside a `locks.request` callback that
+ * holds the lock. Use the existing lock object instead. If the callback does not await the call,
+ * set `holding: []`.
  */
 export class ReentrantError extends LockmeshError {
   override readonly name = 'ReentrantError';
   readonly code = 'ERR_REENTRANT';
-  /** The name that is held already. For `runOnce`, it is `lockmesh:once:NAME`. */
+  /** Name of the lock that is already held. For `runOnce`, it is `lockmesh:once:NAME`. */
   readonly held: string;
 
   constructor(message: string, details: { held: string }) {
@@ -310,8 +343,8 @@ export class ReentrantError extends LockmeshError {
 }
 
 /**
- * lockmesh found a bug of its own. The peer has closed, and all its locks are lost. Restart the
- * process, and report the bug.
+ * lockmesh detected an internal bug. The peer has closed and lost all of its locks. Restart the
+ * process and report the bug.
  */
 export class InternalError extends LockmeshError {
   override readonly name = 'InternalError';
@@ -319,17 +352,20 @@ export class InternalError extends LockmeshError {
 }
 
 /**
- * An option is unknown or invalid, conflicts with another option, or names an unusable file or
- * folder. Correct the option that `field` names. The message says what is valid.
+ * An option is unknown or invalid, conflicts with another option, or refers to a file or directory
+ * that cannot be used. The `field` property identifies the option to fix, and the message describes
+ * the valid values.
  *
- * - `discover` is refused if each machine would find only itself: the name is the host name,
- *   resolves to loopback, or stands for this machine alone in `/etc/hosts`.
- * - With fixed voters, this error also means that another process has the port or the `id`.
+ * - A DNS name in `discover` is rejected if each machine would only discover itself. This happens
+ *   if the name is the machine's host name, resolves to a loopback address, or maps only to this
+ *   machine in `/etc/hosts`.
+ * - With fixed voters, this error can also mean that another process is using the same port or
+ *   `id`.
  */
 export class ConfigError extends LockmeshError {
   override readonly name = 'ConfigError';
   readonly code = 'ERR_CONFIG';
-  /** The option to correct, e.g. `voters.b` or `lease`. */
+  /** The option to fix, such as `voters.b` or `lease`. */
   readonly field: string;
 
   constructor(message: string, details: { field: string; cause?: unknown }) {

@@ -2,144 +2,168 @@
  * The public types of a lock and of the calls that request one. held-lock.ts implements the lock.
  */
 
-/** `exclusive`: one holder. `shared`: any number of shared holders, and no exclusive one. */
+/**
+ * The mode of a lock. An `exclusive` lock has a single holder. A `shared` lock can have any number
+ * of holders, but cannot be held exclusively at the same time.
+ */
 export type LockMode = 'exclusive' | 'shared';
 
-/** A name to lock, and its mode. */
+/** A lock name with an optional mode. */
 export interface NamedLock {
-  /** The name: 1 to 1,024 bytes of UTF-8, without lone surrogates. */
+  /** Name of the lock: 1 to 1,024 bytes of UTF-8, without lone surrogates. */
   readonly name: string;
   /**
-   * The mode.
+   * Mode in which to acquire this lock.
    *
-   * @default 'exclusive', or the mode in the options of the call
+   * @default the call's `mode` option, or 'exclusive' if that is not set
    */
   readonly mode?: LockMode | undefined;
 }
 
-/** The locks of one call: a name (exclusive), a name with a mode, or up to 256 of them. */
+/**
+ * The locks to acquire in one call: a name, a name with a mode, or an array of up to 256 of these.
+ * Locks are exclusive by default.
+ */
 export type LockRequest = string | NamedLock | readonly (string | NamedLock)[];
 
-/** The locks of which a call gets one: 1 to 32 names (exclusive), or names with a mode. */
+/**
+ * A list of 1 to 32 locks, of which a call acquires one. Each item is a name or a name with a mode.
+ * Locks are exclusive by default.
+ */
 export type Alternatives = readonly (string | NamedLock)[];
 
-/** Options of a call that does not wait. */
+/** Options for calls that do not wait for a lock to become available. */
 export interface TryAcquireOptions {
   /**
-   * How long this peer may cache the lock after its release, in milliseconds. Until then, its own
-   * next claims for the same names are granted at once, with greater tokens, and usually without a
-   * network message. If another peer requests one of the names, this peer releases the lock at
-   * once. With `Infinity`, it caches the lock until then. `linger` has no effect with `maxHold`
-   * or `steal`.
+   * Time for which this peer can cache the lock after its release, in milliseconds. While the lock
+   * is cached, calls on this peer for the same names are granted immediately, usually without any
+   * network traffic, and still get increasing fencing tokens.
    *
-   * @default the `linger` of the peer
+   * The peer gives up a cached lock as soon as another peer requests one of its names. Use
+   * `Infinity` to cache the lock until that happens. This option has no effect when combined with
+   * `maxHold` or `steal`.
+   *
+   * @default the peer's `linger` option
    */
   readonly linger?: number | undefined;
   /**
-   * How long the lock may be held, in milliseconds. Then it is lost, as if its lease had expired.
+   * Maximum time for which the lock can be held, in milliseconds. After that, the lock is lost as
+   * if its lease had expired.
    *
    * @default no limit
    */
   readonly maxHold?: number | undefined;
-  /** The mode of every name without a mode of its own. @default 'exclusive' */
+  /** Lock mode for all names that do not specify their own. @default 'exclusive' */
   readonly mode?: LockMode | undefined;
-  /** Ends the attempt. It has no effect once the lock is granted. */
+  /** Signal that cancels the call. It has no effect once the lock has been granted. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Options of a call that waits. */
+/** Options for calls that wait for a lock. */
 export interface AcquireOptions extends TryAcquireOptions {
   /**
-   * How long to wait, in milliseconds. With 0, the call does not wait for a holder. It does not
-   * limit how long the lock is held: see `maxHold`.
+   * Maximum time to wait for the lock, in milliseconds. With 0, the call does not wait for another
+   * holder to release it. To limit how long the lock is held, use `maxHold` instead.
    *
    * @default no limit
    */
   readonly timeout?: number | undefined;
   /**
-   * Takes the lock from its holder, and goes before all waiters that do not steal. The holder loses
-   * the lock first, with a {@link LockStolenError}. Then this claim is granted, with a greater
-   * token. If the holder is unreachable, this claim waits until the holder's lease expires. If this
-   * claim then fails, for example by `timeout` or `signal`, the holder may still have lost the
-   * lock. Valid only if the mesh has `allowSteal`, for exclusive locks, and with a `timeout` other
-   * than 0.
+   * Whether to take the lock from its current holder, ahead of all waiters that are not also
+   * stealing. The holder first loses the lock with a {@link LockStolenError}, and this call is then
+   * granted with a higher fencing token. If the holder is unreachable, the call waits for the
+   * holder's lease to expire. The holder may lose the lock even if this call fails, for example
+   * because of its `timeout` or `signal`.
+   *
+   * Requires the mesh-wide `allowSteal` option, and cannot be combined with shared locks or a
+   * `timeout` of 0.
    *
    * @default false
    */
   readonly steal?: boolean | undefined;
   /**
-   * The locks of this peer that the caller keeps while it waits for this lock. In a deadlock, the
-   * youngest claim of the cycle fails with a {@link DeadlockError} after about
-   * `deadlockProbeAfter`. Locks that are released or lost in the meantime do not count. Set `[]` if
-   * the caller holds nothing. The peer finds no cycle of more than 32 claims.
+   * Locks that the caller already holds on this peer and keeps while it waits, used for deadlock
+   * detection. Pass `[]` if the caller holds no locks. When a deadlock occurs, the most recent call
+   * in the cycle fails with a {@link DeadlockError} after about `deadlockProbeAfter` milliseconds.
+   * Locks that are released or lost during the wait are ignored. Cycles of more than 32 calls are
+   * not detected.
    *
-   * By default, the peer guesses the locks from the async context of the call. The guess is wrong
-   * for code that a callback starts and does not wait for, such as a server or a job of a queue. So
-   * a claim fails by a guess only after it has waited for one lease.
+   * By default, the peer infers the held locks from the call's async context. The result is wrong
+   * for code that a lock callback starts but does not await, such as a server or a queued job. For
+   * this reason, inferred locks only cause a call to fail after it has waited for one lease.
    *
-   * @default the locks and permits of the callbacks around the call
+   * @default the locks and permits held by the enclosing callbacks
    */
   readonly holding?: readonly Omit<Lock, 'downgrade'>[] | undefined;
 }
 
 /**
- * Options of a call for one of several locks. One free lock ends the wait, so `holding` counts
- * only if the caller holds all of them.
+ * Options for `peer.acquireAny()`. Because the call needs only one of the locks, `holding` has an
+ * effect only if the caller holds all of them.
  */
 export type AcquireAnyOptions = Omit<AcquireOptions, 'steal'>;
 
 /**
- * A granted lock. It is held until it is released or lost. If it is lost, `held` is false before
- * the next grant. `signal` has aborted by then, unless the process is paused.
+ * An acquired lock, which is held until it is released or lost. If it is lost, `held` becomes
+ * `false` before the lock is granted to anyone else. `signal` has also aborted by then, unless the
+ * process is paused.
  */
 export interface Lock extends AsyncDisposable {
-  /** When it was granted, in milliseconds since 1970 by this machine's clock. */
+  /** Time at which the lock was granted, in milliseconds since the Unix epoch (local clock). */
   readonly acquiredAt: number;
   /**
-   * Aborts once, when a conflicting claim requests this lock: a waiting claim, or a non-blocking
-   * one that found it held. Use this signal to release the lock early. The peer checks for other
-   * claims only after your code reads this property. The signal does not abort when the lock ends.
+   * Signal that aborts when another caller requests this lock in a conflicting mode, whether that
+   * caller waits or only tries to acquire it. Use it to release the lock early. The peer only
+   * starts watching for other callers once you read this property. The signal aborts at most once,
+   * and does not abort when the lock is released or lost.
    */
   readonly contended: AbortSignal;
   /**
-   * Until when the lock stays held if no message of other peers arrives, in milliseconds since 1970
-   * by this machine's clock. Messages of other peers move it. `Infinity` if this peer's own vote
-   * keeps the lock and `maxHold` is not set. `0` if the lock is not held.
+   * Time at which the lock expires if no more messages arrive from other peers, in milliseconds
+   * since the Unix epoch (local clock). Messages from other peers extend the deadline. It is
+   * `Infinity` if this peer's own vote is enough to keep the lock and `maxHold` is not set, and `0`
+   * if the lock is not held.
    */
   readonly deadline: number;
   /**
-   * Whether the lock is held now. Each read checks the clock, so it is right even if a stalled
-   * process could not yet abort `signal`.
+   * Whether the lock is currently held. The clock is checked on every read, so the value is
+   * accurate even if the process was stalled and `signal` has not aborted yet.
    */
   readonly held: boolean;
-  /** The mode. For several names: `exclusive` if any of them is. `shared` after `downgrade()`. */
+  /**
+   * Mode of the lock. A lock on several names is `exclusive` if any of them is exclusive. After
+   * `downgrade()`, the mode is `shared`.
+   */
   readonly mode: LockMode;
-  /** The name. For several names: the first. */
+  /** Name of the lock, or the first name if several were requested. */
   readonly name: string;
-  /** All names, in the order of the call. */
+  /** All of the lock's names, in the order in which they were requested. */
   readonly names: readonly string[];
   /**
-   * Aborts when the lock is lost, with a {@link LockLostError} as its `reason`, or when
-   * `peer.close()` ends it, with a {@link PeerClosedError}. Pass it to the protected work. It
-   * does not abort when the holder releases the lock.
+   * Signal that aborts if the lock is lost or `peer.close()` revokes it. Pass it to the work that
+   * the lock protects. Its `reason` is a {@link LockLostError} or a {@link PeerClosedError},
+   * respectively. The signal does not abort when you release the lock.
    */
   readonly signal: AbortSignal;
   /**
-   * The fencing token: a safe integer, greater than that of every earlier conflicting grant of any
-   * of the names. A store is safe from late writes if it refuses a token that is smaller than the
-   * greatest one it has seen.
+   * The fencing token: a safe integer that is greater than the token of every earlier conflicting
+   * grant for any of the lock's names. To protect a data store from late writes by a previous
+   * holder, have it reject any token lower than the highest one it has seen.
    */
   readonly token: number;
   /**
-   * Changes an exclusive lock to a shared lock, for all its names. Shared claims at the head of the
-   * queue are granted, with greater tokens. Exclusive claims continue to wait. The token stays.
-   * Takes effect at once. Does nothing if the lock is already shared, or was released. A
-   * downgraded lock does not `linger`.
+   * Converts an exclusive lock to a shared lock, for all of its names. The change takes effect
+   * immediately, and the lock keeps its fencing token. Shared waiters at the front of the queue are
+   * granted the lock with higher tokens, while exclusive waiters keep waiting.
+   *
+   * Does nothing if the lock is already shared or has been released. A downgraded lock is not
+   * cached after its release (see `linger`).
    *
    * @returns a promise that is already resolved
-   * @throws {LockLostError} if the lock is lost
-   * @throws {PeerClosedError} if `peer.close()` ended it
-   * @throws an `InvalidStateError` for the lock of a leader, or of a singleton with `per: 'always'`
+   * @throws {LockLostError} if the lock has been lost
+   * @throws {PeerClosedError} if `peer.close()` has revoked the lock
+   * @throws `InvalidStateError` if the lock belongs to an election leader or to a singleton with
+   * `per: 'always'`
    * @example
    * ```ts
    * await using lock = await peer.acquire('index');
@@ -150,15 +174,16 @@ export interface Lock extends AsyncDisposable {
    */
   downgrade(): Promise<void>;
   /**
-   * Releases the lock. Takes effect at once: `held` is false when the call returns. Does nothing if
-   * the lock was released before, or is lost. You may pass it as a callback, as in
-   * `.finally(lock.release)`.
+   * Releases the lock. The release takes effect immediately, so `held` is `false` as soon as the
+   * call returns. Does nothing if the lock has already been released or lost. You can pass this
+   * method directly as a callback, as in `.finally(lock.release)`.
    *
-   * A loop is faster with `void lock.release()`, because the release and the next claim then share
-   * one write. Await the last release before you exit or block the event loop.
+   * In a loop, `void lock.release()` is faster than awaiting it, because the release and the next
+   * request are then sent in a single write. Await the last release before you exit or block the
+   * event loop.
    *
-   * @returns a promise that resolves once the release has been sent to the other peers. Then the
-   * process may exit. It never rejects
+   * @returns a promise that resolves when the release has been sent to the other peers, after which
+   * the process can safely exit. It never rejects
    * @example
    * ```ts
    * const lock = await peer.acquire('invoice:42');
@@ -168,16 +193,17 @@ export interface Lock extends AsyncDisposable {
    */
   release(): Promise<void>;
   /**
-   * Does nothing while the lock is held, or after the holder released it.
+   * Throws if the lock has been lost. Does nothing if the lock is still held or you have released
+   * it.
    *
-   * @throws {LockLostError} when the lock is lost
-   * @throws {PeerClosedError} when `peer.close()` ended it
+   * @throws {LockLostError} if the lock has been lost
+   * @throws {PeerClosedError} if `peer.close()` has revoked the lock
    * @example
    * ```ts
    * await using lock = await peer.acquire('invoice:42');
    * await work(); // a slow step
    * lock.throwIfLost();
-   * await work({ fence: lock.token }); // a step that must not come late
+   * await work({ fence: lock.token }); // must not run after the lock is lost
    * ```
    */
   throwIfLost(): void;

@@ -3,16 +3,19 @@
  */
 
 /**
- * What a peer needs of a logger. Those of pino, fastify and bunyan are of this shape. The option
- * `logger` also accepts one of winston.
+ * The logger interface that a peer uses. It is compatible with pino, Fastify and bunyan loggers.
+ * The `logger` option also accepts a winston logger.
  */
 export interface Logger {
-  /** Links that open and close, and other details that help to find a fault. */
+  /** Logs details for troubleshooting, such as connections opening and closing. */
   debug(fields: object, message: string): void;
-  /** Changes in the state of the peer, such as `Ready`. */
+  /** Logs changes in the peer's state, such as `Ready`. */
   info(fields: object, message: string): void;
-  /** What an operator should know. Each `warning` event except `two-meshes` is logged here. */
+  /**
+   * Logs problems that an operator should know about. This includes all `warning` events except
+   * `two-meshes` and `job-failed`, which are logged as errors.
+   */
   warn(fields: object, message: string): void;
-  /** Unexpected errors, such as a listener that throws, or a bug. */
+  /** Logs unexpected errors, such as a bug or an exception thrown by a listener. */
   error(fields: object, message: string): void;
 }

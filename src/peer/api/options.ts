@@ -9,28 +9,33 @@ import type { Logger } from './logger.ts';
 import type { TraceListener } from './trace-record.ts';
 import type { QueryScope } from './web-locks.ts';
 
-/** An address on which the peer listens by itself. */
+/** Address for a peer that listens on its own port. */
 export interface ListenAddress {
   /**
-   * The address to listen on. `127.0.0.1`, `::1` and `localhost` accept connections from this
-   * machine only. Any other address needs `secret`, `tls` with a `ca`, or `insecure: true`.
+   * Host name or IP address to listen on. `127.0.0.1`, `::1` and `localhost` only accept
+   * connections from this machine. Any other address requires `secret`, `tls` with a `ca`, or
+   * `insecure: true`.
    *
-   * @default every address of the machine
+   * @default all network interfaces
    */
   readonly host?: string | undefined;
-  /** The port, 1 to 65535. With 0, the system chooses a free port: see `peer.url`. */
+  /**
+   * Port number, from 1 to 65535. Use 0 to let the operating system pick a free port, and read the
+   * result from `peer.url`.
+   */
   readonly port: number;
 }
 
 /**
- * An HTTP server of the application, on which the peer accepts WebSocket upgrades. Several peers
- * can share a server, each with its own path.
+ * An existing HTTP server on which the peer accepts WebSocket connections. Several peers can share
+ * a server if each uses a different path.
  *
- * The peer takes the upgrades to its path before any `upgrade` listener runs. So your
- * authentication does not protect that path.
+ * The peer handles upgrade requests for its path before any of your `upgrade` listeners run, so
+ * your own authentication does not protect that path.
  *
- * One second after `server.close()`, the peer closes the links that came through the server, and
- * dials the other voters itself. It keeps its locks, unless all voters close their servers at once.
+ * One second after `server.close()`, the peer closes the connections that it accepted through the
+ * server and opens outgoing connections to the other voters instead. It keeps its locks, unless all
+ * voters close their servers at the same time.
  *
  * @example
  * ```ts
@@ -47,10 +52,10 @@ export interface ListenAddress {
  * ```
  */
 export interface ListenServer {
-  /** The server. The application starts and closes it. */
+  /** The HTTP or HTTPS server. Your application is responsible for starting and closing it. */
   readonly server: HttpServer | HttpsServer;
   /**
-   * The path for links of peers. The application handles upgrades to other paths.
+   * URL path for peer connections. Upgrade requests for other paths are left to your application.
    *
    * @default '/'
    */
@@ -58,9 +63,9 @@ export interface ListenServer {
 }
 
 /**
- * Lists the addresses of all running instances, each once, as `ip:port` or `[ipv6]:port`. It must
- * answer within 5 s, and throw if it has no complete list. A voter calls it every second, and so
- * does a peer without a quorum.
+ * A custom discovery function. It must return the addresses of all running instances, without
+ * duplicates, as `ip:port` or `[ipv6]:port`. It must finish within 5 s, and must throw if it cannot
+ * get the complete list. Voters and peers without a quorum call it once per second.
  *
  * @example
  * ```ts
@@ -80,134 +85,153 @@ export interface ListenServer {
  */
 export type ListAddresses = () => readonly string[] | Promise<readonly string[]>;
 
-/** Certificates for `wss` connections, in PEM. */
+/** PEM-encoded certificates for TLS (`wss`) connections. Set `ca` to enable mTLS. */
 export interface TlsOptions {
   /**
-   * The authorities that must have signed the certificates of both sides. With `ca`, peers that
-   * dial must show a certificate, too, so `cert` must allow client and server authentication.
-   * With `ca`, certificates are verified even if `NODE_TLS_REJECT_UNAUTHORIZED` is 0.
+   * CA certificates for mutual TLS (mTLS). The certificates on both sides of a connection must be
+   * signed by one of these CAs. Because connecting peers also present a certificate, `cert` must
+   * allow both client and server authentication. When `ca` is set, certificates are verified even
+   * if `NODE_TLS_REJECT_UNAUTHORIZED` is 0.
    *
-   * Without `ca`, only the certificates of listeners are checked, by the authorities that Node
-   * comes with, and a `secret` is needed. `NODE_EXTRA_CA_CERTS` adds authorities, and the flag
-   * `--use-openssl-ca` takes those of the system.
+   * Without `ca`, a `secret` is required, and only server certificates are verified, against the
+   * CAs bundled with Node. Use `NODE_EXTRA_CA_CERTS` to add CAs, or the `--use-openssl-ca` flag to
+   * use the system's CAs.
    *
-   * Without a `secret`, create a server in `listen.server` with this `ca` and `requestCert: true`.
-   * Add `rejectUnauthorized: false` if its other clients have no certificate. The peer admits only
-   * certificates from this `ca`, whatever else the server trusts.
+   * If you use `listen.server` without a `secret`, create the server with the same `ca` and with
+   * `requestCert: true`. Add `rejectUnauthorized: false` if the server has other clients that do
+   * not present a certificate. The peer only accepts certificates signed by this `ca`, even if the
+   * server trusts other CAs.
    */
   readonly ca?: string | Buffer | readonly (string | Buffer)[] | undefined;
   /**
-   * This peer's certificate. It must be valid for the name that other peers and commands expect:
+   * This peer's certificate. It must be valid for the name that other peers and the CLI expect,
+   * which depends on how they find this peer:
    *
-   * - With a DNS name in `discover`: that name.
-   * - With `kubernetes:`: the first DNS name in the dialler's own certificate, other than
-   *   `localhost`. Without such a name: the pod's IP address.
-   * - With a function: the listed IP address.
-   * - For a fixed voter: the host in its URL.
+   * - With a DNS name in `discover`, they expect that name.
+   * - With `kubernetes:` discovery, they expect the first DNS name in their own certificate,
+   *   ignoring `localhost`. If their certificate has no such name, they expect the pod's IP
+   *   address.
+   * - With a discovery function, they expect the IP address that the function returns.
+   * - With fixed voters, they expect the host in the voter's URL.
    */
   readonly cert: string | Buffer;
-  /** The key of `cert`. */
+  /** Private key for `cert`. */
   readonly key: string | Buffer;
 }
 
 /**
- * Limits for everything that grows. The defaults suit up to some hundred thousand claims. Smaller
- * values use less memory under attack or overload, and refuse sooner.
+ * Limits on a peer's queues, buffers and other resources. The defaults are suitable for up to a few
+ * hundred thousand claims (lock requests that are waiting or granted). Lower values use less memory
+ * under attack or overload, but cause requests to be rejected sooner.
  */
 export interface PeerLimits {
   /**
-   * Bytes that may wait to be sent to one peer before its link is cut as too slow.
+   * Maximum number of bytes queued for sending to one peer. If the queue grows larger, that peer is
+   * considered too slow and its connection is closed.
    *
    * @default 16_777_216
    */
   readonly backlogBytesMax?: number | undefined;
   /**
-   * Claims of this peer that may wait or be held at the same time. Further claims fail with
-   * `ERR_OVERLOADED`. Calls that wait for permits of one semaphore share their claims.
+   * Maximum number of claims (waiting or granted lock requests) that this peer can have at the same
+   * time. Additional claims fail with `ERR_OVERLOADED`. Calls that are waiting for permits from the
+   * same semaphore share their claims.
    *
    * @default 100_000
    */
   readonly claimsMax?: number | undefined;
   /**
-   * Elections in which this peer takes part at the same time. Also the elections that this peer, as
-   * a voter, reports to one other peer; it does not report further ones.
+   * Maximum number of elections that this peer can take part in at the same time. On a voter, it
+   * also limits how many elections the voter sends updates about to any one peer. Elections over
+   * that limit are not reported.
    *
    * @default 10_000
    */
   readonly electionsMax?: number | undefined;
   /**
-   * How many ended claims of other peers this peer remembers.
+   * Maximum number of finished claims from other peers that this peer remembers.
    *
    * @default 10_000
    */
   readonly endingsMax?: number | undefined;
   /**
-   * Claims that this peer, as a voter, keeps in all; further ones are refused.
+   * Maximum total number of claims that this peer tracks as a voter. Additional claims are
+   * rejected.
    *
    * @default 1_000_000
    */
   readonly entriesMax?: number | undefined;
   /**
-   * The number of hash buckets in which this peer, as a voter, keeps the last tokens of free names.
+   * Number of hash buckets in which a voter stores the last fencing tokens of locks that are no
+   * longer in use.
    *
    * @default 10_000
    */
   readonly idleResourcesMax?: number | undefined;
   /**
-   * A voter votes in advance for a claim with at most this many conflicting claims ahead. A larger
-   * value makes the hand-over faster if many waiters give up, and costs more messages.
+   * Maximum queue depth for advance votes. A voter votes in advance for a waiting claim if at most
+   * this many conflicting claims are ahead of it. A higher value speeds up handoffs when many
+   * waiters give up, at the cost of more messages.
    *
    * @default 8
    */
   readonly lookAhead?: number | undefined;
   /**
-   * Non-voting members that this peer, as a voter, links with; further ones are refused.
+   * Maximum number of non-voting members that can connect to this peer when it is a voter.
+   * Additional members are refused.
    *
    * @default 4_096
    */
   readonly membersMax?: number | undefined;
   /**
-   * The size of the names and values of all records that this peer keeps. A result of `runOnce`
-   * takes a third more than its bytes. A call whose new name does not fit fails with
-   * `ERR_OVERLOADED`. If only its result does not fit, the peer warns `run-once`, and the work may
-   * run again. Results get at most half of this size, so that jobs have room. The peer warns
-   * `run-once` when they take 80 % of their room.
+   * Maximum total size, in bytes, of the job history and `runOnce` results that this peer stores,
+   * counting both names and values. A `runOnce` result takes up a third more than its own size.
+   *
+   * A call with a new name fails with `ERR_OVERLOADED` if the name does not fit. If the name fits
+   * but the result does not, the peer emits a `run-once` warning and the work may run again.
+   *
+   * Results can use at most half of this limit, which leaves room for jobs. The peer also emits a
+   * `run-once` warning when results reach 80% of their share.
    *
    * @default 67_108_864
    */
   readonly recordBytesMax?: number | undefined;
   /**
-   * Records that this peer keeps: two for each job, and one for each remembered text and each
-   * result of `runOnce`. Beyond this number, a call with a new name fails with `ERR_OVERLOADED`. A
-   * job that the voters know still runs, except for fires that are texts, because each text needs a
-   * new record. Results get at most half of this number.
+   * Maximum number of records that this peer stores for job history and `runOnce` results. Each job
+   * uses two records. Each `runOnce` result uses one, and so does each remembered occurrence that
+   * is identified by a string. Results can use at most half of this limit.
+   *
+   * Once the limit is reached, calls with a new name fail with `ERR_OVERLOADED`. Jobs that the
+   * voters already store keep running, unless their occurrences are identified by strings, because
+   * each string needs a new record.
    *
    * @default 100_000
    */
   readonly recordsMax?: number | undefined;
   /**
-   * Accepted connections whose clients have not yet proved their identity. Beyond this number, the
-   * oldest is closed. The peer's own port keeps as many further sockets that have sent no request
-   * yet, and at least 256.
+   * Maximum number of incoming connections that have not authenticated yet. When the limit is
+   * exceeded, the oldest one is closed. A peer that listens on its own port applies the same limit
+   * separately to sockets that have not sent a request yet, but always allows at least 256 of them.
    *
-   * @default 64; 1_024 with `discover`
+   * @default 64, or 1_024 with `discover`
    */
   readonly strangersMax?: number | undefined;
   /**
-   * Bytes of a `trace` that may wait to be written. While more bytes wait, new records are dropped.
+   * Maximum number of bytes of `trace` output waiting to be written. New trace records are dropped
+   * while the backlog exceeds this limit.
    *
    * @default 16_777_216
    */
   readonly traceBacklogBytesMax?: number | undefined;
   /**
-   * The largest size of a `trace` file, in bytes. At this size, the trace ends.
+   * Maximum size of a `trace` file, in bytes. Tracing stops when the file reaches this size.
    *
    * @default 1_000_000_000
    */
   readonly traceFileBytesMax?: number | undefined;
   /**
-   * Claims that this peer, as a voter, keeps for one name. Further claims are refused, except
-   * stealing claims.
+   * Maximum number of claims that a voter queues for one lock name. Additional claims are rejected,
+   * unless they use `steal`.
    *
    * @default 10_000
    */
@@ -215,294 +239,348 @@ export interface PeerLimits {
 }
 
 /**
- * The options of {@link createPeer}. Usually, you set only `discover`, `secret` and `mesh`.
+ * Options for {@link createPeer}. Most applications only need `discover`, `secret` and `mesh`.
  *
- * Those marked *mesh* have one value in force for the whole mesh. A new peer takes the values in
- * force, and the mesh changes once most of its voters have the new values. So a rolling update
- * changes them. A peer is ready before its new values are in force. So use `steal` only after the
- * rollout of `allowSteal` has ended. See docs/fixed-voters.md.
+ * Options marked *mesh-wide* have a single value for the whole mesh, which you can change with a
+ * rolling update. A new peer starts out with the mesh's current values, and the mesh switches once
+ * a majority of its voters are configured with the new values. A peer can therefore be ready before
+ * its own values take effect. For example, wait until the update that enables `allowSteal` has
+ * finished before you use `steal`. See docs/fixed-voters.md.
  */
 export interface PeerOptions {
   /**
-   * The `ip:port` at which `discover` lists this instance, behind NAT or a mapped port. It must
-   * reach this instance alone: the address of a load balancer can give two meshes. If `discover`
-   * has a port, use that port here. `listen.port` may then differ. A folder excludes this option.
+   * The `ip:port` under which discovery lists this instance. Set it if the instance is behind NAT
+   * or a port mapping. The address must lead only to this instance: a load balancer address can
+   * cause split brain.
    *
-   * @default the listed address of one of the network interfaces
+   * If `discover` includes a port, use the same port here. `listen.port` can then be different.
+   * This option is not allowed in single-host mode.
+   *
+   * @default the discovered address that belongs to one of this machine's network interfaces
    */
   readonly advertise?: string | undefined;
   /**
-   * *Mesh.* Whether a claim may take a lock from its holder (`steal`). The holder's `signal` aborts
-   * first, unless its process is paused. The protected work must be safe to stop at any time.
+   * *Mesh-wide.* Whether callers can use the `steal` option to take a lock from its holder. The
+   * holder's `signal` aborts before the lock changes hands, unless its process is paused. Only
+   * enable this option if the protected work is safe to stop at any time.
    *
    * @default false
    */
   readonly allowSteal?: boolean | undefined;
   /**
-   * How long a claim waits before this peer looks for a deadlock, and how often it looks again, in
-   * milliseconds (1 or more). It looks only for claims whose callers hold other locks: see
-   * {@link AcquireOptions.holding}. If the call does not say what its caller holds, the peer waits
-   * at least one lease. A smaller value finds deadlocks sooner. A larger one sends fewer
-   * messages if such claims wait for long. `Infinity` never looks.
+   * Deadlock detection interval, in milliseconds (at least 1). The peer checks for a deadlock when
+   * a call has waited this long, and then repeats the check at the same interval. Set it to
+   * `Infinity` to disable deadlock detection.
+   *
+   * Only calls whose callers hold other locks are checked. If a call does not list those locks in
+   * {@link AcquireOptions.holding}, the peer waits for at least one lease. A lower value detects
+   * deadlocks sooner, while a higher value sends fewer messages during long waits.
    *
    * @default 1_000
    */
   readonly deadlockProbeAfter?: number | undefined;
   /**
-   * Where the instances find each other. They form a mesh by themselves, and choose its voters.
+   * The discovery source that instances use to find each other. They then form a mesh and choose
+   * its voters automatically. Use one of the following:
    *
-   * - `'billing-peers:7400'`: a DNS name that lists every instance, and the port of the peers.
-   *   Peers take a longer form, such as `billing-peers.prod.svc.cluster.local`, for the same name.
-   * - `'kubernetes:app=billing:7400'`: a label selector for pods of this namespace, and their
-   *   `containerPort`. The service account needs a Role with the verb `list` on `pods`. Leave its
-   *   token mounted. The peer sends the token only to a server that the pod's `ca.crt` certifies,
-   *   and uses no proxy.
-   * - `'~/.billing-locks'`: a local folder, for the processes and worker threads of one machine.
-   *   Write an absolute path, or `~/` for the user's home. Another user, as under `sudo`, has
-   *   another home, and so another mesh. A folder needs no port and no secret, because only its
-   *   user may write there. On Linux and macOS, its full path has at most 84 bytes.
+   * - **DNS**, such as `'billing-peers:7400'`: a DNS name that resolves to every instance, followed
+   *   by the peer port. A longer form of the name, such as `billing-peers.prod.svc.cluster.local`,
+   *   is treated as the same source.
+   * - **Kubernetes**, such as `'kubernetes:app=billing:7400'`: a label selector for pods in the
+   *   current namespace, followed by their `containerPort`. The service account needs an RBAC Role
+   *   that allows `list` on `pods`, and its token must be mounted. The peer sends the token only to
+   *   a server that it has verified against the pod's `ca.crt`, and never uses a proxy.
+   * - **Single-host mode**, such as `'~/.billing-locks'`: a local directory shared by the processes
+   *   and worker threads on one machine. Use an absolute path, or start with `~/` for the user's
+   *   home directory. With `~/`, a process that runs as a different user (under `sudo`, for
+   *   example) gets a different directory and joins a separate mesh. No port or secret is needed,
+   *   because only the directory's owner can write to it. On Linux and macOS, the full path is
+   *   limited to 84 bytes.
    *
-   *   On Windows, the path begins with `~/` or a local drive. The peer cannot check there who
-   *   may write to the folder. So keep it in the home: a `secret` prevents only joining.
-   * - A {@link ListAddresses} function. It needs `listen`.
+   *   On Windows, the path must start with `~/` or a local drive. The peer cannot check the
+   *   directory's write permissions on Windows, so keep it in your home directory. Setting a
+   *   `secret` stops other users from joining the mesh, but not from blocking it.
+   * - **Custom discovery**: a {@link ListAddresses} function. Requires the `listen` option.
    *
-   * Give each service its own source, because a listed instance with another `mesh` blocks a
-   * founding.
+   * To prevent split brain, the source must list every running instance. Use a separate source for
+   * each service, because a mesh cannot bootstrap while the source lists an instance with a
+   * different `mesh` name.
    *
-   * A rolling update may add terms to a selector, or remove terms. Peers with any other difference
-   * in the selector share no mesh. An update may also move between `kubernetes:` and a name or a
-   * function. Roll out the label, the `containerPort`, the Role and the upgrade of lockmesh first.
+   * A rolling update can add terms to a label selector or remove terms from it. Peers whose
+   * selectors differ in any other way do not join the same mesh. A rolling update can also switch
+   * between `kubernetes:` and a DNS name or function. Before you switch, roll out the label, the
+   * `containerPort`, the Role and any lockmesh upgrade.
    *
-   * This option excludes `id`, `voters`, `quorum`, `replicas`, `stateFile` and `listen.server`. A
-   * waiting call then outlasts a missing quorum, until its own `timeout`. See docs/deploy.md.
+   * This option cannot be combined with `id`, `voters`, `quorum`, `replicas`, `stateFile` or
+   * `listen.server`. When it is set, a call that is waiting for a lock keeps waiting through a loss
+   * of quorum, until its own `timeout` expires. See docs/deploy.md.
    *
-   * @default none: the mesh has fixed `voters`, or only this peer
+   * @default none (the mesh consists of the fixed `voters`, or of this peer alone)
    */
   readonly discover?: string | ListAddresses | undefined;
   /**
-   * The longest time until every answer of `discover` lists a new instance, caches included, in
-   * milliseconds. A peer waits this long before it forms a new mesh. A smaller value shortens a
-   * cold start. If the value is too small, two meshes can form during a partition.
+   * Maximum time, in milliseconds, that it takes for a new instance to appear in every discovery
+   * result, including cached ones. A peer waits this long before it bootstraps a new mesh. A lower
+   * value shortens cold starts, but a value that is too low can cause split brain during a network
+   * partition.
    *
-   * In a folder, it is also the time from a holder's crash to the next grant. A larger
-   * value gives its last writes and its child processes more time to end. Set it in all processes.
+   * In single-host mode, this is also the delay between a holder's crash and the next grant of its
+   * lock. A higher value gives the crashed holder's pending writes and child processes more time to
+   * finish. If you change it, change it in every process.
    *
-   * @default 30_000; with `kubernetes:` 2_000; in a folder 250, and never less
+   * @default 30_000, or 2_000 with `kubernetes:`. In single-host mode, 250, which is also the
+   * minimum
    */
   readonly discoveryDelay?: number | undefined;
   /**
-   * This peer's name: 1 to 64 of `A-Z a-z 0-9 _ . -`. Only one process at a time may use it. It is
-   * one of the `voters`, or the name of a member that does not vote (see `members`).
+   * Unique name of this peer: 1 to 64 characters from `A-Z a-z 0-9 _ . -`. It is either a key of
+   * `voters` or the name of a non-voting member (see `members`). Only one process can use an id at
+   * a time.
    *
-   * If the old process with this id still runs, the new peer waits up to 40 s:
+   * If an old process with the same id is still running, the new peer waits up to 40 s for it to
+   * exit:
    *
-   * - If its own port is in use, `createPeer` waits, and then rejects with `ERR_CONFIG`.
-   * - For a member, or with `listen.server`, `createPeer` resolves. The peer joins when the old
-   *   process has ended, or closes with `ERR_CONFIG`. If a link of the old peer breaks meanwhile,
-   *   the old peer can lose its locks, and one of the two closes. To avoid that, give a voter its
-   *   own port, and each process of a member its own id.
+   * - If the new peer's port is in use, `createPeer` waits. It rejects with `ERR_CONFIG` if the
+   *   time runs out.
+   * - If the new peer is a member or uses `listen.server`, `createPeer` resolves. The peer joins
+   *   the mesh once the old process has exited, or closes with `ERR_CONFIG` if the time runs out.
+   *   If one of the old peer's connections drops in the meantime, the old peer can lose its locks,
+   *   and one of the two peers closes. To avoid this, give each voter its own port and each member
+   *   process its own id.
    *
-   * A peer does not wait if its own port is free, or if it decides alone, as with `replicas: 1`. It
-   * closes after half a lease of refusals. The only voter of a mesh notices the old process only by
-   * its port. So if that voter uses `listen.server`, stop the old process first.
+   * The new peer does not wait if its own port is free, or if it can grant locks alone, as with
+   * `replicas: 1`. In these cases, it closes after other peers have refused it for half a lease.
    *
-   * @default 'local', allowed only without `voters`. With `discover`, each process makes its own id
+   * In a mesh with a single voter, that voter can only detect an old process by finding its port in
+   * use. If it uses `listen.server`, stop the old process before you start the new one.
+   *
+   * @default 'local', which is only allowed without `voters`. With `discover`, each process
+   * generates its own id
    */
   readonly id?: string | undefined;
   /**
-   * Lets the peer listen on an address that other machines can reach, without a `secret` or `tls`.
-   * Any client that reaches it can then take and hold any lock. Use it in a test network, or behind
-   * a proxy that checks certificates.
+   * Whether to allow running without `secret` or `tls` when other machines can reach the peer. Any
+   * client that can connect is then able to acquire and hold any lock. Only use this option on a
+   * test network, or behind a proxy that verifies certificates.
    *
    * @default false
    */
   readonly insecure?: boolean | undefined;
   /**
-   * *Mesh.* How long a silent peer keeps its locks, in milliseconds (100 to 3,600,000). After a
-   * crash, the next holder gets the lock about one lease later. A smaller value makes this takeover
-   * faster. A larger one survives longer pauses of the event loop and of the network. Must be more
-   * than twice `prepareTimeout`.
+   * *Mesh-wide.* Time for which an unresponsive peer keeps its locks, in milliseconds (100 to
+   * 3,600,000). When a holder crashes, the next waiter gets the lock about one lease later. A
+   * shorter lease speeds up this failover, while a longer lease tolerates longer event loop pauses
+   * and network interruptions. The lease must be more than twice `prepareTimeout`.
    *
    * With a lease of at least 1 s and the default `maxClockDrift`:
    *
-   * - A holder keeps its lock through a pause of less than three quarters of the lease. Check your
-   *   longest event-loop pause before you lower the lease.
-   * - A holder keeps its lock when a minority of the voters fails. Round trips must stay below a
-   *   twelfth of the lease, and the lease must not change meanwhile. A pause of over 15 % of the
-   *   lease can then end the lock.
-   * - Grants need round trips below about two fifths of the lease.
+   * - A holder keeps its lock through any pause shorter than three quarters of the lease. Measure
+   *   your longest event loop pause before you shorten the lease.
+   * - A holder keeps its lock when a minority of the voters fails, as long as round-trip times stay
+   *   below a twelfth of the lease and the lease is not being changed. During such a failure, a
+   *   pause longer than 15% of the lease can cause the holder to lose the lock.
+   * - Locks can only be granted while round-trip times stay below about two fifths of the lease.
    *
    * @default 10_000
    */
   readonly lease?: number | undefined;
   /**
-   * How long this peer caches a lock after its release, in milliseconds, if the call does not say:
-   * see {@link TryAcquireOptions.linger}.
+   * Time for which this peer caches a lock after its release, in milliseconds. Applies to calls
+   * that do not set {@link TryAcquireOptions.linger}.
    *
-   * @default 0, not at all
+   * @default 0 (no caching)
    */
   readonly linger?: number | undefined;
-  /** Limits for everything that grows. */
+  /** Limits on the peer's queues, buffers and other resources. */
   readonly limits?: PeerLimits | undefined;
   /**
-   * Where this peer accepts others: its own port, or a server of the application. A fixed voter
-   * needs it, unless it is the only peer. So does a function in `discover`. A folder excludes it.
+   * Where this peer accepts connections from other peers: either on its own port or on your
+   * application's HTTP server. Required with a discovery function, and for a fixed voter unless it
+   * is the only peer. Not allowed in single-host mode.
    *
-   * The peer refuses each upgrade with an `Origin` header, so that no web page can join.
+   * The peer refuses any WebSocket upgrade request that has an `Origin` header, which prevents web
+   * pages from joining the mesh.
    *
-   * @default the port in `discover`, on every address; otherwise none
+   * @default the port in `discover`, on all network interfaces. Without such a port, none
    */
   readonly listen?: ListenAddress | ListenServer | undefined;
   /**
-   * Where to log: a logger of pino or winston, or one with their methods, or `false` for silence.
+   * A pino or winston logger, or any object with the same methods. Set to `false` to disable
+   * logging.
    *
-   * The field `err` has only an error's type, code, message and stack, and those of its causes,
-   * each truncated. `warning` listeners get the original error as `cause`.
+   * The `err` field of a log entry contains only the type, code, message and stack of the error and
+   * its causes, each truncated. `warning` listeners receive the original error as `cause`.
    *
-   * @default pino, warnings and errors, to stderr
+   * @default a pino logger that writes warnings and errors to stderr
    */
   readonly logger?: Logger | false | undefined;
   /**
-   * How far the clock of another peer may be ahead of this machine's wall clock, in milliseconds.
-   * This peer refuses a peer beyond that. A larger value tolerates worse clocks. A smaller one
-   * keeps one wrong clock from moving all tokens ahead.
+   * Maximum clock skew to accept, in milliseconds. This peer refuses any peer whose clock is more
+   * than this far ahead of the local wall clock. A higher value tolerates less accurate clocks,
+   * while a lower value prevents one incorrect clock from pushing all fencing tokens ahead.
    *
    * @default 3_600_000
    */
   readonly maxClockAhead?: number | undefined;
   /**
-   * *Mesh.* How much slower the clock of one machine may run than that of another, as a fraction:
-   * 0.01 is 1%. At most 0.2. With a larger value, holders give up their leases earlier.
+   * *Mesh-wide.* Maximum clock drift between machines, as a fraction of up to 0.2. For example,
+   * 0.01 allows one clock to run 1% slower than another. With a higher value, holders treat their
+   * leases as expired earlier.
    *
    * @default 0.01
    */
   readonly maxClockDrift?: number | undefined;
   /**
-   * *Mesh.* Whether peers that are not `voters` may take locks. They need no address, and their
-   * number may change. In exchange, a voter waits for one lease after its start, unless a quorum of
-   * other voters votes and all peers with locks answer. Its own crashed process does not answer. So
-   * it always waits at a cold start, with one or two voters, or with a unanimous quorum.
+   * *Mesh-wide.* Whether peers that are not listed in `voters` can acquire locks. These non-voting
+   * members do not need an address, and you can add or remove them at any time.
    *
-   * While an added or removed voter runs outside the voters in force, the mesh turns this option on
-   * by itself. So `false` is no access control. It comes into force one lease after the last member
-   * has stopped.
+   * The trade-off is that a voter waits for one lease after it starts. It skips the wait only if a
+   * quorum of other voters is voting and every peer that holds locks responds. If the voter itself
+   * crashed while it had claims, its previous process counts as an unresponsive peer. A voter
+   * always waits after a cold start, in a mesh with one or two voters, and with a unanimous quorum.
    *
-   * @default false; always true with `discover`
+   * Do not rely on `false` for access control: the mesh enables this option automatically while a
+   * newly added or removed voter is running outside the current set of voters. A change to `false`
+   * takes effect one lease after the last member has stopped.
+   *
+   * @default false (always true with `discover`)
    */
   readonly members?: boolean | undefined;
   /**
-   * The name of the mesh: 1 to 64 of `A-Z a-z 0-9 _ . -`. Peers with different names do not link,
-   * so give each service its own name. A rolling update cannot change it.
+   * Name of the mesh: 1 to 64 characters from `A-Z a-z 0-9 _ . -`. Peers with different mesh names
+   * do not connect to each other, so give each service its own name. The name cannot be changed in
+   * a rolling update.
    *
    * @default 'lockmesh'
    */
   readonly mesh?: string | undefined;
   /**
-   * A waiting claim fails with `ERR_NO_QUORUM` if fewer voters than the quorum answer for this
-   * long, in milliseconds. A smaller value fails faster in a partition. A larger one survives
-   * longer partitions. With `discover`, only non-blocking and stealing claims fail this way.
+   * Time to wait for a quorum of voters to respond, in milliseconds, before a call fails with
+   * `ERR_NO_QUORUM`. A lower value fails faster during a network partition, while a higher value
+   * tolerates longer partitions. With `discover`, this timeout only applies to non-blocking calls
+   * and calls that use `steal`.
    *
-   * An answer counts until its link closes. So a claim that already waits behind a holder fails up
-   * to about one lease later, if the voters fall silent. Set `timeout` to limit a wait.
+   * A voter's response remains valid until its connection closes. If the voters become unresponsive
+   * while a call is already queued behind a holder, the call can therefore take up to about one
+   * lease longer to fail. Use the `timeout` option to limit the total wait.
    *
    * @default 2_000, or a fifth of `lease` if that is less
    */
   readonly prepareTimeout?: number | undefined;
   /**
-   * What `peer.query()` and `peer.locks.query()` cover if the call sets no `scope`: this peer, or
-   * the whole mesh. Set `'mesh'` for code that expects a standard `LockManager`, which answers for
-   * all clients. Each query then takes a round trip to all voters: see {@link QueryOptions.scope}.
+   * Default `scope` for `peer.query()` and `peer.locks.query()`: either this peer or the whole
+   * mesh. Use `'mesh'` for code that expects a standard `LockManager`, which reports the locks of
+   * all clients. Each query then requires a round trip to all voters. See
+   * {@link QueryOptions.scope}.
    *
    * @default 'local'
    */
   readonly queryScope?: QueryScope | undefined;
   /**
-   * *Mesh.* How many voters of a name must agree. `majority` tolerates the loss of fewer than half
-   * of them. `unanimous` tolerates no loss for new locks, but a holder that votes keeps its lock
-   * through any partition. A number must be more than half of them, and at most all. All voters
-   * decide on each name, unless `replicas` is set.
+   * *Mesh-wide.* Number of voters that must agree to grant a lock. It is counted among the voters
+   * responsible for the lock's name, which means all voters unless `replicas` is set.
+   *
+   * - `'majority'` keeps working as long as fewer than half of these voters fail.
+   * - `'unanimous'` grants no new locks while any of them is down. In return, a holder that is
+   *   itself a voter keeps its lock through any network partition.
+   * - A number must be more than half of these voters, and cannot exceed their total.
    *
    * @default 'majority'
    */
   readonly quorum?: 'majority' | 'unanimous' | number | undefined;
   /**
-   * *Mesh.* How many of the voters decide on each name: an odd number, at most all. A hash of the
-   * name chooses them, and `quorum` counts among them. With more than three or five voters, fewer
-   * replicas make each lock cheaper, and the whole mesh faster with each voter. If the quorum of
-   * one name is missing, other names can still be locked.
+   * *Mesh-wide.* Number of voters responsible for each lock name. Must be odd and no greater than
+   * the number of voters. The voters are chosen by hashing the name, and `quorum` is counted among
+   * them. If one name loses its quorum, other names can still be locked.
    *
-   * With nine voters and 3 replicas, each voter has a third of the work, but a single caller gets
-   * no faster. A call for several names needs a quorum for each. Only the voters of a job's name
-   * keep its runs, so a fire can run again after most of them crash.
+   * In a mesh with more than three or five voters, using fewer replicas makes each lock cheaper and
+   * lets total throughput grow with every voter you add. For example, with nine voters and three
+   * replicas, each voter handles a third of the load, although an individual caller is no faster.
+   *
+   * A call that locks several names needs a quorum for each name. A job's history is only stored on
+   * the voters responsible for its name, so an occurrence can run again if a majority of them
+   * crash.
    *
    * @default all voters
    */
   readonly replicas?: number | undefined;
   /**
-   * A text that only the peers of the mesh know, at least 8 characters. They prove to each other
-   * that they know it, without sending it. In a list of up to 4, one common secret is enough. To
-   * change the secret, add the new one on all peers, then remove the old one. A string is always
-   * one secret: only `optionsFromEnv` splits `OLD,NEW`, and removes a final line break.
+   * Shared secret that peers use to authenticate each other, at least 8 characters long. The secret
+   * itself is never sent over the network. Generate it with `npx lockmesh keygen`, because any
+   * client that can reach the port can run an offline guessing attack. Only client certificates
+   * (mTLS) prevent such an attack.
    *
-   * Make it with `npx lockmesh keygen`. Any client that reaches the port can test guesses offline.
-   * Only client certificates prevent that.
+   * You can pass an array of up to 4 secrets. Two peers can connect if they have at least one in
+   * common. To rotate the secret, add the new one on all peers, and then remove the old one. A
+   * string is always treated as a single secret: only `optionsFromEnv` splits `OLD,NEW` into a list
+   * and removes a trailing newline.
    *
-   * On `ws://` beyond loopback, peers and commands *seal* each message: they encrypt and sign it
-   * with keys from the secret. A changed, repeated or reordered message closes the link. Unlike
-   * with TLS, the ids, the mesh options and the reason for closing a link stay readable. An
-   * attacker who learns the secret later can read recorded traffic.
+   * On `ws://` connections other than loopback, peers and the CLI encrypt and sign every message
+   * with keys derived from the secret. A modified, replayed or reordered message closes the
+   * connection. Unlike TLS, this link encryption does not hide peer ids, mesh-wide options or close
+   * reasons. It also has no forward secrecy: an attacker who later learns the secret can decrypt
+   * recorded traffic.
    *
-   * @default none. A peer that other machines can reach needs it, `tls` with a `ca`, or `insecure`
+   * @default none. A peer that other machines can reach requires `secret`, `tls` with a `ca`, or
+   * `insecure`
    */
   readonly secret?: string | readonly string[] | undefined;
   /**
-   * A file in which a voter keeps its highest token and its last start, so that tokens never
-   * decrease, whatever restarts and whatever clocks show. In use, costs about two writes a second.
-   * `createPeer` refuses the file of another peer or mesh, but the file does not keep out a second
-   * process with the same `id`. In a container, mount the folder of the file. A symbolic link
-   * works. See docs/fixed-voters.md.
+   * Path of a file in which a voter saves its highest fencing token and its most recent start. With
+   * this file, tokens never decrease, regardless of restarts or incorrect clocks. The voter writes
+   * to it about twice per second while locks are in use.
    *
-   * @default none: after a restart, tokens depend on the wall clocks. See docs/guarantees.md
+   * `createPeer` rejects a file that belongs to a different peer or mesh, but the file does not
+   * stop a second process from using the same `id`. In a container, mount the directory that
+   * contains the file. Symbolic links are supported. See docs/fixed-voters.md.
+   *
+   * @default none, so tokens depend on the wall clocks after a restart. See docs/guarantees.md
    */
   readonly stateFile?: string | undefined;
   /**
-   * Certificates. Connections are then `wss`, so the URLs of `voters` must be, too. A folder in
-   * `discover` excludes it.
+   * Certificates for TLS between peers. Include a `ca` to enable mutual TLS (mTLS). Connections
+   * then use `wss`, so the URLs in `voters` must start with `wss://`. Not allowed in single-host
+   * mode.
    */
   readonly tls?: TlsOptions | undefined;
   /**
-   * Where this peer records each of its steps, to look at or to check later: the path of a file to
-   * which it adds lines of JSON, a stream, or a function that receives each record before its
-   * effects show. The function must return quickly, and must not change the record. Records contain
-   * names, ids and tokens, but no secrets. Costs a few hundred bytes for each message. See
-   * docs/internals/traces.md.
+   * Destination for a trace of every protocol step that this peer takes, which you can inspect or
+   * verify later. Pass a file path (records are appended as JSON lines), a writable stream or a
+   * function. A function receives each record before the step takes effect. It must return quickly
+   * and must not modify the record.
+   *
+   * Records contain lock names, peer ids and fencing tokens, but no secrets. Tracing produces a few
+   * hundred bytes per message. See docs/internals/traces.md.
    *
    * @default none
    */
   readonly trace?: string | Writable | TraceListener | undefined;
   /**
-   * *Mesh* (the ids, not the addresses). Fixed voters, instead of `discover`: each id with the URL
-   * at which other peers reach it. Use 1, 3, 5 or 7 of them; up to 32 are allowed. With two, no
-   * lock is granted while one is down. Keep a majority near each other, because each grant takes a
-   * round trip to the nearest majority.
+   * A fixed set of voters, as an alternative to `discover`. Maps each voter's id to the URL at
+   * which other peers can reach it. The ids are *mesh-wide*, but the URLs are not.
    *
-   * Each voter sends its own URL to the other peers, so that URL must work for them too. It does
-   * not send a URL with a password or a query. The commands and the page leave out both parts, but
-   * `status()` has the whole URL.
+   * Use 1, 3, 5 or 7 voters (the maximum is 32). With two voters, no locks can be granted while
+   * either one is down. Keep a majority of the voters close together, because every grant requires
+   * a round trip to the nearest majority.
    *
-   * A proxy must pass WebSocket upgrades, and add no `Origin` header. If it ends TLS, use `wss://`
-   * URLs and a `secret`, without `tls`. A peer sends on each link at least every 3 s, so an idle
-   * timeout of 10 s is safe. A short break of a link loses no lock.
+   * Each voter sends its own URL to the other peers, so that URL must also work for them. A URL
+   * that contains a password or a query string is not sent. The CLI and the dashboard hide
+   * passwords and query strings, but `status()` returns the full URL.
+   *
+   * A proxy between peers must forward WebSocket upgrades and must not add an `Origin` header. If
+   * the proxy terminates TLS, use `wss://` URLs and a `secret`, and omit `tls`. Peers send a
+   * message on every connection at least once every 3 s, so an idle timeout of 10 s is safe. A
+   * brief disconnection does not cause any locks to be lost.
    *
    * @default this peer alone
    */
   readonly voters?: Readonly<Record<string, string>> | undefined;
   /**
-   * With `discover`: a name for the peers that may fail together, such as an availability zone.
-   * The mesh takes its voters from different zones if it can.
+   * Name of this peer's failure domain, such as an availability zone. The mesh chooses voters from
+   * different zones where possible. Only used with `discover`.
    *
-   * @default with `kubernetes:`, the pod's label `topology.kubernetes.io/zone`; else the boot id of
-   * Linux, which all containers on one host share; else the host name
+   * @default the first of these that is available: the pod's `topology.kubernetes.io/zone` label
+   * (with `kubernetes:`), the Linux boot id (shared by all containers on a host), or the host name
    */
   readonly zone?: string | undefined;
 }

@@ -5,44 +5,48 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
 /**
- * Options of `peer.page()`.
+ * Options for the dashboard that `peer.page()` serves.
  *
- * The browser signs in by HTTP Basic authentication, with any user name. It sends the password with
- * every request, also to neighbouring paths. So use HTTPS or a tunnel beyond loopback.
+ * The dashboard uses HTTP Basic authentication and accepts any user name. Browsers send the
+ * password with every request, including requests to neighboring paths, so use HTTPS or a tunnel
+ * for anything other than loopback access.
  *
- * Each address gets one wrong guess per second. Its next 32 attempts wait in line, right or wrong,
- * and further ones get status 429. Beyond 256 guessing addresses, the others share one line. No
- * address is banned.
+ * Sign-in attempts are rate limited to one wrong password per second for each client address. Up to
+ * 32 more attempts from that address are queued, whether or not they are correct, and any others
+ * receive status 429. If more than 256 addresses are being limited, the additional addresses share
+ * one queue. Addresses are never banned.
  *
- * Behind a proxy, all visitors have one address, so a flood of guesses can keep a new browser out.
- * Then use the commands, or a second page on a private port. A browser that has signed in gets a
- * cookie, and passes the line until the process restarts.
+ * Behind a proxy, all visitors have the same address, so a flood of wrong passwords can prevent new
+ * browsers from signing in. If that happens, use the CLI or serve a second dashboard on a private
+ * port. A browser that has already signed in has a cookie that lets it skip the queue until the
+ * process restarts.
  */
 export interface PageOptions {
   /**
-   * A password of at least 8 characters, for the page only. The page then asks for this password,
-   * and does not accept the secret of the mesh. Set it if a proxy can reach the page.
-   * `npx lockmesh keygen` makes a good one.
+   * Password for the dashboard, at least 8 characters long. When it is set, the dashboard requires
+   * this password and does not accept the mesh secret. Set it if the dashboard can be reached
+   * through a proxy. You can generate one with `npx lockmesh keygen`.
    */
   readonly password?: string | undefined;
   /**
-   * Whether a browser on this machine sees the page without signing in. Its request must come from
-   * loopback, with `localhost` or a loopback address as `Host`, and show no sign of a proxy. The
-   * signs are HTTP/1.0, and headers such as `Forwarded`, `X-Forwarded-For`, `X-Real-IP` and `Via`.
-   * Without a password or a secret, other requests get status 403.
+   * Whether a browser on this machine can open the dashboard without signing in. The request must
+   * come from a loopback address, have `localhost` or a loopback address in its `Host` header, and
+   * not appear to be proxied. A request is treated as proxied if it uses HTTP/1.0 or has a header
+   * such as `Forwarded`, `X-Forwarded-For`, `X-Real-IP` or `Via`. If neither a password nor a
+   * secret is set, all other requests receive status 403.
    *
-   * A local proxy or sidecar that leaves no sign opens the page to all its visitors. A plain
-   * `proxy_pass` of nginx 1.29.7 or later does that. There, set `password` and leave this option
-   * out.
+   * A local proxy or sidecar that cannot be detected in this way exposes the dashboard to everyone
+   * who can reach the proxy. One example is a plain `proxy_pass` in nginx 1.29.7 or later. In that
+   * case, set `password` and omit this option.
    *
-   * @default false with a password or a secret, and true with neither
+   * @default false if a password or secret is set, otherwise true
    */
   readonly trustLoopback?: boolean | undefined;
 }
 
 /**
- * A request listener of node:http, and a route handler of Express and Fastify. It answers every
- * request that it gets, whatever the path is.
+ * The dashboard's request handler. Use it as a `node:http` request listener, or as a route handler
+ * in Express or Fastify. It responds to every request that it receives, regardless of the path.
  */
 export type PageHandler = (
   request: IncomingMessage | { readonly raw: IncomingMessage },

@@ -29,53 +29,62 @@ import type {
 import type { PeerHealth, PeerStatus } from './status.ts';
 import type { Locks, LocksSnapshot, QueryOptions } from './web-locks.ts';
 
-/** Options of `close()`. */
+/** Options for `peer.close()`. */
 export interface CloseOptions {
   /**
-   * How long the application may finish its work with locks, in milliseconds. Until then, held
-   * locks stay held, and waiting claims may still be granted. Work that holds a lock may also make
-   * new calls for locks, permits, fires and results. Such a call comes from the callback of a
-   * held lock, as in `locks.request` or a job, or names a held lock in `holding`.
+   * Grace period for a graceful shutdown, in milliseconds. During this period, held locks remain
+   * valid and waiting calls can still be granted. The peer closes as soon as no locks are held and
+   * no calls are waiting. If a holder runs an endless loop, use {@link Peer.closing} to break out
+   * of it.
    *
-   * Other new calls reject at once. So does a query of the mesh. No campaign of an election begins
-   * to lead. The signal of a leader's work aborts at once, and the work may finish.
+   * Code that already holds a lock can still acquire more locks and permits, and run singleton jobs
+   * and `runOnce` calls. To qualify, a call must either be made inside the callback of a held lock
+   * (as in `locks.request` or a job) or list a held lock in `holding`. All other new calls,
+   * including mesh-wide queries, reject immediately.
    *
-   * The peer closes as soon as no lock is held and no claim waits. So end a holder's endless loop
-   * by {@link Peer.closing}. At the end of this time, waiting claims reject with
-   * {@link PeerClosedError}, and the signals of held locks abort. A larger value keeps a process
-   * alive for longer if a lock that it waits for is busy. A smaller value interrupts more work.
+   * The peer does not become the leader of any election while it is draining. If it is already a
+   * leader, the signal passed to its work aborts immediately, and the work has time to finish.
    *
-   * @default 0, the signals abort at once
+   * When the grace period expires, waiting calls reject with {@link PeerClosedError} and the
+   * signals of held locks abort. A longer period can delay the exit while the process waits for a
+   * busy lock, and a shorter one interrupts more work.
+   *
+   * @default 0 (lock signals abort immediately)
    */
   readonly drain?: number | undefined;
 }
 
-/** Options of `ready()`. */
+/** Options for `peer.ready()`. */
 export interface ReadyOptions {
-  /** Ends the wait. */
+  /** Signal that cancels the wait. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A peer of a mesh. {@link createPeer} makes it. */
+/**
+ * A peer connects one instance of your application to the mesh. Use {@link createPeer} to create
+ * one.
+ */
 export interface Peer extends AsyncDisposable, EventEmitter {
-  /** The id of this peer. With `discover`: its host name and a random part. */
+  /** The id of this peer. With `discover`, it consists of the host name and a random suffix. */
   readonly id: string;
-  /** Locks in the callback form of the W3C Web Locks API. */
+  /** Callback-based locking, compatible with the W3C Web Locks API. */
   readonly locks: Locks;
   /**
-   * Where this peer listens, e.g. `ws://127.0.0.1:7400`; `null` if it does not listen. In a folder,
-   * the url names a socket file. It is `''` until the server in `listen.server` listens.
+   * URL on which this peer listens, such as `ws://127.0.0.1:7400`, or `null` if it does not listen.
+   * In single-host mode, the URL refers to a socket file. With `listen.server`, it is `''` until
+   * the server is listening.
    */
   readonly url: string | null;
   /**
-   * Aborts as soon as `close()` is called, or a fault closes the peer. During a `drain`, locks stay
-   * held, so long work can check this signal between its steps. As the `signal` of a call, it ends
-   * the wait. Its `reason` is a {@link PeerClosedError}.
+   * Signal that aborts as soon as `close()` is called or a fatal error closes the peer. Its
+   * `reason` is a {@link PeerClosedError}. Locks remain held during a graceful shutdown (`drain`),
+   * so long-running work can check this signal between steps and stop cleanly. You can also pass it
+   * as the `signal` option of a call to stop waiting at shutdown.
    *
    * @example
    * ```ts
    * await peer.locks.request('import', { signal: peer.closing }, async (lock) => {
-   *   void peer.close({ drain: 10_000 }); // as at SIGTERM
+   *   void peer.close({ drain: 10_000 }); // as a SIGTERM handler would
    *   console.log([peer.closing.aborted, lock.held]); // => [true, true]
    * });
    * ```
@@ -83,30 +92,33 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   readonly closing: AbortSignal;
 
   /**
-   * Waits for one lock, or for several at once: all of them or none. Such calls never deadlock with
-   * each other.
+   * Acquires one or more locks, waiting until they are available. Multiple locks are acquired
+   * atomically (all or none), so such calls never deadlock with each other.
    *
-   * Conflicting claims of one peer are granted in the order of the calls. The exceptions are a
-   * `steal`, and a nested reader of {@link Locks.request}. Across peers, the order is about first
-   * come, first served, and every claim gets its turn.
+   * Conflicting calls on the same peer are granted in the order in which they were made, except for
+   * calls that use `steal` and nested readers (see {@link Locks.request}). Across peers, the order
+   * is approximately first come, first served, and no caller is starved.
    *
-   * On a busy lock, several callers of one peer may share one place in the queue, as a *batch*.
-   * They may pass claims of other peers that are up to 10 ms older. A batch takes at most ten turns
-   * in a row with three voters, and six with five. See rule 5.9 of docs/internals/protocol.md.
+   * When a lock is heavily contended, several callers on one peer can share a single place in the
+   * queue as a *batch*. They can then overtake calls from other peers that are up to 10 ms older. A
+   * batch gets at most ten consecutive turns with three voters, or six with five voters. See rule
+   * 5.9 in docs/internals/protocol.md.
    *
-   * @returns the lock, held; release it, or declare it with `await using`
-   * @throws {LockTimeoutError} if it is not granted within `options.timeout`
-   * @throws {NoQuorumError} if too few fixed voters answer, once the peer was ready. With
-   * `discover`, the call waits for a quorum instead, unless its `timeout` is 0. A `steal` may
-   * still fail
-   * @throws {OverloadedError} if a limit is reached
-   * @throws {PeerClosedError} if the peer is closed, before or during the call
-   * @throws {DeadlockError} if callers hold locks and wait for each other
-   * @throws {ReentrantError} if the call would wait for a lock in `options.holding`, or after one
-   * lease within a callback of `locks.request` that holds one: see {@link AcquireOptions.holding}
-   * @throws {InternalError} if lockmesh finds a bug of its own
-   * @throws the reason of `options.signal`, if it aborts
-   * @throws `TypeError` for invalid names or options
+   * @returns the acquired lock. Call `release()` when you are done, or declare it with
+   * `await using`
+   * @throws {LockTimeoutError} if the lock is not granted within `options.timeout`
+   * @throws {NoQuorumError} if too few fixed voters respond after the peer has first become ready.
+   * With `discover`, the call waits for a quorum instead, unless its `timeout` is 0. A call that
+   * uses `steal` can still fail
+   * @throws {OverloadedError} if a resource limit is reached
+   * @throws {PeerClosedError} if the peer is closed before or during the call
+   * @throws {DeadlockError} if the call is part of a deadlock
+   * @throws {ReentrantError} if the call would wait for a lock listed in `options.holding`, or if
+   * it has waited for one lease inside a `locks.request` callback that holds the same lock. See
+   * {@link AcquireOptions.holding}
+   * @throws {InternalError} if lockmesh detects an internal bug
+   * @throws the abort reason if `options.signal` aborts
+   * @throws `TypeError` if a name or option is invalid
    * @example
    * ```ts
    * const lock = await peer.acquire(['account:1', 'account:2'], { timeout: 5_000 });
@@ -120,13 +132,16 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   acquire(request: LockRequest, options?: AcquireOptions): Promise<Lock>;
 
   /**
-   * Takes a lock if it is free. The call asks the voters, but does not wait for a holder.
+   * Acquires a lock only if it is available. The call waits for the voters to respond, but does not
+   * wait for another holder to release the lock.
    *
-   * @returns the lock, held; `null` if another claim holds or waits for any of the names in a
-   * conflicting mode. A shared call within the callback of that shared lock may pass waiters
-   * @throws {NoQuorumError} if too few voters answer within `prepareTimeout`, also with `discover`
-   * and before the peer is ready. The lock may then be free. After a start, await `ready()` first
-   * @throws what `acquire` throws, except `LockTimeoutError`
+   * @returns the acquired lock, or `null` if another caller holds or is waiting for any of the
+   * names in a conflicting mode. A shared call made inside the callback of the same shared lock can
+   * skip ahead of waiters
+   * @throws {NoQuorumError} if too few voters respond within `prepareTimeout`, in which case the
+   * lock may or may not be available. This also applies with `discover` and before the peer is
+   * ready, so await `ready()` after startup
+   * @throws the same errors as `acquire`, except `LockTimeoutError`
    * @example
    * ```ts
    * const lock = await peer.tryAcquire('report');
@@ -137,12 +152,14 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   tryAcquire(request: LockRequest, options?: TryAcquireOptions): Promise<Lock | null>;
 
   /**
-   * Waits for one of several locks, and returns the first that is granted. The others are not held.
+   * Waits for any one of several locks and returns the first one that is granted. The other locks
+   * are not acquired.
    *
-   * @param requests 1 to 32 names, with or without a mode; their order does not matter
-   * @returns the lock, held; its `name` says which it is
-   * @throws what `acquire` throws. {@link LockTimeoutError} describes the lock with the fewest
-   * claims ahead. {@link ReentrantError} comes only if the caller holds all of them
+   * @param requests 1 to 32 lock names in any order, each with an optional mode
+   * @returns the acquired lock. Check its `name` to see which one was granted
+   * @throws the same errors as `acquire`. A {@link LockTimeoutError} describes the lock with the
+   * fewest callers ahead in its queue. A {@link ReentrantError} is only thrown if the caller
+   * already holds all of the locks
    * @example
    * ```ts
    * await using printer = await peer.acquireAny(['printer:1', 'printer:2']);
@@ -152,11 +169,11 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   acquireAny(requests: Alternatives, options?: AcquireAnyOptions): Promise<Lock>;
 
   /**
-   * Takes one of several locks if one is free.
+   * Acquires any one of several locks, but only if one is available.
    *
-   * @param requests as for `acquireAny`
-   * @returns the lock, held; `null` if none of them is free
-   * @throws what `tryAcquire` throws
+   * @param requests 1 to 32 lock names, as in `acquireAny`
+   * @returns the acquired lock, or `null` if none of the locks is available
+   * @throws the same errors as `tryAcquire`
    * @example
    * ```ts
    * await using printer = await peer.tryAcquireAny(['printer:1', 'printer:2']);
@@ -166,30 +183,32 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   tryAcquireAny(requests: Alternatives, options?: TryAcquireOptions): Promise<Lock | null>;
 
   /**
-   * Returns a lock with several permits, for all peers together. This call sends no message. Take a
-   * permit by {@link Semaphore.acquire}, or for a callback by {@link Semaphore.request}.
+   * Returns a distributed semaphore, whose permits are shared by all peers. This call does not send
+   * any messages. To get a permit, use {@link Semaphore.acquire}, or use {@link Semaphore.request}
+   * to hold one while a callback runs.
    *
-   * @param name up to 1,019 bytes, or 1,021 for at most 100 permits. The permits are locks with the
-   * names `name#0` and so on
-   * @param permits 1 to 1,024. A call uses only the slots below its own number. So if calls differ,
-   * the largest number applies. A lowered number applies only once all peers use it
-   * @throws `TypeError` for an invalid name or number
+   * @param name name of the semaphore, up to 1,019 bytes (1,021 bytes if it has 100 permits or
+   * fewer). Each permit is a lock, named `name#0`, `name#1` and so on
+   * @param permits number of permits, from 1 to 1,024. Each caller only uses the slots below the
+   * number that it passed, so if callers pass different numbers, the largest one is the effective
+   * limit. A reduced limit takes effect once all peers use it
+   * @throws `TypeError` if the name or the number of permits is invalid
    * @example
    * ```ts
    * const uploads = peer.semaphore('uploads', 5);
-   * await uploads.request(({ signal }) => work({ signal })); // at most five at once in the mesh
+   * await uploads.request(({ signal }) => work({ signal })); // up to five at a time, mesh-wide
    * ```
    */
   semaphore(name: string, permits: number): Semaphore;
 
   /**
-   * Takes part in an election. This peer sees who leads, and leads only after {@link Election.run}.
-   * A leader holds the lock of that name. Each call returns a new object, with its own `run` and
-   * `close`.
+   * Joins a leader election. The peer observes who the leader is, but does not become a candidate
+   * until you call {@link Election.run}. The leader holds a lock with the same name as the
+   * election. Each call returns a new object with its own `run` and `close` methods.
    *
-   * @throws {OverloadedError} if this peer takes part in too many elections
+   * @throws {OverloadedError} if this peer has joined too many elections
    * @throws {PeerClosedError} if the peer is closed
-   * @throws `TypeError` for an invalid name or option
+   * @throws `TypeError` if the name or an option is invalid
    * @example
    * ```ts
    * import { once } from 'node:events';
@@ -203,22 +222,26 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   elect(name: string, options?: ElectOptions): Election;
 
   /**
-   * Runs `work` on one instance at each due time. Make the same call on every instance.
+   * Schedules a recurring job. Make the same call on every instance, and one of them runs `work`
+   * each time the job is due.
    *
-   * By default, a due time starts at most once. With `retries`, it is tried until it succeeds,
-   * all attempts have failed, or the next due time comes. Both need clocks that differ by less than
-   * an hour, and the record of the last run. In single-host mode, that record is saved to disk.
-   * Across hosts, it is lost when all instances stop.
+   * By default, each occurrence starts at most once. With `retries`, it is retried until it
+   * succeeds, runs out of attempts, or the next occurrence is due. Both guarantees require clock
+   * skew of less than an hour, and depend on the record of the job's last run. In single-host mode,
+   * that record is saved to disk. Across hosts, it is lost when all instances stop.
    *
-   * The work holds the lock `name`, which no two runs hold at once. After a long run or an outage,
-   * only the latest due time runs. A failed attempt emits the warning `job-failed`, and rejects
-   * nothing. The instance with the fastest clock tends to get the runs.
+   * Each run holds the lock called `name`, so no two runs hold it at the same time. If several
+   * occurrences are missed because of a long run or an outage, only the latest one runs. A failed
+   * attempt emits a `job-failed` warning and does not cause a promise rejection. Runs tend to go to
+   * the instance whose clock is furthest ahead.
    *
-   * @param when a cron expression of five fields, or of six that start with the second. Six fields
-   * with `?` as the third or fifth are read as in AWS EventBridge. Or an interval of 100 or more
-   * whole milliseconds, whose due times are its multiples since 1970
-   * @throws `TypeError` for an invalid argument, an expression that is never due, or a name that
-   * this peer already schedules; {@link PeerClosedError}
+   * @param when a cron expression or an interval. A cron expression has five fields, or six with
+   * seconds first. A six-field expression with `?` in the third or fifth field is interpreted as
+   * AWS EventBridge syntax. An interval is a whole number of milliseconds (at least 100), and the
+   * job is due at every multiple of it since the Unix epoch
+   * @throws `TypeError` if an argument is invalid, the cron expression never matches, or this peer
+   * already has a schedule with the same name
+   * @throws {PeerClosedError} if the peer is closed
    * @example
    * ```ts
    * const job = peer.schedule('nightly', '0 3 * * *', ({ signal }) => work({ signal }), {
@@ -235,20 +258,23 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   ): RunnableSchedule;
 
   /**
-   * Returns a function that runs `work` at most once for each fire, on one of the instances that
-   * call it. Pass it to the scheduler of every instance. The voters remember the runs, in memory.
+   * Wraps `work` for use with an external scheduler, so that each occurrence runs at most once
+   * across all instances. Pass the returned function to the scheduler on every instance. The voters
+   * keep the job history in memory.
    *
-   * The winner records the fire at a quorum before the work starts. If it crashes before that,
-   * another instance runs the fire, up to about one lease late. If it fails after that, the fire is
-   * lost. A fire is also lost if all its calls reject for lack of a quorum.
+   * The instance that wins an occurrence records it with a quorum of voters before starting the
+   * work. If the instance crashes before that point, another instance runs the occurrence up to
+   * about one lease late. If it fails after that point, the occurrence is not retried. An
+   * occurrence is also missed if the calls on all instances reject because there is no quorum.
    *
-   * {@link Fire} says which calls count as one fire, and has the limits of a backfill.
+   * See {@link Fire} for how calls are matched to occurrences, and for the limits on backfills.
    *
-   * @param name up to 992 bytes, and about 1,000 together with the text of a fire. An application's
-   * lock may have the same name
-   * @param work receives the lock, which is held while it runs. It does not run again for the same
-   * fire, even if it fails
-   * @throws `TypeError` for an invalid name, function or option
+   * @param name name of the job, up to 992 bytes. If you identify occurrences by strings, the name
+   * and the string together are limited to about 1,000 bytes. The name does not conflict with your
+   * own lock names
+   * @param work the function to run. It receives a lock that is held while it runs, and is not
+   * called again for the same occurrence, even if it fails
+   * @throws `TypeError` if the name, the function or an option is invalid
    * @example
    * ```ts
    * const report = peer.singleton('report', ({ signal }) => work({ signal }), { per: 'fire' });
@@ -260,16 +286,19 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   singleton<T>(name: string, work: (lock: Lock) => T, options: SingletonOptions): SingletonFire<T>;
 
   /**
-   * Keeps work running on one instance at a time, among the open peers that make this call.
-   * When the work returns or throws, the lock is released. A waiting instance then runs the work at
-   * once. This instance tries again after a pause, which grows up to 10 s. If the work throws, a
-   * `warning` reports it. If the lock is lost, another instance runs the work, and this one waits
-   * until its own work has settled.
+   * Keeps long-running work, such as a queue consumer, running on one instance at a time. All open
+   * peers that make this call take part.
    *
-   * If the work ignores its signal, the peer waits for it, as in {@link Election.run}.
+   * When the work returns or throws, the lock is released and a waiting instance starts the work
+   * immediately. This instance tries again after a backoff of up to 10 s. Errors thrown by the work
+   * are reported as `warning` events. If the lock is lost, another instance takes over, and this
+   * instance does not try again until its own work has settled.
    *
-   * @param name also the name of the lock that is held while the work runs
-   * @throws `TypeError` for an invalid name, function or option
+   * If the work ignores its abort signal, the peer waits for it to settle, as described in
+   * {@link Election.run}.
+   *
+   * @param name name of the singleton, and of the lock that is held while the work runs
+   * @throws `TypeError` if the name, the function or an option is invalid
    * @example
    * ```ts
    * async function consume(signal: AbortSignal) {
@@ -285,15 +314,17 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   ): RunningSingleton;
 
   /**
-   * Makes a `runCoordinator` for node-cron, so that one instance runs each fire. node-cron passes
-   * the due time, and logs errors itself.
+   * Creates a `runCoordinator` for node-cron, so that each occurrence of a task runs on only one
+   * instance. node-cron supplies the due time and handles error logging.
    *
-   * A run lasts until its task ends, also beyond node-cron's `distributedLease`. A closing peer
-   * waits for the run, so set a finite `drain` if the task may hang.
-   * {@link RunCoordinator.onComplete} has the exceptions. A drain refuses the task's new calls for
-   * locks, because the task runs in no callback of the peer. Use {@link Peer.schedule} for that.
+   * A run lasts until its task finishes, even if that takes longer than node-cron's
+   * `distributedLease`. See {@link RunCoordinator.onComplete} for the exceptions. A closing peer
+   * waits for running tasks, so use a finite `drain` if a task might hang.
    *
-   * @throws `TypeError` for an invalid option
+   * A task cannot acquire new locks during a graceful shutdown, because it does not run inside a
+   * lockmesh callback. If it needs to, use {@link Peer.schedule} instead.
+   *
+   * @throws `TypeError` if an option is invalid
    * @example
    * ```ts
    * import { schedule } from 'node-cron';
@@ -309,29 +340,32 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   runCoordinator(options?: RunCoordinatorOptions): RunCoordinator;
 
   /**
-   * Runs `work` for one caller in the mesh. Each caller gets its own copy of the result, until
-   * `options.keep` has passed. If the work throws, the next waiter runs its own work. If the
-   * instance crashes, that happens within about one lease.
+   * Runs `work` for only one of the concurrent callers in the mesh, and returns a separate copy of
+   * the result to each of them. Set `options.keep` to cache the result for later callers. If the
+   * work throws, the next waiting caller runs its own `work`. If the instance crashes, the next
+   * caller takes over within about one lease.
    *
-   * So the work must be safe to repeat. If it uses up a refresh token, and crashes before it saves
-   * the next token, you must authorize again.
+   * The work must therefore be safe to repeat. For example, if it consumes a single-use refresh
+   * token and crashes before saving the new one, you will have to authorize again.
    *
-   * The callers that wait on this instance also get a result's non-enumerable properties, each in
-   * its own copy. If one of those is a method or a getter, they share the original object. Later
-   * callers and other instances get only the enumerable data, as the warning `run-once` reports.
+   * Callers that are waiting on the same instance also receive copies of the result's
+   * non-enumerable properties. If any of those properties is a method or getter, these callers
+   * share the original object instead. Later callers and other instances only receive the
+   * enumerable data, and the peer emits a `run-once` warning about the difference.
    *
-   * A result travels to other peers. It can stay in their memory for up to 35 days after a renewal.
-   * The page, the commands and traces never show a result.
+   * Results are sent to other peers, and can remain in their memory for up to 35 days after being
+   * renewed. They never appear in the dashboard, CLI output or traces.
    *
-   * @param name identifies the result. An application's lock may have the same name
-   * @param work receives a lock that is held while it runs. Its result must be plain data of at
-   * most 64 KiB as MessagePack, which may have dates, maps, sets and bytes, but no functions or
-   * instances of your classes. Any other result reaches only the callers on this instance, as one
-   * shared object, with the `warning` `run-once`. The work may then run again
-   * @throws what this caller's work throws; {@link LockLostError} at once if the lock is lost while
-   * it runs
-   * @throws {OverloadedError} if the voters have no room for the name
-   * @throws what `acquire` throws, except `LockTimeoutError`
+   * @param name key that identifies the result. It does not conflict with your own lock names
+   * @param work the function to run. It receives a lock that is held while it runs. It must return
+   * plain data of at most 64 KiB when encoded as MessagePack. Dates, maps, sets and binary data are
+   * supported, but functions and instances of your own classes are not. An unsupported result is
+   * only returned to callers on this instance, as one shared object. In that case, the peer emits a
+   * `run-once` warning and the work may run again
+   * @throws any error thrown by this caller's `work`
+   * @throws {LockLostError} immediately if the lock is lost while the work is running
+   * @throws {OverloadedError} if the voters have no room to store a new name
+   * @throws the same errors as `acquire`, except `LockTimeoutError`
    * @example
    * ```ts
    * const first = await peer.runOnce('session-key', () => crypto.randomUUID(), { keep: 60_000 });
@@ -342,34 +376,39 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   runOnce<T>(name: string, work: (lock: Lock) => T, options?: RunOnceOptions): Promise<Awaited<T>>;
 
   /**
-   * Waits until a quorum of voters votes, for every name. If this peer is a voter, it must vote,
-   * too, and have its records. In a rolling restart, wait for this before the next instance
-   * restarts: then held locks and the runs of jobs are kept. Calls that wait for a lock do not need
-   * it. With `discover` and a DNS name, a cold start takes `discoveryDelay` and one lease.
+   * Waits until the peer is ready, which means that a quorum of voters is voting for every lock
+   * name. If this peer is a voter, it must also be voting and have its copy of the job history.
    *
-   * With `discover`, a new peer also waits until the mesh has all its voters, for at most two
-   * leases. It takes locks meanwhile, so the signal ends that wait without an error. The wait
-   * usually takes milliseconds, except in these cases:
+   * Calls that wait for a lock, such as `acquire`, work without this method. During a rolling
+   * restart, wait until each peer is ready before restarting the next instance, so that held locks
+   * and job history are preserved. With DNS discovery, a cold start takes `discoveryDelay` plus one
+   * lease.
    *
-   * - An instance has just crashed while it held or awaited a lock. The peer waits until those
-   *   claims have ended.
-   * - Outside a folder, two new instances join a single one. They wait until one of the two has run
-   *   for a lease.
-   * - A future voter is paused or unreachable. After two leases, the peer warns `unsettled`, and is
-   *   ready anyway.
-   * - Kubernetes does not list the pod yet. That costs up to 3 s. While the API shows the peer no
-   *   instance at all, it stays unready, so a rollout without the Role stops.
+   * With `discover`, a new peer also waits up to two leases for the mesh to have a full set of
+   * voters. The peer can already acquire locks at this stage, so if `options.signal` aborts now,
+   * the call resolves instead of rejecting. This stage usually takes milliseconds, except in the
+   * following cases:
    *
-   * A restarted fixed voter usually needs a few round trips. It waits for up to one lease if
-   * another voter is missing, if its options differ from those in force, or with `replicas: 1`. The
-   * option `members` has more cases. A single voter with `id`, `voters` and `listen` waits for up
-   * to 1.5 s, because the voters of an earlier mesh may dial it.
+   * - An instance has just crashed while holding or waiting for a lock. The peer waits for that
+   *   instance's claims to expire.
+   * - Two new instances join a single existing instance (except in single-host mode). They wait
+   *   until one of the two has been running for one lease.
+   * - A peer that is about to become a voter is paused or unreachable. After two leases, this peer
+   *   emits an `unsettled` warning and becomes ready anyway.
+   * - Kubernetes does not list the pod yet, which adds up to 3 s. As long as the Kubernetes API
+   *   returns no instances at all, the peer stays unready, so a rolling update stalls if the RBAC
+   *   Role is missing.
    *
-   * @throws {PeerClosedError} if the peer is closed, before or during the call
-   * @throws {ConfigError} if another running process has this peer's id
-   * @throws the reason of `options.signal`, if it aborts. If the platform has made the reason, as
-   * for `AbortSignal.timeout()`, its `cause` says which voters are missing, and why
-   * @throws `TypeError` for invalid options
+   * A restarted fixed voter is usually ready after a few round trips. It waits for up to one lease
+   * if another voter is missing, if its mesh-wide options differ from the current ones, or if
+   * `replicas` is 1. See the `members` option for more cases. A single voter configured with `id`,
+   * `voters` and `listen` waits for up to 1.5 s, in case voters from an earlier mesh connect to it.
+   *
+   * @throws {PeerClosedError} if the peer is closed before or during the call
+   * @throws {ConfigError} if another running process uses this peer's id
+   * @throws the abort reason if `options.signal` aborts. If the runtime created the reason, as it
+   * does for `AbortSignal.timeout()`, its `cause` explains which voters are missing and why
+   * @throws `TypeError` if an option is invalid
    * @example
    * ```ts
    * await peer.ready({ signal: AbortSignal.timeout(60_000) });
@@ -379,13 +418,16 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   ready(options?: ReadyOptions): Promise<void>;
 
   /**
-   * Lists who holds locks, and who waits: on this peer, or with `scope: 'mesh'` on all peers, as
-   * far as voters know and answer. Use the answer for people and dashboards. Do not use it to
-   * decide whether a lock is free, because it may be out of date: use `tryAcquire`.
+   * Lists the holders and waiters of locks on this peer. With `scope: 'mesh'`, it covers all peers,
+   * based on what the responding voters report.
    *
-   * @throws {PeerClosedError} for `scope: 'mesh'` if the peer is closed, before or during the call
-   * @throws {InternalError} if lockmesh finds a bug of its own
-   * @throws `TypeError` for an invalid name, scope or option
+   * The result is intended for monitoring and debugging, and may already be out of date when you
+   * receive it. Use `tryAcquire` to decide whether a lock is available.
+   *
+   * @throws {PeerClosedError} if `scope` is `'mesh'` and the peer is closed before or during the
+   * call
+   * @throws {InternalError} if lockmesh detects an internal bug
+   * @throws `TypeError` if the name, the scope or another option is invalid
    * @example
    * ```ts
    * await using lock = await peer.acquire('invoice:42');
@@ -396,7 +438,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   query(options?: QueryOptions): Promise<LocksSnapshot>;
 
   /**
-   * Describes the state of the peer, and of its mesh as seen from here.
+   * Returns the current state of this peer and its view of the mesh.
    *
    * @example
    * ```ts
@@ -408,7 +450,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   status(): PeerStatus;
 
   /**
-   * Says whether the peer is live and ready. `lockmesh/health` answers HTTP probes with it.
+   * Returns whether the peer is live and ready. `lockmesh/health` uses the result to respond to
+   * HTTP liveness and readiness probes.
    *
    * @example
    * ```ts
@@ -419,27 +462,31 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   health(): PeerHealth;
 
   /**
-   * Makes an HTTP handler for a web page that shows the mesh and its locks. The page only reads.
-   * The browser must give `options.password`, or else the secret. With neither, it must be local.
-   * {@link PageOptions} has the rules.
+   * Creates an HTTP handler for a read-only dashboard that shows the mesh and its locks. Users sign
+   * in with `options.password`, or with the mesh secret if no password is set. If neither is set,
+   * only local browsers have access. See {@link PageOptions} for details.
    *
-   * The page shows the names of locks and jobs, fires, tokens, ids and addresses. It never shows
-   * the secret, the value of an election, or a result of `runOnce`. Its content security policy
-   * allows only its own script and style, and forbids framing. It loads nothing from other places.
+   * The dashboard shows lock and job names, job occurrences, fencing tokens, peer ids and
+   * addresses. It never shows the secret, election values or `runOnce` results. It loads no
+   * external resources, and its content security policy allows only its own scripts and styles and
+   * forbids framing.
    *
-   * - It lists 13 locks and 20 jobs, and its searches cover all. A wait of over one lease is amber,
-   *   except in an election. A `+` after a count means that a peer did not report.
-   * - Its faults are the findings of `doctor`, except those that need new connections.
-   * - A round trip in the picture includes the time that a peer takes to report.
-   * - Hand-overs cover the first 200 names. The page misses a hold between two updates.
-   * - `/` searches, `↑` and `↓` choose a lock, and `Esc` clears both. The address of the tab links
-   *   to the chosen lock.
+   * - It lists up to 13 locks and 20 jobs, but searches cover all of them. Waits longer than one
+   *   lease are highlighted in amber, except in elections. A `+` after a count means that a peer
+   *   did not report its data.
+   * - The problems that it shows are the findings of the `doctor` command, except for those that
+   *   require new connections.
+   * - Round-trip times in the diagram include the time that a peer takes to report its state.
+   * - Handoffs are tracked for the first 200 lock names. A lock that is acquired and released
+   *   between two updates is not shown.
+   * - Press `/` to search, `↑` and `↓` to select a lock, and `Esc` to clear the search and
+   *   selection. The URL in the address bar links to the selected lock.
    *
-   * The peer loads the page's code at the first request, and asks the mesh only while a tab is
-   * open. All tabs of a handler share one update per second. Searches add up to 16 questions per
-   * second.
+   * The peer loads the dashboard code on the first request, and only queries the mesh while a
+   * browser tab is open. All tabs served by one handler share a single update per second. Searches
+   * add up to 16 more queries per second.
    *
-   * @throws `TypeError` for invalid options
+   * @throws `TypeError` if an option is invalid
    * @example
    * ```ts
    * import { createServer } from 'node:http';
@@ -453,10 +500,13 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   page(options?: PageOptions): PageHandler;
 
   /**
-   * Uses other certificates for new connections. Open links and `listen.server` keep theirs.
+   * Replaces the TLS certificates used for new connections, so that you can rotate certificates
+   * without a restart. Existing connections and the server in `listen.server` keep their current
+   * certificates.
    *
-   * @throws {ConfigError} if the certificates cannot be used, if the peer was created without
-   * `tls`, or if `ca` is added or dropped on a peer with its own port. The former ones stay in use
+   * @throws {ConfigError} if the certificates are unusable, if the peer was created without `tls`,
+   * or if the call adds or removes `ca` on a peer that listens on its own port. The previous
+   * certificates then remain in use
    * @example
    * ```ts
    * import { readFile } from 'node:fs/promises';
@@ -470,59 +520,69 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   setSecureContext(tls: TlsOptions): void;
 
   /**
-   * Leaves the mesh. {@link Peer.closing} aborts, and new claims reject at once. For
-   * `options.drain`, held locks and waiting claims may finish, and work that holds a lock may take
-   * further ones. Then the signals of the remaining locks abort, and the peer releases these locks.
-   * It does not wait for work under a lock from `acquire`.
+   * Shuts down the peer and leaves the mesh. For a graceful shutdown, call this method on `SIGTERM`
+   * and set `options.drain`.
    *
-   * It releases the lock of a callback (`locks.request`, a permit, a job or a leader) only once the
-   * callback and all callbacks within it have ended. If that takes more than a second, the peer
-   * closes without that release, and the lock expires after about one lease. A restart of this peer
-   * can end that lock sooner if too few other voters know it, as in a mesh of one.
+   * {@link Peer.closing} aborts, and new lock requests reject immediately. During the `drain`
+   * period, holders and waiting calls can finish, and code that holds a lock can acquire more
+   * locks. After that, the peer aborts the signals of any remaining locks and releases them. At
+   * that point, it does not wait for work that uses a lock from `acquire`.
    *
-   * Call it at `SIGTERM`. A voter with `discover` first moves its vote to another instance. That
-   * usually takes milliseconds. If another instance is busy or silent, or has just crashed with a
-   * lock, the voter tries for a lease and a second. A change of the voters can double that time. A
-   * voter without a successor waits 5 s for a silent address, and an unanswered DNS look-up can
-   * delay the exit. If all instances close, one that still drains gets the vote, and keeps its
-   * locks.
+   * A lock that is held by a callback (`locks.request`, a permit, a job or a leader) is only
+   * released after the callback and all callbacks nested in it have finished. If they take more
+   * than a second, the peer closes without releasing the lock, which then expires after about one
+   * lease. Restarting this peer can free the lock sooner if too few other voters have a record of
+   * it, as in a single-peer mesh.
    *
-   * Within a callback, call `void peer.close({ drain: 10_000 })` and return. If the callback awaits
-   * `close()`, the call takes its `drain` and that second, and the lock of the callback expires. A
-   * `drain` of `Infinity` does not wait for the calling callback. If the callback awaits the call
-   * or sets no `drain`, its `request` rejects with {@link PeerClosedError}.
+   * With `discover`, a voter first hands off its vote to another instance, which usually takes
+   * milliseconds. If another instance is busy or unresponsive, or has just crashed while holding a
+   * lock, the voter keeps trying for one lease plus one second. A change of voters can double that
+   * time. A voter that has no successor waits 5 s for an unresponsive address, and a pending DNS
+   * lookup can delay the process exit. If all instances close together, the vote passes to an
+   * instance that is still draining, so that it keeps its locks.
    *
-   * A closed peer does not keep the process alive. Further calls return the same promise.
+   * To close the peer from inside a lock callback, call `void peer.close({ drain: 10_000 })` and
+   * return. If the callback awaits `close()` instead, closing takes the full `drain` period plus
+   * one second, and the callback's lock is left to expire. With `drain: Infinity`, the peer does
+   * not wait for the callback that called `close()`. The callback's `request` rejects with
+   * {@link PeerClosedError} if the callback awaits `close()` or does not set `drain`.
    *
-   * **Without `close()`,** the peer tries to release its locks at `process.exit()`, after your own
-   * `exit` listeners. No `signal` aborts, and a write may still be on its way, so give your writes
-   * the `token`. A lock stays taken, as after a crash, in cases such as these:
+   * A closed peer does not keep the process alive. Calling `close()` again returns the same
+   * promise.
    *
-   * - An uncaught exception or an unhandled signal ends the process.
-   * - A file operation or a child process runs, or has just ended. Or a worker thread or a message
-   *   port is open. After `unref()`, these do not count.
-   * - The program uses the package `signal-exit`, whose handlers run later.
-   * - A job or `runOnce` holds the lock.
-   * - A socket cannot take the message at once, or a listener of lockmesh calls `process.exit()`.
+   * **Exiting without `close()`.** On `process.exit()`, the peer tries to release its locks after
+   * your own `exit` listeners have run. Lock signals do not abort and a write may still be in
+   * flight, so protect your writes with the fencing token. In cases such as the following, locks
+   * are not released, just as if the process had crashed:
    *
-   * Such an exit moves no vote. With `discover`, the mesh can end if its only voter exits, or if
-   * two voters exit within a lease (in a folder, about 250 ms). So a rolling update without
-   * `close()` needs two or more instances. Each old instance must also end before the next new one
+   * - The process is terminated by an uncaught exception or an unhandled signal.
+   * - A file operation or child process is running or has just finished, or a worker thread or
+   *   message port is open. This does not apply if you have called `unref()` on it.
+   * - The application uses the `signal-exit` package, whose handlers run later.
+   * - The lock is held by a job or by `runOnce`.
+   * - The release message cannot be written to a socket immediately, or `process.exit()` is called
+   *   from a lockmesh listener.
+   *
+   * A voter that exits without `close()` does not hand off its vote. With `discover`, the mesh may
+   * have to bootstrap again if its only voter exits, or if two voters exit within one lease of each
+   * other (about 250 ms in single-host mode). A rolling update without `close()` therefore requires
+   * at least two instances. In addition, each old instance must exit before the next new one
    * starts, which a long `preStop` hook can prevent.
    *
-   * @returns a promise that resolves once all links are closed
-   * @throws `TypeError` for invalid options, and then does nothing
+   * @returns a promise that resolves when all connections are closed
+   * @throws `TypeError` if an option is invalid, in which case the peer stays open
    * @example
    * ```ts
-   * await peer.close({ drain: 10_000 }); // work with locks has 10 s to finish
+   * await peer.close({ drain: 10_000 }); // lock holders have 10 s to finish
    * console.log(await peer.acquire('import').catch(({ code }) => code)); // => 'ERR_PEER_CLOSED'
    * ```
    */
   close(options?: CloseOptions): Promise<void>;
 
   /**
-   * Calls `listener` at each event of that name. If a listener throws, the error is logged, and the
-   * other listeners are called. `once` and `on` of `node:events` work with a peer, too.
+   * Adds a listener for the named event. If a listener throws, the error is logged and the
+   * remaining listeners are still called. You can also pass a peer to the `once` and `on` functions
+   * from `node:events`.
    *
    * @example
    * ```ts
@@ -532,12 +592,12 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    */
   on<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this;
   /**
-   * Calls `listener` at the next event of that name only.
+   * Adds a one-time listener for the named event.
    *
    * @example
    * ```ts
    * peer.once('close', (error) => {
-   *   if (error !== undefined) process.exit(1); // a fault has closed the peer
+   *   if (error !== undefined) process.exit(1); // a fatal error closed the peer
    * });
    * ```
    */
@@ -553,10 +613,10 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * ```
    */
   off<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this;
-  /** The same as {@link Peer.on}. @hidden */
+  /** Alias for {@link Peer.on}. @hidden */
   addListener<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this;
-  /** The same as {@link Peer.off}. @hidden */
+  /** Alias for {@link Peer.off}. @hidden */
   removeListener<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this;
-  /** 0 by default: a peer allows any number of listeners. @hidden */
+  /** Returns the listener limit, which defaults to 0 (unlimited). @hidden */
   getMaxListeners(): number;
 }

@@ -4,32 +4,35 @@
 
 import type { AcquireOptions, Lock, TryAcquireOptions } from './lock.ts';
 
-/** A granted permit of a semaphore: a lock with a slot. */
+/** A permit acquired from a semaphore. It is a lock with an additional slot number. */
 export interface Permit extends Omit<Lock, 'downgrade'> {
   /**
-   * The number of the permit, from 0. No other holder has the same one. Tokens increase for each
-   * slot, so fence by the name and the slot.
+   * Index of the permit, starting at 0. No two current holders have the same slot. Fencing tokens
+   * increase separately for each slot, so use both the name and the slot as the key when you check
+   * tokens.
    */
   readonly slot: number;
 }
 
-/** Options of a call that waits for a permit. */
+/** Options for calls that wait for a permit. */
 export type PermitOptions = Omit<AcquireOptions, 'mode' | 'steal'>;
 
-/** Options of a call that does not wait for a permit. */
+/** Options for calls that do not wait for a permit. */
 export type TryPermitOptions = Omit<TryAcquireOptions, 'mode'>;
 
 /**
- * A lock with several permits; see `peer.semaphore`.
+ * A distributed semaphore, which limits concurrency across the mesh to a fixed number of permits.
+ * Use `peer.semaphore()` to create one.
  *
- * A free permit costs about as much as a free lock. If most permits are taken, a call needs up to a
- * dozen round trips to find a free one.
+ * Acquiring an available permit is about as fast as acquiring an available lock. When most permits
+ * are in use, finding an available one can take up to a dozen round trips.
  *
- * While its calls wait, a peer queues for up to all permits. Each place counts against
- * `limits.claimsMax`. If that peer crashes, all permits may be unavailable for one lease.
+ * While a peer has waiting calls, it may join the queue of every permit. Each of these queue
+ * positions counts toward `limits.claimsMax`. If that peer crashes, all permits may be unavailable
+ * for one lease.
  *
- * Holders that wait for a second permit may deadlock. The peer can warn of such a call only within
- * `request`, or with `holding`.
+ * Callers that hold one permit while waiting for another can deadlock. The peer can only warn about
+ * such a call if it is made inside a `request` callback or sets `holding`.
  */
 export interface Semaphore {
   /** The name of the semaphore. */
@@ -38,13 +41,13 @@ export interface Semaphore {
   readonly permits: number;
 
   /**
-   * Waits for a permit. The calls of one peer are granted in order, unless they differ in `maxHold`
-   * or `linger`. Peers take turns.
+   * Acquires a permit, waiting until one is available. Calls on the same peer are granted in order,
+   * unless they have different `maxHold` or `linger` values. Different peers take turns.
    *
-   * @returns the permit, held. Its `token` is greater than that of earlier holders of the same
+   * @returns the acquired permit. Its `token` is higher than that of any earlier holder of the same
    * `slot`
-   * @throws what `peer.acquire` throws. With several permits, it finds a deadlock only if the
-   * caller holds all of them, so set a `timeout`
+   * @throws the same errors as `peer.acquire`. If the semaphore has several permits, a deadlock is
+   * only detected when the caller holds all of them, so set a `timeout`
    * @example
    * ```ts
    * await using permit = await peer.semaphore('gpus', 2).acquire({ timeout: 5_000 });
@@ -54,27 +57,29 @@ export interface Semaphore {
   acquire(options?: PermitOptions): Promise<Permit>;
 
   /**
-   * Waits for a permit, calls `callback` with it, and releases it once the promise that the
-   * callback returns has settled. If the permit is lost before that, `permit.signal` aborts, and
-   * the call rejects at once.
+   * Acquires a permit, passes it to `callback`, and releases it when the callback's promise
+   * settles. If the permit is lost before then, `permit.signal` aborts and the call rejects
+   * immediately.
    *
-   * @returns what the callback returns
-   * @throws what the callback throws; {@link LockLostError}; what {@link Semaphore.acquire} throws
+   * @returns the callback's return value
+   * @throws any error thrown by the callback
+   * @throws {LockLostError} if the permit is lost while the callback is running
+   * @throws the same errors as {@link Semaphore.acquire}
    * @example
    * ```ts
    * await peer.semaphore('uploads', 5).request(({ signal }) => work({ signal }));
    * ```
    */
   request<T>(callback: (permit: Permit) => T): Promise<Awaited<T>>;
-  /** The same, with options such as `timeout`. */
+  /** Acquires a permit with options such as `timeout`, and holds it while `callback` runs. */
   request<T>(options: PermitOptions, callback: (permit: Permit) => T): Promise<Awaited<T>>;
 
   /**
-   * Takes a permit if one is free. Before it returns `null`, the peer asks for each permit that it
-   * does not hold. Simultaneous calls share that search.
+   * Acquires a permit only if one is available. Before returning `null`, the peer tries every
+   * permit that it does not already hold. Concurrent calls share the same search.
    *
-   * @returns the permit, held; `null` when all are held by others
-   * @throws what `peer.tryAcquire` throws
+   * @returns the acquired permit, or `null` if all permits are in use
+   * @throws the same errors as `peer.tryAcquire`
    * @example
    * ```ts
    * const permit = await peer.semaphore('uploads', 2).tryAcquire();

@@ -4,164 +4,187 @@
 
 import type { Lock } from './lock.ts';
 
-/** Options of `peer.singleton` for a job of a scheduler. */
+/** Options for `peer.singleton()` when an external scheduler triggers the job. */
 export interface SingletonOptions {
-  /** `fire`: the work runs once for each time at which the instances call it. */
+  /** Set to `'fire'` to run the work once for each occurrence that the scheduler triggers. */
   readonly per: 'fire';
   /**
-   * The longest time of one run, in milliseconds. It counts from the grant of the run's lock, a
-   * round trip before the work starts. Then the lock's `signal` aborts, the call rejects with
-   * {@link LockLostError}, and later fires may run, even if the work goes on. The fire does not run
-   * again.
+   * Maximum duration of one run, in milliseconds. It is measured from the time the run's lock is
+   * granted, which is one round trip before the work starts. When it expires, the lock's `signal`
+   * aborts and the call rejects with {@link LockLostError}. Later occurrences can then start, even
+   * if the work is still running. The interrupted occurrence is not retried.
    *
    * @default Infinity
    */
   readonly maxHold?: number | undefined;
   /**
-   * How long the mesh remembers a run, in milliseconds. A due time that has come is remembered for
-   * at least a day. For a text, this value must be longer than any call can be late. For
-   * `setInterval`, it must be longer than the interval, because the instances start their intervals
-   * at different times. When the running instance stops, one gap can be longer by this value, plus
-   * the difference between the clocks.
+   * Time for which the mesh remembers a run in order to skip duplicate calls, in milliseconds. A
+   * run that is identified by a past due time is always remembered for at least a day.
    *
-   * @default the lease that is in force when `singleton` is called
+   * If you identify occurrences by strings, this value must exceed the longest possible delay of a
+   * call. If you use `setInterval`, it must exceed the interval, because each instance starts its
+   * timer at a different time. When the instance that has been running the job stops, the gap
+   * before the next run can grow by this value plus the clock skew.
+   *
+   * @default the mesh's lease at the time `singleton` is called
    */
   readonly remember?: number | undefined;
   /**
-   * With `false`, a fire is skipped while an earlier run works on any instance. The `warning`
-   * `job-skipped` reports that. The fire does not run later. A crashed run blocks the job for up to
-   * about one lease.
+   * Whether runs of the job can overlap. If `false`, an occurrence is skipped while an earlier run
+   * is still in progress on any instance. The peer emits a `job-skipped` warning, and the
+   * occurrence is not run later. A crashed run blocks the job for up to about one lease.
    *
-   * With `true`, runs of calls without an argument still overlap only on one instance: a call on
-   * another instance waits for the run, and is skipped if that takes more than about a lease.
+   * If `true`, runs that are triggered without an argument can still only overlap on the same
+   * instance. A call on a different instance waits for the current run to finish, and is skipped if
+   * that takes longer than about one lease.
    *
    * @default true
    */
   readonly overlap?: boolean | undefined;
 }
 
-/** Options of `peer.runCoordinator`. */
+/** Options for `peer.runCoordinator()`. */
 export interface RunCoordinatorOptions {
   /**
-   * With `false`, a fire is skipped while an earlier run of its task works on any instance.
-   * node-cron's own option `noOverlap` sees only one instance.
+   * Whether runs of a task can overlap. If `false`, an occurrence is skipped while an earlier run
+   * of the same task is still in progress on any instance. By contrast, node-cron's own `noOverlap`
+   * option only covers a single instance.
    *
    * @default true
    */
   readonly overlap?: boolean | undefined;
 }
 
-/** Options of `peer.runOnce`. */
+/** Options for `peer.runOnce()`. */
 export interface RunOnceOptions {
-  /** As for `acquire`: the locks that the caller keeps while it waits. */
+  /** Locks that the caller holds while it waits, used for deadlock detection as in `acquire`. */
   readonly holding?: readonly Omit<Lock, 'downgrade'>[] | undefined;
   /**
-   * For how long after the end of the work later callers get its result, in milliseconds. Later
-   * calls need `keep` too, and the smaller value applies. For an access token, choose less than its
-   * life.
+   * Time for which the result is cached after the work finishes, in milliseconds. Later calls must
+   * also set `keep` to receive the cached result, and the lower of the two values applies. When
+   * caching an access token, use a value shorter than the token's lifetime.
    *
-   * - A result is younger than `keep` at the time of the call, also after a pause. On a local
-   *   network, allow 0.1 s more. For the drift of clocks, add 2 % of `keep` and of the call's wait.
-   *   The time in which a machine is suspended may not count.
-   * - A new run replaces the result and its `keep`. So a call with a short `keep` renews a revoked
-   *   token. That takes up to a second on all instances, if the voters answer in time.
-   * - A result that this peer has needs no quorum. A call may wait while the peer asks the voters
-   *   for a newer result. Without an answer in 250 ms, the older result may be served, as when the
-   *   voters are busy or unreachable. See rule 15.9 of docs/internals/protocol.md.
-   * - All kept results share half of `limits.recordsMax` and `limits.recordBytesMax`.
+   * - A cached result is younger than `keep` at the time of the call, even after a process pause.
+   *   Allow a margin of 0.1 s on a local network, plus 2% of both `keep` and the call's waiting
+   *   time for clock drift. Time during which a machine is suspended may not be counted.
+   * - A new run replaces both the result and its `keep` value, so you can renew a revoked token by
+   *   making a call with a short `keep`. The new result reaches all instances within a second,
+   *   provided that the voters respond in time.
+   * - A result that is already cached on this peer can be returned without a quorum. A call may
+   *   wait while the peer checks with the voters for a newer result. If they do not respond within
+   *   250 ms, for example because they are busy or unreachable, the call may return the older
+   *   result. See rule 15.9 in docs/internals/protocol.md.
+   * - Together, cached results can use up to half of `limits.recordsMax` and half of
+   *   `limits.recordBytesMax`.
    *
-   * @default 0, only the callers that wait for the work get its result
+   * @default 0 (only callers that are already waiting receive the result)
    */
   readonly keep?: number | undefined;
   /**
-   * The longest time of this caller's work, in milliseconds. It includes the read and the write of
-   * the result. Then the lock's `signal` aborts, and the call rejects with {@link LockLostError}.
-   * The next waiter runs its own work, even if this work goes on.
+   * Maximum duration of this caller's work, in milliseconds, including the time to read and write
+   * the result. When it expires, the lock's `signal` aborts and the call rejects with
+   * {@link LockLostError}. The next waiting caller then runs its own work, even if this caller's
+   * work is still running.
    *
-   * @default Infinity, work that hangs stops the callers on all instances
+   * @default Infinity (work that hangs blocks the callers on all instances)
    */
   readonly maxHold?: number | undefined;
   /**
-   * Ends the wait of this caller. It has no effect once this caller's own work has started. The
-   * waiters of failing work try one after the other, so `maxHold` alone does not bound a wait.
+   * Signal that cancels this caller's wait. It has no effect once this caller's own work has
+   * started. If the work keeps failing, the waiting callers each try in turn, so `maxHold` alone
+   * does not limit how long a caller waits.
    */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Options of `peer.singleton` for work that always runs. */
+/** Options for `peer.singleton()` when the work should run continuously. */
 export interface StandingSingletonOptions {
-  /** `always`: the work runs on one instance at a time, while its peer is open. */
+  /**
+   * Set to `'always'` to keep the work running on one instance at a time, for as long as that
+   * instance's peer is open.
+   */
   readonly per: 'always';
-  /** Only for `per: 'fire'`. */
+  /** Only supported with `per: 'fire'`. */
   readonly maxHold?: undefined | undefined;
-  /** Only for `per: 'fire'`. */
+  /** Only supported with `per: 'fire'`. */
   readonly remember?: undefined | undefined;
-  /** Only for `per: 'fire'`. */
+  /** Only supported with `per: 'fire'`. */
   readonly overlap?: undefined | undefined;
 }
 
-/** A date: an object with `getTime()`. */
+/** A `Date`, or any other object with a `getTime()` method. */
 export interface DateLike {
-  /** In milliseconds since 1970. */
+  /** Returns the time in milliseconds since the Unix epoch. */
   getTime(): number;
 }
 
 /**
- * An argument of a scheduler that does not say when the job was due: the job object of croner, or
- * the `onComplete` function of cron.
+ * A callback argument from a scheduler that does not include the due time: either the job object
+ * from `croner` or the `onComplete` function from `cron`.
  */
 export type UntimedFire = { currentRun(): DateLike | null } | ((...args: never[]) => unknown);
 
 /**
- * When the work was due: a date, milliseconds since 1970, a text, or an object with a `date`. It
- * must be the same on all instances. The arguments that croner and cron pass to a job are valid,
- * and count as no time. A number below 10^11 counts as a text.
+ * Identifies one occurrence of a job, usually by the time it was due. It can be a date, a number of
+ * milliseconds since the Unix epoch, a string, or an object with a `date` property, and must be the
+ * same on all instances. A number below 10^11 is treated as a string. The arguments that `croner`
+ * and `cron` pass to a job are also accepted, and are treated as if no time had been passed.
  *
- * **A due time** may be passed when it is due, or later. Do not pass `new Date()`, because each
- * instance reads another time. lockmesh may take several times near the present for one fire, so
- * pass the time of an event as a text.
+ * **With a due time.** You can make the call at the due time or later. Do not pass `new Date()`,
+ * because it returns a different value on each instance. lockmesh may treat several times close to
+ * the present as the same occurrence, so to identify an event by its timestamp, pass the timestamp
+ * as a string.
  *
- * **Without a time,** an instance skips one call for each run of another instance within
- * `remember`. The clocks must differ by less than `remember`, or than the gap between two fires. If
- * that gap is at most `remember` plus the difference between the clocks, a deploy may skip one
- * fire. So a gap of exactly `remember` is too short, as for a job that is due every 10 s with the
- * default. That is because a new instance cannot know which fire the last run was for. See rule
- * 15.4 of docs/internals/protocol.md.
+ * **Without a due time.** An instance skips one call for each run that another instance performed
+ * within the `remember` period. Clock skew must be less than either `remember` or the interval
+ * between occurrences.
  *
- * **A backfill** may pass due times in any order, also beside the live schedule. A job keeps up to
- * 768 kB of times, in up to 16 further records. Rising times with equal gaps take almost no room.
- * Of other times, 80,000 fit if their gaps are near an hour, and more with shorter gaps. Their room
- * is free again after 1.3 days, or 1.3 × `remember` if that is longer.
+ * If that interval is no longer than `remember` plus the clock skew, one occurrence may be skipped
+ * during a deployment, because a new instance cannot determine which occurrence the last run
+ * belonged to. An interval equal to `remember` is therefore too short, as with a job that runs
+ * every 10 s and uses the default value. See rule 15.4 in docs/internals/protocol.md.
  *
- * If the job or the voters are full, the mesh keeps only the range of further past times. A call
- * for an unknown time in that range rejects with `ERR_OVERLOADED`, because its fire may have run. A
- * future time that does not fit is refused too. The live schedule goes on.
+ * **Backfills.** You can pass past due times in any order, even while the regular schedule is
+ * running. Each job stores up to 768 kB of due times, in up to 16 additional records (see
+ * `limits.recordsMax`). Evenly spaced times in ascending order take almost no space. Otherwise,
+ * there is room for 80,000 times that are about an hour apart, or more if they are closer together.
+ * The space is freed after 1.3 days or 1.3 × `remember`, whichever is longer.
+ *
+ * If the job or the voters run out of space, the mesh only stores the range that additional past
+ * times fall into. A call with an unknown time in that range rejects with `ERR_OVERLOADED`, because
+ * that occurrence may already have run. A future time that does not fit is also rejected. The
+ * regular schedule is not affected.
  */
 export type Fire = DateLike | number | string | { readonly date: DateLike } | UntimedFire;
 
 /**
- * Runs the work, unless another instance runs it or has run it.
+ * Runs the work for one occurrence, unless another instance is running it or has already run it.
  *
- * @param fire when the work was due. Leave it out if your scheduler passes no time
- * @returns what the work returns; `undefined` if this instance does not run the fire
- * @throws what the work throws; {@link LockLostError} at once if the lock is lost while the work
- * runs; {@link NoQuorumError} if the quorum is missing for over a lease; {@link OverloadedError} if
- * the voters have no room for the job's record, or had none for the due times around this one;
- * {@link PeerClosedError}; `TypeError` for an invalid fire
+ * @param fire the time at which the work was due. Omit it if your scheduler does not provide one
+ * @returns the result of the work, or `undefined` if this instance does not run the occurrence
+ * @throws any error thrown by the work
+ * @throws {LockLostError} immediately if the lock is lost while the work is running
+ * @throws {NoQuorumError} if there is no quorum for longer than one lease
+ * @throws {OverloadedError} if the voters have no room for the job's history, or previously had no
+ * room for the due times around this one
+ * @throws {PeerClosedError} if the peer is closed
+ * @throws `TypeError` if `fire` is invalid
  */
 export type SingletonFire<T> = (fire?: Fire) => Promise<Awaited<T> | undefined>;
 
 /**
- * Decides which instance runs a job, for the option `runCoordinator` or for `setRunCoordinator` of
- * node-cron 4.4 and later.
+ * Decides which instance runs a node-cron task. Pass it to the `runCoordinator` option or to
+ * `setRunCoordinator` in node-cron 4.4 or later.
  */
 export interface RunCoordinator {
   /**
-   * Whether this instance runs the fire `key`. True on one instance. A key that ends with the due
-   * time, as node-cron's keys do, is remembered for a day. Any other is remembered for `ttlMs`,
-   * which is node-cron's `distributedLease`.
+   * Determines whether this instance should run the occurrence identified by `key`, and resolves to
+   * `true` on only one instance. A key that ends with the due time, as node-cron's keys do, is
+   * remembered for a day. Any other key is remembered for `ttlMs`, which is node-cron's
+   * `distributedLease`.
    *
-   * @throws as a {@link SingletonFire} does before its work. node-cron then skips the fire
+   * @throws the same errors that a {@link SingletonFire} can throw before its work starts.
+   * node-cron then skips the occurrence
    * @example
    * ```ts
    * const coordinator = peer.runCoordinator();
@@ -172,9 +195,12 @@ export interface RunCoordinator {
    */
   shouldRun(key: string, ttlMs: number): Promise<boolean>;
   /**
-   * Reports the end of a run. A closing peer waits for this, as for the end of a callback. Unless
-   * `overlap` is false, two kinds of run count as ended without it: a run whose key has no due
-   * time, after `ttlMs`; and the oldest run of a task, if more than 10 have outlasted `ttlMs`.
+   * Reports that a run has finished. A closing peer waits for this call, just as it waits for a
+   * lock callback to finish.
+   *
+   * Unless `overlap` is `false`, a run is also considered finished without this call in two cases.
+   * A run whose key has no due time expires after `ttlMs`. If more than 10 runs of a task have
+   * exceeded `ttlMs`, the oldest one expires.
    *
    * @example
    * ```ts
@@ -188,16 +214,17 @@ export interface RunCoordinator {
   onComplete(key: string): void;
 }
 
-/** Work that `peer.singleton` keeps running on one instance. */
+/** A handle for work that `peer.singleton()` keeps running on one instance. */
 export interface RunningSingleton extends AsyncDisposable {
-  /** The name of the work, and of its lock. */
+  /** The name of the singleton, and of its lock. */
   readonly name: string;
   /**
-   * Ends the work on this instance for good, so that another instance runs it. The `signal` of the
-   * work aborts with an `AbortError`.
+   * Permanently stops the work on this instance, so that another instance takes over. The work's
+   * `signal` aborts with an `AbortError`. If the work is still running a second later, the peer
+   * emits an `ignored-signal` warning.
    *
-   * @returns once the work has settled, and the lock is released; at once within the work itself.
-   * Work that still runs after a second causes the warning `ignored-signal`
+   * @returns a promise that resolves when the work has settled and the lock is released. If called
+   * from within the work, it resolves immediately
    * @example
    * ```ts
    * import { once } from 'node:events';

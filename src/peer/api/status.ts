@@ -4,120 +4,156 @@
 
 import type { ChangeStatus, VoterState } from './events.ts';
 
-/** A voter, as seen from the peer that was asked. */
+/** The status of a voter, as seen by the peer that reports it. */
 export interface VoterStatus {
-  /** Its id. */
+  /** The id of the voter. */
   readonly id: string;
-  /** Where this peer dials the voter; `null` for itself. */
+  /** URL that this peer uses to connect to the voter, or `null` if the voter is this peer. */
   readonly url: string | null;
-  /** Whether it is the peer that was asked. */
+  /** Whether the voter is this peer. */
   readonly self: boolean;
-  /** Whether it votes. */
+  /** Whether the voter is voting, recovering or unreachable. */
   readonly state: VoterState;
-  /** Since when it is linked or unreachable, in milliseconds since 1970. */
+  /**
+   * Time at which the voter connected or became unreachable, in milliseconds since the Unix epoch.
+   */
   readonly since: number;
   /**
-   * Why it is unreachable; `null` while it is linked. For this peer itself: why it cannot write its
-   * state file, and so casts no new votes, or that it waits because of its mesh options.
+   * Reason why the voter is unreachable, or `null` while it is connected. If the voter is this
+   * peer, the reason explains why it is not voting: either it cannot write its state file, or it is
+   * waiting because of its mesh-wide options.
    */
   readonly reason: string | null;
 }
 
-/** Which names can be locked now. Each name belongs to one group of voters. */
+/**
+ * Quorum status of the voter groups. Each lock name is assigned to one group, and can only be
+ * locked while that group has a quorum.
+ */
 export interface GroupsStatus {
-  /** The number of groups: 1, or with `replicas` the number of ways to choose that many voters. */
+  /**
+   * Total number of groups. With `replicas`, it is the number of possible combinations of that many
+   * voters. Otherwise, it is 1.
+   */
   readonly count: number;
-  /** The number of groups in which a quorum votes. */
+  /** Number of groups that have a quorum. */
   readonly quorate: number;
-  /** The ids of the voters of each group without a quorum; at most 100 groups. */
+  /** The voter ids of each group that has no quorum, for up to 100 groups. */
   readonly without: readonly (readonly string[])[];
 }
 
-/** What a peer has found at an address. */
+/** The result of probing a discovered address. */
 export interface AddressStatus {
   /** `ip:port`, or the name of a socket file. */
   readonly address: string;
   /**
-   * - `answers`: a peer of this service runs there.
-   * - `refuses`: nothing listens there, or a peer with another `mesh` and another `discover`.
-   * - `silent`: any other result, also a wrong secret.
-   * - `unasked`: this peer has no recent result. While a mesh forms, only its oldest peer asks all.
+   * The outcome of the probe:
+   *
+   * - `answers`: a peer of this service is running at the address.
+   * - `refuses`: nothing is listening at the address, or the peer there has both a different `mesh`
+   *   name and a different `discover` option.
+   * - `silent`: any other outcome, including a secret mismatch.
+   * - `unasked`: this peer has not probed the address recently. During bootstrap, only the oldest
+   *   peer probes every address.
    */
   readonly result: 'answers' | 'refuses' | 'silent' | 'unasked';
-  /** The id of the peer that answers, or why the address is silent; otherwise `null`. */
+  /** The id of the peer that responded, or the reason for a `silent` result. Otherwise `null`. */
   readonly detail: string | null;
-  /** For programs: why the address is silent, such as `timeout` or `secret`, if that is known. */
+  /** Machine-readable reason for a `silent` result, such as `timeout` or `secret`, if known. */
   readonly cause?: string | undefined;
 }
 
 /**
- * What a peer with `discover` waits for. These steps end by themselves:
+ * Identifies what a peer with `discover` is waiting for. The following codes are normal steps that
+ * need no action:
  *
- * - `asking`: the first answers of discovery and of other peers.
- * - `joining`: the links to the voters of a running mesh.
- * - `discovery-delay`: the end of `discoveryDelay`.
- * - `old-locks`: the end of the locks of the old mesh.
+ * - `asking`: waiting for the first responses from the discovery source and from other peers.
+ * - `joining`: connecting to the voters of a running mesh.
+ * - `discovery-delay`: waiting for `discoveryDelay` to elapse.
+ * - `old-locks`: waiting for the locks of the previous mesh to expire.
  *
- * The other codes are faults. Each is also a type of warning.
+ * All other codes indicate a problem, and each has a warning type with the same name.
  */
 export type WaitCode =
   | ('asking' | 'joining' | 'discovery-delay' | 'old-locks')
   | ('no-list' | 'not-listed' | 'port-in-use' | 'refusing-addresses' | 'silent-address');
 
-/** What a peer knows through `discover`. */
+/** The discovery status of a peer that uses the `discover` option. */
 export interface DiscoveryStatus {
-  /** The DNS name with its port, the folder, or `the discover function`. */
+  /** The discovery source, such as a DNS name and port, a directory, or `the discover function`. */
   readonly source: string;
-  /** This peer's address; `null` if its port is in use, or the address is not known yet. */
+  /** This peer's address, or `null` if its port is in use or the address is not known yet. */
   readonly address: string | null;
   /** This peer's zone. */
   readonly zone: string;
-  /** The latest answer of the source, sorted. A member does not ask while it has a quorum. */
+  /**
+   * The addresses that discovery last returned, sorted. A non-voting member does not refresh them
+   * while it has a quorum.
+   */
   readonly list: readonly string[];
-  /** The addresses of the list, and those that other peers have named, sorted. */
+  /** The status of each address in `list` and each address reported by other peers, sorted. */
   readonly addresses: readonly AddressStatus[];
-  /** When this peer's mesh was founded, in milliseconds since 1970; `null` without a mesh. */
+  /**
+   * Time at which this peer's mesh was bootstrapped, in milliseconds since the Unix epoch, or
+   * `null` if the peer has not joined a mesh.
+   */
   readonly foundedAt: number | null;
-  /** Why this peer has no quorum, or what is wrong with the list of a voter; otherwise `null`. */
+  /**
+   * Reason why this peer has no quorum or, on a voter, a problem with its discovery results.
+   * Otherwise `null`.
+   */
   readonly waiting: {
-    /** For programs: what the peer waits for. */
+    /** Machine-readable code for what the peer is waiting for. */
     readonly code: WaitCode;
-    /** For people: the same, with what to check. */
+    /** Human-readable explanation, including what to check. */
     readonly message: string;
   } | null;
 }
 
-/** A mesh option that has two values. A list of voters is its ids, with spaces between them. */
+/**
+ * A mesh-wide option whose value on this peer differs from the value in the mesh. A list of voters
+ * is represented as space-separated ids.
+ */
 export interface OptionDifference {
   /** The name of the option, such as `lease`. */
   readonly name: string;
-  /** Its value in the options of this peer. */
+  /** The value configured on this peer. */
   readonly here: string;
-  /** Its value in force. For `mixed-start`: its value on the first peer in `waitingFor`. */
+  /**
+   * The value currently in effect. With the `mixed-start` code, it is the value configured on the
+   * first peer in `waitingFor`.
+   */
   readonly there: string;
 }
 
 /**
- * Why the mesh does not have the options of a peer with fixed `voters`. The peer works meanwhile:
+ * The reason why a peer's mesh-wide options have not taken effect in a mesh with fixed `voters`.
+ * With the following codes, the peer keeps working in the meantime:
  *
- * - `old-voters`, `new-voters`: at most half of the voters in force, or of the new voters, have
- *   these options.
- * - `absent`, `recovering`: a new voter is not linked, or has just started.
- * - `old-version`: a linked peer is too old for a change. This blocks a peer that is not admitted.
- * - `two-steps`: the lists of voters share no id, or have more than 32 ids together.
- * - `pending`: the change is about to begin. After an abandoned change, it waits up to 8 leases.
- * - `outdated`: the mesh has changed since this peer started.
- * - `removed`: a removed voter still runs, and you can stop it. `waitingFor` lists such voters. It
- *   is empty if the removed voter is this peer.
- * - `outsiders`: the mesh has `members: true` only because the peers in `waitingFor` run.
+ * - `old-voters`: the options are not configured on a majority of the current voters yet.
+ * - `new-voters`: the options are not configured on a majority of the new voters yet.
+ * - `absent`: a new voter is not connected.
+ * - `recovering`: a new voter has only just started.
+ * - `old-version`: a connected peer runs a version of lockmesh that is too old to support
+ *   configuration changes. This blocks any peer that has not been admitted to the mesh yet.
+ * - `two-steps`: the old and new voter lists have no id in common, or have more than 32 ids between
+ *   them.
+ * - `pending`: the change is about to start. After an abandoned change, this can take up to 8
+ *   leases.
+ * - `outdated`: the mesh's configuration has changed since this peer started.
+ * - `removed`: a removed voter is still running and can be stopped. `waitingFor` lists these
+ *   voters, and is empty if the removed voter is this peer.
+ * - `outsiders`: the mesh only has `members: true` because the peers in `waitingFor` are running.
  *
- * The peer cannot vote, or can take no lock:
+ * With the following codes, the peer cannot vote or cannot acquire locks:
  *
- * - `not-admitted`: the mesh has no members, and can admit this peer only while all voters run.
- * - `mixed-start`: no mesh exists, and the voters start with different options.
- * - `start-quorum`: too few of the voters in this peer's options answer.
- * - `lost-voters`: too few of the voters in force answer.
- * - `running-voters`: the same, but those in `waitingFor` still vote, so no new mesh forms.
+ * - `not-admitted`: the mesh does not allow members, and can only admit this peer while all voters
+ *   are running.
+ * - `mixed-start`: no mesh exists yet, and the voters were started with different options.
+ * - `start-quorum`: too few of the voters configured on this peer are responding.
+ * - `lost-voters`: too few of the current voters are responding.
+ * - `running-voters`: too few of the current voters are responding, but those in `waitingFor` are
+ *   still voting, which prevents a new mesh from forming.
  */
 export type RolloutCode =
   | ('old-voters' | 'new-voters' | 'absent' | 'recovering' | 'old-version' | 'two-steps')
@@ -125,83 +161,98 @@ export type RolloutCode =
   | ('not-admitted' | 'mixed-start' | 'start-quorum' | 'lost-voters' | 'running-voters');
 
 /**
- * What a peer with fixed `voters` waits for, while its mesh options are not in force.
+ * Describes what a peer with fixed `voters` is waiting for while its mesh-wide options have not
+ * taken effect.
  *
- * The log has the `message` at the level `info`. It becomes the warning `mesh-options` after 10
- * min, or after 30 s if the wait is `blocking`.
+ * The `message` is logged at the `info` level. It is escalated to a `mesh-options` warning after 10
+ * minutes, or after 30 s if `blocking` is `true`.
  */
 export interface RolloutStatus {
-  /** Why it waits. */
+  /** The reason for the wait. */
   readonly code: RolloutCode;
-  /** Whether this peer cannot vote, or can take no lock, until the wait ends. */
+  /** Whether the wait prevents this peer from voting or from acquiring locks. */
   readonly blocking: boolean;
   /** The options that differ. */
   readonly differences: readonly OptionDifference[];
-  /** The ids of the voters in this peer's options, sorted. */
+  /** The ids of the voters configured on this peer, sorted. */
   readonly voters: readonly string[];
-  /** The ids of the peers that it waits for. */
+  /** The ids of the peers that this peer is waiting for. */
   readonly waitingFor: readonly string[];
-  /** For people: what differs, what the peer waits for, and what to do. */
+  /** Human-readable description of what differs, what the peer is waiting for, and what to do. */
   readonly message: string;
 }
 
-/** What `peer.status()` returns. */
+/** The return value of `peer.status()`. */
 export interface PeerStatus {
   /** The peer's id. */
   readonly id: string;
-  /** The name of its mesh. */
+  /** The name of the mesh. */
   readonly mesh: string;
-  /** A number that increases at each start of this peer. */
+  /** A number that increases each time this peer starts. */
   readonly incarnation: number;
   /**
-   * - `starting`: the peer has not been ready yet. A restarted voter may take one lease. With
-   *   `discover`, `discovery.waiting` says what the peer waits for. A peer with a quorum takes
-   *   locks, but stays `starting` for up to two leases, until the mesh has chosen its voters.
-   * - `ready`: a quorum of voters votes, for every name, and this peer too if it is a voter. A
-   *   voter must also have copied the records of jobs.
-   * - `unready`: the peer was ready before, and is not now. `voters` says which voters are missing,
-   *   and `groups` which names can still be locked.
-   * - `closing`, `closed`: new claims reject. A `drain` still serves waiters and holders.
+   * The lifecycle state of the peer:
+   *
+   * - `starting`: the peer has not become ready yet, which can take one lease for a restarted
+   *   voter. With `discover`, check `discovery.waiting` to see what it is waiting for. A peer that
+   *   has a quorum can already acquire locks, but remains in this state for up to two leases while
+   *   the mesh chooses its voters.
+   * - `ready`: a quorum of voters is voting for every lock name. If this peer is a voter, it is
+   *   also voting and has copied the job history.
+   * - `unready`: the peer was ready earlier, but no longer is. Check `voters` to see which voters
+   *   are missing, and `groups` to see which names can still be locked.
+   * - `closing`, `closed`: new lock requests are rejected. Existing holders and waiters are still
+   *   served during the `drain` period.
    */
   readonly state: 'starting' | 'ready' | 'unready' | 'closing' | 'closed';
-  /** How many of a name's voters must agree. */
+  /** Number of voters that must agree to grant a lock. */
   readonly quorum: number;
-  /** How many voters a name has. */
+  /** Number of voters responsible for each lock name. */
   readonly replicas: number;
-  /** The lease in force, in milliseconds. */
+  /** The current lease, in milliseconds. */
   readonly lease: number;
-  /** The groups of voters that decide on names, and which of them have a quorum. */
+  /** The groups of voters responsible for lock names, and which of them have a quorum. */
   readonly groups: GroupsStatus;
-  /** The voters in force, sorted by id. Empty while a peer with `discover` has no mesh. */
+  /** The current voters, sorted by id. Empty until a peer with `discover` has joined a mesh. */
   readonly voters: readonly VoterStatus[];
-  /** The ids of the non-voting members that are linked to this peer. */
+  /** The ids of the non-voting members that are connected to this peer. */
   readonly members: readonly string[];
   /**
-   * The number of the configuration in force. Each decided change adds 1. Fixed voters begin at 0.
-   * With `discover`, it is 0 without a mesh, and each new mesh begins at 1.
+   * Version number of the current configuration, which increases by 1 with each committed change.
+   * With fixed voters, it starts at 0. With `discover`, it is 0 while the peer has no mesh, and
+   * starts at 1 in each new mesh.
    */
   readonly epoch: number;
-  /** The change of the configuration that is under way; `null` without one, or once closed. */
+  /** The configuration change in progress, or `null` if there is none or the peer is closed. */
   readonly change: ChangeStatus | null;
   /**
-   * Why the mesh does not have this peer's mesh options. `null` if it has them or is changing, and
-   * always with `discover`.
+   * Reason why this peer's mesh-wide options have not taken effect. It is `null` if they are in
+   * effect or a change is in progress, and is always `null` with `discover`.
    */
   readonly rollout: RolloutStatus | null;
-  /** What discovery has found, and what it waits for; `null` without the option `discover`. */
+  /** Discovery results and progress, or `null` if the `discover` option is not set. */
   readonly discovery: DiscoveryStatus | null;
-  /** How many locks the peer holds. */
+  /** Number of locks that this peer holds. */
   readonly held: number;
-  /** How many calls wait for a lock. Unlike in the metrics, candidates of elections count too. */
+  /**
+   * Number of calls that are waiting for a lock. Unlike the corresponding metric, it includes
+   * election candidates.
+   */
   readonly pending: number;
 }
 
-/** What `peer.health()` returns. It names no lock, peer or address. */
+/** The return value of `peer.health()`. It contains no lock names, peer ids or addresses. */
 export interface PeerHealth {
-  /** `false` only if a fault has closed the peer: restart the process. A quorum does not count. */
+  /**
+   * Liveness of the peer. It is only `false` if a fatal error has closed the peer, in which case
+   * you should restart the process. Losing the quorum does not affect it.
+   */
   readonly live: boolean;
-  /** Whether the `state` of `status()` is `ready`: the peer is open, and a quorum votes. */
+  /**
+   * Readiness of the peer. It is `true` when `status().state` is `ready`, which means that the peer
+   * is open and has a quorum.
+   */
   readonly ready: boolean;
-  /** For people: `ready`, or a reason such as `1 of 3 voters vote, 2 must`. */
+  /** Human-readable status: `ready`, or a reason such as `1 of 3 voters voting, 2 required`. */
   readonly message: string;
 }

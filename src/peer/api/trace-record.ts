@@ -7,49 +7,58 @@ import type { Input } from '../../protocol/model/input.ts';
 import type { NodeOptions } from '../../protocol/model/options.ts';
 import type { Output } from '../../protocol/model/output.ts';
 
-/** The fields of every record: the peer, and the time by its own clocks. */
+/** Fields common to all trace records, which identify the peer and its local time. */
 export interface TraceHead {
   /** The id of the peer. */
   readonly peer: string;
-  /** A number that increases at each start of the peer. */
+  /** A number that increases each time the peer starts. */
   readonly incarnation: number;
-  /** 1, 2, 3, … within the incarnation. A number that is missing was not written. */
+  /**
+   * Sequence number, counting from 1 at each start of the peer. A gap means that records were not
+   * written.
+   */
   readonly sequence: number;
-  /** The monotonic clock of the core, in whole milliseconds. */
+  /** The peer's monotonic clock, in whole milliseconds. */
   readonly now: number;
-  /** The wall clock, in whole milliseconds since 1970. */
+  /** The peer's wall clock, in whole milliseconds since the Unix epoch. */
   readonly wall: number;
 }
 
-/** The core has started. The first record of each incarnation. */
+/** The first trace record after each start of a peer. */
 export interface TraceStart extends TraceHead {
   readonly type: 'start';
-  /** The version of the format. */
+  /** Version of the trace format. */
   readonly version: number;
-  /** The version of the core's behaviour. Only such a core can replay it. 2 if absent. */
+  /**
+   * Version of the protocol's behavior, or 2 if absent. The trace can only be replayed by an
+   * implementation with the same version.
+   */
   readonly protocol?: number;
-  /** The options of the core. They may contain the urls of voters, but no secrets. */
+  /** Options of the protocol state machine. They can contain voter URLs, but no secrets. */
   readonly options: NodeOptions;
 }
 
-/** The core received one input, and returned these outputs. */
+/** A trace record for one input to the protocol state machine and the outputs it produced. */
 export interface TraceStep extends TraceHead {
   readonly type: 'step';
   readonly input: Input;
   readonly outputs: readonly Output[];
 }
 
-/** The incarnation is over. */
+/** The last trace record before a peer stops or restarts. */
 export interface TraceEnd extends TraceHead {
   readonly type: 'end';
-  /** The bug that ended the incarnation; `null` if it was closed. */
+  /** The internal error that stopped the peer, or `null` if it was closed normally. */
   readonly error: string | null;
-  /** The input that triggered the bug; `null` if there was no bug, or it was outside a step. */
+  /**
+   * The input that triggered the error. It is `null` if there was no error, or if the error
+   * occurred outside a protocol step.
+   */
   readonly input: Input | null;
 }
 
-/** One thing that happened to one peer. */
+/** A single event in a peer's trace. */
 export type TraceRecord = TraceStart | TraceStep | TraceEnd;
 
-/** Receives each record of a peer. */
+/** A function that receives each of a peer's trace records. */
 export type TraceListener = (record: TraceRecord) => void;

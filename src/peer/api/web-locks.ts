@@ -4,121 +4,138 @@
 
 import type { AcquireOptions, Lock, LockMode } from './lock.ts';
 
-/** Options of `locks.request`. */
+/** Options for `locks.request()`. */
 export interface LockRequestOptions extends AcquireOptions {
   /**
-   * Does not wait. If the lock is not free, the callback gets `null`. Causes a `NotSupportedError`
-   * together with a `signal`, or with a `timeout` other than 0.
+   * Whether to acquire the lock only if it is available. If it is not, the callback receives `null`
+   * instead of waiting. Combining this option with a `signal` or a nonzero `timeout` causes a
+   * `NotSupportedError`.
    *
    * @default false
    */
   readonly ifAvailable?: boolean | undefined;
   /**
-   * Takes the lock from its holder, whose request rejects with a {@link LockStolenError}. Causes a
-   * `NotSupportedError` if the mesh does not have `allowSteal`, and together with `ifAvailable`, a
-   * `signal`, a `timeout` of 0 or the mode `shared`. If the peer learns only after the call that
-   * its mesh forbids stealing, the error is a `TypeError`.
+   * Whether to take the lock from its current holder, whose request then rejects with a
+   * {@link LockStolenError}.
+   *
+   * The call fails with a `NotSupportedError` if the mesh does not have `allowSteal` enabled, or if
+   * this option is combined with `ifAvailable`, a `signal`, a `timeout` of 0 or `shared` mode. If
+   * the peer only finds out after the call was made that the mesh does not allow stealing, the call
+   * fails with a `TypeError` instead.
    *
    * @default false
    */
   readonly steal?: boolean | undefined;
 }
 
-/** A held or requested lock. */
+/** Information about a held lock or a pending lock request. */
 export interface LockInfo {
   /**
-   * When the lock was granted or requested, in milliseconds since 1970 by this machine's clock. For
-   * a waiting claim of another peer, by the clocks of all peers.
+   * Time at which the lock was granted or requested, in milliseconds since the Unix epoch (local
+   * clock). For another peer's pending request, the time is derived from the clocks of all peers.
    */
   since: number;
-  /** The id of the peer. */
+  /** The id of the peer that holds or requested the lock. */
   clientId: string;
   /** The mode in which the lock is held or requested. */
   mode: LockMode;
   /** The name of the lock. */
   name: string;
   /**
-   * The fencing token; absent for a waiting claim. If another peer holds the lock with `linger`, or
-   * got it for a batch of its callers: the greatest token that it may be granted with.
+   * The fencing token, absent for a pending request. If another peer holds the lock with `linger`,
+   * or acquired it for a batch of its callers, this is the highest token that the peer can assign
+   * to them.
    */
   token?: number;
 }
 
-/** The answer of a query. */
+/** The result of a lock query. */
 export interface LocksSnapshot {
   /**
-   * The held locks, one entry for each name. Includes locks that another peer caches after their
-   * release (`linger`).
+   * Held locks, with one entry per name. Includes locks that another peer has released but is still
+   * caching (see `linger`).
    */
   held: LockInfo[];
-  /** The waiting claims, one entry for each name, oldest first, or for `mesh` in queue order. */
+  /**
+   * Pending requests, with one entry per name. They are listed oldest first, or in queue order if
+   * the scope is `mesh`.
+   */
   pending: LockInfo[];
-  /** Whether a voter knows more than it sends: 10,000 names, or fewer if they are long. */
+  /**
+   * Whether a voter's response was truncated. A voter sends at most 10,000 names, or fewer if the
+   * names are long.
+   */
   truncated: boolean;
   /**
-   * The ids of the voters that did not answer: they are unreachable, or were silent for
-   * `prepareTimeout`. Also those that started less than one lease ago and do not know all locks
-   * yet. Locks that only these voters know are missing. A peer with `discover` and without a mesh
-   * gives its own id.
+   * The ids of the voters that were unreachable or did not respond within `prepareTimeout`. Also
+   * includes voters that started less than one lease ago and do not have complete lock information
+   * yet. Locks that are known only to these voters are missing from the result. If a peer with
+   * `discover` has not joined a mesh, the list contains its own id.
    */
   unanswered: string[];
 }
 
-/** The locks that a query covers: those of this peer, or those of all peers. */
+/** The scope of a query: this peer's locks (`local`) or the locks of all peers (`mesh`). */
 export type QueryScope = 'local' | 'mesh';
 
-/** Options of a query. */
+/** Options for `peer.query()` and `locks.query()`. */
 export interface QueryOptions {
-  /** Only this name. @default all names */
+  /** Name of the only lock to include in the result. @default all names */
   readonly name?: string | undefined;
   /**
-   * `local`: what this peer holds and waits for. No message is sent. `mesh`: what all peers hold
-   * and wait for. A peer that does not vote can ask, too.
+   * Scope of the query. `local` returns the locks that this peer holds or is waiting for, without
+   * sending any messages. `mesh` returns those of all peers, and also works on a non-voting member.
    *
-   * For `mesh`, the peer asks all voters, or with `name` those that decide on the name. The answer
-   * takes a round trip, or `prepareTimeout` if a voter is silent. Each voter sends up to 10,000
-   * names, so set `name` if you need one of them. The locks and claims of this peer are exact.
-   * Those of other peers may have changed since the voters answered. Claims of other peers are
-   * missing if they have a `linger` and wait behind a claim of their own peer. A batch of another
-   * peer's callers is listed as one claim.
+   * A `mesh` query goes to all voters or, if `name` is set, to the voters responsible for that
+   * name. It takes one round trip, or `prepareTimeout` if a voter is unresponsive. Each voter
+   * returns at most 10,000 names, so set `name` if you are looking for a specific lock.
    *
-   * @default the `queryScope` of the peer, `'local'` unless it is set
+   * The entries for this peer are exact, but those for other peers may have changed since the
+   * voters responded. Another peer's request is omitted if it uses `linger` and is queued behind a
+   * request from that same peer. A batch of callers on another peer is listed as a single request.
+   *
+   * @default the peer's `queryScope` option, which defaults to `'local'`
    */
   readonly scope?: QueryScope | undefined;
 }
 
 /**
- * Locks in the shape of the standard `LockManager` (`navigator.locks`), to which this can be
- * assigned. Each lock is held while a callback runs. See docs/internals/web-locks.md for the
- * differences from browsers.
+ * An implementation of the Web Locks API, which you can use wherever a standard `LockManager`
+ * (`navigator.locks`) is expected. Each lock is held while a callback runs. See
+ * docs/internals/web-locks.md for the differences from browsers.
  */
 export interface Locks {
   /**
-   * Waits for the lock, calls `callback` with it, and releases it once the promise that the
-   * callback returns has settled. If the lock is lost before that, `lock.signal` aborts, and the
-   * call rejects at once, even if the callback still runs. The same happens if `close()` ends the
-   * lock. The outcome is then unknown: the callback may still commit, even behind a fence. Repeat
-   * the work only if that is safe, for example with an idempotency key.
+   * Acquires the lock, passes it to `callback`, and releases it when the callback's promise
+   * settles.
    *
-   * A request for the same name within the callback waits until the callback has ended, and causes
-   * a `reentrant` warning. After one lease or more, it fails with a {@link ReentrantError}, except
-   * with `holding: []` or `deadlockProbeAfter: Infinity`.
+   * If the lock is lost or revoked by `close()` before then, `lock.signal` aborts and the call
+   * rejects immediately, even if the callback is still running. The outcome of the work is then
+   * unknown: the callback may still commit its changes, even if you use fencing tokens. Only retry
+   * the work if it is safe to do so, for example because it uses an idempotency key.
    *
-   * A *nested reader* is a shared call within the callback of a shared lock that has all its names.
-   * It passes a waiting writer, because that writer waits for the callback. `acquireAny` and
-   * `tryAcquireAny` never do. If a writer waits:
+   * Locks are not reentrant. A request for the same name from inside the callback waits for the
+   * callback to finish, and causes a `reentrant` warning. After at least one lease, it fails with a
+   * {@link ReentrantError}, unless you set `holding: []` or `deadlockProbeAfter: Infinity`.
    *
-   * - The nested reader gets the `token` of the outer lock. It is lost with the outer lock, also by
-   *   the outer `maxHold`.
-   * - All names of the outer lock stay held until both locks are released.
-   * - After the outermost reader has released, readers may nest three levels deeper. The next level
-   *   waits, so that the writer gets its turn.
+   * The exception is a *nested reader*: a shared request made inside the callback of a shared lock
+   * that covers all of the requested names. A nested reader skips ahead of a waiting writer,
+   * because that writer is itself waiting for the callback. This does not apply to `acquireAny` and
+   * `tryAcquireAny`. While a writer is waiting:
    *
-   * @returns what the callback returns
-   * @throws what the callback throws; the reason of `options.signal`; {@link LockTimeoutError},
-   * {@link NoQuorumError}, {@link LockLostError}, {@link OverloadedError}, {@link PeerClosedError},
-   * {@link DeadlockError}, {@link ReentrantError}, {@link InternalError}; a `TypeError` for an
-   * invalid name, mode or option; a `NotSupportedError` for a name that begins with `-`
+   * - The nested reader gets the same `token` as the outer lock. It is lost whenever the outer lock
+   *   is lost, including when the outer lock's `maxHold` expires.
+   * - All names of the outer lock remain held until both locks are released.
+   * - After the outermost reader has released its lock, readers can nest three more levels. Any
+   *   deeper reader waits, so that the writer is not starved.
+   *
+   * @returns the callback's return value
+   * @throws any error thrown by the callback, or the abort reason if `options.signal` aborts
+   * @throws any of {@link LockTimeoutError}, {@link NoQuorumError}, {@link LockLostError},
+   * {@link OverloadedError}, {@link PeerClosedError}, {@link DeadlockError}, {@link ReentrantError}
+   * and {@link InternalError}
+   * @throws `TypeError` if the name, the mode or an option is invalid
+   * @throws `NotSupportedError` if the name starts with `-`
    * @example
    * ```ts
    * const result = await peer.locks.request('invoice:42', async (lock) => {
@@ -129,15 +146,18 @@ export interface Locks {
    * ```
    */
   request<T>(name: string, callback: (lock: Lock) => T): Promise<Awaited<T>>;
-  /** The same, with options such as `mode`, `timeout` and `signal`. */
+  /**
+   * Acquires the lock with options such as `mode`, `timeout` and `signal`, and holds it while
+   * `callback` runs.
+   */
   request<T>(
     name: string,
     options: LockRequestOptions & { readonly ifAvailable?: false | undefined },
     callback: (lock: Lock) => T,
   ): Promise<Awaited<T>>;
   /**
-   * With `ifAvailable: true`, the call does not wait. The callback gets `null` if the lock is not
-   * free.
+   * Runs `callback` without waiting for the lock when `ifAvailable` is `true`. The callback
+   * receives `null` if the lock is not available.
    *
    * @example
    * ```ts
@@ -152,9 +172,9 @@ export interface Locks {
     callback: (lock: Lock | null) => T,
   ): Promise<Awaited<T>>;
   /**
-   * Lists what this peer, or the whole mesh, holds and waits for: see `peer.query`. The standard
-   * answers for all clients. For code that relies on that, create the peer with
-   * `queryScope: 'mesh'`.
+   * Lists held locks and pending requests on this peer or in the whole mesh, like `peer.query()`.
+   * In the Web Locks standard, this method reports the locks of all clients. If your code relies on
+   * that, create the peer with `queryScope: 'mesh'`.
    *
    * @example
    * ```ts
