@@ -1,5 +1,5 @@
 /**
- * Answers the probes `/livez`, `/readyz` and `/joined`, in node:http, Express and Fastify.
+ * Health check endpoints (`/livez`, `/readyz` and `/joined`) for node:http, Express and Fastify.
  *
  * @module lockmesh/health
  */
@@ -10,8 +10,9 @@ import { describeValue } from '../../peer/api/words.ts';
 import { flagOf, optionsOf } from '../../peer/options/checks.ts';
 
 /**
- * A request listener of node:http, a middleware of Express, and an `onRequest` hook of Fastify.
- * For other paths, it calls `next`. Without `next`, it answers them with 404.
+ * A handler that works as a node:http request listener, Express middleware or a Fastify `onRequest`
+ * hook. For any path other than the probes, it calls `next`, or responds with 404 if there is no
+ * `next`.
  */
 export type HealthHandler = (
   request: Pick<IncomingMessage, 'method' | 'url'>,
@@ -19,10 +20,10 @@ export type HealthHandler = (
   next?: () => void,
 ) => void;
 
-/** Options of {@link healthHandler}. */
+/** Options for {@link healthHandler}. */
 export interface HealthOptions {
   /**
-   * Whether to answer `/joined` too. Otherwise, that path is left to your application.
+   * Whether to also serve `/joined`. If `false`, that path is left to your application.
    *
    * @default false
    */
@@ -30,29 +31,34 @@ export interface HealthOptions {
 }
 
 /**
- * Makes a handler that answers `/livez` and `/readyz` with 200 or 503, by `peer.health()`. An
- * answer names no lock, peer or address, so the probes need no authentication.
+ * Creates a handler for the `/livez` and `/readyz` probes, which respond with 200 or 503 based on
+ * `peer.health()`. Responses never include lock names, peer IDs or addresses, so the probes do not
+ * need authentication.
  *
- * `/livez` fails only if a fault has closed the peer. It never depends on the quorum, because an
- * orchestrator would then restart all peers during an outage, and make the outage longer.
+ * The liveness probe, `/livez`, fails only if a fatal error has closed the peer. It never depends
+ * on the quorum, because an orchestrator would then restart all peers during an outage and prolong
+ * the outage.
  *
- * `/readyz` answers 200 `ready`, or 503 with the reason:
+ * `/readyz` responds with 200 and the body `ready`, or with 503 and a reason:
  *
- * - `this peer has no mesh yet`: a peer with `discover` still looks for a mesh, or forms one.
- * - `the mesh still chooses its voters`: a new peer takes locks, but a crash could end its mesh.
- * - `the Kubernetes API shows this peer no instance`: the log has the cause.
- * - `1 of 3 voters vote, 2 must`: the quorum is missing.
- * - `this voter copies the records of jobs`: it has just started.
- * - `this voter does not vote`: a fixed voter recovers from a restart, cannot write its state file,
- *   or has other mesh options.
+ * - `this peer has not joined a mesh yet`: a peer that uses `discover` is still looking for a mesh
+ *   or bootstrapping one.
+ * - `the mesh is still choosing its voters`: the new peer can already acquire locks, but the mesh
+ *   might not survive a crash yet.
+ * - `the Kubernetes API has listed no instances for this peer`: see the log for the cause.
+ * - `1 of 3 voters voting, 2 required`: there is no quorum.
+ * - `this voter is copying the job history`: the voter has just started.
+ * - `this voter is not voting`: a fixed voter is recovering from a restart, cannot write its state
+ *   file, or has different mesh-wide options.
  * - `closing`, `closed`: your code has called `close()`.
- * - `a fault closed the peer`: only a restart helps.
+ * - `the peer closed because of a fatal error`: the peer must be restarted.
  *
- * With `joined: true`, `/joined` answers with `peer.status().state`: 200 for `ready` and `unready`,
- * otherwise 503. Use it as the readiness probe: an update waits for each new instance, and a lost
- * quorum does not take your service down. Fixed voters need `/readyz` instead.
+ * With `joined: true`, `/joined` responds with the value of `peer.status().state`. The status code
+ * is 200 for `ready` and `unready`, and 503 otherwise. Use `/joined` as the readiness probe, so
+ * that a rolling update waits for each new instance but a lost quorum does not take your service
+ * down. With fixed voters, use `/readyz` instead.
  *
- * @throws `TypeError` if `peer` is not a peer, or for an invalid option
+ * @throws `TypeError` if `peer` is not a peer, or if an option is invalid
  * @example
  * ```ts
  * import { createServer } from 'node:http';
@@ -67,9 +73,11 @@ export interface HealthOptions {
 export function healthHandler(peer: Peer, options?: HealthOptions): HealthHandler {
   if (typeof peer?.health !== 'function') {
     const wanted = 'the result of await createPeer()';
-    throw new TypeError(`Cannot answer probes: pass ${wanted}, received ${describeValue(peer)}`);
+    throw new TypeError(
+      `Cannot create health handler: pass ${wanted}, received ${describeValue(peer)}`,
+    );
   }
-  const act = 'answer probes';
+  const act = 'create health handler';
   // `peers.map(healthHandler)` passes an index.
   const known = optionsOf(typeof options === 'number' ? undefined : options, act, ['joined']);
   const joined = flagOf(known.joined ?? false, 'joined', act);
