@@ -15,7 +15,7 @@ export async function lists() {
   const pages = Object.entries({
     'errors.md': ['# Errors', ...errors()],
     'warnings.md': ['# Warnings', ...warnings()],
-    'findings.md': ['# Findings of `doctor`', ...results()],
+    'findings.md': ['# `doctor` findings', ...results()],
     'metrics.md': ['# Metrics', ...(await metrics())],
   });
   return new Map(pages.map(([file, blocks]) => [file, `${withLinks(blocks.join('\n\n'))}\n`]));
@@ -77,7 +77,7 @@ async function metrics() {
     const meaning = `${help} ${notes.get(name)}`.replaceAll(/\s+/g, ' ').trim();
     return `| \`${name}\` | ${type} | ${labels.map((it) => `\`${it}\``).join(', ')} | ${meaning} |`;
   });
-  const head = ['| name | type | further labels | meaning |', '| --- | --- | --- | --- |'];
+  const head = ['| Name | Type | Additional labels | Description |', '| --- | --- | --- | --- |'];
   return [commentOf(PeerLabels), [...head, ...rows].join('\n')];
 }
 

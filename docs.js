@@ -26,19 +26,19 @@ const ofProtocol = ['Node', 'NodeOptions', 'NodeSizes', 'Time', 'Input', 'Call',
 
 const introduction = `# API reference
 
-Look up [errors](errors.md), [warnings](warnings.md), [findings of \`doctor\`](findings.md),
-[metrics](metrics.md) and [events](lockmesh.md#type-peerevents) in their lists.
+See also the lists of [errors](errors.md), [warnings](warnings.md), [\`doctor\` findings](findings.md),
+[metrics](metrics.md) and [events](lockmesh.md#type-peerevents).
 
-One page for each entry of the package. \`npm run docs\` writes these pages from the doc comments.
-A test runs each example, and compares each result after \`// =>\`. The examples use these names:
+There is one page for each entry point of the package. \`npm run docs\` generates these pages from the doc comments.
+The test suite runs every example and checks the results shown after \`// =>\`. The examples assume these variables:
 
-- \`peer\` is the peer of one instance. The test runs the example on three instances at once.
+- \`peer\` is this instance's peer. Each example runs on three instances concurrently.
 - \`observer\` is the result of \`createObserver\`.
-- \`sim\` is the argument of a scenario of \`runSim\`, with the nodes \`a\`, \`b\` and \`c\`.
-  \`sim.deployment\` needs the option \`discovery\`.
+- \`sim\` is the argument passed to a \`runSim\` scenario, with the nodes \`a\`, \`b\` and \`c\`.
+  \`sim.deployment\` requires the \`discovery\` option.
 - \`work\` stands for your own code.
 
-In plain JavaScript, Node 20 and 22 cannot parse \`await using\`. There, use \`try\` and \`finally\`.`;
+Node 20 and 22 do not support \`await using\` in plain JavaScript. Use \`try\` and \`finally\` instead.`;
 
 /** The syntax of each declaration. Typedoc's own text of a type may lose an `undefined`. */
 const syntax = new Map();
@@ -62,7 +62,7 @@ class CompactContext extends MarkdownThemeContext {
       const [summary] = this.text(module.comment.summary).split('\n\n');
       return `| ${this.link(module)} | ${summary.replaceAll('\n', ' ')} |`;
     });
-    return [introduction, ['| entry | what it is for |', '| --- | --- |', ...rows].join('\n')];
+    return [introduction, ['| Entry point | Purpose |', '| --- | --- |', ...rows].join('\n')];
   }
 
   entry(module) {
@@ -78,7 +78,7 @@ class CompactContext extends MarkdownThemeContext {
     });
     return [
       `# ${module.name}`,
-      `${this.text(module.comment.summary)} The [overview](README.md) explains the examples.`,
+      `${this.text(module.comment.summary)} See the [overview](README.md) for the variables used in the examples.`,
       links.join('\n'),
       ...[...new Set([...calls, ...sorted])].flatMap((each) => this.declaration(each)),
     ];
@@ -268,7 +268,8 @@ async function write(fresh) {
     if (!ofProtocol.includes(each.name)) project.removeReflection(each);
   }
   await app.generateOutputs(project);
-  if (app.logger.hasErrors() || app.logger.hasWarnings()) return 'Mend the doc comments above';
+  if (app.logger.hasErrors() || app.logger.hasWarnings())
+    return 'Fix the doc comments listed above';
   for (const [file, text] of await lists()) writeFileSync(join(fresh, file), text);
   if (process.argv.includes('--check')) {
     const stale = staleFiles(fresh).join(', ');
