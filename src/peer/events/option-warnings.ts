@@ -59,7 +59,7 @@ const swarmWarning: PeerWarning = {
     'The discover option looks like a Docker Swarm name (tasks.SERVICE). Swarm removes ' +
     'unreachable tasks from DNS, so a single network partition can cause split brain, where a ' +
     'lock has two holders. Multi-node Swarm is not supported. Pin all tasks to one node, and set ' +
-    'discover to a directory on a named volume. See docs/deploy.md.',
+    'discover to a directory on a named volume. See docs/single-host.md.',
 };
 
 /** Whether `optionsFromEnv` would take other secrets from this text. */

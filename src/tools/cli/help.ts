@@ -38,10 +38,10 @@ Connecting to the mesh:
     wss:// URL.
 
 Voter states:
-  votes         connected and voting
-  recovers      just started and not voting yet
+  voting        connected and casting votes
+  recovering    just started and not voting yet
   cannot write  unable to write its state file, so it casts no new votes
-  silent        connected, but did not respond in time
+  unresponsive  connected, but did not respond in time
   unreachable   not connected to the queried peer
   refused       the voter or the queried peer refused the connection
 
@@ -103,7 +103,7 @@ Outcomes:
   succeeded   the job function returned
   failed      the job function threw, or a schedule() attempt was interrupted
   completed   the run finished. node-cron does not report whether it failed
-  no end      the process crashed or shut down, or the run lost its lock. The
+  no result   the process crashed or shut down, or the run lost its lock. The
               run is not repeated unless it uses schedule() with retries
   overdue     a schedule() job has not started one minute after its due time.
               Other jobs are overdue if their last run started more than 1.1
@@ -119,7 +119,7 @@ except for the last runs of schedule() jobs in single-host mode.
 Exit codes:
   0  the mesh can grant locks. Without NAME, failed jobs do not affect the code
   1  there is no quorum, or the named job is overdue, has no recorded run, or
-     has the outcome "failed" or "no end" with no retry expected
+     has the outcome "failed" or "no result" with no retry expected
 ${failures}
 
 ${seeStatus}`;

@@ -13,7 +13,7 @@ import {
   voterRows,
   waitLines,
 } from '../report/summary.ts';
-import { formatCount, formatDuration } from '../report/text.ts';
+import { formatCount, formatDuration, formatVoterState } from '../report/text.ts';
 import type { Answer, Lines } from './output.ts';
 import { table } from './table.ts';
 
@@ -58,13 +58,13 @@ export function voterTable(report: MeshReport): Line[] {
   if (report.mesh.voters.length === 0) return [];
   const rows = voterRows(report).map((voter) => [
     voter.id,
-    voter.state,
+    formatVoterState(voter.state),
     voter.since === null ? '' : formatDuration(report.at - voter.since),
     `${voter.report?.counts.held ?? '?'}`,
     `${voter.report?.counts.waiting ?? '?'}`,
     voter.address ?? '',
   ]);
-  return table([['VOTER', 'STATE', 'FOR', 'HOLDS', 'WAITS', 'ADDRESS'], ...rows], [2, 3, 4]);
+  return table([['VOTER', 'STATE', 'FOR', 'HELD', 'WAITING', 'ADDRESS'], ...rows], [2, 3, 4]);
 }
 
 /** Leaves out what the verdict and `waitLines` already say. */

@@ -64,7 +64,7 @@ export class JobsFeed {
           `Showing ${shown.length} of ${formatCount(total, 'job')}, jobs with problems first. ` +
             'Search to find the others.',
         shown.filter(hasRun).some(({ outcome }) => outcome === 'unreported') &&
-          `No end: ${noEndMeans}.`,
+          `No result: ${noEndMeans}.`,
         this.#failure ?? describeUnanswered(found, 'jobs'),
       ];
       const rows = shown.map((job) => describeRow(job, found.at));

@@ -57,7 +57,7 @@ export function jobCells(job: ListedJob, at: number): JobCells {
     started: `${formatDuration(at - startedAt)} ago`,
     peer: printable(job.peer),
     took: tookMs === null ? '-' : formatDuration(tookMs),
-    outcome: (outcome === 'unreported' ? 'no end' : outcome) + noteOnAttempt(job),
+    outcome: (outcome === 'unreported' ? 'no result' : outcome) + noteOnAttempt(job),
     interval: intervalMs === null ? '-' : formatDuration(roundInterval(intervalMs)),
     next: job.next === undefined ? '-' : formatMoment(job.next, at),
     error: printable(job.error ?? ''),
@@ -104,7 +104,7 @@ export function describeJobs(report: JobsReport): string {
   const counts = {
     overdue: jobs.filter(({ overdue }) => overdue),
     failed: jobs.filter(({ outcome }) => outcome === 'failed'),
-    'with no end': jobs.filter(({ outcome }) => outcome === 'unreported'),
+    'with no result': jobs.filter(({ outcome }) => outcome === 'unreported'),
   };
   // Jobs in trouble come first, so a cut list has all of them unless it has nothing else.
   const least = truncated && jobs.every(isTroubled) ? 'at least ' : '';

@@ -73,3 +73,14 @@ export function formatMoment(at: number, now: number): string {
 export function formatCount(count: number, one: string, many: string = `${one}s`): string {
   return `${count.toLocaleString('en-US')} ${count === 1 ? one : many}`;
 }
+
+const voterLabels: Readonly<Record<string, string>> = {
+  votes: 'voting',
+  recovers: 'recovering',
+  silent: 'unresponsive',
+};
+
+/** The label for a voter's state. The state itself is a value in the dashboard's JSON. */
+export function formatVoterState(state: string): string {
+  return voterLabels[state] ?? state;
+}

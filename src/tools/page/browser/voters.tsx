@@ -1,7 +1,7 @@
 /** The table of voters. */
 
 import { describeList } from '../../../peer/api/words.ts';
-import { formatCount, formatDuration } from '../../report/text.ts';
+import { formatCount, formatDuration, formatVoterState } from '../../report/text.ts';
 import type { Overview } from '../snapshot.ts';
 import { Sign } from './sign.tsx';
 
@@ -25,7 +25,7 @@ export function Voters({ at, from, voters, members }: Overview) {
             <tr key={id}>
               <th scope="row">{id}</th>
               <td class="state">
-                <Sign health={health} /> {state}
+                <Sign health={health} /> {formatVoterState(state)}
               </td>
               <td class="figure">{since === null ? '–' : formatDuration(at - since)}</td>
               <td class="figure">{id === from ? 'this peer' : formatRoundTrip(roundTripMs)}</td>
