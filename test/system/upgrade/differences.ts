@@ -1,6 +1,7 @@
 /**
  * The tests of releases that may fail with today's package. Any other failure is a break: mend the
- * package. docs/upgrading.md has the upgrade step for each difference.
+ * package. docs/upgrading.md has the upgrade step for each difference. A reworded message belongs
+ * in wording.txt instead.
  */
 
 import { runSim } from 'lockmesh/sim';

@@ -17,6 +17,7 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { projectRoot } from '../../support/project-root.ts';
 import { type BuiltRelease, compilerFile, run, runnerFile } from '../../support/released.ts';
+import { rewordSource } from './wording.ts';
 
 /** The modules of the package, with the lists of their exports. A release may lack a module. */
 const modules = {
@@ -37,7 +38,8 @@ const copied = ['examples', 'test/tidy', 'vitest.config.ts'];
 export async function requirePrograms(release: BuiltRelease): Promise<void> {
   const folder = await requireTypes(release);
   const test = 'test/examples.integration.test.ts';
-  cpSync(join(release.folder, test), join(folder, test));
+  const source = readFileSync(join(release.folder, test), 'utf8');
+  writeFileSync(join(folder, test), rewordSource(test, source));
   const pattern = `^${release.skipped.map((name) => `(?!.*${name})`).join('')}`;
   await run(process.execPath, [runnerFile, 'run', test, '--reporter=dot', '-t', pattern], folder);
 }

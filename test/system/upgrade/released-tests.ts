@@ -11,6 +11,7 @@ import { linkPackages } from './programs.ts';
 import { entryAt, publicTests, sourcesIn } from './public-tests.ts';
 import { superseded } from './superseded.ts';
 import { judge, type Result } from './verdict.ts';
+import { reword, rewordSource } from './wording.ts';
 
 const runMsMax = 1_200_000;
 
@@ -41,11 +42,15 @@ export async function checkTests(
   const examples = sourcesIn(folder, 'examples');
   const files = [...tests.keys()].filter(isChosen);
   replacePackage(folder);
-  compile(folder, [...examples, ...files.flatMap((file) => tests.get(file) ?? [])]);
+  const sources = new Set([...examples, ...files.flatMap((file) => tests.get(file) ?? [])]);
+  for (const path of new Set([...sources, ...sourcesIn(folder, 'src')])) {
+    write(folder, path, rewordSource(path, read(folder, path)));
+  }
+  compile(folder, [...sources]);
 
-  const accepted = [...differences, ...superseded].filter(({ commits, file }) => {
-    return commits.includes(release.commit) && isChosen(file);
-  });
+  const accepted = [...differences, ...superseded]
+    .filter(({ commits, file }) => commits.includes(release.commit) && isChosen(file))
+    .map(withTodaysWording);
   const results = await confirm(folder, await runFirst(folder, files, accepted), accepted);
   const { differing, faults } = judge(results, accepted);
   faults.push(...(await checkEdits(folder, accepted, differing)));
@@ -61,6 +66,14 @@ export async function checkTests(
     await running.catch((error: Error) => faults.push(error.message));
   }
   return { count: results.length + programs.length, faults };
+}
+
+function withTodaysWording(difference: Difference): Difference {
+  return {
+    ...difference,
+    tests: difference.tests.map((name) => reword(name)),
+    edits: difference.edits.map(([before, after]) => [reword(before), reword(after)]),
+  };
 }
 
 async function runFirst(
@@ -163,7 +176,7 @@ function replacePackage(folder: string): void {
   // Tests compare the version with that of a running peer, the lock file, and these pages.
   const lockFile = JSON.parse(read(folder, 'package-lock.json'));
   write(folder, 'package-lock.json', JSON.stringify({ ...lockFile, version }));
-  for (const page of ['README.md', 'docs/deploy.md', 'docs/frameworks.md']) {
+  for (const page of ['README.md', 'docs/deploy.md', 'docs/frameworks.md', 'docs/install.md']) {
     if (!existsSync(join(folder, page))) continue;
     write(folder, page, read(folder, page).replaceAll(`${released.version}.tgz`, `${version}.tgz`));
   }
@@ -182,7 +195,7 @@ function compile(folder: string, paths: readonly string[]): void {
     rewriteRelativeImportExtensions: true,
     target: ts.ScriptTarget.ES2023,
   };
-  for (const path of new Set(paths)) {
+  for (const path of paths) {
     if (path.endsWith('.test.ts')) continue;
     const { outputText } = ts.transpileModule(read(folder, path), { compilerOptions });
     write(folder, compiled(path), outputText);
