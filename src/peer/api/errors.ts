@@ -45,8 +45,9 @@ export interface LockHolder {
   /** The id of the peer. */
   readonly peer: string;
   /**
-   * Time at which the lock was granted, in milliseconds since the Unix epoch (local clock). If it
-   * is `null`, that peer is ahead in the queue but may still be waiting for the lock.
+   * Time at which the lock was granted, in milliseconds since the Unix epoch according to the local
+   * clock. If the value is `null`, the peer is ahead in the queue but may still be waiting for the
+   * lock.
    */
   readonly since: number | null;
 }
@@ -73,8 +74,8 @@ export interface VoterAnswer {
     | ('yes' | 'behind' | 'queued' | 'busy' | 'overloaded')
     | ('silent' | 'unasked' | 'unreachable');
   /**
-   * Reason why the voter is unreachable, or is not voting even though the lock is available. Absent
-   * in all other cases.
+   * Reason why the voter is unreachable, or why it is not voting even though the lock is available.
+   * Absent in all other cases.
    */
   readonly reason?: string;
   /**
@@ -138,8 +139,8 @@ export interface NoQuorumDetails {
   /** Number of voters in `group` that must respond. */
   readonly quorum: number;
   /**
-   * The ids of the voters that were queried. This is all voters or, with `replicas`, a group of
-   * voters that has no quorum.
+   * The ids of the voters that were queried. By default, this is all voters. If you set `replicas`,
+   * it is a group of voters that is responsible for a requested lock and has no quorum.
    */
   readonly group: readonly string[];
   /**
@@ -155,14 +156,16 @@ export interface NoQuorumDetails {
  * connect to them, so try again later. For troubleshooting steps, see
  * docs/api/warnings.md#no-quorum.
  *
- * With `discover`, a call that waits for a lock keeps waiting while there is no quorum, until its
- * `timeout` expires. With fixed voters, calls only wait for a quorum until the peer first becomes
- * ready. The following calls can fail with this error in either case:
+ * If you use `discover`, a call that waits for a lock keeps waiting while there is no quorum, until
+ * its `timeout` expires. If you use fixed voters, calls only wait for a quorum during startup,
+ * until the peer first becomes ready.
+ *
+ * The following calls can fail with this error whether you use `discover` or fixed voters:
  *
  * - `tryAcquire` rejects after `prepareTimeout`.
- * - A call that triggers a singleton job rejects within about one lease.
+ * - A call that triggers a singleton job rejects within about one lease period.
  * - A call that uses `steal` may reject if its peer cannot reach a quorum, or if round trips take
- *   longer than two fifths of the lease.
+ *   longer than 40% of the lease period.
  */
 export class NoQuorumError extends LockmeshError implements NoQuorumDetails {
   override readonly name = 'NoQuorumError';
@@ -172,8 +175,8 @@ export class NoQuorumError extends LockmeshError implements NoQuorumDetails {
   /** Number of voters in `group` that must respond. */
   readonly quorum: number;
   /**
-   * The ids of the voters that were queried. This is all voters or, with `replicas`, a group of
-   * voters that has no quorum.
+   * The ids of the voters that were queried. By default, this is all voters. If you set `replicas`,
+   * it is a group of voters that is responsible for a requested lock and has no quorum.
    */
   readonly group: readonly string[];
   /**
@@ -219,9 +222,9 @@ export type LostReason = 'lease' | 'max-hold' | 'restarted' | 'stolen' | 'failed
  * A lock was lost before it was released. Stop the work that the lock protects. The `reason`
  * property identifies the cause, and the message explains how to prevent it from happening again.
  *
- * This error is the abort `reason` of the lock's `signal`, and is thrown by `throwIfLost()`.
- * `locks.request()` also rejects with it. In that case, the outcome of the work is unknown, because
- * the callback may keep running and commit its changes.
+ * This error is the abort `reason` of the lock's `signal`, and is thrown by `throwIfLost()`. If
+ * `locks.request()` rejects with this error, the outcome of the work is unknown, because the
+ * callback may keep running and commit its changes.
  */
 export class LockLostError extends LockmeshError implements LockLostDetails {
   override readonly name: 'LockLostError' | 'AbortError' = 'LockLostError';
@@ -256,8 +259,8 @@ export interface DeadlockedClaim {
   /** The id of the peer that made the request. */
   readonly peer: string;
   /**
-   * Names of this caller's lock that blocks the previous request in the cycle (the first 4 only).
-   * Empty if the caller is only waiting.
+   * Names of the lock that this caller holds (at most 4). That lock blocks the previous request in
+   * the cycle. The list is empty if the caller is only waiting.
    */
   readonly holds: readonly string[];
   /** Up to 4 of the names that the request is waiting for. */
@@ -272,7 +275,7 @@ export interface DeadlockedClaim {
  *
  * Deadlock detection only works for calls that list their locks in `holding` or run inside a
  * `locks.request` callback. Set a `timeout` on other calls. You should also set one on
- * `acquireAny`, because deadlocks between it and other callers are not detected.
+ * `acquireAny`, because deadlocks between an `acquireAny` call and other callers are not detected.
  */
 export class DeadlockError extends LockmeshError {
   override readonly name = 'DeadlockError';
@@ -293,8 +296,9 @@ export class DeadlockError extends LockmeshError {
 }
 
 /**
- * A resource limit was reached, either on this peer or on too many voters, as indicated by the `by`
- * property. Reduce the number of concurrent calls, or increase the limit mentioned in the message.
+ * A resource limit was reached. The `by` property shows whether this happened on this peer or on
+ * the voters. Reduce the number of concurrent calls, or increase the limit mentioned in the
+ * message.
  */
 export class OverloadedError extends LockmeshError {
   override readonly name = 'OverloadedError';
@@ -325,10 +329,12 @@ export class PeerClosedError extends LockmeshError {
 }
 
 /**
- * The caller requested a lock that it already holds, and locks are not reentrant. Either the lock
- * is listed in `holding`, or the call waited for one lease inside a `locks.request` callback that
- * holds the lock. Use the existing lock object instead. If the callback does not await the call,
- * set `holding: []`.
+ * The caller requested a lock that it already holds, and locks are not reentrant. Use the existing
+ * lock object instead. The error occurs in two cases:
+ *
+ * - The requested lock is listed in the call's `holding` option.
+ * - The call waited for one lease period inside a `locks.request` callback that holds the same
+ *   lock. If the callback does not await the call, pass `holding: []` to let the call keep waiting.
  */
 export class ReentrantError extends LockmeshError {
   override readonly name = 'ReentrantError';
@@ -352,15 +358,15 @@ export class InternalError extends LockmeshError {
 }
 
 /**
- * An option is unknown or invalid, conflicts with another option, or refers to a file or directory
- * that cannot be used. The `field` property identifies the option to fix, and the message describes
- * the valid values.
+ * An option is unknown, is invalid or conflicts with another option. This error also occurs if an
+ * option refers to a file or directory that cannot be used. The `field` property identifies the
+ * option to fix, and the message describes the valid values.
  *
  * - A DNS name in `discover` is rejected if each machine would only discover itself. This happens
  *   if the name is the machine's host name, resolves to a loopback address, or maps only to this
  *   machine in `/etc/hosts`.
- * - With fixed voters, this error can also mean that another process is using the same port or
- *   `id`.
+ * - If you use fixed voters, this error can also mean that another process is using the same port
+ *   or `id`.
  */
 export class ConfigError extends LockmeshError {
   override readonly name = 'ConfigError';

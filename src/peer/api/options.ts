@@ -33,9 +33,9 @@ export interface ListenAddress {
  * The peer handles upgrade requests for its path before any of your `upgrade` listeners run, so
  * your own authentication does not protect that path.
  *
- * One second after `server.close()`, the peer closes the connections that it accepted through the
- * server and opens outgoing connections to the other voters instead. It keeps its locks, unless all
- * voters close their servers at the same time.
+ * One second after you call `server.close()`, the peer closes the connections that it accepted
+ * through that server. It then opens its own connections to the other voters, and keeps its locks.
+ * However, locks can be lost if all voters close their servers at the same time.
  *
  * @example
  * ```ts
@@ -63,9 +63,13 @@ export interface ListenServer {
 }
 
 /**
- * A custom discovery function. It must return the addresses of all running instances, without
- * duplicates, as `ip:port` or `[ipv6]:port`. It must finish within 5 s, and must throw if it cannot
- * get the complete list. Voters and peers without a quorum call it once per second.
+ * A custom discovery function. Voters call it once per second, and so does any peer that has no
+ * quorum. The function must:
+ *
+ * - Return the addresses of all running instances as `ip:port` or `[ipv6]:port`, without
+ *   duplicates.
+ * - Finish within 5 s.
+ * - Throw an error if it cannot get the complete list.
  *
  * @example
  * ```ts
@@ -93,9 +97,9 @@ export interface TlsOptions {
    * allow both client and server authentication. When `ca` is set, certificates are verified even
    * if `NODE_TLS_REJECT_UNAUTHORIZED` is 0.
    *
-   * Without `ca`, a `secret` is required, and only server certificates are verified, against the
-   * CAs bundled with Node. Use `NODE_EXTRA_CA_CERTS` to add CAs, or the `--use-openssl-ca` flag to
-   * use the system's CAs.
+   * If you omit `ca`, you must set a `secret`. Peers then verify only the server's certificate,
+   * using the CAs bundled with Node. Use `NODE_EXTRA_CA_CERTS` to add CAs, or the
+   * `--use-openssl-ca` flag to use the system's CAs.
    *
    * If you use `listen.server` without a `secret`, create the server with the same `ca` and with
    * `requestCert: true`. Add `rejectUnauthorized: false` if the server has other clients that do
@@ -107,12 +111,12 @@ export interface TlsOptions {
    * This peer's certificate. It must be valid for the name that other peers and the CLI expect,
    * which depends on how they find this peer:
    *
-   * - With a DNS name in `discover`, they expect that name.
-   * - With `kubernetes:` discovery, they expect the first DNS name in their own certificate,
+   * - If `discover` is a DNS name, they expect that name.
+   * - If you use Kubernetes discovery, they expect the first DNS name in their own certificate,
    *   ignoring `localhost`. If their certificate has no such name, they expect the pod's IP
    *   address.
-   * - With a discovery function, they expect the IP address that the function returns.
-   * - With fixed voters, they expect the host in the voter's URL.
+   * - If you use a discovery function, they expect the IP address that the function returns.
+   * - If you use fixed voters, they expect the host in the voter's URL.
    */
   readonly cert: string | Buffer;
   /** Private key for `cert`. */
@@ -135,43 +139,43 @@ export interface PeerLimits {
   /**
    * Maximum number of claims (waiting or granted lock requests) that this peer can have at the same
    * time. Additional claims fail with `ERR_OVERLOADED`. Calls that are waiting for permits from the
-   * same semaphore share their claims.
+   * same semaphore share claims instead of each creating their own.
    *
    * @default 100_000
    */
   readonly claimsMax?: number | undefined;
   /**
-   * Maximum number of elections that this peer can take part in at the same time. On a voter, it
-   * also limits how many elections the voter sends updates about to any one peer. Elections over
-   * that limit are not reported.
+   * Maximum number of elections that this peer can take part in at the same time. Voters also use
+   * this limit when they send election updates. A voter keeps each peer informed about at most this
+   * many elections, and sends no updates for the rest.
    *
    * @default 10_000
    */
   readonly electionsMax?: number | undefined;
   /**
-   * Maximum number of finished claims from other peers that this peer remembers.
+   * Maximum number of other peers' finished claims (lock requests) that this peer remembers.
    *
    * @default 10_000
    */
   readonly endingsMax?: number | undefined;
   /**
-   * Maximum total number of claims that this peer tracks as a voter. Additional claims are
-   * rejected.
+   * Maximum number of claims (waiting or granted lock requests) that a voter tracks across all lock
+   * names. Additional claims are rejected.
    *
    * @default 1_000_000
    */
   readonly entriesMax?: number | undefined;
   /**
-   * Number of hash buckets in which a voter stores the last fencing tokens of locks that are no
-   * longer in use.
+   * Size of the hash table, in buckets, that a voter uses to remember the last fencing tokens of
+   * locks that are no longer in use.
    *
    * @default 10_000
    */
   readonly idleResourcesMax?: number | undefined;
   /**
-   * Maximum queue depth for advance votes. A voter votes in advance for a waiting claim if at most
-   * this many conflicting claims are ahead of it. A higher value speeds up handoffs when many
-   * waiters give up, at the cost of more messages.
+   * Maximum queue depth at which voters approve requests in advance. To speed up handoffs, a voter
+   * approves a waiting request early if at most this many conflicting requests are ahead of it. A
+   * higher value helps when many waiters give up, but causes more messages to be sent.
    *
    * @default 8
    */
@@ -184,34 +188,39 @@ export interface PeerLimits {
    */
   readonly membersMax?: number | undefined;
   /**
-   * Maximum total size, in bytes, of the job history and `runOnce` results that this peer stores,
-   * counting both names and values. A `runOnce` result takes up a third more than its own size.
+   * Maximum total size of the job history and `runOnce` results that this peer stores, in bytes.
+   * Both names and values count toward the limit. A stored result is a third larger than the
+   * original.
    *
-   * A call with a new name fails with `ERR_OVERLOADED` if the name does not fit. If the name fits
-   * but the result does not, the peer emits a `run-once` warning and the work may run again.
+   * If there is no room for a new job or `runOnce` name, the call fails with `ERR_OVERLOADED`. If
+   * there is room for the name but not for the result, the peer emits a `run-once` warning, and the
+   * work may run again.
    *
-   * Results can use at most half of this limit, which leaves room for jobs. The peer also emits a
-   * `run-once` warning when results reach 80% of their share.
+   * To leave room for jobs, `runOnce` results can use at most half of this limit. The peer emits a
+   * `run-once` warning when they have filled 80% of that half.
    *
    * @default 67_108_864
    */
   readonly recordBytesMax?: number | undefined;
   /**
    * Maximum number of records that this peer stores for job history and `runOnce` results. Each job
-   * uses two records. Each `runOnce` result uses one, and so does each remembered occurrence that
-   * is identified by a string. Results can use at most half of this limit.
+   * uses two records. If you identify a job's occurrences with strings, each remembered string uses
+   * one more. Each `runOnce` result uses one record, and results can take up at most half of the
+   * limit.
    *
-   * Once the limit is reached, calls with a new name fail with `ERR_OVERLOADED`. Jobs that the
-   * voters already store keep running, unless their occurrences are identified by strings, because
-   * each string needs a new record.
+   * Once the limit is reached, calls with a new job or `runOnce` name fail with `ERR_OVERLOADED`.
+   * Jobs whose history is already stored on the voters keep running. The exception is a job whose
+   * occurrences are identified by strings, because each new string needs its own record.
    *
    * @default 100_000
    */
   readonly recordsMax?: number | undefined;
   /**
    * Maximum number of incoming connections that have not authenticated yet. When the limit is
-   * exceeded, the oldest one is closed. A peer that listens on its own port applies the same limit
-   * separately to sockets that have not sent a request yet, but always allows at least 256 of them.
+   * exceeded, the oldest one is closed.
+   *
+   * If the peer listens on its own port, it also limits the number of sockets that have not sent a
+   * request yet. That limit is this value or 256, whichever is greater.
    *
    * @default 64, or 1_024 with `discover`
    */
@@ -230,8 +239,8 @@ export interface PeerLimits {
    */
   readonly traceFileBytesMax?: number | undefined;
   /**
-   * Maximum number of claims that a voter queues for one lock name. Additional claims are rejected,
-   * unless they use `steal`.
+   * Maximum number of requests that a voter queues for one lock name. Additional requests are
+   * rejected, unless they use `steal`.
    *
    * @default 10_000
    */
@@ -243,9 +252,9 @@ export interface PeerLimits {
  *
  * Options marked *mesh-wide* have a single value for the whole mesh, which you can change with a
  * rolling update. A new peer starts out with the mesh's current values, and the mesh switches once
- * a majority of its voters are configured with the new values. A peer can therefore be ready before
- * its own values take effect. For example, wait until the update that enables `allowSteal` has
- * finished before you use `steal`. See docs/fixed-voters.md.
+ * a majority of its voters are configured with the new values. This means that a peer can be ready
+ * before its own values take effect. For example, wait until the update that enables `allowSteal`
+ * has finished before you use `steal`. See docs/fixed-voters.md.
  */
 export interface PeerOptions {
   /**
@@ -253,16 +262,17 @@ export interface PeerOptions {
    * or a port mapping. The address must lead only to this instance: a load balancer address can
    * cause split brain.
    *
-   * If `discover` includes a port, use the same port here. `listen.port` can then be different.
-   * This option is not allowed in single-host mode.
+   * If `discover` includes a port, use the same port in `advertise`. The peer can still listen on a
+   * different local port, which you set with `listen.port`. This option is not allowed in
+   * single-host mode.
    *
    * @default the discovered address that belongs to one of this machine's network interfaces
    */
   readonly advertise?: string | undefined;
   /**
    * *Mesh-wide.* Whether callers can use the `steal` option to take a lock from its holder. The
-   * holder's `signal` aborts before the lock changes hands, unless its process is paused. Only
-   * enable this option if the protected work is safe to stop at any time.
+   * holder's `signal` aborts before the lock changes hands, unless the holder's process is paused.
+   * Only enable this option if the protected work is safe to stop at any time.
    *
    * @default false
    */
@@ -272,9 +282,10 @@ export interface PeerOptions {
    * a call has waited this long, and then repeats the check at the same interval. Set it to
    * `Infinity` to disable deadlock detection.
    *
-   * Only calls whose callers hold other locks are checked. If a call does not list those locks in
-   * {@link AcquireOptions.holding}, the peer waits for at least one lease. A lower value detects
-   * deadlocks sooner, while a higher value sends fewer messages during long waits.
+   * The peer only checks a call if its caller already holds other locks. If the call does not list
+   * those locks in {@link AcquireOptions.holding}, the first check happens after at least one lease
+   * period. A lower value detects deadlocks sooner, while a higher value sends fewer messages
+   * during long waits.
    *
    * @default 1_000
    */
@@ -284,36 +295,38 @@ export interface PeerOptions {
    * its voters automatically. Use one of the following:
    *
    * - **DNS**, such as `'billing-peers:7400'`: a DNS name that resolves to every instance, followed
-   *   by the peer port. A longer form of the name, such as `billing-peers.prod.svc.cluster.local`,
-   *   is treated as the same source.
+   *   by the peer port. Peers treat a more fully qualified form of the name, such as
+   *   `billing-peers.prod.svc.cluster.local`, as the same source.
    * - **Kubernetes**, such as `'kubernetes:app=billing:7400'`: a label selector for pods in the
    *   current namespace, followed by their `containerPort`. The service account needs an RBAC Role
    *   that allows `list` on `pods`, and its token must be mounted. The peer sends the token only to
    *   a server that it has verified against the pod's `ca.crt`, and never uses a proxy.
    * - **Single-host mode**, such as `'~/.billing-locks'`: a local directory shared by the processes
    *   and worker threads on one machine. Use an absolute path, or start with `~/` for the user's
-   *   home directory. With `~/`, a process that runs as a different user (under `sudo`, for
+   *   home directory. If you use `~/`, a process that runs as a different user (under `sudo`, for
    *   example) gets a different directory and joins a separate mesh. No port or secret is needed,
    *   because only the directory's owner can write to it. On Linux and macOS, the full path is
    *   limited to 84 bytes.
    *
-   *   On Windows, the path must start with `~/` or a local drive. The peer cannot check the
-   *   directory's write permissions on Windows, so keep it in your home directory. Setting a
-   *   `secret` stops other users from joining the mesh, but not from blocking it.
+   *   On Windows, the path must start with `~/` or a local drive. The peer cannot check who has
+   *   write access on Windows, so choose a location inside your home directory. Otherwise, other
+   *   users may be able to block the mesh. A `secret` only stops them from joining it.
    * - **Custom discovery**: a {@link ListAddresses} function. Requires the `listen` option.
    *
    * To prevent split brain, the source must list every running instance. Use a separate source for
    * each service, because a mesh cannot bootstrap while the source lists an instance with a
    * different `mesh` name.
    *
-   * A rolling update can add terms to a label selector or remove terms from it. Peers whose
-   * selectors differ in any other way do not join the same mesh. A rolling update can also switch
-   * between `kubernetes:` and a DNS name or function. Before you switch, roll out the label, the
-   * `containerPort`, the Role and any lockmesh upgrade.
+   * You can add or remove label selector terms in a rolling update. If you change the selector in
+   * any other way, the old and new peers do not join the same mesh.
+   *
+   * You can also use a rolling update to switch between Kubernetes discovery and a DNS name or
+   * function. First deploy the pod label, the `containerPort`, the Role and any lockmesh upgrade,
+   * and then change `discover` in a separate update.
    *
    * This option cannot be combined with `id`, `voters`, `quorum`, `replicas`, `stateFile` or
-   * `listen.server`. When it is set, a call that is waiting for a lock keeps waiting through a loss
-   * of quorum, until its own `timeout` expires. See docs/deploy.md.
+   * `listen.server`. If you use `discover` and the mesh loses its quorum, calls that are waiting
+   * for a lock keep waiting until their own `timeout` expires. See docs/deploy.md.
    *
    * @default none (the mesh consists of the fixed `voters`, or of this peer alone)
    */
@@ -326,35 +339,39 @@ export interface PeerOptions {
    *
    * In single-host mode, this is also the delay between a holder's crash and the next grant of its
    * lock. A higher value gives the crashed holder's pending writes and child processes more time to
-   * finish. If you change it, change it in every process.
+   * finish. Use the same value in every process.
    *
-   * @default 30_000, or 2_000 with `kubernetes:`. In single-host mode, 250, which is also the
-   * minimum
+   * @default 30_000, or 2_000 for Kubernetes discovery. In single-host mode, the default and
+   * minimum is 250
    */
   readonly discoveryDelay?: number | undefined;
   /**
-   * Unique name of this peer: 1 to 64 characters from `A-Z a-z 0-9 _ . -`. It is either a key of
-   * `voters` or the name of a non-voting member (see `members`). Only one process can use an id at
-   * a time.
+   * Unique name of this peer: 1 to 64 characters from `A-Z a-z 0-9 _ . -`. The id is either a key
+   * of `voters` or the name of a non-voting member (see `members`). Only one process can use an id
+   * at a time.
    *
    * If an old process with the same id is still running, the new peer waits up to 40 s for it to
    * exit:
    *
    * - If the new peer's port is in use, `createPeer` waits. It rejects with `ERR_CONFIG` if the
    *   time runs out.
-   * - If the new peer is a member or uses `listen.server`, `createPeer` resolves. The peer joins
-   *   the mesh once the old process has exited, or closes with `ERR_CONFIG` if the time runs out.
-   *   If one of the old peer's connections drops in the meantime, the old peer can lose its locks,
-   *   and one of the two peers closes. To avoid this, give each voter its own port and each member
-   *   process its own id.
+   * - If the new peer is a member or uses `listen.server`, `createPeer` resolves, and the peer
+   *   joins the mesh once the old process has exited. If the time runs out, the new peer closes
+   *   with `ERR_CONFIG`.
    *
-   * The new peer does not wait if its own port is free, or if it can grant locks alone, as with
-   * `replicas: 1`. In these cases, it closes after other peers have refused it for half a lease.
+   * In the second case, a dropped connection during the wait can cause the old peer to lose its
+   * locks, and one of the two peers then closes. To avoid this, give each voter its own port and
+   * each member process its own id.
+   *
+   * The new peer skips the wait if its own port is free, or if it can grant locks alone (as with
+   * `replicas: 1`). In both cases, the new peer closes once other peers have refused its
+   * connections for half a lease period.
    *
    * In a mesh with a single voter, that voter can only detect an old process by finding its port in
-   * use. If it uses `listen.server`, stop the old process before you start the new one.
+   * use. That check is not possible if the voter uses `listen.server`, so in that case, stop the
+   * old process before you start the new one.
    *
-   * @default 'local', which is only allowed without `voters`. With `discover`, each process
+   * @default 'local', which is only allowed without `voters`. If you use `discover`, each process
    * generates its own id
    */
   readonly id?: string | undefined;
@@ -368,18 +385,20 @@ export interface PeerOptions {
   readonly insecure?: boolean | undefined;
   /**
    * *Mesh-wide.* Time for which an unresponsive peer keeps its locks, in milliseconds (100 to
-   * 3,600,000). When a holder crashes, the next waiter gets the lock about one lease later. A
-   * shorter lease speeds up this failover, while a longer lease tolerates longer event loop pauses
-   * and network interruptions. The lease must be more than twice `prepareTimeout`.
+   * 3,600,000). When a holder crashes, the next waiter gets the lock about one lease period later.
+   * A shorter lease speeds up this failover, while a longer lease tolerates longer event loop
+   * pauses and network interruptions. The lease period must be more than twice `prepareTimeout`.
    *
-   * With a lease of at least 1 s and the default `maxClockDrift`:
+   * The following rules apply if `lease` is at least 1 s and you use the default `maxClockDrift`:
    *
-   * - A holder keeps its lock through any pause shorter than three quarters of the lease. Measure
-   *   your longest event loop pause before you shorten the lease.
-   * - A holder keeps its lock when a minority of the voters fails, as long as round-trip times stay
-   *   below a twelfth of the lease and the lease is not being changed. During such a failure, a
-   *   pause longer than 15% of the lease can cause the holder to lose the lock.
-   * - Locks can only be granted while round-trip times stay below about two fifths of the lease.
+   * - A holder keeps its lock through any pause shorter than three quarters of the lease period.
+   *   Measure your longest event loop pause before you shorten the lease.
+   * - A holder keeps its lock when a minority of the voters fails, as long as network round trips
+   *   take less than a twelfth of the lease period. This assumes that no change to `lease` is in
+   *   progress. While those voters are down, a pause longer than 15% of the lease period can cause
+   *   the holder to lose its lock.
+   * - Locks can only be granted if network round trips take less than about 40% of the lease
+   *   period.
    *
    * @default 10_000
    */
@@ -395,21 +414,24 @@ export interface PeerOptions {
   readonly limits?: PeerLimits | undefined;
   /**
    * Where this peer accepts connections from other peers: either on its own port or on your
-   * application's HTTP server. Required with a discovery function, and for a fixed voter unless it
-   * is the only peer. Not allowed in single-host mode.
+   * application's HTTP server. This option is required if you use a discovery function. Fixed
+   * voters also need it, except in a mesh with only one peer. You cannot set `listen` in
+   * single-host mode.
    *
    * The peer refuses any WebSocket upgrade request that has an `Origin` header, which prevents web
    * pages from joining the mesh.
    *
-   * @default the port in `discover`, on all network interfaces. Without such a port, none
+   * @default the port in `discover`, on all network interfaces. If `discover` does not specify a
+   * port, there is no default
    */
   readonly listen?: ListenAddress | ListenServer | undefined;
   /**
    * A pino or winston logger, or any object with the same methods. Set to `false` to disable
    * logging.
    *
-   * The `err` field of a log entry contains only the type, code, message and stack of the error and
-   * its causes, each truncated. `warning` listeners receive the original error as `cause`.
+   * Errors are logged in the `err` field, which contains only the type, code, message and stack of
+   * the error and its causes. Long values are truncated. To get the original error, listen for the
+   * `warning` event and read the warning's `cause`.
    *
    * @default a pino logger that writes warnings and errors to stderr
    */
@@ -424,8 +446,8 @@ export interface PeerOptions {
   readonly maxClockAhead?: number | undefined;
   /**
    * *Mesh-wide.* Maximum clock drift between machines, as a fraction of up to 0.2. For example,
-   * 0.01 allows one clock to run 1% slower than another. With a higher value, holders treat their
-   * leases as expired earlier.
+   * 0.01 allows one clock to run 1% slower than another. A higher value adds a larger safety
+   * margin, so holders treat their leases as expired sooner.
    *
    * @default 0.01
    */
@@ -434,14 +456,18 @@ export interface PeerOptions {
    * *Mesh-wide.* Whether peers that are not listed in `voters` can acquire locks. These non-voting
    * members do not need an address, and you can add or remove them at any time.
    *
-   * The trade-off is that a voter waits for one lease after it starts. It skips the wait only if a
-   * quorum of other voters is voting and every peer that holds locks responds. If the voter itself
-   * crashed while it had claims, its previous process counts as an unresponsive peer. A voter
-   * always waits after a cold start, in a mesh with one or two voters, and with a unanimous quorum.
+   * The trade-off is that a newly started voter waits for one lease period before it votes. It
+   * skips this wait only if a quorum of other voters is voting and every peer that holds locks
+   * responds. A voter that crashed while holding or waiting for locks has to wait, because its
+   * previous process cannot respond.
    *
-   * Do not rely on `false` for access control: the mesh enables this option automatically while a
-   * newly added or removed voter is running outside the current set of voters. A change to `false`
-   * takes effect one lease after the last member has stopped.
+   * The wait always applies after a cold start. It also always applies if the mesh has one or two
+   * voters, or uses a unanimous quorum.
+   *
+   * Do not rely on `members: false` for access control. When you change the voters, the mesh
+   * enables this option automatically for as long as an incoming or outgoing voter is running
+   * without being one of the current voters. Switching to `false` takes effect one lease period
+   * after the last member has stopped.
    *
    * @default false (always true with `discover`)
    */
@@ -457,12 +483,12 @@ export interface PeerOptions {
   /**
    * Time to wait for a quorum of voters to respond, in milliseconds, before a call fails with
    * `ERR_NO_QUORUM`. A lower value fails faster during a network partition, while a higher value
-   * tolerates longer partitions. With `discover`, this timeout only applies to non-blocking calls
-   * and calls that use `steal`.
+   * tolerates longer partitions. If you use `discover`, this timeout only applies to non-blocking
+   * calls and calls that use `steal`.
    *
-   * A voter's response remains valid until its connection closes. If the voters become unresponsive
-   * while a call is already queued behind a holder, the call can therefore take up to about one
-   * lease longer to fail. Use the `timeout` option to limit the total wait.
+   * If the voters become unresponsive while a call is queued behind a holder, the call can take up
+   * to about one lease period longer to fail. This is because the voters' earlier responses still
+   * count until their connections close. Use the `timeout` option to limit the total wait.
    *
    * @default 2_000, or a fifth of `lease` if that is less
    */
@@ -477,8 +503,9 @@ export interface PeerOptions {
    */
   readonly queryScope?: QueryScope | undefined;
   /**
-   * *Mesh-wide.* Number of voters that must agree to grant a lock. It is counted among the voters
-   * responsible for the lock's name, which means all voters unless `replicas` is set.
+   * *Mesh-wide.* Number of voters that must agree to grant a lock. By default, all voters take part
+   * in this decision. If you set `replicas`, only the voters responsible for the lock's name take
+   * part.
    *
    * - `'majority'` keeps working as long as fewer than half of these voters fail.
    * - `'unanimous'` grants no new locks while any of them is down. In return, a holder that is
@@ -493,13 +520,14 @@ export interface PeerOptions {
    * the number of voters. The voters are chosen by hashing the name, and `quorum` is counted among
    * them. If one name loses its quorum, other names can still be locked.
    *
-   * In a mesh with more than three or five voters, using fewer replicas makes each lock cheaper and
-   * lets total throughput grow with every voter you add. For example, with nine voters and three
-   * replicas, each voter handles a third of the load, although an individual caller is no faster.
+   * If your mesh is larger than the usual three or five voters, using fewer replicas makes each
+   * lock cheaper and lets total throughput grow with every voter you add. For example, with nine
+   * voters and three replicas, each voter handles a third of the load, although individual calls
+   * are no faster.
    *
    * A call that locks several names needs a quorum for each name. A job's history is only stored on
-   * the voters responsible for its name, so an occurrence can run again if a majority of them
-   * crash.
+   * the voters responsible for its name, so an occurrence can run again if a majority of those
+   * voters crash.
    *
    * @default all voters
    */
@@ -515,39 +543,39 @@ export interface PeerOptions {
    * string is always treated as a single secret: only `optionsFromEnv` splits `OLD,NEW` into a list
    * and removes a trailing newline.
    *
-   * On `ws://` connections other than loopback, peers and the CLI encrypt and sign every message
-   * with keys derived from the secret. A modified, replayed or reordered message closes the
-   * connection. Unlike TLS, this link encryption does not hide peer ids, mesh-wide options or close
-   * reasons. It also has no forward secrecy: an attacker who later learns the secret can decrypt
-   * recorded traffic.
+   * On non-loopback `ws://` connections, peers and the CLI encrypt and sign every message with keys
+   * derived from the secret. A modified, replayed or reordered message closes the connection.
+   * Unlike TLS, this encryption does not hide peer ids, mesh-wide options or the reason that a
+   * connection was closed. It also has no forward secrecy: an attacker who later learns the secret
+   * can decrypt recorded traffic.
    *
    * @default none. A peer that other machines can reach requires `secret`, `tls` with a `ca`, or
    * `insecure`
    */
   readonly secret?: string | readonly string[] | undefined;
   /**
-   * Path of a file in which a voter saves its highest fencing token and its most recent start. With
-   * this file, tokens never decrease, regardless of restarts or incorrect clocks. The voter writes
-   * to it about twice per second while locks are in use.
+   * Path of a file in which a voter saves its highest fencing token and a record of its most recent
+   * start. If you set this option, tokens never decrease, regardless of restarts or incorrect
+   * clocks. The voter writes to the file about twice per second while locks are in use.
    *
-   * `createPeer` rejects a file that belongs to a different peer or mesh, but the file does not
-   * stop a second process from using the same `id`. In a container, mount the directory that
-   * contains the file. Symbolic links are supported. See docs/fixed-voters.md.
+   * `createPeer` rejects a file that belongs to a different peer or mesh. However, the file does
+   * not stop a second process from using the same `id`. In a container, mount the file's directory
+   * rather than the file itself. Symbolic links are supported. See docs/fixed-voters.md.
    *
    * @default none, so tokens depend on the wall clocks after a restart. See docs/guarantees.md
    */
   readonly stateFile?: string | undefined;
   /**
    * Certificates for TLS between peers. Include a `ca` to enable mutual TLS (mTLS). Connections
-   * then use `wss`, so the URLs in `voters` must start with `wss://`. Not allowed in single-host
-   * mode.
+   * then use `wss`, so the URLs in `voters` must start with `wss://`. This option is not allowed in
+   * single-host mode.
    */
   readonly tls?: TlsOptions | undefined;
   /**
-   * Destination for a trace of every protocol step that this peer takes, which you can inspect or
-   * verify later. Pass a file path (records are appended as JSON lines), a writable stream or a
-   * function. A function receives each record before the step takes effect. It must return quickly
-   * and must not modify the record.
+   * Destination for a trace of every protocol step that this peer takes, so that you can inspect or
+   * verify its behavior later. Pass a file path (records are appended as JSON lines), a writable
+   * stream or a function. If you pass a function, it is called with each record before the step
+   * takes effect. The function must return quickly and must not modify the record.
    *
    * Records contain lock names, peer ids and fencing tokens, but no secrets. Tracing produces a few
    * hundred bytes per message. See docs/internals/traces.md.

@@ -20,8 +20,8 @@ export interface VoterStatus {
   readonly since: number;
   /**
    * Reason why the voter is unreachable, or `null` while it is connected. If the voter is this
-   * peer, the reason explains why it is not voting: either it cannot write its state file, or it is
-   * waiting because of its mesh-wide options.
+   * peer, the field explains why it is not voting. Either it cannot write its state file, or its
+   * mesh-wide options conflict with those of other voters.
    */
   readonly reason: string | null;
 }
@@ -32,13 +32,15 @@ export interface VoterStatus {
  */
 export interface GroupsStatus {
   /**
-   * Total number of groups. With `replicas`, it is the number of possible combinations of that many
-   * voters. Otherwise, it is 1.
+   * Total number of groups. This is 1 unless you set `replicas`, in which case each possible
+   * combination of that many voters is a group.
    */
   readonly count: number;
   /** Number of groups that have a quorum. */
   readonly quorate: number;
-  /** The voter ids of each group that has no quorum, for up to 100 groups. */
+  /**
+   * The groups that have no quorum, each as a list of voter ids. At most 100 groups are included.
+   */
   readonly without: readonly (readonly string[])[];
 }
 
@@ -50,8 +52,8 @@ export interface AddressStatus {
    * The outcome of the probe:
    *
    * - `answers`: a peer of this service is running at the address.
-   * - `refuses`: nothing is listening at the address, or the peer there has both a different `mesh`
-   *   name and a different `discover` option.
+   * - `refuses`: nothing is listening at the address, or the peer there belongs to a different
+   *   service (its `mesh` and `discover` options are both different).
    * - `silent`: any other outcome, including a secret mismatch.
    * - `unasked`: this peer has not probed the address recently. During bootstrap, only the oldest
    *   peer probes every address.
@@ -64,8 +66,8 @@ export interface AddressStatus {
 }
 
 /**
- * Identifies what a peer with `discover` is waiting for. The following codes are normal steps that
- * need no action:
+ * Identifies what a peer is waiting for when it uses the `discover` option. The following codes are
+ * normal steps that need no action:
  *
  * - `asking`: waiting for the first responses from the discovery source and from other peers.
  * - `joining`: connecting to the voters of a running mesh.
@@ -99,8 +101,8 @@ export interface DiscoveryStatus {
    */
   readonly foundedAt: number | null;
   /**
-   * Reason why this peer has no quorum or, on a voter, a problem with its discovery results.
-   * Otherwise `null`.
+   * Reason why this peer has no quorum. On a voter, this field can also report a problem with the
+   * discovery results. It is `null` if there is nothing to report.
    */
   readonly waiting: {
     /** Machine-readable code for what the peer is waiting for. */
@@ -120,40 +122,43 @@ export interface OptionDifference {
   /** The value configured on this peer. */
   readonly here: string;
   /**
-   * The value currently in effect. With the `mixed-start` code, it is the value configured on the
-   * first peer in `waitingFor`.
+   * The value currently in effect. If the status `code` is `mixed-start`, this is instead the value
+   * configured on the first peer in `waitingFor`.
    */
   readonly there: string;
 }
 
 /**
  * The reason why a peer's mesh-wide options have not taken effect in a mesh with fixed `voters`.
- * With the following codes, the peer keeps working in the meantime:
+ * For the following codes, the peer keeps working in the meantime:
  *
  * - `old-voters`: the options are not configured on a majority of the current voters yet.
  * - `new-voters`: the options are not configured on a majority of the new voters yet.
  * - `absent`: a new voter is not connected.
  * - `recovering`: a new voter has only just started.
  * - `old-version`: a connected peer runs a version of lockmesh that is too old to support
- *   configuration changes. This blocks any peer that has not been admitted to the mesh yet.
- * - `two-steps`: the old and new voter lists have no id in common, or have more than 32 ids between
- *   them.
- * - `pending`: the change is about to start. After an abandoned change, this can take up to 8
- *   leases.
+ *   configuration changes. As an exception, a peer that has not been admitted to the mesh yet
+ *   cannot acquire locks in the meantime.
+ * - `two-steps`: the old and new voter lists have no id in common, or have more than 32 ids in
+ *   total. Change the voters in two steps, using an intermediate list.
+ * - `pending`: the change is about to start. If an earlier change was abandoned, it can take up to
+ *   8 lease periods to start.
  * - `outdated`: the mesh's configuration has changed since this peer started.
- * - `removed`: a removed voter is still running and can be stopped. `waitingFor` lists these
- *   voters, and is empty if the removed voter is this peer.
- * - `outsiders`: the mesh only has `members: true` because the peers in `waitingFor` are running.
+ * - `removed`: a voter that was removed from the mesh is still running, and you can stop it.
+ *   `waitingFor` lists the removed voters. The list is empty if this peer is the one that was
+ *   removed.
+ * - `outsiders`: the peers in `waitingFor` are running but are not voters, so the mesh keeps
+ *   `members` enabled.
  *
- * With the following codes, the peer cannot vote or cannot acquire locks:
+ * For the following codes, the peer cannot vote or cannot acquire locks:
  *
  * - `not-admitted`: the mesh does not allow members, and can only admit this peer while all voters
  *   are running.
  * - `mixed-start`: no mesh exists yet, and the voters were started with different options.
- * - `start-quorum`: too few of the voters configured on this peer are responding.
+ * - `start-quorum`: too few of the voters in this peer's `voters` option are responding.
  * - `lost-voters`: too few of the current voters are responding.
- * - `running-voters`: too few of the current voters are responding, but those in `waitingFor` are
- *   still voting, which prevents a new mesh from forming.
+ * - `running-voters`: too few of the current voters are responding. A new mesh cannot form either,
+ *   because the voters in `waitingFor` are still voting.
  */
 export type RolloutCode =
   | ('old-voters' | 'new-voters' | 'absent' | 'recovering' | 'old-version' | 'two-steps')
@@ -161,8 +166,7 @@ export type RolloutCode =
   | ('not-admitted' | 'mixed-start' | 'start-quorum' | 'lost-voters' | 'running-voters');
 
 /**
- * Describes what a peer with fixed `voters` is waiting for while its mesh-wide options have not
- * taken effect.
+ * Explains why a peer's mesh-wide options have not taken effect yet. Only used with fixed `voters`.
  *
  * The `message` is logged at the `info` level. It is escalated to a `mesh-options` warning after 10
  * minutes, or after 30 s if `blocking` is `true`.
@@ -193,12 +197,12 @@ export interface PeerStatus {
   /**
    * The lifecycle state of the peer:
    *
-   * - `starting`: the peer has not become ready yet, which can take one lease for a restarted
-   *   voter. With `discover`, check `discovery.waiting` to see what it is waiting for. A peer that
-   *   has a quorum can already acquire locks, but remains in this state for up to two leases while
-   *   the mesh chooses its voters.
-   * - `ready`: a quorum of voters is voting for every lock name. If this peer is a voter, it is
-   *   also voting and has copied the job history.
+   * - `starting`: the peer has not become ready yet, which can take one lease period for a
+   *   restarted voter. If you use `discover`, check `discovery.waiting` to see what the peer is
+   *   waiting for. The peer can remain in this state for up to two lease periods while the mesh
+   *   chooses its voters, but can acquire locks as soon as it has a quorum.
+   * - `ready`: a quorum of voters is available for every lock name. If this peer is a voter, it is
+   *   also voting and has a copy of the job history.
    * - `unready`: the peer was ready earlier, but no longer is. Check `voters` to see which voters
    *   are missing, and `groups` to see which names can still be locked.
    * - `closing`, `closed`: new lock requests are rejected. Existing holders and waiters are still
@@ -209,25 +213,28 @@ export interface PeerStatus {
   readonly quorum: number;
   /** Number of voters responsible for each lock name. */
   readonly replicas: number;
-  /** The current lease, in milliseconds. */
+  /** The current lease period, in milliseconds. */
   readonly lease: number;
   /** The groups of voters responsible for lock names, and which of them have a quorum. */
   readonly groups: GroupsStatus;
-  /** The current voters, sorted by id. Empty until a peer with `discover` has joined a mesh. */
+  /**
+   * The current voters, sorted by id. If you use `discover`, the list is empty until the peer has
+   * joined a mesh.
+   */
   readonly voters: readonly VoterStatus[];
   /** The ids of the non-voting members that are connected to this peer. */
   readonly members: readonly string[];
   /**
    * Version number of the current configuration, which increases by 1 with each committed change.
-   * With fixed voters, it starts at 0. With `discover`, it is 0 while the peer has no mesh, and
-   * starts at 1 in each new mesh.
+   * If you use fixed voters, it starts at 0. If you use `discover`, it starts at 1 in each new
+   * mesh, and is 0 while the peer has no mesh.
    */
   readonly epoch: number;
   /** The configuration change in progress, or `null` if there is none or the peer is closed. */
   readonly change: ChangeStatus | null;
   /**
    * Reason why this peer's mesh-wide options have not taken effect. It is `null` if they are in
-   * effect or a change is in progress, and is always `null` with `discover`.
+   * effect or a change is in progress. If you use `discover`, it is always `null`.
    */
   readonly rollout: RolloutStatus | null;
   /** Discovery results and progress, or `null` if the `discover` option is not set. */
@@ -244,13 +251,14 @@ export interface PeerStatus {
 /** The return value of `peer.health()`. It contains no lock names, peer ids or addresses. */
 export interface PeerHealth {
   /**
-   * Liveness of the peer. It is only `false` if a fatal error has closed the peer, in which case
-   * you should restart the process. Losing the quorum does not affect it.
+   * Whether the peer is alive, for use in liveness probes. It is only `false` if a fatal error has
+   * closed the peer, in which case you should restart the process. It stays `true` if the peer
+   * loses its quorum.
    */
   readonly live: boolean;
   /**
-   * Readiness of the peer. It is `true` when `status().state` is `ready`, which means that the peer
-   * is open and has a quorum.
+   * Whether the peer is ready. It is `true` when `status().state` is `ready`, which means that the
+   * peer is open and has a quorum.
    */
   readonly ready: boolean;
   /** Human-readable status: `ready`, or a reason such as `1 of 3 voters voting, 2 required`. */
