@@ -22,7 +22,7 @@ export function linesOf(text: string): readonly JsonLine[] {
 
 /** `problem` continues a sentence about the line. */
 export function parseLine(text: string): ParsedLine {
-  let reason = 'It has too many brackets';
+  let reason = 'The line contains too many arrays or objects to parse';
   try {
     if (!isDense(text)) return { ok: true, value: JSON.parse(text) };
   } catch (error) {

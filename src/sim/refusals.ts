@@ -31,7 +31,7 @@ export function numberOf(
 ): number {
   const isIn = typeof value === 'number' && value >= least && value <= most;
   if (isIn && (!whole || Number.isInteger(value))) return value;
-  const kind = whole ? 'a whole number' : 'a number';
+  const kind = whole ? 'an integer' : 'a number';
   return refuse(act, `${what} must be ${kind} from ${least} to ${most}`, value);
 }
 

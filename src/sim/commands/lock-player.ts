@@ -177,7 +177,9 @@ export class Player<Held> {
     const attempt = allowed.free.find(({ name }) => name === one.name);
     const free = JSON.stringify(allowed.free.map(({ name }) => name));
     if (attempt === undefined) {
-      throw new Error(`${line}: granted ${JSON.stringify(one.name)}, expected one of ${free}`);
+      throw new Error(
+        `${line}: the lock ${JSON.stringify(one.name)} was granted, but expected one of ${free}`,
+      );
     }
     this.#grant(attempt, one.held);
   }
@@ -205,7 +207,9 @@ export class Player<Held> {
   ): Promise<Granted | null> {
     const [outcome, held] = await outcomeOf(call);
     if (allowed.has(outcome)) return held;
-    throw new Error(`${line}: ${outcome}, expected ${[...allowed].join(' or ')}`);
+    throw new Error(
+      `${line}: the outcome was ${outcome}, but expected ${[...allowed].join(' or ')}`,
+    );
   }
 
   #grant(attempt: Attempt, held: Held): void {
@@ -247,7 +251,7 @@ export class Player<Held> {
       if (isHeld ? expected === 'no' : expected === 'yes') {
         const seen = isHeld ? 'holds' : 'does not hold';
         throw new Error(
-          `${line}: node ${node} ${seen} ${JSON.stringify(name)}, contrary to the model`,
+          `${line}: node ${node} unexpectedly ${seen} the lock ${JSON.stringify(name)}`,
         );
       }
       if (isHeld) this.#model.confirm(node, name, now);

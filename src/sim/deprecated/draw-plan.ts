@@ -65,7 +65,7 @@ function requireDrawOptions(options: unknown): asserts options is DrawOptions {
     if (value === undefined) continue;
     const check = checks.find(([known]) => known === name);
     if (check === undefined) {
-      refuse('the options', `among ${checks.map(([known]) => known).join(', ')}`, name);
+      refuse('the option name', `one of ${checks.map(([known]) => known).join(', ')}`, name);
     }
     const [, wanted, isRight] = check;
     if (!isRight(value)) refuse(name, wanted, value);
@@ -83,10 +83,10 @@ const checks: readonly Check[] = [
   ['faults', 'a list of fault kinds', (value) => Array.isArray(value) && value.every(isKind)],
   ['hasClients', 'true or false', isFlag],
   ['hasDisk', 'true or false', isFlag],
-  ['leaseMs', 'a whole number from 100 to 60000', (value) => isWhole(value, 100, 60_000)],
-  ['members', `a whole number from 0 to ${membersMax}`, (value) => isWhole(value, 0, membersMax)],
+  ['leaseMs', 'an integer from 100 to 60000', (value) => isWhole(value, 100, 60_000)],
+  ['members', `an integer from 0 to ${membersMax}`, (value) => isWhole(value, 0, membersMax)],
   ['strategy', `one of ${Object.keys(strategies).join(', ')}`, isStrategy],
-  ['voters', `a whole number from 1 to ${votersMax}`, (value) => isWhole(value, 1, votersMax)],
+  ['voters', `an integer from 1 to ${votersMax}`, (value) => isWhole(value, 1, votersMax)],
 ];
 
 function isStrategy(value: unknown): boolean {

@@ -103,9 +103,9 @@ function requirePlain(operation: HistoryOperation, index: number): void {
     const what = `operation ${index + 1} ${why}, which the Jepsen models do not support`;
     throw new HistoryError(`Cannot export history: ${what}`);
   };
-  if (operation.names.length > 1) refuse('has several names');
-  if (isShared(operation)) refuse('is shared');
-  if ((operation.permits ?? 1) > 1) refuse('takes several permits');
+  if (operation.names.length > 1) refuse('locks several names');
+  if (isShared(operation)) refuse('uses shared mode');
+  if ((operation.permits ?? 1) > 1) refuse('uses a semaphore with several permits');
 }
 
 /**

@@ -53,7 +53,7 @@ function planOf(value: unknown): Plan {
   const mesh = meshOf(record(plan.mesh, 'mesh'));
   const healAtMs = ms(plan.healAtMs, 'healAtMs');
   const list = anyList(plan.steps, 'steps');
-  if (list.length > stepsMax) reject('steps', `at most ${stepsMax} steps`, list.length);
+  if (list.length > stepsMax) reject('steps', `a list of at most ${stepsMax} steps`, list.length);
   const step = stepAmong(mesh.clocks.length);
   const steps = list.map((each, at) => step(each, `steps[${at}]`));
   return { version, seed, mesh, healAtMs, steps };
@@ -84,7 +84,11 @@ function meshOf(given: Partial<Record<keyof PlanMesh, unknown>>): PlanMesh {
   })(given, 'mesh');
   const hostCount = voters + mesh.members;
   if (mesh.clocks.length === hostCount) return mesh;
-  return reject('mesh.clocks', `one for each of ${hostCount} hosts`, mesh.clocks.length);
+  return reject(
+    'mesh.clocks',
+    `a list with one clock per host (${hostCount} in total)`,
+    mesh.clocks.length,
+  );
 }
 
 function stepAmong(hostCount: number): Reader<PlanStep> {
@@ -137,8 +141,10 @@ const patiences = [
 export function actFields(hostCount: number): Tables<Act, 'do'> {
   const isHost = (value: unknown): boolean => isWhole(value, 0, hostCount - 1);
   const range = `0 to ${hostCount - 1}`;
-  const host = checked(`the index of a host, ${range}`, isHost);
-  const order = checked(`distinct indices of hosts, ${range}`, (list) => isSet(list, isHost));
+  const host = checked(`a host index from ${range}`, isHost);
+  const order = checked(`a list of distinct host indices from ${range}`, (list) =>
+    isSet(list, isHost),
+  );
   return {
     acquire: {
       host,
@@ -217,7 +223,7 @@ export function isLatency(value: unknown): value is Latency {
 }
 
 function whole(least: number, most: number): Reader<number> {
-  return checked(`a whole number from ${least} to ${most}`, (value) => isWhole(value, least, most));
+  return checked(`an integer from ${least} to ${most}`, (value) => isWhole(value, least, most));
 }
 
 function word(words: readonly unknown[]): Reader<unknown> {

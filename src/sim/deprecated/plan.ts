@@ -2,7 +2,10 @@
 
 import type { Fault, PlanMesh, When } from '../faults/fault.ts';
 
-/** The `version` of a valid plan. Only its type is exported, as `typeof planVersion`. */
+/**
+ * The value that a plan's `version` field must have. This constant is exported only as a type, so
+ * use it as `typeof planVersion`.
+ */
 export const planVersion = 2;
 
 /**
@@ -30,26 +33,31 @@ export interface PlanStep {
  */
 export type Act = Operation | Looking | Fault;
 
-/** A lock request and its release, or an action on the election that `names[0]` identifies. */
+/**
+ * A client operation in a plan. It either acquires and releases a lock, or takes part in an
+ * election. For an election, `names[0]` is the name of the election.
+ */
 export interface Operation {
   readonly do: 'acquire';
   readonly host: number;
   readonly names: readonly string[];
   readonly mode: 'exclusive' | 'shared';
   /**
-   * The behavior of the client. It requests either all of the names or any one of them.
+   * The behavior of the client. Depending on this value, the client requests either all of the
+   * names or any one of them.
    *
    * - `polite`: releases the lock as soon as it is contended.
    * - `share`: downgrades the lock halfway through `holdMs`.
    * - `steal`: steals the lock, always in exclusive mode.
-   * - `lead`: campaigns until it has been the leader for a total of `holdMs`. With `resign`, it
-   *   resigns halfway through.
-   * - `always`: runs work that fails halfway through and is stopped after a total of `holdMs`.
+   * - `lead`: campaigns until it has been the leader for a total of `holdMs`.
+   * - `resign`: like `lead`, but resigns halfway through.
+   * - `always`: runs a singleton for a total of `holdMs`. Its work fails halfway through.
    * - `observe`: watches the election for `holdMs`. If that is 0, it watches as long as its peer is
    *   running.
-   * - `nest`: requests the names one by one, and declares the locks that it already holds. With
-   *   `nest unsaid`, it declares nothing and eventually gives up. The other two variants downgrade
-   *   or release each lock after a while.
+   * - `nest`: requests the names one by one, and declares the locks that it already holds.
+   * - `nest unsaid`: like `nest`, but does not declare its locks, and eventually gives up waiting.
+   * - `nest and share`: like `nest`, but downgrades each lock after a while.
+   * - `nest and let go`: like `nest`, but releases each lock after a while.
    */
   readonly patience:
     | ('wait' | 'try' | 'any' | 'try any' | 'polite' | 'share' | 'steal')
@@ -67,7 +75,7 @@ export interface Operation {
   readonly lingerMs: number;
 }
 
-/** A `query` that collects the lock state from all voters. */
+/** An action in a plan that calls `query` to collect the lock state from all voters. */
 export interface Looking {
   readonly do: 'look';
   readonly host: number;

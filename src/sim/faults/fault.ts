@@ -70,7 +70,7 @@ export type Fault =
       readonly b: number;
       readonly toldMs: readonly [number, number];
     }
-  /** The connections between two hosts go dead. Only the `told` side notices immediately. */
+  /** The connections between two hosts go dead. Only the host in `told` notices immediately. */
   | {
       readonly do: 'half-open';
       readonly a: number;
@@ -90,7 +90,7 @@ export type Fault =
       readonly extraMs: number;
       readonly forMs: number;
     }
-  /** `mishap` affects individual messages in one direction, at a rate in parts per million. */
+  /** Out of every million messages in one direction, about `ppm` are affected by `mishap`. */
   | {
       readonly do: 'hostile';
       readonly from: number;
@@ -128,11 +128,14 @@ export type Fault =
 /** The kinds of faults. */
 export type FaultKind = Fault['do'];
 
-/** The trigger of a step: a time in milliseconds since the steps began, or a protocol point. */
+/**
+ * The trigger for a step in a plan. It is either a time, in milliseconds since the steps began, or
+ * a protocol event such as `commit sent`.
+ */
 export type When =
   | { readonly atMs: number }
   | {
-      /** Triggers the `nth` time (from 1) that `host` reaches this point. `null` means any host. */
+      /** The step runs the `nth` time this event occurs on `host`, or on any host if `null`. */
       readonly point: Point;
       readonly host: number | null;
       readonly nth: number;
@@ -159,8 +162,8 @@ export interface PlanMesh {
   /** Whether voters keep state files. */
   readonly hasDisk: boolean;
   /**
-   * Whether the steps begin only once all peers are connected and voting. Otherwise they begin as
-   * soon as the processes start.
+   * Whether to wait until all peers are connected and voting before running the plan's steps. If
+   * `false`, the steps begin as soon as the processes start.
    */
   readonly isWarm: boolean;
   readonly latency: Latency;

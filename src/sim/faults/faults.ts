@@ -48,7 +48,9 @@ export class Faults {
    * @param turn what a stop waits for before the peer closes
    */
   begin(fault: Fault, turn?: () => Promise<void>): () => void {
-    if (this.#isFrozen) throw new Error('Cannot begin a fault after healOnly(). Call heal() first');
+    if (this.#isFrozen) {
+      throw new Error('Cannot inject a fault after healOnly(). Call heal() first');
+    }
     const { kernel } = this.#setup.world;
     kernel.noteMicrotasks();
     const isOver = this.#report(fault);
@@ -257,7 +259,9 @@ export class Faults {
     const host = this.#setup.hosts[index];
     if (host === undefined) {
       const count = this.#setup.hosts.length;
-      throw new RangeError(`Cannot act: host must be 0 to ${count - 1}, received ${index}`);
+      throw new RangeError(
+        `Cannot inject a fault: the host index must be from 0 to ${count - 1}, received ${index}`,
+      );
     }
     return host;
   }

@@ -22,26 +22,33 @@ export type SimFaultKind = Exclude<FaultKind, 'duplicate' | 'join' | 'misfit'>;
 /** Options for {@link swarm}. */
 export interface SwarmOptions {
   /**
-   * Length of the period in which timed faults can start, in milliseconds of virtual time from the
-   * start of the scenario. Faults that are triggered by a protocol point can start later, until you
-   * call `sim.heal()`. A fault lasts up to a few leases, but a slow connection can last as long as
-   * this period. Some clock changes are permanent.
+   * Length of the time window in which faults are injected, in milliseconds of virtual time. The
+   * window opens when the scenario starts. Faults that are triggered by a protocol event, such as a
+   * vote, can still occur after the window closes. Call `sim.heal()` to cancel them.
+   *
+   * Most faults end within a few lease periods. However, a connection can stay slow for the full
+   * length of the window, and some clock changes are never undone.
    *
    * @default 60_000
    */
   readonly for?: number | undefined;
   /**
-   * Whether to also start processes that are not among the nodes: one that reuses the id of a node,
-   * and one with different mesh-wide options. If the mesh has members, an extra member also joins,
-   * acquires the lock `x` and leaves. Cannot be combined with `discovery`.
+   * Whether to start extra peers in addition to the nodes. You cannot combine this option with
+   * `discovery`. The following peers may be started:
+   *
+   * - A peer that uses the same id as one of the nodes.
+   * - A peer with different mesh-wide options.
+   * - If the mesh has members, an extra member that joins, acquires the lock `x` and leaves.
    *
    * @default false
    */
   readonly guests?: boolean | undefined;
   /**
-   * The kinds of faults to allow. Each seed uses a subset of them, and schedules at least one fault
-   * if any of the kinds applies to the nodes. `disk` and `strobe` require a disk on every voter.
-   * With `discovery`, `refuse` is skipped, so a seed may end up with no faults.
+   * The kinds of faults to allow. Each seed uses a subset of these kinds. It schedules at least one
+   * fault, unless none of the kinds can be applied to your nodes.
+   *
+   * The `disk` and `strobe` kinds require a disk on every voter. If you use `discovery`, faults of
+   * the `refuse` kind are skipped, so a seed may end up with no faults.
    *
    * @default all kinds
    */
@@ -52,9 +59,14 @@ export interface SwarmOptions {
 export interface Swarm {
   /** The allowed kinds of faults. */
   readonly kinds: readonly SimFaultKind[];
-  /** Length of the period in which timed faults can start, in milliseconds. */
+  /**
+   * Length of the time window in which faults are injected, in milliseconds. See `for` in
+   * {@link SwarmOptions}.
+   */
   readonly forMs: number;
-  /** Set if the swarm also starts processes that are not among the nodes. */
+  /**
+   * Whether extra peers are started in addition to the nodes. See `guests` in {@link SwarmOptions}.
+   */
   readonly guests?: true;
 }
 
@@ -84,7 +96,8 @@ const swarms = new WeakSet<object>();
 /**
  * Returns a value for the `faults` option that injects a different mix of faults for each seed. The
  * faults include crashes, pauses, partitions, slow or broken connections, and inaccurate clocks.
- * Some are triggered at specific points in the protocol. The scenario does not need to heal them.
+ * Some faults are triggered by a protocol event, such as a peer sending its vote. The scenario does
+ * not need to heal any of these faults.
  *
  * @throws `TypeError` for invalid options
  * @example
@@ -107,7 +120,7 @@ export function swarm(options: SwarmOptions = {}): Swarm {
   booleanOf(act, guests, 'guests');
   if (!Array.isArray(kinds)) refuse(act, 'kinds must be a list', kinds);
   for (const kind of kinds) {
-    if (!all.includes(kind)) refuse(act, `a kind must be one of ${all.join(', ')}`, kind);
+    if (!all.includes(kind)) refuse(act, `each fault kind must be one of ${all.join(', ')}`, kind);
   }
   const forMs = Math.round(msOf(act, options.for ?? 60_000, 'for'));
   const made = Object.freeze({

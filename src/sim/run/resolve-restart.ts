@@ -46,7 +46,7 @@ function portsOf(act: string, names: unknown, hosts: readonly Host[]): Map<strin
     const parts = typeof name === 'string' ? /^([^:]+)(?::([1-9]\d{0,4}))?$/.exec(name) : null;
     const [, id = '', port = '7400'] = parts ?? [];
     if (!ids.includes(id) || Number(port) > 65_535) {
-      refuse(act, `a voter must be one of ${ids.join(', ')}, with or without a port`, name);
+      refuse(act, `each voter must be one of ${ids.join(', ')}, with or without a port`, name);
     }
     if (ports.has(id)) refuse(act, 'voters must list each node only once', name);
     ports.set(id, Number(port));

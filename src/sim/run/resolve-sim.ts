@@ -207,9 +207,14 @@ function instancesOf({ nodes = 3 }: SimOptions, sim: InstanceSim): readonly Reso
   }
   const all = typeof nodes === 'number' ? countedNodes(nodes) : listedNodes(nodes);
   return all.map(({ id, clock = {}, disk, spare, votes }, index) => {
-    if (spare) refuse(act, 'with discovery, use sim.deployment.add() instead of a spare node', id);
+    if (spare) {
+      const wanted =
+        'spare nodes cannot be used with discovery (call sim.deployment.add() instead)';
+      refuse(act, wanted, id);
+    }
     if (disk !== undefined || votes !== undefined) {
-      const wanted = 'with discovery, a node must omit votes and disk: the mesh chooses its voters';
+      const wanted =
+        'a node cannot set votes or disk if you use discovery (the mesh chooses its own voters)';
       refuse(act, wanted, id);
     }
     return { ...instanceOf(sim, { id, index }), clock: clockOf(`${id}'s clock`, clock) };
@@ -243,15 +248,21 @@ export function instanceOf(
 
 function requireFaultsOfInstances(faults: Swarm | Plan | null, nodes: readonly unknown[]): void {
   if (faults === null) return;
-  if (!isSwarm(faults)) refuse(act, 'with discovery, faults must come from swarm()', faults);
-  if (faults.guests) refuse(act, 'with discovery, swarm() must not enable guests', faults.guests);
+  if (!isSwarm(faults)) {
+    refuse(act, 'faults must be created with swarm() if you use discovery', faults);
+  }
+  if (faults.guests) {
+    refuse(act, 'the guests option of swarm() cannot be used with discovery', faults.guests);
+  }
   if (nodes.length > 0) return;
   refuse(act, 'nodes must be at least 1 when faults come from swarm()', 0);
 }
 
 /** @throws `TypeError` for an option that the simulation sets by itself */
 export function peerOptionsOf(act: string, own: SimPeerOptions = {}): SimPeerOptions {
-  if (typeof own !== 'object' || own === null) refuse(act, 'peer must be an object', own);
+  if (typeof own !== 'object' || own === null) {
+    refuse(act, 'the peer option must be an object', own);
+  }
   const set = [
     'advertise',
     'id',
@@ -264,10 +275,10 @@ export function peerOptionsOf(act: string, own: SimPeerOptions = {}): SimPeerOpt
     'voters',
   ];
   if ('discover' in own) {
-    refuse(act, 'peer must omit discover (use the discovery option instead)', own.discover);
+    refuse(act, 'peer.discover is not supported (use the discovery option instead)', own.discover);
   }
   const taken = Object.keys(own).find((name) => set.includes(name));
-  const why = 'peer must omit the options that the simulation sets';
+  const why = 'peer must not include options that the simulator sets for you';
   if (taken !== undefined) refuse(act, why, taken);
   return own;
 }
@@ -302,7 +313,11 @@ function listedNodes(nodes: readonly (string | SimNodeOptions)[]): readonly SimN
     flagOf('votes', node.votes, true);
     flagOf('disk', node.disk, false);
     if (flagOf('spare', node.spare, false) && node.votes) {
-      refuse(act, 'a spare node must omit votes (pass voters to restart() instead)', node.id);
+      refuse(
+        act,
+        'a spare node cannot start as a voter (pass voters to restart() instead)',
+        node.id,
+      );
     }
     known.add(node.id);
   }

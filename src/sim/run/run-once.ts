@@ -61,8 +61,8 @@ export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneR
   kernel.onTask = onTask ?? null;
   runState.world.asks.onEndlessLoop = (name, count, site) => {
     const why =
-      `Node ${name} received more than ${count} calls while no time passed, last at ${site}. ` +
-      'Sleep before each retry.';
+      `Possible infinite loop: the peer on node ${name} was called more than ${count} times ` +
+      `without virtual time advancing. The last call came from ${site}. Sleep before each retry.`;
     runState.fail('hang', hangError(runState, why));
   };
   const play = (): Promise<Halt | null> => {
@@ -111,13 +111,14 @@ async function live(runState: RunState, scenario: Scenario): Promise<void> {
 }
 
 function whyHalted(runState: RunState, halt: Halt): string {
+  const limit = formatMs(runState.options.timeoutMs);
   const whys: Readonly<Record<Halt, string>> = {
     'nothing-left':
       'The scenario has not finished, but no events are left to run. ' +
       'Check for a promise that never settles.',
-    standstill: `More than ${tasksAtOnceMax} events ran in zero time. Check for an infinite loop`,
-    'task-limit': `The scenario did not finish within ${tasksMax} events`,
-    'time-limit': `The scenario did not finish within ${formatMs(runState.options.timeoutMs)}`,
+    standstill: `Possible infinite loop: over ${tasksAtOnceMax} events ran at the same instant`,
+    'task-limit': `The scenario exceeded the limit of ${tasksMax} simulated events`,
+    'time-limit': `The scenario did not finish within ${limit} of virtual time`,
   };
   return whys[halt];
 }

@@ -32,7 +32,10 @@ export interface SimReport {
   readonly grantsUnderFault: number;
   /** A hash of all events. Identical runs have the same hash. */
   readonly hash: string;
-  /** Number of keep-alive frames between peers. These carry no messages and only renew leases. */
+  /**
+   * Number of keep-alives between peers. A keep-alive only renews leases, and is not counted in
+   * `messages`.
+   */
   readonly keepAlives: number;
   /** Number of messages delivered between peers. */
   readonly messages: number;
@@ -41,8 +44,9 @@ export interface SimReport {
   /** The total virtual time of all runs, in milliseconds. */
   readonly simulatedMs: number;
   /**
-   * The goals that were reached, sorted by name. If `checks` is enabled, this includes built-in
-   * goals such as `a claim was lost by its lease`.
+   * The goals that were reached, sorted by name. If `checks` is enabled, the list also includes the
+   * simulator's built-in goals. For example, `a claim was lost by its lease` means that a holder
+   * lost its lock because its lease expired.
    */
   readonly witnessed: readonly string[];
 }
@@ -57,11 +61,14 @@ const shrinkRunsMax = 120;
  * Runs a scenario on a mesh of real peers with simulated clocks, disks and connections. The
  * scenario and the programs that it runs on nodes are ordinary async code.
  *
- * `Date`, `performance.now` and `AbortSignal.timeout` are simulated. In a program they use the
- * clocks of its node, and in the scenario they use the simulation's virtual time. To keep runs
- * deterministic, all other timers, sockets and random number generators throw and fail the run. The
- * simulator does not detect less common clocks, such as `Intl`, `os.uptime` and `performance.mark`,
- * or calls through a function reference that was saved before the run.
+ * `Date`, `performance.now` and `AbortSignal.timeout` are simulated. Inside a program, they use the
+ * clocks of the node that runs it. In the scenario, they use the simulation's virtual time. To keep
+ * runs deterministic, all other timers, sockets and random number generators throw and fail the
+ * run.
+ *
+ * The simulator does not detect the use of less common clocks, such as `Intl`, `os.uptime` and
+ * `performance.mark`. It also cannot intercept a function if your code saved a reference to it
+ * before the run.
  *
  * Waiting takes no real time. Several simulations can run concurrently in one process.
  *
@@ -70,9 +77,9 @@ const shrinkRunsMax = 120;
  * throws, a check fails, the run hangs, or the code uses a real timer, random number generator,
  * file or socket
  * @throws {SimGoalsError} if a goal was not reached by any seed
- * @throws `TypeError` for invalid options, or if the `replay` token is from a different protocol
- * version or from a run with different `nodes`, `peer`, `network`, `faults`, `cold` or `discovery`
- * options
+ * @throws `TypeError` for invalid options, including a `replay` token that does not match this
+ *   simulation. The token must come from a run with the same protocol version and the same `nodes`,
+ *   `peer`, `network`, `faults`, `cold` and `discovery` options
  * @throws {ConfigError} for invalid peer options
  * @example
  * ```ts
@@ -81,7 +88,7 @@ const shrinkRunsMax = 120;
  * const report = await runSim({ nodes: 3, seeds: 5 }, async (sim) => {
  *   await sim.node('a').peer.acquire('import');
  *   sim.node('a').crash();
- *   await sim.node('b').peer.acquire('import'); // about one simulated lease later
+ *   await sim.node('b').peer.acquire('import'); // about one lease period later, in virtual time
  * });
  * console.log(report.grants); // => 10
  * ```
@@ -114,7 +121,7 @@ export async function runSeeds(
 function nameOf(token: string, { fingerprint }: ResolvedSim): SimRunName {
   const name = parseToken(token);
   if (name.fingerprint === fingerprint) return name;
-  const wanted = `Restore those options, or use a token that contains ${fingerprint}`;
+  const wanted = `Restore the original options, or use a token that contains ${fingerprint}`;
   const names = 'nodes, peer, network, faults, cold or discovery';
   const why = `the token is from a run with different options (${names})`;
   return refuse('replay', `${why}. ${wanted}`, token);
@@ -224,7 +231,8 @@ class Seeds {
     if (difference === null) return;
     const { event, first, second } = difference;
     const message =
-      `Two runs of the same seed differ at event ${event}: first ${first}, then ${second}. ` +
+      `Two runs of the same seed differ at event ${event}. ` +
+      `First run: ${first}. Second run: ${second}. ` +
       'Check for state that the scenario keeps between runs.';
     const recorder = this.#createRecorder();
     if (recorder !== undefined) await this.#play(seed, steps, recorder);

@@ -251,7 +251,7 @@ export class RunState {
   #onTurn(): void {
     for (const { host, error } of this.world.failures.splice(0)) {
       if (this.#isExcused(host, error)) continue;
-      const message = `The peer of ${host.name} closed unexpectedly: ${String(error)}`;
+      const message = `The peer on node ${host.name} closed unexpectedly: ${String(error)}`;
       this.fail('crash', new Violation('crash', message, this.nowMs));
     }
     this.points.onTurn();

@@ -11,8 +11,9 @@ export class SimTimeoutError extends Error {
 }
 
 /**
- * Reports that a run hung: it reached a limit or ran out of events before the scenario finished.
- * The message lists the calls that were still waiting.
+ * Reports that the scenario did not finish. Either the run exceeded a limit, such as `timeout`, or
+ * the scenario was waiting for something that could never happen. The message lists the calls that
+ * were still waiting.
  */
 export class SimHangError extends Error {
   override readonly name = 'SimHangError';
@@ -65,8 +66,9 @@ export interface SimFailureDetails {
   /** The last events before the failure, in order. */
   readonly events: readonly string[];
   /**
-   * The injected faults (from the `faults` option) that are needed to reproduce the failure. With
-   * `shrink: false`, all injected faults are listed. Empty if `source` is `twice`.
+   * The injected faults (from the `faults` option) that are needed to reproduce the failure. If you
+   * set `shrink: false`, all injected faults are listed. The list is empty if the failure is a
+   * difference between two runs of the same seed (see the `twice` option).
    */
   readonly faults: readonly string[];
   /** The call or command that repeats the run. */
@@ -95,8 +97,9 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
   /** The last events before the failure, in order. */
   readonly events: readonly string[];
   /**
-   * The injected faults (from the `faults` option) that are needed to reproduce the failure. With
-   * `shrink: false`, all injected faults are listed. Empty if `source` is `twice`.
+   * The injected faults (from the `faults` option) that are needed to reproduce the failure. If you
+   * set `shrink: false`, all injected faults are listed. The list is empty if the failure is a
+   * difference between two runs of the same seed (see the `twice` option).
    */
   readonly faults: readonly string[];
   /** The call or command that repeats the run. */

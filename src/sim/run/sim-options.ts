@@ -12,9 +12,9 @@ export type SimNetwork = 'loopback' | 'local' | 'region' | 'world' | 'jittery';
 /** The initial clock skew and clock drift of a node, relative to the simulation's virtual time. */
 export interface SimClockOptions {
   /**
-   * Drift of the monotonic clock, in parts per million (ppm). A positive value makes it run fast,
-   * and a negative value slow. Peers assume that the rates of any two clocks differ by at most
-   * `maxClockDrift`, whose default corresponds to 10,000 ppm.
+   * Drift of the monotonic clock, in parts per million (ppm). The clock runs fast if the value is
+   * positive, and slow if it is negative. Peers assume that the rates of any two clocks differ by
+   * at most `maxClockDrift`, whose default corresponds to 10,000 ppm.
    *
    * @default a seeded random value from -20 to 20
    */
@@ -51,8 +51,8 @@ export interface SimNodeOptions {
    */
   readonly spare?: boolean | undefined;
   /**
-   * Whether the peer is a voter. If any node is neither a voter nor a spare, the `members` option
-   * is enabled for the mesh.
+   * Whether the peer is a voter. If you set this to `false` on a node that is not a spare, the
+   * simulator enables the `members` option so that the node can join the mesh.
    *
    * @default true, except for a spare node
    */
@@ -74,27 +74,35 @@ export type SimPeerOptions = Omit<
   | 'voters'
 >;
 
-/** The peer options that a restart can change. With `discovery`, omit `voters` and `members`. */
+/**
+ * The peer options that a restart can change. If you use `discovery`, you cannot set `voters` or
+ * `members`.
+ */
 export type SimChangedOptions = SimPeerOptions & {
   /**
-   * Whether the mesh accepts members. Must be `true` for a node that is not in its own `voters`.
+   * Whether the mesh accepts members. Must be `true` if the `voters` list does not include this
+   * node.
    *
-   * @default unchanged, or `true` for a node that is not in its own `voters`
+   * @default unchanged, or `true` if the `voters` list does not include this node
    */
   readonly members?: boolean | undefined;
   /**
-   * The ids of the voters. To move a voter from the default port 7400, add a port to its id, as in
-   * `'b:7500'`. Each voter listens on the port that its own `voters` list specifies for it.
+   * The ids of the voters. Voters listen on port 7400 by default. To use a different port, append
+   * it to the id, as in `'b:7500'`. Each voter listens on the port that its own `voters` list
+   * specifies for it.
    *
    * @default unchanged
    */
   readonly voters?: readonly string[] | undefined;
 };
 
-/** Options for the simulated discovery source behind `discover`. Times are in milliseconds. */
+/**
+ * Options for the simulated discovery source, which peers use to find each other. Times are in
+ * milliseconds.
+ */
 export interface SimDiscoveryOptions {
   /**
-   * Time for which a DNS server caches an answer.
+   * Number of milliseconds for which a DNS server caches each response.
    *
    * @default 30_000
    */
@@ -107,14 +115,16 @@ export interface SimDiscoveryOptions {
   readonly cachePerZone?: boolean | undefined;
   /**
    * Maximum delay before discovery lists a new instance or stops listing a removed one. Each actual
-   * delay is chosen at random, based on the seed. With `kubernetes`, the delay applies to the
-   * `podIP` and to every container status update, and it may exceed `discoveryDelay`.
+   * delay is chosen at random, based on the seed. If `source` is `kubernetes`, the delay applies to
+   * publishing a pod's IP address and to every container status update. For that source, the delay
+   * may be longer than the peers' `discoveryDelay`.
    *
    * @default 2_000
    */
   readonly lag?: number | undefined;
   /**
-   * Maximum number of addresses in one answer. They are chosen at random, based on the seed.
+   * Maximum number of addresses in one DNS response. If there are more, a random subset is
+   * returned, based on the seed.
    *
    * @default no limit
    */
@@ -164,16 +174,17 @@ export interface SimOptions {
    */
   readonly cold?: boolean | undefined;
   /**
-   * Enables simulated discovery, and sets the `discover` option on every peer. `nodes` then
-   * specifies the initial instances, and can be 0. Use `sim.deployment` to add and remove
+   * Enables simulated discovery, and sets the `discover` option on every peer. The `nodes` option
+   * then specifies the initial instances, and can be 0. Use `sim.deployment` to add and remove
    * instances. Pass `{}` to use the defaults.
    *
    * @default none, so the mesh has fixed voters
    */
   readonly discovery?: SimDiscoveryOptions | undefined;
   /**
-   * The faults to inject. Use `swarm()` to generate faults from the seed. If you pass a plan
-   * (deprecated), only its faults are used, and its operations and mesh are ignored.
+   * The faults to inject. Use `swarm()` to generate faults from the seed. You can also pass a plan,
+   * but this is deprecated. Only the plan's faults are used, not its lock operations or mesh
+   * settings.
    *
    * @default none
    */
@@ -238,10 +249,12 @@ export interface SimOptions {
    */
   readonly timeout?: number | undefined;
   /**
-   * Called with the trace of one run, which you can pass to `traceToHtml`, for example. If the
-   * simulation fails, you get the failing run with the fewest faults. If the `twice` comparison
-   * fails, you get an additional run of that seed. Otherwise you get the run of the last seed, or
-   * the run selected by `replay`.
+   * Called with the trace of one run, which you can pass to `traceToHtml`, for example. The outcome
+   * determines which run is traced:
+   *
+   * - If a seed fails, you get the failing run with the fewest faults.
+   * - If the `twice` option finds a difference, you get an additional run of that seed.
+   * - Otherwise, you get the run of the last seed, or the run selected by `replay`.
    *
    * @default no trace is recorded
    */

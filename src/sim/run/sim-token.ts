@@ -40,7 +40,7 @@ export function parseToken(token: unknown): SimRunName {
   const [, version = '2', fingerprint = '', seed = '', bits] = match;
   if (Number(version) !== tokenVersion) {
     const why = 'the token is from a different version of lockmesh, which produces different runs';
-    return refuse(act, `${why}. Use that version, or run the seeds again for a new token`, token);
+    return refuse(act, `${why}. Use that version, or rerun the seeds to get a new token`, token);
   }
   const number = Number.parseInt(seed, 36);
   if (!Number.isSafeInteger(number)) return refuse(act, shape, token);

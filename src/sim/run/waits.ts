@@ -86,7 +86,11 @@ export class AcquireWaits implements WorldListener {
   onStep({ host, core, step: { input, outputs } }: SeenStep): void {
     if (input.type === 'acquire') {
       const names = input.resources.map(({ name }) => JSON.stringify(name)).join(', ');
-      const wait = this.#waits.begin(host.process, `has been requesting ${names}`, framesMax);
+      const wait = this.#waits.begin(
+        host.process,
+        `has been waiting to acquire ${names}`,
+        framesMax,
+      );
       const ofCore = this.#pending.get(core) ?? new Map<ClaimId, Wait>();
       this.#pending.set(core, ofCore.set(input.claim, wait));
     } else if (input.type === 'release') this.#end(core, input.claim);

@@ -64,7 +64,10 @@ export class SimClock {
     this.#host.process.onClockChange();
   }
 
-  /** Undoes `freeze()`. The clock continues from where it stopped, unless the node is suspended. */
+  /**
+   * Undoes `freeze()`. The clock continues from where it stopped. If the node is suspended, the
+   * clock stays stopped until the node resumes.
+   */
   thaw(): void {
     this.#host.machine.clock.thaw(this.#runState.world.kernel.nowUs, this);
     this.#host.process.onClockChange();

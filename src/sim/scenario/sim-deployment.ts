@@ -151,8 +151,8 @@ export class SimDeployment {
   }
 
   /**
-   * Adds an instance in the next zone. The fourth node of a run gets the id `d`, the fifth `e`, and
-   * so on. Ids that are already in use are skipped.
+   * Adds an instance. Instances are assigned to zones in round-robin order. The fourth node of a
+   * run gets the id `d`, the fifth `e`, and so on. Ids that are already in use are skipped.
    *
    * @throws `TypeError` for invalid options, or if there would be more than 256 instances
    * @throws {ConfigError} for invalid peer options
@@ -189,9 +189,9 @@ export class SimDeployment {
 
   /**
    * Shuts down an instance gracefully, like {@link SimNode.stop}, and removes it. The shutdown
-   * starts within 2 s or, if the instance is paused, after it resumes. If the process is still
-   * running 30 s after the `drain` period, it is killed. Afterward, its address behaves as it does
-   * after `kill()`.
+   * starts within 2 s. If the instance is paused, the shutdown is delayed until it resumes. If the
+   * process is still running 30 s after the `drain` period, it is killed. Later attempts to connect
+   * to the instance behave the same way as after `kill()`.
    *
    * @returns a promise that resolves once the process has exited
    * @throws `TypeError` for an unknown node or invalid options
@@ -223,9 +223,9 @@ export class SimDeployment {
   }
 
   /**
-   * Kills an instance's process and removes the instance. Except in single-host mode, connection
-   * attempts to its address then get no response. By contrast, after {@link SimNode.crash},
-   * discovery still lists the instance and connections to it are refused.
+   * Kills an instance's process and removes the instance. Later attempts to connect to its address
+   * get no response, except in single-host mode. To keep the instance listed in discovery and have
+   * it refuse connections, use {@link SimNode.crash} instead.
    *
    * @throws `TypeError` for an unknown node or invalid options
    * @example
@@ -307,8 +307,8 @@ export class SimDeployment {
   }
 
   /**
-   * Cuts off a zone or a list of nodes from the other instances. Unlike `sim.partition`, the
-   * partition also applies to instances that are added later.
+   * Cuts off a zone or a list of nodes from the other instances. Unlike `sim.partition`, this
+   * method also affects instances that are added later.
    *
    * @throws `TypeError` for an unknown zone or node, or invalid options
    * @example
@@ -332,8 +332,8 @@ export class SimDeployment {
   }
 
   /**
-   * Permanently hides a running instance from discovery. This violates the assumption behind
-   * `discover` that every running instance is listed.
+   * Permanently hides a running instance from discovery. This can cause split brain, because
+   * lockmesh assumes that discovery lists every running instance.
    *
    * @throws `TypeError` for an unknown node, or if `discovery.source` is not `dns` or `kubernetes`
    */
@@ -362,8 +362,9 @@ export class SimDeployment {
   }
 
   /**
-   * Makes discovery keep returning its current list of instances. This violates the assumption
-   * behind `discover` that every running instance is listed.
+   * Makes discovery keep returning its current list, even after instances are added or removed.
+   * This can cause split brain, because lockmesh assumes that discovery lists every running
+   * instance.
    *
    * @throws `TypeError` for an unknown zone or invalid options
    */

@@ -23,9 +23,9 @@ export interface SimIsolateOptions {
    */
   readonly from?: SimGroup | undefined;
   /**
-   * Whether to simulate a firewall that resets existing connections and refuses new ones. This
-   * violates the assumption behind `discover` that a running peer never refuses connections. If
-   * `false`, the other side simply stops responding.
+   * Whether to simulate a firewall that resets existing connections and refuses new ones. Such a
+   * firewall can cause split brain, because peers that use `discover` assume that a running peer
+   * never refuses connections. If you set this to `false`, the other side simply stops responding.
    *
    * @default false
    */

@@ -21,18 +21,18 @@ export class SimDrop {
     this.#type = type;
   }
 
-  /** Number of frames dropped so far. */
+  /** Number of WebSocket frames that this rule has dropped so far. */
   get count(): number {
     return this.#count;
   }
 
-  /** Drops only the next matching frame. */
+  /** Limits the rule to the next matching WebSocket frame. */
   once(): this {
     return this.times(1);
   }
 
   /**
-   * Drops only the next `count` matching frames.
+   * Limits the rule to the next `count` matching WebSocket frames.
    *
    * @throws `TypeError` for an invalid number
    */
@@ -42,7 +42,7 @@ export class SimDrop {
     return this;
   }
 
-  /** Stops dropping frames. */
+  /** Disables the rule, so that it drops no more messages. */
   stop(): void {
     this.#left = 0;
   }
@@ -115,9 +115,9 @@ export class SimLink {
   }
 
   /**
-   * Drops frames, which a real WebSocket never does. The receiver detects the gap, and the two
-   * peers reconnect. Messages in the same frame are lost together. Channel messages and `request`
-   * calls are not affected.
+   * Drops WebSocket frames on this link, which never happens on a real connection. The receiving
+   * peer detects that a frame is missing, and the two peers reconnect. A frame can contain several
+   * messages, and all of them are lost. Channel messages and `request` calls are not affected.
    *
    * @param type if set, only frames that contain a message of this type are dropped
    * @returns a rule that stays active until `sim.heal()`. Use its `once()`, `times(n)` or `stop()`
@@ -136,7 +136,10 @@ export class SimLink {
     return drop;
   }
 
-  /** Breaks the connections between the two nodes in both directions. Both notice immediately. */
+  /**
+   * Breaks the connections between the two nodes in both directions. Both nodes detect the
+   * disconnect immediately.
+   */
   break(): void {
     this.#runState.world.network.reset(this.from, this.to, [0, 0]);
   }

@@ -8,9 +8,9 @@ import { Sim } from './sim.ts';
 /** The matchers that `lockmesh/sim/vitest` adds. */
 export interface SimMatchers {
   /**
-   * Heals all faults in a `Sim`, then asserts that the mesh converged within `ms` milliseconds of
-   * virtual time: every node is up and ready, and reports all voters as voting. This matcher is
-   * asynchronous, so you must await it.
+   * Heals all faults in a `Sim`, then asserts that the mesh converges within `ms` milliseconds of
+   * virtual time. The mesh has converged when every node is up and ready, and reports all voters as
+   * voting. This matcher is asynchronous, so you must await it.
    *
    * @example
    * ```ts
@@ -66,9 +66,11 @@ export const simMatchers = {
     }
     const { witnessed } = received;
     const known = witnessed.map((each) => JSON.stringify(each)).join(', ') || 'none';
+    const pass = witnessed.includes(goal);
+    const outcome = pass ? 'was reached' : 'was not reached';
     return {
-      pass: witnessed.includes(goal),
-      message: () => `Goal: ${JSON.stringify(goal)}. Goals reached: ${known}`,
+      pass,
+      message: () => `The goal ${JSON.stringify(goal)} ${outcome}. Goals reached: ${known}`,
     };
   },
 };

@@ -29,7 +29,8 @@ export interface SimCrashOptions {
   /**
    * The way the crash appears to the other nodes.
    *
-   * - `reset`: the connections break. Data in transit still arrives, unless the reset overtakes it.
+   * - `reset`: the connections break. Data in transit is still delivered if it arrives before the
+   *   reset.
    * - `reset, tail lost`: the connections break, and data in transit is lost.
    * - `silent`: the node stops responding, as in a power failure.
    *
@@ -65,7 +66,8 @@ export class SimNode {
   /** The node's clocks, which may be skewed or drifting. */
   readonly clock: SimClock;
   /**
-   * The id of the node and its peer. With `discovery`, each process has its own `peer.id` instead.
+   * The id of the node, which is also the id of its peer. If you use `discovery`, the two ids
+   * differ, because each process gets its own `peer.id`.
    */
   readonly id: string;
   /** The node's index in `sim.nodes`. */
@@ -116,7 +118,8 @@ export class SimNode {
   }
 
   /**
-   * The node's zone. Without `discovery`, each node is in its own zone, named after the node's id.
+   * The node's zone. If you omit the `discovery` option, each node is in its own zone, which has
+   * the same name as the node.
    */
   get zone(): string {
     return this.#host.instance?.zone ?? this.id;
@@ -135,7 +138,9 @@ export class SimNode {
   get peer(): Peer {
     const { peer } = this.#host;
     if (peer !== null) return peer;
-    throw new Error(`Cannot use the peer of ${this.id}: the node is down. Await restart() first`);
+    throw new Error(
+      `Cannot use the peer on node ${this.id}: the node is down. Await restart() first`,
+    );
   }
 
   /**
@@ -146,7 +151,9 @@ export class SimNode {
   get sizes(): NodeSizes {
     const { core } = this.#host;
     if (core !== null) return core.sizes;
-    throw new Error(`Cannot read the sizes of ${this.id}: the node is down. Await restart() first`);
+    throw new Error(
+      `Cannot read the sizes property of node ${this.id}: the node is down. Await restart() first`,
+    );
   }
 
   /**
@@ -200,8 +207,8 @@ export class SimNode {
   }
 
   /**
-   * Stops the process like `stop()`, and turns the node into a spare. Only `restart()` starts it
-   * again. Its disk is preserved.
+   * Stops the process like `stop()`, and turns the node into a spare, which stays down until you
+   * call `restart()`. Its disk is preserved.
    *
    * @throws `TypeError` for invalid options, or if the simulation uses the `discovery` option
    * @example
@@ -215,7 +222,10 @@ export class SimNode {
   async remove(options: SimStopOptions = {}): Promise<void> {
     const act = `remove ${this.id}`;
     const host = this.#host;
-    if (host.instance !== null) refuse(act, 'with discovery, use sim.deployment.remove()', this.id);
+    if (host.instance !== null) {
+      const wanted = 'instances must be removed with sim.deployment.remove() if you use discovery';
+      refuse(act, wanted, this.id);
+    }
     knownOptions(act, options, ['drain']);
     msOf(act, options.drain ?? 0, 'drain');
     host.isGone = true;
@@ -226,14 +236,16 @@ export class SimNode {
   }
 
   /**
-   * Starts the process and the programs that were passed to `run`. If the node is up, it is stopped
-   * first, so resume a paused node before you restart it.
+   * Starts the process and the programs that were passed to `run`. If the node is up, it is shut
+   * down gracefully first. A pause can delay that shutdown, so resume a paused node before you
+   * restart it.
    *
    * This method also starts a spare node. To join a mesh with fixed voters, the spare must be
    * listed in `peer.voters`, or the mesh must accept members.
    *
-   * Changed options also apply to later restarts. The run fails if a lock ever has two holders,
-   * even if the cause is a rolling update that violates the assumptions for fixed voters.
+   * Any options that you change also apply to later restarts. The simulator keeps checking mutual
+   * exclusion, so the run fails if an unsafe change to the fixed voters' configuration gives a lock
+   * two holders.
    *
    * @returns the new peer, once it has been created; it then connects to the other peers
    * @throws `TypeError` for invalid options
@@ -342,10 +354,12 @@ export class SimNode {
    * return late if the process is paused, and never return if it crashes.
    *
    * The run fails if the program throws, or if a listener on a peer, an election or a signal
-   * throws. Once the node is stopping, they are allowed to throw `signal.reason` or a
-   * `PeerClosedError`. As in production, errors are tolerated from a singleton with
-   * `per: 'always'`, from a logger, and from a callback that has lost its lock. However, a failed
-   * assertion in any of these still fails the run.
+   * throws. However, the following errors are allowed:
+   *
+   * - `signal.reason` or a `PeerClosedError`, once the node is shutting down.
+   * - Errors from a singleton with `per: 'always'`, from a logger, or from a callback that has lost
+   *   its lock. These are tolerated as they are in production, but a failed assertion still fails
+   *   the run.
    *
    * Virtual time advances only while the program is waiting. A loop that never waits either fails
    * the run or blocks the test forever, so sleep before each retry, and return when `signal`

@@ -70,7 +70,10 @@ export function beginPartition(
   const periodMs = Math.round(msOf('partition', every, 'every'));
   const faults: Fault[] = [];
   if (groups !== null) {
-    if (periodMs > 0) refuse('partition', 'the `every` option requires a shape, not groups', every);
+    if (periodMs > 0) {
+      const wanted = 'the `every` option works only with a shape, not with a list of groups';
+      refuse('partition', wanted, every);
+    }
     faults.push(...faultsBetween(groups, breaks));
   } else if (shape !== null) {
     requireShape(shape, forMs);

@@ -19,12 +19,13 @@ export interface SimSleepOptions {
  * functions do not use `this`, so you can pass them individually to the service under test.
  *
  * `Date`, `performance.now()`, `performance.timeOrigin` and `AbortSignal.timeout()` use the node's
- * clocks. A timeout signal aborts late if the process is paused, and never aborts if it crashes.
- * The scenario and functions passed to `request` use the simulation's virtual time instead, which
- * starts at 2026-01-01T00:00Z.
+ * clocks. A timeout signal aborts late if the process is paused, and never aborts if the process
+ * crashes. The scenario itself uses the simulation's virtual time instead, and so does any function
+ * that you pass to `request`. Virtual time starts at 2026-01-01T00:00Z.
  *
- * You can use pino with stdout, stderr, an in-memory stream or `pino.destination(file)`, but not
- * with a `transport`. If you create the destination during a run, set `sync: true`.
+ * If your program logs with pino, it can write to stdout, stderr, an in-memory stream or
+ * `pino.destination(file)`. Pino transports do not work in a simulation. If you call
+ * `pino.destination()` while the simulation is running, set `sync: true`.
  */
 export interface SimProcess {
   /** The id of the node. */
@@ -32,8 +33,8 @@ export interface SimProcess {
   /** The peer of this process. */
   readonly peer: Peer;
   /**
-   * Aborts when the scenario or a `swarm()` fault shuts down the node gracefully, before the peer
-   * closes. It does not abort on a crash.
+   * Aborts when the node starts a graceful shutdown, before the peer closes. Either the scenario or
+   * a `swarm()` fault can start the shutdown. The signal does not abort on a crash.
    */
   readonly signal: AbortSignal;
   /**
@@ -49,8 +50,9 @@ export interface SimProcess {
   /** Returns a seeded random number from 0 (inclusive) to 1 (exclusive). */
   readonly random: () => number;
   /**
-   * Calls a system outside the mesh, such as a database. `act` runs after one network delay, even
-   * if this process has crashed by then. Its result or error arrives after a second delay.
+   * Calls a system outside the mesh, such as a database. The `act` function runs after a simulated
+   * network delay, even if this process has crashed by then. Its result or error comes back after
+   * another network delay.
    */
   readonly request: <Result>(act: () => Result | Promise<Result>) => Promise<Result>;
   /**

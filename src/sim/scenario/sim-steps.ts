@@ -47,10 +47,10 @@ export class SimSteps {
   }
 
   /**
-   * Delivers the next frame that `from` sent to `node`, even across a partition. A frame contains
-   * the messages from one turn of the sender's event loop.
+   * Delivers the next batch of messages that `from` sent to `node`, even across a partition. A
+   * batch contains the messages that were sent in one turn of the sender's event loop.
    *
-   * @returns whether a frame was waiting
+   * @returns whether there was a batch to deliver
    */
   async hear(node: SimNodeName, from: SimNodeName): Promise<boolean> {
     const ends: Ends = [this.#idOf(node), this.#idOf(from)];
@@ -85,9 +85,10 @@ export class SimSteps {
   }
 
   /**
-   * Reconnects `node` to `from` after their previous connection has closed. Only as much of the
-   * handshake is delivered as `node` needs to see the new connection. The accepting side always
-   * sees a connection first, so if `node` is the connecting side, both sides see it.
+   * Reconnects `node` to `from` after their previous connection has closed. The handshake runs only
+   * until `node` sees the new connection, so `from` may not see it yet. If `node` is the side that
+   * opens the connection, both nodes see it, because the accepting side always finishes the
+   * handshake first.
    *
    * If necessary, this method first makes both sides notice that the old connection has closed, and
    * waits up to 100 ms for the reconnect delay.
@@ -164,7 +165,10 @@ export class SimSteps {
 
   /** Waits `ms`, and then for the tasks that follow at the same instant. */
   async #settle(ms: number): Promise<void> {
-    const wait = this.#runState.waits.begin(null, 'has been waiting for a stepwise delivery');
+    const wait = this.#runState.waits.begin(
+      null,
+      'has been waiting for a sim.stepwise() step to finish',
+    );
     await this.#later(ms);
     await this.#later(0);
     this.#runState.waits.end(wait);

@@ -22,7 +22,7 @@ export interface SimUntilOptions {
   readonly what?: string | undefined;
 }
 
-/** The result of {@link Sim.at}, which reports that a node has reached a protocol point. */
+/** The result of {@link Sim.at}, which describes where and when the awaited event happened. */
 export interface SimPassing {
   /** The time at which the point was reached, in milliseconds of virtual time. */
   readonly at: number;
@@ -69,7 +69,7 @@ export async function waitUntil(
 /** @throws `TypeError` for invalid options */
 export async function waitAt(runState: RunState, barrier: Barrier): Promise<SimPassing> {
   const { point, node } = barrier;
-  const act = 'wait at a point';
+  const act = 'wait for a protocol event';
   wordOf(act, point, { what: 'the point', of: pointNames });
   const bounds = { what: 'nth', least: 1, most: 1_000_000_000, whole: true };
   const nth = numberOf(act, barrier.nth ?? 1, bounds);

@@ -35,15 +35,20 @@ export interface SimAtOptions {
   readonly with?: SimNodeName | undefined;
 }
 
-/** The mesh-wide options of a simulation. With `discovery`, only `lease` is meaningful. */
+/**
+ * The mesh-wide options of a simulation. If you use `discovery`, only the `lease` field is
+ * meaningful.
+ */
 export interface SimMesh {
-  /** Time for which an unresponsive peer keeps its locks, in milliseconds. */
+  /** The lease period, in milliseconds. An unresponsive peer keeps its locks for this long. */
   readonly lease: number;
   /** Number of voters that must agree to grant a lock. */
   readonly quorum: number;
   /** Number of voters for each lock. */
   readonly replicas: number;
-  /** The ids of the voters, sorted. With `discovery`, see `sim.deployment.voters` instead. */
+  /**
+   * The ids of the voters, sorted. If you use `discovery`, read `sim.deployment.voters` instead.
+   */
   readonly voters: readonly string[];
 }
 
@@ -102,9 +107,9 @@ export class Sim {
    * Counts of the disruptions so far, by kind, such as `{ 'messages lost': 12, … }`. Even a run
    * without faults can lose a few connections and messages while its peers are connecting.
    *
-   * If a quorum of a job's voters crash at the same time, an occurrence of the job may run again.
-   * This does not fail the run, but is counted as `records lost with a quorum` or
-   * `records lost in a founding`.
+   * If a quorum of the voters that store a job's history crash at the same time, that history can
+   * be lost, and an occurrence of the job may run again. The simulation does not treat this as a
+   * failure, but counts it as `records lost with a quorum` or `records lost in a founding`.
    */
   get effects(): Readonly<Record<string, number>> {
     return this.#runState.world.effects.all();
@@ -151,7 +156,7 @@ export class Sim {
       return which === outside ? outside : this.#find(act, which).id;
     });
     if (start === undefined || end === undefined || start === end) {
-      return refuse(act, 'its ends must be two different nodes', start);
+      return refuse(act, 'from and to must be different nodes', start);
     }
     const name = `${start}→${end}`;
     const link =
@@ -164,8 +169,8 @@ export class Sim {
   /**
    * Partitions the network.
    *
-   * @param how a shape, or groups of nodes that cannot reach each other; unlisted nodes form one
-   * more group
+   * @param how a predefined shape such as `'halves'`, or a list of node groups to separate from
+   *   each other. Any nodes that you do not list form an additional group
    * @throws `TypeError` for an unknown shape, an unknown node, or a node in two groups
    * @example
    * ```ts
@@ -210,8 +215,9 @@ export class Sim {
    * Heals the faults on the given nodes and on the links between them. Use it to test that a quorum
    * is enough to make progress.
    *
-   * All other partitions, crashes and pauses last until you call `heal()`. Until then, starting a
-   * new one throws, although `link.hold()` and `deployment.isolate()` are still allowed.
+   * All other partitions, crashes and pauses last until you call `heal()`. In the meantime, trying
+   * to inject another partition, crash or pause throws an error. You can still call `link.hold()`
+   * and `deployment.isolate()`.
    *
    * @throws `TypeError` for an unknown node
    * @example
@@ -229,10 +235,11 @@ export class Sim {
 
   /**
    * Checks for leaks. The run fails if any peer still has a lock, a claim, or a leftover timer or
-   * connection. Does nothing with `checks: false`.
+   * connection. Does nothing if you set `checks: false`.
    *
-   * Call it after all faults, calls and channels have finished and the mesh has settled. Settling
-   * usually takes two leases plus 2 s, or 2 minutes with `discovery`.
+   * Before you call this method, wait until all faults are over, all calls have returned and all
+   * channels are closed. Then give the mesh time to clean up, which usually takes two lease periods
+   * plus 2 s. If you use `discovery`, allow 2 minutes.
    *
    * @example
    * ```ts
@@ -306,9 +313,9 @@ export class Sim {
   }
 
   /**
-   * Waits until a node reaches a given point in the protocol. Resolves at the end of that node's
-   * event loop turn, before any other event. For example, after `commit sent`, the message is in
-   * transit but has not arrived yet.
+   * Waits for a protocol event on a node, such as sending a `commit` message. The promise resolves
+   * at the end of that node's event loop turn, before anything else happens. For example, if you
+   * wait for `commit sent`, your code resumes while the message is still in transit.
    *
    * @throws {SimTimeoutError} if the point is not reached within `options.timeout`
    * @throws `TypeError` for an unknown point or invalid options
@@ -320,7 +327,7 @@ export class Sim {
    * ```
    */
   async at(point: Point, options: SimAtOptions = {}): Promise<SimPassing> {
-    const act = 'wait at a point';
+    const act = 'wait for a protocol event';
     knownOptions(act, options, ['node', 'nth', 'timeout', 'with']);
     const { nth, timeout } = options;
     const node = options.node === undefined ? null : this.#find(act, options.node).id;
@@ -436,7 +443,7 @@ export class Sim {
       if (!Array.isArray(group)) refuse('partition', 'a group must be a list of nodes', group);
       return group.map((which) => {
         const { index } = this.#find('partition', which);
-        if (known.has(index)) refuse('partition', 'a node must be in only one group', which);
+        if (known.has(index)) refuse('partition', 'a node cannot be in more than one group', which);
         known.add(index);
         return index;
       });
