@@ -61,7 +61,7 @@ export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneR
   kernel.onTask = onTask ?? null;
   runState.world.asks.onEndlessLoop = (name, count, site) => {
     const why =
-      `Possible infinite loop: the peer on node ${name} was called more than ${count} times ` +
+      `Possible infinite loop: node ${name} received more than ${count} API calls ` +
       `without virtual time advancing. The last call came from ${site}. Sleep before each retry.`;
     runState.fail('hang', hangError(runState, why));
   };
