@@ -25,19 +25,22 @@ export class Answers extends Checker {
 
   #onGranted(claim: Claim, round: RoundNumber): void {
     if (round !== claim.number) {
-      this.violate(`${describeClaim(claim)}, was granted with the wrong number (${round})`);
+      this.violate(`${describeClaim(claim)}, was granted in the wrong voting round (${round})`);
     }
     for (const other of this.model.claims.olderWaiting(claim)) {
       // A stealing claim waits only for other stealing claims (rule 8.8).
       if (claim.asked.patience === 'steal' && other.asked.patience !== 'steal') continue;
       if (beganLater(other, claim)) continue;
-      this.violate(`out of order: ${describeClaim(claim)}, overtook ${describeClaim(other)}`);
+      this.violate(
+        `lock granted out of order: ${describeClaim(claim)}, overtook an older request ` +
+          `(${describeClaim(other)})`,
+      );
     }
   }
 
   #onUnasked(core: CoreView, { type, claim }: Granted | Failed | Lost): void {
     const known = core.claims.get(claim);
-    const is = known === undefined ? 'is not open' : `is ${known.state}`;
-    this.violate(`${describeCore(core)} reports claim ${claim} as ${type}, but it ${is}`);
+    const is = known === undefined ? 'is neither waiting nor held' : `is ${known.state}`;
+    this.violate(`${describeCore(core)} reported claim ${claim} as ${type}, but that claim ${is}`);
   }
 }

@@ -10,6 +10,8 @@ import type { Host } from '../world/host.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
+const notIdle = 'the mesh should be idle, but';
+
 export class AtRest extends Checker {
   /** By core and peer: when the core last closed their link as silent, in true time. */
   readonly #silent = new WeakMap<CoreView, Map<PeerId, number>>();
@@ -37,13 +39,17 @@ export class AtRest extends Checker {
 
   #checkSizes(core: CoreView): void {
     const { entries, rounds, awaiting } = core.core.sizes;
-    const left = Object.entries({ entries, rounds, awaiting }).filter(([, count]) => count > 0);
+    const left = Object.entries({
+      'queued claims': entries,
+      'claims of its own': rounds,
+      'voting rounds to wait for': awaiting,
+    }).filter(([, count]) => count > 0);
     for (const [what, count] of left) {
-      this.violate(`at rest, ${describeCore(core)} still has ${count} ${what}`);
+      this.violate(`${notIdle} ${describeCore(core)} still has ${count} ${what}`);
     }
     for (const claim of core.claims.values()) {
       const is = claim.state === 'held' ? ', is still held' : ' is still waiting';
-      this.violate(`at rest, ${describeClaim(claim)}${is}`);
+      this.violate(`${notIdle} ${describeClaim(claim)}${is}`);
     }
   }
 
@@ -52,11 +58,13 @@ export class AtRest extends Checker {
     // Discovery has its own timer, and one for each dial: it asks departed instances for a while.
     const dialCount = this.model.world.network.dialCountOf(host.process);
     if (timerCount > (host.instance === null ? 1 : 2 + dialCount))
-      this.violate(`at rest, ${host.name} has ${timerCount} timers set`);
+      this.violate(`${notIdle} ${host.name} still has ${timerCount} active timers`);
     const status = host.peer?.status();
     if (status === undefined || status.held + status.pending === 0) return;
     const { held, pending } = status;
-    this.violate(`at rest, the peer of ${host.name} reports ${held} held, ${pending} pending`);
+    this.violate(
+      `${notIdle} ${host.name} still reports ${held} held locks and ${pending} pending requests`,
+    );
   }
 
   /** Both ends of each link agree that it exists, and no other connection is open. */
@@ -65,7 +73,7 @@ export class AtRest extends Checker {
     let isComplete = true;
     for (const core of cores) {
       if (core.isVoter && !core.isVoting) {
-        this.violate(`at rest, ${describeCore(core)} is a voter but is not voting`);
+        this.violate(`${notIdle} voter ${describeCore(core)} is not voting yet`);
       }
       for (const other of cores) {
         if (other === core || !(core.isVoter || other.isVoter)) continue;
@@ -76,7 +84,10 @@ export class AtRest extends Checker {
     const { openCount } = this.model.world.network;
     // A pair without a link may have a connection in its handshake.
     if (openCount === links / 2 || (openCount > links / 2 && !isComplete)) return;
-    this.violate(`at rest, ${openCount} connections are open for ${links / 2} pairs of peers`);
+    this.violate(
+      `${notIdle} it has ${openCount} open connections instead of ${links / 2} ` +
+        '(one for each connected pair of peers)',
+    );
   }
 
   #isLinked(core: CoreView, other: CoreView): boolean {
@@ -84,13 +95,15 @@ export class AtRest extends Checker {
     // The link is still being set up, because no HELLO has arrived.
     if (link === undefined || link.greetedIn > core.steps) return false;
     if (!other.links.has(core.core.peer) && this.#hasJustLeft(other, core)) return false;
-    const who = `at rest, ${describeCore(core)}`;
+    const who = `${notIdle} ${describeCore(core)}`;
     if (link.incarnation !== other.core.incarnation) {
-      this.violate(`${who} is connected to an earlier process of ${describeCore(other)}`);
+      this.violate(`${who} is still connected to a previous process of ${describeCore(other)}`);
     } else if (link.recovers) {
-      this.violate(`${who} believes ${describeCore(other)} to be in recovery`);
+      this.violate(`${who} still considers ${describeCore(other)} to be recovering`);
     } else if (!other.links.has(core.core.peer)) {
-      this.violate(`${who} is connected to ${describeCore(other)}, but not the other way around`);
+      this.violate(
+        `${who} has a connection to ${describeCore(other)} that the other side does not know about`,
+      );
     }
     return true;
   }

@@ -25,9 +25,11 @@ export class Bounds extends Checker {
     model.keptAlive.push((core, link) => this.#onKeptAlive(core, link));
     model.sent.push((core, link, message) => {
       if (message.type !== 'vote' || message.after.length <= core.mesh.limits.lookAhead) return;
-      const after = `a vote that waits for ${message.after.length} other claims`;
+      const after = `a vote that depends on ${message.after.length} other claims`;
       const { lookAhead } = core.mesh.limits;
-      this.violate(`${describeCore(core)} sent ${link.peer} ${after} (limit: ${lookAhead})`);
+      this.violate(
+        `${describeCore(core)} sent peer ${link.peer} ${after}, but the limit is ${lookAhead}`,
+      );
     });
   }
 
@@ -40,7 +42,8 @@ export class Bounds extends Checker {
     this.#stepsAtOnce += 1;
     if (this.#stepsAtOnce === stepsAtOnceMax) {
       this.violate(
-        `${stepsAtOnceMax} steps ran while no time passed, the last on ${describeCore(core)}`,
+        `possible infinite loop: ${stepsAtOnceMax} steps ran without virtual time advancing. ` +
+          `The last step ran on peer ${describeCore(core)}`,
       );
     }
     this.#steps += 1;
@@ -51,20 +54,23 @@ export class Bounds extends Checker {
     const { entries, tracked, rounds, endings, awaiting } = sizes;
     const { limits } = core.mesh;
     const voters = new Set(core.meshesSince(0).flatMap((mesh) => mesh.voters));
-    this.#check(core, 'rounds', { size: rounds, most: limits.claimsMax });
-    this.#check(core, 'endings', { size: endings, most: limits.endingsMax });
-    this.#check(core, 'ended tokens', { size: tracked, most: limits.idleResourcesMax });
+    this.#check(core, 'claims of its own', { size: rounds, most: limits.claimsMax });
+    this.#check(core, 'finished voting rounds', { size: endings, most: limits.endingsMax });
+    this.#check(core, 'tokens of finished claims', {
+      size: tracked,
+      most: limits.idleResourcesMax,
+    });
     const awaitingMost = rounds * voters.size * limits.lookAhead;
-    this.#check(core, 'endings awaited', { size: awaiting, most: awaitingMost });
+    this.#check(core, 'voting rounds to wait for', { size: awaiting, most: awaitingMost });
     if (entries <= limits.entriesMax) return;
     // A voter keeps committed entries even if it is full.
     const committed = core.entries.committedCount() + core.held.size;
-    this.#check(core, 'entries', { size: entries, most: limits.entriesMax + committed });
+    this.#check(core, 'queued claims', { size: entries, most: limits.entriesMax + committed });
   }
 
   #check(core: CoreView, what: string, { size, most }: { size: number; most: number }): void {
     if (size <= most) return;
-    this.violate(`${describeCore(core)} keeps ${size} ${what}, but the limit is ${most}`);
+    this.violate(`${describeCore(core)} is tracking ${size} ${what}, but the limit is ${most}`);
   }
 
   /** An empty frame is allowed only after an idle time, or if an echo is due (rule 6.2). */
@@ -73,6 +79,8 @@ export class Bounds extends Checker {
     const dueMs = Math.min(Math.floor(core.mesh.leaseMs / 6), 3_000);
     if (silentMs >= dueMs || receivedStamp - echoed >= core.mesh.leaseMs / 12) return;
     const who = `${describeCore(core)} sent a keep-alive to ${peer}`;
-    this.violate(`${who} ${silentMs} ms after its last frame, but the interval is ${dueMs} ms`);
+    this.violate(
+      `${who} too early: ${silentMs} ms after its previous message, instead of ${dueMs} ms`,
+    );
   }
 }

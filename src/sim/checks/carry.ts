@@ -32,7 +32,8 @@ export class Carry extends Checker {
         faultOf(claim, old) ??
         this.#faultOfDeadline(claim, old) ??
         (isOrphan && old ? this.#faultOfOrphan(old) : null);
-      if (fault !== null) this.violate(`${describeClaim(claim)}, was carried over, but ${fault}`);
+      if (fault !== null)
+        this.violate(`${describeClaim(claim)}, was carried over to a new mesh, but ${fault}`);
     });
   }
 
@@ -41,7 +42,8 @@ export class Carry extends Checker {
       peer !== core.core.peer && this.#processes.get(peer)?.isAlive !== false;
     for (const { quorum, voters } of asked.resources.flatMap((it) => core.mesh.groupsOf(it.name))) {
       const running = voters.filter(mayVote);
-      if (running.length >= quorum) return `as an orphan, although ${running.join(' ')} can vote`;
+      if (running.length >= quorum)
+        return `its quorum was considered lost while ${running.join(', ')} could vote`;
     }
     return null;
   }
@@ -49,20 +51,21 @@ export class Carry extends Checker {
   #faultOfDeadline(claim: Claim, old: Claim | undefined): string | null {
     if (old === undefined || !this.#measured.has(old)) return null;
     const gainMs = deadlineOf(claim) - deadlineOf(old);
-    return gainMs > roundingMs ? `its deadline was extended by ${gainMs} ms` : null;
+    return gainMs > roundingMs ? `its lease was wrongly extended by ${gainMs} ms` : null;
   }
 }
 
 function faultOf(claim: Claim, old: Claim | undefined): string | null {
-  if (claim.core.steps > 1) return 'only after the peer had started in the new mesh';
-  if (old?.state !== 'held') return 'the peer did not hold it before';
-  if (termsOf(claim) !== termsOf(old)) return `it was originally ${termsOf(old)}`;
+  if (claim.core.steps > 1) return 'the peer was already active in that mesh';
+  if (old?.state !== 'held') return 'the peer did not hold the lock in the previous mesh';
+  if (termsOf(claim) !== termsOf(old))
+    return `it no longer matches the original lock (${termsOf(old)})`;
   const gainMs = endOf(claim) - endOf(old);
-  return gainMs > 0 ? `its maxHold was extended by ${gainMs} ms` : null;
+  return gainMs > 0 ? `its maxHold was wrongly extended by ${gainMs} ms` : null;
 }
 
 function termsOf({ asked, grant }: Claim): string {
-  return `on ${describeNames(asked.resources)}, token ${grant?.token}, value ${asked.value}`;
+  return `${describeNames(asked.resources)}, token ${grant?.token}, value ${asked.value}`;
 }
 
 function endOf({ asked, grant }: Claim): number {

@@ -3,7 +3,7 @@
 import { printable } from '../../peer/api/printable.ts';
 import type { MeshModel } from '../model/mesh-model.ts';
 
-/** Reports that a check found a violated guarantee. */
+/** The error that the simulator reports when one of its checks finds a violated guarantee. */
 export class Violation extends Error {
   /** Name of the check that found the violation, such as `exclusion`. */
   readonly check: string;

@@ -67,7 +67,9 @@ export function watchDeadlockProgress(setup: ProgressSetup, model: MeshModel): v
       const probeMs = youngest.claim.core.mesh.deadlockProbeMs * (1 + 2 * maxClockDrift) + timerMs;
       if (world.nowMs - sinceMs <= 2 * probeMs + 4 * claims.length * delayMs) continue;
       const who = claims.map(({ claim }) => describeClaim(claim)).join('; ');
-      const message = `At ${world.nowMs} ms: unresolved deadlock since ${sinceMs} ms: ${who}`;
+      const message =
+        `At ${world.nowMs} ms: a deadlock that began at ${sinceMs} ms is still unresolved. ` +
+        `It involves ${who}`;
       return onViolation(new Violation('circles', message, world.nowMs));
     }
   });

@@ -35,8 +35,8 @@ export class Deadlocks extends Checker {
   readonly #spans = new ClaimSpans(this.model);
   readonly #now = (): number => this.#spans.now;
   readonly #searches = new Searches(this.model, this.#now, (core, { round, origin, attempt }) => {
-    const what = `deadlock probe ${attempt} of ${origin} from its request ${round}`;
-    this.violate(`${describeCore(core)} forwarded ${what} twice`);
+    const what = `peer ${origin}, request ${round}, attempt ${attempt}`;
+    this.violate(`${describeCore(core)} forwarded the same deadlock probe twice (${what})`);
   });
   /** The locks of the caller whose claim fails in this step. */
   #holding: readonly Claim[] = [];
@@ -51,7 +51,10 @@ export class Deadlocks extends Checker {
     model.stepped.push((core) => {
       for (const { asked } of this.#holding) {
         if (core.core.holds(asked.claim)) continue;
-        this.violate(`claim ${asked.claim} was dropped without notice after its caller deadlocked`);
+        this.violate(
+          `claim ${asked.claim} was silently dropped when another request by its holder ` +
+            'failed with a deadlock error',
+        );
       }
       this.#holding = none;
     });
@@ -61,10 +64,11 @@ export class Deadlocks extends Checker {
     const why = this.#whyNone(claim, cycle);
     if (why !== null) {
       const way = cycle.map(
-        ({ peer, round, via }) => `${peer}'s request ${via} (waiting in ${round})`,
+        ({ peer, round, via }) => `${peer} with request ${via}, waiting on request ${round}`,
       );
       this.violate(
-        `${describeClaim(claim)} failed with a false deadlock (${way.join('; ')}): ${why}`,
+        `false deadlock: ${describeClaim(claim)} failed with a deadlock error, but ${why}. ` +
+          `Reported cycle: ${way.join('; ')}`,
       );
     }
     const { core, asked } = claim;
@@ -77,7 +81,7 @@ export class Deadlocks extends Checker {
     const origin = this.#spans.of(claim);
     const last = cycle.at(-1);
     if (origin === undefined || last?.round !== claim.number)
-      return 'the cycle does not end at this claim';
+      return 'the reported cycle does not end at this claim';
     const { peer, incarnation } = claim.core.core;
     const searches = this.#searches.of(roundId(peer, incarnation, claim.number));
     const aroundAts = searches.map((search) => aroundAt(search, cycle));
@@ -86,17 +90,20 @@ export class Deadlocks extends Checker {
     let waiter = origin;
     for (const hop of cycle) {
       const next: ClaimSpan | undefined = hop === last ? origin : this.#find(hop, hop.round);
-      if (next === undefined) return `${hop.peer} has no request ${hop.round}`;
+      if (next === undefined) return `peer ${hop.peer} has no request ${hop.round}`;
       const isYounger = next !== origin && isOlder(agedOf(next), agedOf(origin)) === false;
-      if (isYounger) return `the cycle contains a younger claim, ${describeClaim(next.claim)}`;
+      if (isYounger)
+        return `a newer claim should have failed instead (${describeClaim(next.claim)})`;
       const inBetween = hop.via === hop.round;
       const target = inBetween ? next : this.#find(hop, hop.via, next.claim);
-      if (target === undefined) return `${hop.peer} did not hold request ${hop.via} while waiting`;
+      if (target === undefined)
+        return `peer ${hop.peer} did not hold the lock from request ${hop.via} while waiting`;
       during = both(during, waitOf(next));
       const known = this.#known(hop.voter, searches, during);
       const kept = keptOutBy(waiter, target, known);
       during = both(during, inBetween ? { ...kept, from: 0 } : kept);
-      if (isEmpty(during)) return `the waits stop overlapping at ${hop.peer}'s request ${hop.via}`;
+      if (isEmpty(during))
+        return `${hop.peer}'s request ${hop.via} did not overlap with the others in the cycle`;
       waiter = next;
     }
     return null;

@@ -19,8 +19,9 @@ export class Exclusion extends Checker {
       if (!rival.core.core.holds(rival.asked.claim)) continue;
       const clocks = describeClocks(rival.core.host);
       this.violate(
-        `two holders: ${describeClaim(claim)}; it conflicts with ${describeClaim(rival)}, which ` +
-          `is still valid according to the clocks of ${rival.core.host.name} (${clocks})`,
+        `two holders: ${describeClaim(claim)}, conflicts with ${describeClaim(rival)}. ` +
+          'The earlier lock is still valid according to the clocks of ' +
+          `${rival.core.host.name} (${clocks})`,
       );
     }
   }

@@ -17,16 +17,17 @@ export class LostIsFinal extends Checker {
     for (const claim of before) {
       const { overdueMs } = claim;
       if (overdueMs < 0 || !core.held.has(claim)) continue;
-      this.#object(claim, `had been invalid for ${overdueMs} ms`);
+      this.#object(claim, `had expired ${overdueMs} ms earlier`);
     }
-    for (const claim of after) if (claim.validForMs <= 0) this.#object(claim, 'was invalid');
+    for (const claim of after) if (claim.validForMs <= 0) this.#object(claim, 'had expired');
   }
 
   #object(claim: Claim, was: string): void {
     const { core, validForMs } = claim;
     this.violate(
-      `${describeClaim(claim)}, ${was} when ${core.host.name} took a step, but was not ` +
-        `reported as lost. It is now valid for ${validForMs} ms (${describeClocks(core.host)})`,
+      `${describeClaim(claim)}, ${was}, but ${core.host.name} kept running without ` +
+        `reporting the lock as lost. Time left on the lock: ${validForMs} ms ` +
+        `(${describeClocks(core.host)})`,
     );
   }
 }

@@ -69,7 +69,8 @@ export class OneMesh extends Checker {
         const isKnown = gathered.has(`${core.peer} ${claim.grant?.token}`);
         if (isKnown || !core.holds(claim.asked.claim)) continue;
         this.violate(
-          `${describeCore(founder)} bootstrapped without keeping ${describeClaim(claim)}`,
+          `${describeCore(founder)} bootstrapped a new mesh without carrying over a lock ` +
+            `that is still held: ${describeClaim(claim)}`,
         );
       }
     }

@@ -80,7 +80,9 @@ export class Records extends Checker {
     const request = claim && this.#requests.get(claim);
     const register = request && this.#registers.get(request.name);
     if (!claim || !request || !register) {
-      return this.violate(`${describeCore(core)} completed a request that claim ${id} never made`);
+      return this.violate(
+        `${describeCore(core)} completed a record read or write that claim ${id} never requested`,
+      );
     }
     this.#requests.delete(claim);
     if (outcome !== 'ok') return;
@@ -90,7 +92,7 @@ export class Records extends Checker {
     const isOwn = (it: Written): boolean => it.value === record?.value && it.token <= record.token;
     const own = register.writes.findLast(isOwn) ?? before.writes.findLast(isOwn);
     if (before.safe !== null && (own === undefined || isBefore(record, before.safe))) {
-      const got = record === null ? 'no record' : `an older record, with token ${record.token},`;
+      const got = record === null ? 'no record' : `an outdated record (token ${record.token})`;
       this.#onMissed(core, before, `${describeCore(core)} got ${got} for ${name}`);
     }
     // A later holder has already written a newer record.
@@ -112,7 +114,7 @@ export class Records extends Checker {
     if (safe === null || writes.some(({ keptUntilUs }) => keptUntilUs <= kernel.nowUs)) return;
     const excuse = this.#losses.excuseFor(safe, core);
     if (excuse !== null) effects.count(excuse);
-    else this.violate(`${what}, but a quorum had stored the record with token ${safe.token}`);
+    else this.violate(`${what}, but a quorum had already stored a record with token ${safe.token}`);
   }
 
   /** A voter keeps a promise for at least a lease (rule 14.8). */
@@ -133,15 +135,20 @@ export class Records extends Checker {
   #onSent(core: CoreView, link: LinkView, message: Message): void {
     if (!isRecordMessage(message)) return;
     const sends = `${describeCore(core)} sent a ${message.type} message to ${link.peer}`;
-    if (link.version < 3) this.violate(`${sends} over protocol version ${link.version}`);
-    if (this.#registers.size === 0) this.violate(`${sends}, but no peer has used a record`);
+    if (link.version < 3)
+      this.violate(`${sends}, but their protocol version (${link.version}) does not support it`);
+    if (this.#registers.size === 0)
+      this.violate(`${sends}, although no peer has read or written a record`);
     if (message.type !== 'record') return;
     const question = this.#questions.get(link)?.get(message.request);
     this.#questions.get(link)?.delete(message.request);
     if (question === undefined || ['stale', 'full'].includes(message.outcome)) return;
     const { name, promised, token } = question;
     if (token < promised) {
-      this.violate(`${sends} for ${name} with token ${token}, but had promised token ${promised}`);
+      this.violate(
+        `${sends} that accepts token ${token} for ${name}, ` +
+          `although it had promised to reject tokens below ${promised}`,
+      );
     }
     const promises = this.#promises.get(core) ?? new Map<string, Question>();
     this.#promises.set(core, promises);

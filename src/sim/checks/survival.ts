@@ -105,7 +105,8 @@ export class Survival extends Checker {
     });
     if (!hasEnough) return;
     this.violate(
-      `${describeClaim(claim)}, was lost although ${present.healthy.join(', ')} were healthy`,
+      `${describeClaim(claim)}, was lost although enough voters were healthy ` +
+        `(${present.healthy.join(', ')})`,
     );
   }
 

@@ -15,7 +15,10 @@ export class Takeover extends Checker {
     model.begun.push(({ core, process }) => processes.set(core.peer, process));
     const requireExit = (core: CoreView, peer: PeerId, action: string): void => {
       if (processes.get(peer)?.isAlive === false) return;
-      this.violate(`${describeCore(core)} ${action} of ${peer}, whose process is still running`);
+      this.violate(
+        `${describeCore(core)} ${action} of peer ${peer} as if that peer had exited, ` +
+          'but it is still running',
+      );
     };
     model.taken.push((core, input) => {
       if (input.type === 'peer-ended') requireExit(core, input.peer, 'freed the locks');

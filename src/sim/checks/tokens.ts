@@ -44,7 +44,8 @@ export class Tokens extends Checker {
       if (before !== null && (isCarried ? token < before.token : token <= before.token)) {
         const now = describeClaim(claim);
         this.violate(
-          `tokens for ${name} did not increase: ${now}, came after ${describeGrant(name, before)}`,
+          `fencing tokens for ${name} did not increase: ${now}, came after ` +
+            describeGrant(name, before),
         );
       }
       if (mode === 'exclusive' && token > (on.exclusive?.token ?? -1)) on.exclusive = granted;

@@ -65,7 +65,7 @@ export class ToldFirst extends Checker {
     for (const pending of this.#pending.values()) {
       for (const claim of pending.values()) {
         if (!claim.core.process.isAlive) continue;
-        this.violate(`${describeClaim(claim)}, was lost, but its application was not notified`);
+        this.violate(`${describeClaim(claim)}, was lost, but the application was not notified`);
       }
     }
     this.#pending.clear();
@@ -80,9 +80,9 @@ export class ToldFirst extends Checker {
       const { host, hamperedUs, steppedUs } = rival.core;
       if (hamperedUs >= steppedUs || !host.machine.isPrompt) continue;
       this.violate(
-        `${describeClaim(claim)}, replaced ${describeClaim(rival)}, which was lost silently ` +
-          `although its process had been running since its last step at ${msOf(steppedUs)} ms ` +
-          `(${describeClocks(host)})`,
+        `${describeClaim(claim)}, replaced ${describeClaim(rival)}. The previous holder was ` +
+          'not notified first, although its process was running. It was last active at ' +
+          `${msOf(steppedUs)} ms (${describeClocks(host)})`,
       );
     }
   }
@@ -101,7 +101,7 @@ export class ToldFirst extends Checker {
     if (claim === undefined) return void this.#notifiedEarly.add(token);
     pending?.delete(token);
     if (!lock.held && lock.signal.aborted) return;
-    const odd = lock.held ? 'lock.held is still true' : 'its signal has not aborted';
+    const odd = lock.held ? 'lock.held is still true' : 'lock.signal was not aborted';
     this.violate(`${describeClaim(claim)}, was reported as lost, but ${odd}`);
   }
 

@@ -26,7 +26,7 @@ export function describeNames(resources: readonly Resource[]): string {
 /** What the clocks of a machine show, and whether it runs. */
 export function describeClocks({ machine }: Host): string {
   const stands = machine.isPaused ? ', paused' : '';
-  return `monotonic ${machine.monotonicMs()} ms, wall ${machine.wallMs()} ms${stands}`;
+  return `monotonic clock ${machine.monotonicMs()} ms, wall clock ${machine.wallMs()} ms${stands}`;
 }
 
 /** Milliseconds of true time. */

@@ -46,7 +46,7 @@ export function guardedNames(): readonly GuardedName[] {
 }
 
 function clocks(): readonly GuardedName[] {
-  const instead = 'use performance.now()';
+  const instead = 'use performance.now() instead';
   return [
     ...named(process, { prefix: 'process.', instead }, ['hrtime', 'uptime']),
     ...named(process.hrtime, { prefix: 'process.hrtime.', instead }, ['bigint']),
@@ -54,7 +54,7 @@ function clocks(): readonly GuardedName[] {
 }
 
 function waits(): readonly GuardedName[] {
-  const instead = "use the program's sleep() or sim.sleep()";
+  const instead = 'use sim.sleep(), or the sleep() function passed to your program';
   const scheduler = { prefix: 'timersPromises.scheduler.', instead };
   return [
     ...named(globalThis, { prefix: '', instead }, timerNames),
@@ -67,7 +67,7 @@ function waits(): readonly GuardedName[] {
 const timerNames = ['setTimeout', 'setInterval', 'setImmediate'];
 
 function chance(): readonly GuardedName[] {
-  const instead = "use the program's random() or sim.random";
+  const instead = 'use sim.random, or the random() function passed to your program';
   return [
     ...named(Math, { prefix: 'Math.', instead }, ['random']),
     // `getRandomValues` of node:crypto forwards each call to this function.
@@ -89,7 +89,7 @@ function chance(): readonly GuardedName[] {
 }
 
 function network(): readonly GuardedName[] {
-  const instead = "use a mock, or the program's connect() or request()";
+  const instead = 'use a mock, or the connect() or request() function passed to your program';
   const queries = (module: object) => functionsOf(module, /^(lookup|resolve|reverse)/);
   return [
     ...named(globalThis, { prefix: '', instead }, ['fetch']),
@@ -107,7 +107,7 @@ function network(): readonly GuardedName[] {
 }
 
 function otherThreads(): readonly GuardedName[] {
-  const instead = 'call it outside the run';
+  const instead = 'call it before or after the simulation';
   const { ChildProcess } = childProcess;
   const channels = ['MessageChannel', 'BroadcastChannel'];
   return [
@@ -127,7 +127,7 @@ function otherThreads(): readonly GuardedName[] {
 }
 
 function files(): readonly GuardedName[] {
-  const instead = 'use the synchronous version, or call it before the run';
+  const instead = 'use the synchronous version, or call it before the simulation starts';
   return [
     ...named(fsPromises, { prefix: 'fs.promises.', instead }, functionsOf(fsPromises, /^[a-z]/)),
     ...named(fs, { prefix: 'fs.', instead }, [
@@ -143,13 +143,17 @@ function files(): readonly GuardedName[] {
 
 /** The other functions that Node runs in its thread pool. */
 function pool(): readonly GuardedName[] {
-  const instead = 'use the synchronous version, or call it before the run';
+  const instead = 'use the synchronous version, or call it before the simulation starts';
   const { subtle } = crypto.webcrypto;
   const subtleNames = functionsOf(Object.getPrototypeOf(subtle), /^(?!constructor)/);
   return [
     ...named(zlib, { prefix: 'zlib.', instead }, withSyncForm(zlib)),
     ...named(crypto, { prefix: 'crypto.', instead }, withSyncForm(crypto)),
-    ...named(subtle, { prefix: 'crypto.subtle.', instead: 'use node:crypto' }, subtleNames),
+    ...named(
+      subtle,
+      { prefix: 'crypto.subtle.', instead: 'use the synchronous functions in node:crypto instead' },
+      subtleNames,
+    ),
   ];
 }
 

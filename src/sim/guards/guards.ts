@@ -81,7 +81,10 @@ export function runGuarded<T>(
   onViolation?: ViolationListener,
   onUncaught?: Run['onUncaught'],
 ): T {
-  if (installations.size === 0) throw new Error('Cannot run guarded: no guards are installed');
+  if (installations.size === 0)
+    throw new Error(
+      'Cannot start the simulation: the guards that block real timers and I/O are not installed',
+    );
   return runs.run({ onViolation: onViolation ?? runs.getStore()?.onViolation, onUncaught }, body);
 }
 
@@ -163,7 +166,9 @@ function ownPropertyOf(object: object, property: string): readonly [object, Prop
     if (found !== undefined) return [owner, found];
     owner = Object.getPrototypeOf(owner);
   }
-  throw new Error(`Cannot guard ${property}: there is no such property`);
+  throw new Error(
+    `Cannot intercept ${property} for the simulation: this runtime does not provide it`,
+  );
 }
 
 /** Creates a guard that throws in a run, and calls `original` elsewhere. */

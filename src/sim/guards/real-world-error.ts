@@ -11,9 +11,10 @@ export interface RefusedCall {
 }
 
 /**
- * Thrown when simulated code uses `process.hrtime` or a real timer, random number generator,
- * socket, process or file. These calls are blocked because they could make two runs of the same
- * seed differ. Synchronous file system calls are allowed, and so is `fs.write`, which loggers use.
+ * Thrown when code in a simulation uses real timers, random numbers, sockets, child processes,
+ * files or `process.hrtime`. These calls are blocked because they could make two runs with the same
+ * seed behave differently. Synchronous file system calls are allowed. `fs.write` is also allowed,
+ * because loggers use it.
  */
 export class RealWorldError extends Error {
   override readonly name = 'RealWorldError';
@@ -42,7 +43,7 @@ export class RealWorldError extends Error {
 }
 
 /** For a stack without user code: Node loads a module, or calls a callback directly. */
-const byNode = 'called by Node itself, perhaps for an import()';
+const byNode = 'called by Node itself, possibly to load a module for import()';
 
 /** Enough stack frames to get past Node and libraries to the user's code. */
 const framesMax = 40;

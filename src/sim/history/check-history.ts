@@ -13,8 +13,8 @@ import { explain, type HistoryVerdict } from './verdict.ts';
 /** Options for {@link checkHistory}. */
 export interface CheckHistoryOptions extends Partial<HistoryModel> {
   /**
-   * Maximum number of states to search before giving up with the verdict `unknown`. A state is one
-   * possible outcome of the operations that are in progress at a given moment.
+   * Maximum number of states to search. If the check reaches this limit, it gives up with the
+   * verdict `unknown`. Each state is one possible outcome of a set of concurrent operations.
    *
    * @default 2_000_000
    */
@@ -29,10 +29,11 @@ export interface CheckHistoryOptions extends Partial<HistoryModel> {
 }
 
 /**
- * Checks whether `history` is linearizable. The operations can be listed in any order.
+ * Checks whether `history` is linearizable, meaning that its operations could have taken effect one
+ * at a time, each between its call and its return. The operations can be listed in any order.
  *
- * @param options by default, the model is chosen from the contents of the history
- * @throws {HistoryError} if an operation is malformed, or the model does not support it
+ * @param options if you omit `model`, it is inferred from the operations in the history
+ * @throws {HistoryError} if an operation is malformed, or is not supported by the model
  * @throws `TypeError` for invalid options
  * @example
  * ```ts
@@ -74,7 +75,7 @@ export function checkHistory(
     }
     if (result.found === 'budget') {
       reason ??=
-        `the search used up its budget at the return of operation ${result.move.index + 1}: ` +
+        `the search ran out of budget at operation ${result.move.index + 1}, because ` +
         'too many operations overlap or never returned. Increase the budget.';
     }
   }

@@ -2,7 +2,9 @@
 
 import { printable } from '../../peer/api/printable.ts';
 
-/** Thrown when a history is invalid. The message includes the location and what was expected. */
+/**
+ * Thrown when a history is invalid. The message shows where the problem is and what was expected.
+ */
 export class HistoryError extends Error {
   override readonly name = 'HistoryError';
   /** A stable error code. Check this instead of the message, which may change. */

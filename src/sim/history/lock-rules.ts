@@ -17,19 +17,21 @@ export interface HistoryModel {
   /**
    * The rules that the history must satisfy.
    *
-   * - `exclusive`: each name has at most one holder.
-   * - `fenced`: like `exclusive`, and each grant has a higher fencing token than all earlier
-   *   grants.
-   * - `shared`: each name has either one exclusive holder or any number of shared holders.
-   * - `shared-fenced`: like `shared`, and if two grants conflict, the later one has a higher token.
-   * - `semaphore:N`: the holders of a name have at most N permits in total.
-   * - `tokens`: only the fencing tokens are checked. Use this when leases cannot be relied on.
+   * - `exclusive`: each lock name has at most one holder at a time.
+   * - `fenced`: the same as `exclusive`, but each grant must also have a higher fencing token than
+   *   all earlier grants for that name.
+   * - `shared`: each lock name has either one exclusive holder or any number of shared holders.
+   * - `shared-fenced`: the same as `shared`, but if two grants conflict, the later one must also
+   *   have a higher token.
+   * - `semaphore:N`: the holders of a semaphore have at most N permits in total.
+   * - `tokens`: only the fencing tokens are checked, so holders may overlap. Use this when leases
+   *   cannot be relied on.
    */
   readonly model: HistoryModelName;
   /**
-   * Whether a `busy` or `timeout` result is legal only if a conflicting lock was held during the
-   * call. When there are faults, a mesh can also deny a request because of an aborted claim, or
-   * because a crashed holder's lease has not expired yet.
+   * Whether to treat a `busy` or `timeout` result as illegal if no conflicting lock was held during
+   * the call. Leave this off for runs with faults, where a mesh can deny a request for a free lock.
+   * For example, an aborted request or a crashed holder's unexpired lease may still be blocking it.
    *
    * @default false
    */

@@ -131,10 +131,12 @@ function misfitOf(operation: HistoryOperation, rules: LockRules): string | null 
   if (permits > 1 && !rules.name.startsWith('semaphore')) {
     return `takes ${permits} permits, which requires the semaphore:N model`;
   }
-  if (permits > rules.capacity) return `takes ${permits} permits, more than the semaphore has`;
-  if (!rules.shares && isShared(operation)) return 'is shared';
+  if (permits > rules.capacity)
+    return `takes ${permits} permits, which is more than the semaphore has`;
+  if (!rules.shares && isShared(operation))
+    return 'uses a shared lock, which this model does not support';
   const lacksToken = rules.isFenced && isGranted(operation) && token === undefined;
-  return lacksToken ? 'was granted without a token' : null;
+  return lacksToken ? 'has no fencing token, which this model requires for every grant' : null;
 }
 
 /**

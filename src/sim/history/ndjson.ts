@@ -22,7 +22,7 @@ const acts: readonly string[] = Object.keys(resultsOf);
  * Parses a history from newline-delimited JSON. Each line is an object with the fields of
  * {@link HistoryOperation}. Empty lines, a byte order mark and unknown fields are ignored.
  *
- * @throws {HistoryError} for the first malformed line, with the line number (from 1) and the reason
+ * @throws {HistoryError} if a line is malformed. The message includes the line number.
  * @example
  * ```ts
  * import { parseHistory } from 'lockmesh/sim';
@@ -83,18 +83,18 @@ function faultOf(value: unknown): string | null {
   if (!isAct(op)) return wanted('op', `one of ${acts.join(', ')}`, op);
   if (hold !== undefined && typeof hold !== 'string') return wanted('hold', 'a string', hold);
   if (permits !== undefined && !(Number.isSafeInteger(permits) && Number(permits) >= 1)) {
-    return wanted('permits', 'a whole number of at least 1', permits);
+    return wanted('permits', 'an integer of at least 1', permits);
   }
   // JSON.parse rounds greater numbers, so two different tokens could become equal.
   if (token !== undefined && !Number.isSafeInteger(token)) {
-    return wanted('token', 'a whole number, at most 2^53 - 1', token);
+    return wanted('token', 'an integer no greater than 2^53 - 1', token);
   }
   return faultOfNames(value) ?? faultOfTimes(value) ?? faultOfResult(value, op);
 }
 
 function faultOfNames({ names, mode }: Record<string, unknown>): string | null {
   if (!isMode(mode)) return wanted('mode', 'exclusive or shared', mode);
-  const what = 'a non-empty list in which each item is a string or an object with name and mode';
+  const what = 'a non-empty array of strings or { name, mode } objects';
   if (!Array.isArray(names) || names.length === 0) return wanted('names', what, names);
   if (names.length === 1 && typeof names[0] === 'string') return null;
   const seen = new Set<string>();
@@ -113,7 +113,7 @@ function faultOfNames({ names, mode }: Record<string, unknown>): string | null {
 function faultOfTimes({ call, return: returned }: Record<string, unknown>): string | null {
   if (!isTime(call)) return wanted('call', 'a number', call);
   if (returned === null) return null;
-  if (!isTime(returned)) return wanted('return', 'a number, or null', returned);
+  if (!isTime(returned)) return wanted('return', 'a number or null', returned);
   return returned < call
     ? wanted('return', `at least ${call} (the time of the call)`, returned)
     : null;
@@ -125,15 +125,15 @@ function faultOfResult(
 ): string | null {
   const lawful: readonly unknown[] = resultsOf[op];
   if (!lawful.includes(result)) {
-    return wanted('result', `one of ${lawful.join(', ')} for ${op}`, result);
+    return wanted('result', `one of ${lawful.join(', ')} when op is ${op}`, result);
   }
   if (returned === null && result !== 'unknown') {
-    return wanted('result', 'unknown if return is null', result);
+    return wanted('result', 'unknown when return is null', result);
   }
   const isGrant = result === 'ok' && (op === 'acquire' || op === 'try');
   return token === undefined || isGrant
     ? null
-    : wanted('token', 'absent unless the lock was granted', token);
+    : wanted('token', 'omitted unless the lock was granted', token);
 }
 
 function wanted(field: string, what: string, received: unknown): string {

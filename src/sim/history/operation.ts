@@ -7,7 +7,8 @@ import type { LockMode } from '../../peer/api/lock.ts';
  *
  * - `acquire`: requests a lock and waits for it.
  * - `try`: requests a lock without waiting.
- * - `downgrade`: changes an exclusive lock to a shared lock, for all of its names.
+ * - `downgrade`: changes an exclusive lock to a shared lock. This applies to every name that the
+ *   lock covers.
  * - `release`: releases the lock.
  * - `lost`: the lock was lost, because its lease expired or its holder crashed.
  * - `look`: the holder checks whether it still holds the lock.
@@ -18,11 +19,12 @@ export type HistoryAct = 'acquire' | 'try' | 'downgrade' | 'release' | 'lost' | 
  * The result of an operation.
  *
  * - `ok`: the operation succeeded. For `acquire` and `try`, the lock was granted.
- * - `busy`, `timeout`: the lock was not granted, because someone else held it or kept it too long.
+ * - `busy`, `timeout`: the lock was not granted, because another holder had it.
  * - `failed`: the lock was not granted for some other reason. The operation had no effect.
- * - `held`: a `look` found that the lock is still held.
- * - `gone`: a `look`, `release` or `downgrade` found that the lock was no longer held.
- * - `unknown`: the operation may take effect at any time after it was called, or never.
+ * - `held`: a `look` operation found that the lock is still held.
+ * - `gone`: a `look`, `release` or `downgrade` operation found that the lock was no longer held.
+ * - `unknown`: the outcome is not known. The operation may take effect at any time after it was
+ *   called, or not at all.
  */
 export type HistoryResult = 'ok' | 'busy' | 'timeout' | 'failed' | 'held' | 'gone' | 'unknown';
 
@@ -42,7 +44,7 @@ export interface HistoryOperation {
   /** The names that the lock covers. At least one is required. */
   readonly names: readonly (string | HistoryName)[];
   /**
-   * The mode for names that do not specify their own.
+   * The lock mode for any entry in `names` that does not specify its own.
    *
    * @default 'exclusive'
    */
@@ -54,8 +56,8 @@ export interface HistoryOperation {
    */
   readonly permits?: number;
   /**
-   * An id shared by all operations on the same held lock, from acquisition to release or loss.
-   * Required if a client holds several locks on the same names at the same time.
+   * An id that links all operations on one lock, from when it is acquired until it is released or
+   * lost. You must set this if a client holds several locks with the same names at the same time.
    *
    * @default derived from the client and the names
    */

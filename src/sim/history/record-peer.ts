@@ -34,8 +34,8 @@ import type { HistoryRecorder } from './recorder.ts';
 /** Options for {@link recordPeer}. */
 export interface RecordPeerOptions {
   /**
-   * The client id in the history. Use a new id after a restart, because the new peer does not
-   * hold the locks of the old peer.
+   * The client id to record in the history. Use a new id after a restart, because the restarted
+   * peer no longer holds the locks that it held before.
    *
    * @default the id of the peer
    */
@@ -43,10 +43,12 @@ export interface RecordPeerOptions {
 }
 
 /**
- * Returns a wrapper around `peer` that records lock activity in `recorder`: every call, grant,
- * release and loss, and every read of `held`. On each grant, the wrapper also checks whether other
- * recorded locks on the same names are still held. Elections, singletons, run coordinators and
- * `runOnce` are not recorded.
+ * Returns a wrapper around `peer` that records its lock activity in `recorder`. This includes every
+ * request, grant, downgrade, release and loss, and every read of `lock.held`. Elections,
+ * singletons, run coordinators and `runOnce` are not recorded.
+ *
+ * Whenever a lock is granted, the wrapper also records whether any other locks with the same name
+ * in `recorder` are still held.
  *
  * @example
  * ```ts

@@ -8,14 +8,14 @@ import type { HistoryOperation, HistoryResult } from './operation.ts';
 /** Options for {@link HistoryRecorder}. */
 export interface HistoryRecorderOptions {
   /**
-   * Returns the current time, in any unit. All operations must use the same clock, and it must
-   * never go backward. The higher its resolution, the more operations can be ordered. Outside a
-   * simulation, you can use `() => Number(process.hrtime.bigint())`.
+   * Returns the current time, in any unit. All operations must use the same clock, and that clock
+   * must never go backward. A higher resolution helps the checker tell which operation came first.
+   * Outside a simulation, you can use `() => Number(process.hrtime.bigint())`.
    */
   now(): number;
   /**
-   * Maximum clock skew between the machines, in the same unit as `now`. The recorder widens the
-   * time span of each operation by this amount at both ends.
+   * Maximum clock skew between the machines, in the same unit as `now`. To allow for the skew, the
+   * recorder subtracts this amount from each call time and adds it to each return time.
    *
    * @default 0
    */
@@ -29,7 +29,7 @@ export type HistoryAsk = Omit<HistoryOperation, 'call' | 'return' | 'result' | '
 
 /** A handle for recording the result of a pending operation. */
 export interface HistoryCall {
-  /** Records the result. Only the first call has an effect. */
+  /** Records the result of the operation. Calling this method again has no effect. */
   answer(result: HistoryResult, token?: number): void;
   /**
    * Removes a pending operation from the history, for example because its arguments were invalid.
@@ -68,7 +68,7 @@ export class HistoryRecorder {
     if (isPlain) knownOptions('record history', options, ['error', 'now', 'onOperation']);
     const { error = 0 } = options;
     if (!Number.isFinite(error) || error < 0) {
-      const what = 'error must be a number of at least 0';
+      const what = 'the error option must be a number of at least 0';
       throw new HistoryError(`Cannot record history: ${what}, received ${String(error)}`);
     }
     this.#options = options;
@@ -110,7 +110,7 @@ export class HistoryRecorder {
   /**
    * Records that a lock was lost at some time after `since`.
    *
-   * @param isKnown whether the lock is known to be lost already; if not, the loss may happen later
+   * @param isKnown whether the loss has definitely happened. Pass `false` if it may happen later.
    */
   lost(asked: Omit<HistoryAsk, 'op'>, since: number, isKnown = true): void {
     const operation: HistoryOperation = {
@@ -125,8 +125,8 @@ export class HistoryRecorder {
   }
 
   /**
-   * Records that a client's process has exited. From this point on, any locks that it acquired
-   * through `recordPeer` may be lost.
+   * Records that a client's process has exited. Any locks that the client still held through
+   * `recordPeer` are treated as possibly lost from this point on.
    */
   died(client: string): void {
     for (const hold of [...this.#holds]) if (hold.client === client) hold.die();

@@ -15,7 +15,7 @@ export interface HistoryHolder {
   readonly operation: number;
 }
 
-/** The verdict for a linearizable history, whose operations could have happened one at a time. */
+/** The verdict for a linearizable history: its operations can be put in a valid order. */
 export interface HistoryOk {
   readonly verdict: 'ok';
   readonly model: HistoryModelName;
@@ -32,11 +32,14 @@ export interface HistoryIllegal {
   readonly operations: number;
   /** The index in the history of the operation that does not fit into any legal order. */
   readonly unplaced: number;
-  /** The reason why the `unplaced` operation is illegal. */
+  /** The reason why the operation at index `unplaced` is illegal. */
   readonly reason: string;
-  /** The locks that were held at the time of the `unplaced` operation. */
+  /** The locks that were held at the time of the illegal operation. */
   readonly holders: readonly HistoryHolder[];
-  /** The indices of a subset of the operations that is illegal on its own, in call order. */
+  /**
+   * The indices of the operations that demonstrate the problem, sorted by call time. These
+   * operations form an illegal history even without the others.
+   */
   readonly because: readonly number[];
   /** A human-readable, multi-line explanation. */
   readonly message: string;
@@ -71,7 +74,7 @@ export function explain(
     `Illegal under the ${model} model: operation ${move.index + 1} does not fit any valid order`,
     `  ${describeOperation(history, move.index)}`,
     `  because ${reason}`,
-    `These operations (${because.length}) have no valid order:`,
+    `Operations that show the problem (${because.length}):`,
     ...shown.map((index) => `  ${describeOperation(history, index)}`),
     ...(because.length > shown.length ? [`  and ${because.length - shown.length} more`] : []),
   ]
@@ -95,11 +98,11 @@ function reasonFor(history: readonly HistoryOperation[], { move, obstacle }: Stu
       return `${who}, and that lock was neither released nor lost`;
     case 'free':
       return who === ''
-        ? 'no client holds any of its names'
-        : `only ${who}, which does not block it`;
+        ? 'the request was denied although no client holds the lock'
+        : `${who}, but that does not block the request`;
     case 'not held':
       return move.kind === 'end'
-        ? 'the lock that it gives up was never granted, or was already released or lost'
+        ? 'the lock being given up was never granted, or was already released or lost'
         : 'the lock was never granted, or was already released or lost';
   }
 }

@@ -105,7 +105,8 @@ export class MeshModel extends ModelEvents implements WorldListener {
     const before = this.present.get(host);
     if (before !== undefined) this.#close(before);
     const start = this.#starts.get(core);
-    if (start === undefined) throw new Error(`The core of ${host.name} steps before its start`);
+    if (start === undefined)
+      throw new Error(`Internal simulator error: peer ${host.name} ran a step before it started`);
     const { discovery, fixedIds, kept } = start.options;
     const first = firstFactsOf(host.options);
     const at = {

@@ -31,10 +31,11 @@ import { findUnrecorded } from './unrecorded.ts';
 /** A problem that `checkTrace` found. */
 export interface TraceFinding {
   /**
-   * The check that found the problem. `replay` means that the replay differs from the recording.
+   * The name of the check that found the problem. The value `replay` means that a peer behaved
+   * differently in the replay than in the recording.
    */
   readonly check: string;
-  /** The id of the event. */
+  /** The id of the event at which the problem was found. */
   readonly event: string;
   readonly message: string;
 }
@@ -42,7 +43,8 @@ export interface TraceFinding {
 /** The result of `checkTrace`. */
 export interface TraceReport {
   /**
-   * The first 100 problems, in order. A trace passes only if this and `unjudged` are both empty.
+   * The problems that were found, in order, up to a limit of 100. A trace passes only if both
+   * `findings` and `unjudged` are empty.
    */
   readonly findings: readonly TraceFinding[];
   /** Number of steps that were replayed and compared. */
@@ -50,12 +52,12 @@ export interface TraceReport {
   /** Number of grants that were checked. */
   readonly grants: number;
   /**
-   * The processes that ran a different protocol version, so that only their recorded outputs could
-   * be checked. If there are any, only the `exclusion`, `tokens` and `answers` checks ran, for the
-   * whole mesh.
+   * The processes that could not be replayed because they ran a different protocol version. Only
+   * their recorded outputs are checked. If this list is not empty, the whole trace is limited to
+   * the `exclusion`, `tokens` and `answers` checks.
    */
   readonly notReplayed: readonly string[];
-  /** The parts that could not be checked, and why. */
+  /** The parts of the trace that could not be checked, each with the reason. */
   readonly unjudged: readonly string[];
 }
 
@@ -63,15 +65,17 @@ export interface TraceReport {
 export interface CheckTraceOptions {
   /**
    * Maximum clock skew between any two machines, in milliseconds. In a trace from real peers, two
-   * holders of a lock are reported only if they overlap by more than this. If the value is too
-   * large, short overlaps are missed. If it is too small, clock skew can be reported as an overlap.
+   * holders of the same lock count as a violation only if they overlap for longer than this. If the
+   * value is too large, short overlaps are missed. If it is too small, clock skew can be mistaken
+   * for an overlap.
    *
    * @default 100, or 0 for a trace from the simulator
    */
   readonly clockSkew?: number | undefined;
   /**
-   * Guarantees to skip, because the run did not meet their assumptions. `exclusion` assumes that
-   * clocks run at about the same rate. `tokens` assumes that voters keep their state.
+   * The checks to skip. Use this if the run did not meet a check's assumptions. The `exclusion`
+   * check assumes that clocks run at about the same rate, and the `tokens` check assumes that
+   * voters do not lose their state.
    *
    * @default none
    */
@@ -103,8 +107,8 @@ export function checkTrace(trace: Trace, options: CheckTraceOptions = {}): Trace
   const isSkew = typeof skewMs === 'number' && skewMs >= 0;
   if (!isSkew) refuse(act, 'clockSkew must be a non-negative number of milliseconds', skewMs);
   const without = options.without ?? [];
-  if (!Array.isArray(without)) refuse(act, 'without must be a list', without);
-  const names = { what: 'a name in without', of: checkNames };
+  if (!Array.isArray(without)) refuse(act, 'the without option must be an array', without);
+  const names = { what: 'each item in the without option', of: checkNames };
   for (const name of without) wordOf(act, name, names);
   return new Replay(trace, skewMs, options).run();
 }
@@ -213,13 +217,14 @@ class Replay {
     if (others !== '') {
       this.#unjudged.push(
         `the protocol rules, because ${others} ran a different protocol version. ` +
-          'These processes were not replayed, so only their recorded outputs were checked',
+          'These processes could not be replayed, so only their recorded outputs were checked',
       );
     }
     if (late !== '') {
       this.#unjudged.push(
-        `the protocol rules and earlier calls, because the first steps of ${late} are ` +
-          'missing. For later calls, only the recorded outputs were checked',
+        `the protocol rules, because the first steps of ${late} are missing from the trace. ` +
+          'Requests made in those steps were skipped. For later requests, only the recorded ' +
+          'outputs were checked',
       );
     }
   }
@@ -227,7 +232,8 @@ class Replay {
   #begin(event: PeerEvent): Running | null {
     if (event.type !== 'start') {
       this.#unjudged.push(
-        `${event.process}, because its trace begins at ${event.id} and has no start event`,
+        `process ${event.process}, because its trace has no start event ` +
+          `(it begins at event ${event.id})`,
       );
       return null;
     }
@@ -258,7 +264,7 @@ class Replay {
       running.state = 'stopped';
       const gap = `${running.sequence + 1} to ${event.sequence - 1}`;
       this.#unjudged.push(
-        `${event.process} from ${event.id} onward, because events ${gap} are missing`,
+        `process ${event.process} from event ${event.id} onward, because events ${gap} are missing`,
       );
     }
     running.sequence = event.sequence;
@@ -279,7 +285,9 @@ class Replay {
     const diverge = (state: Running['state'], message: string): void => {
       running.state = state;
       this.#find('replay', message);
-      this.#unjudged.push(`whether ${process} replays identically after ${id}`);
+      this.#unjudged.push(
+        `whether the replay of process ${process} matches the recording after event ${id}`,
+      );
     };
     try {
       const again = core.step(input);
@@ -288,7 +296,11 @@ class Replay {
         if (!isSameData(again, outputs)) diverge('different', describeDifference(event, again));
       }
     } catch (error) {
-      diverge('stopped', `${process} fails only in the replay: ${(error as Error).message}`);
+      diverge(
+        'stopped',
+        `${process} threw an error in the replay but not in the recording: ` +
+          (error as Error).message,
+      );
     }
   }
 
@@ -316,9 +328,9 @@ function failsAgain({ input }: PeerEvent & { type: 'end' }, { core }: Running): 
   if (input === null || core instanceof RecordedCore) return '';
   try {
     core.step(input);
-    return ', which the replay does not reproduce';
+    return ' (not reproduced in the replay)';
   } catch {
-    return ', which the replay reproduces';
+    return ' (reproduced in the replay)';
   }
 }
 

@@ -108,14 +108,14 @@ export function linesOfEvent(event: TraceEvent): readonly string[] {
   if (event.type === 'start') {
     const { discovery, kept } = event.options;
     const { leaseMs, quorum, voters } = kept?.state.configuration ?? event.options;
-    const mesh = voters.length > 0 ? `${quorum} of ${voters.join(' ')}` : 'no voters';
+    const mesh = voters.length > 0 ? `quorum ${quorum} of voters ${voters.join(' ')}` : 'no voters';
     const origin = discovery && kept?.state.epoch ? [`mesh ${kept.state.origin}`] : [];
     return [`incarnation ${event.incarnation}`, `lease ${leaseMs} ms, ${mesh}`, ...origin];
   }
   if (event.type === 'end') {
     const { error, input } = event;
     const text = error === null ? [] : error.split('\n');
-    return input === null ? text : [`in ${describeInput(input, String)}`, ...text];
+    return input === null ? text : [`while handling ${describeInput(input, String)}`, ...text];
   }
   const { input, outputs } = event;
   const messages = input.type === 'frame' ? input.frame.messages : [];
@@ -160,7 +160,7 @@ function actOf({ input, outputs }: PeerEvent & { readonly type: 'step' }): strin
     case 'inherit':
       return `carries over ${input.slots.length} records`;
     case 'open':
-      return 'has collected all existing locks and starts voting';
+      return 'finishes collecting existing locks and starts voting';
     case 'renew':
       return `renews its locks (exited voters: ${input.exited.join(', ') || 'none'})`;
     case 'survivor-ended':
@@ -170,16 +170,16 @@ function actOf({ input, outputs }: PeerEvent & { readonly type: 'step' }): strin
     case 'peer-ended':
       return `detects that ${input.peer} has exited`;
     case 'link-up':
-      return `connected to ${input.peer}`;
+      return `connects to ${input.peer}`;
     case 'link-down':
-      return `disconnected from ${input.peer}`;
+      return `disconnects from ${input.peer}`;
     case 'options-differ':
-      return `${input.peer} has different mesh-wide options`;
+      return `detects that ${input.peer} has different mesh-wide options`;
     case 'frame':
       return `receives ${labelOf(input.frame)} from ${input.peer}`;
     case 'saved':
     case 'persisted':
-      return 'its state file is written';
+      return 'finishes writing its state file';
     case 'flush':
     case 'retire':
     case 'wake':
@@ -209,9 +209,9 @@ function outcomeOf(output: Output): readonly string[] {
     case 'wanted':
       return [`claim ${output.claim} is contended`];
     case 'recorded':
-      return [`record of claim ${output.claim}: ${output.outcome}`];
+      return [`record operation for claim ${output.claim} finished: ${output.outcome}`];
     case 'looked':
-      return [`sees ${output.sights.length} claims`];
+      return [`query returns ${output.sights.length} claims`];
     case 'leader':
       return [`${output.leader?.peer ?? 'no peer'} is the leader of ${output.name}`];
     case 'unlink':
@@ -234,10 +234,13 @@ export function describeDifference(
   const again = linesOf(others);
   const at = recorded.findIndex((line, index) => line !== again[index]);
   const index = at < 0 ? recorded.length : at;
-  const was = recorded[index] ?? 'nothing more';
-  const is = again[index] ?? 'nothing more';
+  const was = recorded[index] ?? 'no further output';
+  const is = again[index] ?? 'no further output';
   const asked = describeInput(input, String);
-  return `${process} answered ${asked} with ${was}, but in the replay with ${is}`;
+  return (
+    `the replay of ${process} differs from the recording. Input: ${asked}. ` +
+    `Recorded: ${was}. Replayed: ${is}`
+  );
 }
 
 /** A line for each output, and for each message of a frame. */

@@ -51,8 +51,8 @@ const ms: read.Reader<number> = (value, field) => msOrNull(value, field) ?? Infi
 const claim = whole<ClaimId>();
 const stamp = whole<Stamp>();
 const incarnation = whole<Incarnation>(1);
-const peer = checked<PeerId>('the id of a peer', isPeerId);
-const name = checked<string>('the name of a resource', isName);
+const peer = checked<PeerId>('a peer id', isPeerId);
+const name = checked<string>('a resource name', isName);
 const electionValue = nullable(checked<string>('a valid election value', isValue));
 const resources = list(
   object<Resource>({ name, mode: oneOf('exclusive', 'shared') }, 'a resource'),
@@ -328,7 +328,8 @@ export function readEvent(value: unknown): RecordedEvent {
   const version = field('version', whole(1));
   if (version > traceVersion) {
     throw new read.InvalidValue(
-      `version must be at most ${traceVersion}, received ${version}. Update lockmesh to read it`,
+      `version must be at most ${traceVersion}, received ${version}. ` +
+        'Update lockmesh to read this trace',
     );
   }
   const protocol = field('protocol', optional(whole(1)));
@@ -336,7 +337,11 @@ export function readEvent(value: unknown): RecordedEvent {
   if (options.id === head.peer && options.incarnation === head.incarnation) {
     return { ...head, type, version, ...(protocol !== undefined && { protocol }), options };
   }
-  return read.reject('options', 'for the same peer and incarnation as the line', options);
+  return read.reject(
+    'options',
+    'consistent with the peer and incarnation fields on the same line',
+    options,
+  );
 }
 
 function readOptions(value: unknown): NodeOptions {
@@ -347,7 +352,7 @@ function readOptions(value: unknown): NodeOptions {
   // A peer with `discover` has its voters from `kept`.
   if (options.discovery !== undefined && length > 0) read.reject('voters', 'empty', raw.voters);
   if ((options.replicas === 0) !== (options.discovery !== undefined)) {
-    read.reject('replicas', '0 with discovery, and otherwise at least 1', options.replicas);
+    read.reject('replicas', '0 if discovery is set, and at least 1 otherwise', options.replicas);
   }
   try {
     resolveOptions(peerOptionsOf(options));

@@ -24,8 +24,8 @@ export class TraceSyntaxError extends Error {
 
 /**
  * Parses trace files written by peers or by a simulation, and merges their events into a single
- * sequence, annotated with vector clocks and causes. A line that was left incomplete because its
- * process exited is ignored.
+ * sequence. Each peer event is annotated with a vector clock and, if known, the event that caused
+ * it. If a process exited in the middle of writing a line, that line is ignored.
  *
  * @param texts the contents of the files, as newline-delimited JSON
  * @throws {TraceSyntaxError} for a malformed line

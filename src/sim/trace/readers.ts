@@ -27,7 +27,7 @@ export const flag: Reader<boolean> = checked('true or false', (each) => typeof e
 export const record: Reader<Record<string, unknown>> = checked('an object', isRecord);
 
 export function whole<Value extends number>(least = 0): Reader<Value> {
-  const wanted = `a whole number of at least ${least}`;
+  const wanted = `an integer of at least ${least}`;
   return checked(wanted, (value) => Number.isSafeInteger(value) && Number(value) >= least);
 }
 
@@ -45,7 +45,7 @@ export function optional<Value>(read: Reader<Value>): Reader<Value | undefined> 
 
 export function list<Item>(read: Reader<Item>): Reader<readonly Item[]> {
   return (value, name) => {
-    if (!Array.isArray(value)) return reject(name, 'a list', value);
+    if (!Array.isArray(value)) return reject(name, 'an array', value);
     return value.map((item) => read(item, `an item of ${name}`));
   };
 }

@@ -39,7 +39,7 @@ export class RecordedCore implements WatchedCore {
   }
 
   get sizes(): NodeSizes {
-    throw new Error('A trace does not record the sizes of a core');
+    throw new Error("Cannot check a peer's memory use: traces do not record it");
   }
 
   /** Whether the claim is certainly held now, even if the clocks differ by the full skew. */

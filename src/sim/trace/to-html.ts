@@ -19,7 +19,8 @@ export interface HtmlOptions {
   readonly title?: string | undefined;
   /**
    * The result of `checkTrace` for this trace. The page shows each finding next to its event, and
-   * lists anything that could not be checked. Without a report, the trace is marked as not checked.
+   * lists anything that could not be checked. If you omit this option, the page marks the trace as
+   * not checked.
    *
    * @default none
    */

@@ -8,8 +8,8 @@ import type { Trace } from './trace-event.ts';
 /** Options for {@link traceToMermaid}. */
 export interface MermaidOptions {
   /**
-   * Maximum number of events to draw, counted from the end of the trace. Most code hosting sites do
-   * not render diagrams that are larger than the default.
+   * Maximum number of events to draw. If the trace is longer, only its last events are drawn. Most
+   * code hosting sites cannot render a diagram with more events than the default.
    *
    * @default 150
    */
@@ -61,7 +61,7 @@ export function traceToMermaid(trace: Trace, options: MermaidOptions = {}): stri
       draw(at, `note over ${lanes[lane] ?? allLanes}: ${escaped(noteOf(event))}`);
   }
   const cut = lines.length - (options.last ?? 150);
-  if (cut > 0) lines.splice(0, cut, `note over ${allLanes}: ${cut} earlier events are left out`);
+  if (cut > 0) lines.splice(0, cut, `note over ${allLanes}: ${cut} earlier events omitted`);
   const participants = lanes.map((lane) => `participant ${lane}`);
   return `${['sequenceDiagram', ...participants, ...lines].join('\n  ')}\n`;
 }

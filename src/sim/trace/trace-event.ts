@@ -17,7 +17,10 @@ export interface TraceFault {
   readonly type: 'fault';
   /** The virtual time of the event, in milliseconds. */
   readonly at: number;
-  /** The number of the fault within its run, starting at 1. Its start and end events share it. */
+  /**
+   * The fault's sequence number within the run, starting at 1. The events for the start and end of
+   * a fault have the same number.
+   */
   readonly fault: number;
   readonly phase: 'begins' | 'ends' | 'once';
   /** The affected machines. */
@@ -36,7 +39,7 @@ export interface TraceViolation {
   readonly message: string;
 }
 
-/** An event of a peer before merging. */
+/** An event recorded by a peer, with its position in the trace. */
 export type RecordedStep = TraceRecord & FromSimulator;
 
 /** Any event before merging. */
@@ -47,7 +50,8 @@ export interface TracePlace {
   /** The id of the event, which is unique within the trace. */
   readonly id: string;
   /**
-   * The id of the event that caused this one, or `null` if unknown, as for a timer or an API call.
+   * The id of the event that caused this one. It is `null` if the trace contains no cause, for
+   * example when a timer or an API call triggered the event.
    */
   readonly cause: string | null;
 }
@@ -57,14 +61,14 @@ export interface PeerPlace extends TracePlace {
   /** The timeline that the event belongs to: the machine name if known, otherwise the peer id. */
   readonly lane: string;
   /**
-   * The process that recorded the event. The first known process in lane `a` is called `a`, and
-   * later ones are `a#2`, `a#3` and so on.
+   * The process that recorded the event. A lane has several processes if its peer restarts. For
+   * example, the processes in lane `a` are named `a`, `a#2`, `a#3` and so on.
    */
   readonly process: string;
   /**
-   * The vector clock of the event. For each process, it counts the events that causally precede
-   * this one, plus the event itself. If neither of two events precedes the other, their order is
-   * unknown.
+   * The vector clock of the event. It maps each process to the number of its events that are known
+   * to have happened up to and including this one. Compare two vector clocks to find out which
+   * event came first. If neither clock is ahead of the other, the order is unknown.
    */
   readonly clock: Readonly<Record<string, number>>;
 }

@@ -25,11 +25,12 @@ export function findUnrecorded(events: readonly TimedEvent[]): readonly string[]
     if (last === undefined) {
       missing.set(
         input.peer,
-        `${input.peer}, because its trace is missing (${id} received a frame from it)`,
+        `peer ${input.peer}, because its trace is missing. ` +
+          `Event ${id} shows that this peer was running, so include its trace file`,
       );
     } else if (at > last.at + lastMomentsMs) {
-      const why = `its trace ends early (${id} received a later frame from it)`;
-      missing.set(input.peer, `${last.process} after ${last.id}, because ${why}`);
+      const why = `its trace ends there, but event ${id} shows that the process kept running`;
+      missing.set(input.peer, `process ${last.process} after event ${last.id}, because ${why}`);
     }
   }
   return [...missing.values()];

@@ -56,7 +56,10 @@ interface HostWorld {
 /** The effects of killing a process on its connections and its disk. */
 export interface Kill {
   readonly network: Death;
-  /** Whether a write in progress is kept or lost, or the whole disk is erased. */
+  /**
+   * What happens to the disk. A write in progress is either kept or lost, and `wiped` erases the
+   * whole disk.
+   */
   readonly disk: 'last write kept' | 'last write lost' | 'wiped';
 }
 

@@ -1,17 +1,17 @@
 /** Distributions of message delays. They avoid `Math.log`, which may differ between machines. */
 
-/** A distribution of one-way delays, in microseconds. */
+/** The distribution of one-way network delays. All values are in microseconds. */
 export type Latency =
   | { readonly kind: 'constant'; readonly us: number }
   | { readonly kind: 'uniform'; readonly leastUs: number; readonly mostUs: number }
   /** `leastUs` plus an exponentially distributed delay with the mean `meanUs`. */
   | { readonly kind: 'exponential'; readonly leastUs: number; readonly meanUs: number }
   /**
-   * A long-tailed distribution. Half of the delays are at most `medianUs`, and one in forty is more
-   * than four times as long.
+   * A long-tailed distribution with the median `medianUs`. About one delay in 40 is more than four
+   * times the median.
    */
   | { readonly kind: 'log-normal'; readonly medianUs: number }
-  /** `usualUs`, but `rareUs` for one message in a thousand. */
+  /** Most messages take `usualUs`, but one in a thousand takes `rareUs`. */
   | { readonly kind: 'bimodal'; readonly usualUs: number; readonly rareUs: number };
 
 /** Networks by name. */

@@ -7,9 +7,9 @@ import type { Stream } from './random.ts';
 
 /** The initial clock skew and clock drift of a machine, relative to virtual time. */
 export interface ClockSetting {
-  /** Offset of the wall clock, in milliseconds. Positive means ahead, and negative means behind. */
+  /** Offset of the wall clock, in milliseconds. A positive value puts the clock ahead. */
   readonly offsetMs: number;
-  /** Drift of the monotonic clock, in parts per million. Positive is fast, and negative is slow. */
+  /** Drift of the monotonic clock, in parts per million. A positive value makes it run fast. */
   readonly driftPpm: number;
 }
 

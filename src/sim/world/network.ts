@@ -15,7 +15,7 @@ import { type Actor, whenAwake } from './schedule.ts';
 /** How many messages of each direction are remembered to be replayed, on a hostile network. */
 const rememberedMax = 64;
 
-/** The way a crash appears to other nodes. See `network` in `SimCrashOptions`. */
+/** How a crash appears to other nodes. See the `network` option in `SimCrashOptions`. */
 export type Death = 'reset' | 'reset, tail lost' | 'silent';
 
 interface Listening {

@@ -9,14 +9,16 @@ import { type Host, nodeOfPeer } from './host.ts';
 import type { SeenStep, WorldListener } from './world.ts';
 
 /**
- * A point in the protocol that a scenario can wait for.
+ * A protocol event that a scenario can wait for.
  *
  * - `commit sent`, `vote delivered` and so on: a node has sent or received a message of that type.
- *   A sent message has been handed to the network, but has not been delivered yet.
- * - `all votes in`: a claim has just been granted. Its `commit` message may already be in transit.
- * - `claim failed`, `claim lost`: a lock request has failed, or a held lock was lost.
- * - `link up`, `link down`: a node has seen a connection to another peer open or close.
- * - `mark asked`: a voter has requested that its high-water mark be written to disk.
+ *   At a `sent` event, the message is still in transit.
+ * - `all votes in`: a lock has just been granted. Its `commit` message may already be in transit.
+ * - `claim failed`: a lock request has failed.
+ * - `claim lost`: a held lock has been lost.
+ * - `link up`, `link down`: a node's connection to another peer has opened or closed.
+ * - `mark asked`: a voter has asked to save its high-water mark to disk. The mark keeps fencing
+ *   tokens increasing after a restart.
  */
 export type Point =
   | `${Message['type']} sent`

@@ -25,7 +25,7 @@ export function draw(key: number, index: number): number {
  */
 export function keyOf(seed: number, label: string): number {
   if (!Number.isSafeInteger(seed) || seed < 0) {
-    const wanted = 'a whole number from 0 to 2^53 - 1';
+    const wanted = 'an integer from 0 to 2^53 - 1';
     throw new TypeError(`Cannot generate random values: seed must be ${wanted}, received ${seed}`);
   }
   let key = draw(seed >>> 0, Math.floor(seed / range));
@@ -73,7 +73,7 @@ export class Stream {
   /** One of the items. */
   pick<Item>(items: readonly Item[]): Item {
     const item = items[this.below(items.length)];
-    if (item === undefined) throw new RangeError('Cannot pick: the list is empty');
+    if (item === undefined) throw new RangeError('Cannot pick a random item: the list is empty');
     return item;
   }
 
@@ -103,5 +103,5 @@ export function weighted<Item>(chance: Stream, items: readonly Weighted<Item>[])
     rest -= weight;
     if (rest < 0) return item;
   }
-  throw new RangeError('Cannot choose: nothing has a weight');
+  throw new RangeError('Cannot pick a random item: all weights are 0');
 }
