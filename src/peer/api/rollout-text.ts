@@ -31,8 +31,8 @@ interface Words extends RolloutCase {
 type Describer = (words: Words) => Omit<RolloutText, 'what'> & Partial<RolloutText>;
 
 const inTwoSteps =
-  'To replace all voters, change them in two steps so that each list shares a voter with the ' +
-  'previous list. Alternatively, stop all peers and then start the new voters.';
+  'To replace all voters, use two steps, and keep at least one voter from the previous list in ' +
+  'each step. Alternatively, stop all peers and then start the new voters.';
 
 const describers: Record<RolloutCode, Describer> = {
   'old-voters': (words) => {
@@ -71,15 +71,23 @@ const describers: Record<RolloutCode, Describer> = {
     mend: `Upgrade lockmesh on ${awaited} first, keeping the active options.`,
   }),
   'two-steps': ({ undo }) => ({
-    why: 'The old and new lists must share a voter and contain at most 32 voters in total.',
+    why:
+      'The old and new voter lists must have at least one voter in common. Together, they can ' +
+      'contain at most 32 voters.',
     mend: `Change the voters in two steps, using an intermediate list. First, ${undo}.`,
   }),
   pending: () => ({
-    why: 'Enough voters have the new options, so the change will be tried within 8 lease periods.',
-    mend: 'If this persists, check the state files and that all voters can reach the new voters.',
+    why:
+      'Enough voters have the new options, so the mesh will attempt the change within 8 lease ' +
+      'periods.',
+    mend:
+      'If this persists, check that the voters can write their state files and can reach the ' +
+      'new voters.',
   }),
   outdated: ({ peers, who }) => ({
-    why: `The configuration has changed, and ${who} ${verb(peers, 'is', 'are')} following it.`,
+    why:
+      `The configuration has changed, and ${who} ${verb(peers, 'uses', 'use')} the new ` +
+      'configuration instead of the startup options.',
     mend: `Restart ${who} with the active options.`,
   }),
   removed: ({ peers, who }) => ({
@@ -89,7 +97,9 @@ const describers: Record<RolloutCode, Describer> = {
   }),
   outsiders: ({ awaited, waitingFor }) => ({
     what: `${awaited} ${verb(waitingFor, 'is', 'are')} not among the voters.`,
-    why: `The mesh keeps members: true while ${awaited} ${verb(waitingFor, 'is', 'are')} running.`,
+    why:
+      `The members option cannot be turned off while ${awaited} ` +
+      `${verb(waitingFor, 'is', 'are')} running.`,
     mend:
       'To add a voter, restart the remaining voters one at a time with the new list. ' +
       `Otherwise, stop ${awaited}.`,
@@ -105,8 +115,8 @@ const describers: Record<RolloutCode, Describer> = {
       : '';
     return {
       why:
-        `${who} cannot acquire locks: a mesh without members admits a new peer only when all ` +
-        'voters are running.',
+        `${who} cannot acquire locks: this mesh does not allow members, so a new peer can join ` +
+        'only when all voters are running.',
       mend: `Start ${awaited}.${other}`,
     };
   },
@@ -156,8 +166,9 @@ export function cureOfRefusal({ name, here, there }: OptionDifference): string |
   const areDisjoint = name === 'voters' && !here.split(' ').some((id) => theirs.includes(id));
   return areDisjoint
     ? inTwoSteps
-    : `To change ${name}, first upgrade any peers that run an older lockmesh version, keeping ` +
-        'the old options. If all peers run the same version, compare the voter URLs.';
+    : `Before you change ${name}, upgrade any peers that run an older lockmesh version. Keep ` +
+        'the old options during the upgrade. If all peers run the same version, compare the ' +
+        'voter URLs.';
 }
 
 /** An added voter cannot start with the options in force, because they do not list it. */

@@ -82,8 +82,8 @@ function findConflict(
   const { peer, remoteAddress } = applicant;
   if (remote.newest !== null && peer.incarnation < remote.newest) {
     const detail =
-      `a more recently started peer with the id ${peer.id} has already been seen. Its clock was ` +
-      'set back, or another process uses the same id';
+      `a peer with the id ${peer.id} and a later start time has already been seen. Either the ` +
+      `clock on the host of ${peer.id} was set back, or two processes use this id`;
     return { code: 'stale-incarnation', detail, newest: remote.newest };
   }
   const { state } = remote;
@@ -101,9 +101,9 @@ function findConflict(
 
 function elsewhere({ peer, remoteAddress }: Applicant, { us }: Admission): Objection {
   const detail =
-    `${peer.id} at ${remoteAddress} has different voter addresses than ${us}. It may belong to a ` +
-    'different service, or two processes may share its id. Give each service its own mesh name ' +
-    'or secret, and each process its own id';
+    `${peer.id} at ${remoteAddress} has different voter addresses than ${us}. The two peers may ` +
+    `belong to different services, or two processes may be using the id ${peer.id}. Give each ` +
+    'service its own mesh name or secret, and each process its own id';
   return { code: 'wrong-peer', detail, newest: null };
 }
 

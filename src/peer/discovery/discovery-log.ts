@@ -82,7 +82,7 @@ export class DiscoveryLog {
     if (isMismatch(cause) || Math.max(silentMs, overdueMs) < podMsMin) return;
     const message =
       `Locks are working, but ${pod.addresses[0]} is unresponsive (${detail}). If the voters ` +
-      `crash, this will prevent a new mesh from forming. ${silentPodCure(pod, cause)}.`;
+      `crash, that address will prevent a new mesh from forming. ${silentPodCure(pod, cause)}.`;
     this.#warnSeldom(`pod ${pod.name}`, { type: 'silent-address', message: printable(message) });
   }
 
@@ -117,9 +117,9 @@ export class DiscoveryLog {
       founding: 'it has no quorum',
       'newer-mesh': 'a newer mesh is running',
       pause:
-        'it was paused for longer than both discoveryDelay and the lease, or its wall clock ' +
-        'jumped forward by that much. Other instances may have replaced it. It is now looking ' +
-        'for a mesh to join.',
+        'it was paused or its wall clock jumped forward. The gap was longer than both ' +
+        'discoveryDelay and the lease period, so other instances may have replaced this peer. ' +
+        'It is now looking for a mesh to join.',
       hidden:
         `it cannot restore its socket file in ${describeSource(this.#source)}, so other ` +
         'instances cannot find it. Check that directory. The peer will rejoin once it can write ' +

@@ -61,9 +61,9 @@ export function describeWait(wait: Wait, setting: Setting): string {
     case 'not-listed':
       if (wait.twin) {
         return describeObstacle(
-          `another peer (${wait.twin.id}) responds at or also advertises ${wait.twin.address}, ` +
-            "which is this peer's advertise address. Set advertise to each instance's own " +
-            'address, not to a load balancer',
+          `another peer (${wait.twin.id}) responds at this peer's advertise address ` +
+            `(${wait.twin.address}), or advertises the same address. Set advertise to each ` +
+            "instance's own address, not to a load balancer",
           hasQuorum,
         );
       }
@@ -161,25 +161,27 @@ export const refusingCure: string =
   'If an instance is running at one of the addresses, check its port and the firewall';
 
 export const zoneCure: string =
-  'Spread the instances across three hosts, or set the zone option. Pods with a zone label must ' +
-  'be spread across three availability zones';
+  'Spread the instances across three hosts, or set the zone option. If the pods have a zone ' +
+  'label, spread them across three availability zones';
 
 const eitherSide =
-  'Either side may be misconfigured. If one side is granting locks, correct the other side';
+  'Either side may be misconfigured. If only one side is granting locks, correct the side that ' +
+  'is not';
 
 /** By the code of the fault. A peer cannot tell which side has the intended options. */
 const mismatchCures: ReadonlyMap<unknown, string> = new Map([
   [
     'secret',
     'That peer may belong to a different environment, such as staging. If so, keep the secrets ' +
-      'different, and give each environment its own discover value. If not, one secret is wrong. ' +
-      `Compare the secret on both sides. ${eitherSide}`,
+      'different, and give each environment its own discover value. Otherwise, compare the ' +
+      `secret on both sides. ${eitherSide}`,
   ],
   ['mesh', `Compare the mesh and discover options on both sides. ${eitherSide}`],
   [
     'tls',
     'Compare the tls option on both sides. Each certificate must include the DNS name set in ' +
-      'discover. With a Kubernetes selector, all certificates must have the same first DNS name',
+      'discover. If you use a Kubernetes selector, all certificates must have the same first DNS ' +
+      'name',
   ],
   ['version', 'Upgrade lockmesh on the peer with the older version'],
 ]);
@@ -228,8 +230,8 @@ export function silentPodCure({ name, node }: Pod, cause: string | undefined): s
   const which = `The address belongs to pod ${name}${node ? ` on node ${node}` : ''}`;
   if (cause !== 'timeout' && cause !== 'no-route') return `${which}. ${silentCure(cause, false)}`;
   return (
-    `${which}. If the pod is running, open the port in the firewall or network policy. If its ` +
-    `node is powered off, and only then, run kubectl taint node ${node ?? 'NODE'} ` +
+    `${which}. If the pod is running, open the port in the firewall or network policy. Only if ` +
+    `the node is powered off, run kubectl taint node ${node ?? 'NODE'} ` +
     'node.kubernetes.io/out-of-service:NoExecute'
   );
 }

@@ -269,6 +269,7 @@ function hashOf(text: string): string {
 
 function refuseContent(received: string): never {
   const expected = 'a new file or a state file that this version of lockmesh can read';
-  const mend = 'Check the path. Delete a corrupt state file only if the wall clocks are correct';
+  const mend =
+    'Check the path. Delete a corrupt state file only if the clocks on all hosts are correct';
   return refuseOption('stateFile', expected, `${received}. ${mend}`);
 }

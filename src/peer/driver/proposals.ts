@@ -51,7 +51,8 @@ const explanations: Readonly<Record<Reason, (peers: string) => string>> = {
   'no-quorum': (peers) => `too few voters are voting. Check ${peers}`,
   unreachable: (peers) =>
     `too few of the new voters are responding. Start ${peers}, and check the URLs`,
-  timeout: (peers) => `still waiting for ${peers}. Check them. The change may complete later`,
+  timeout: (peers) =>
+    `the change is still waiting for ${peers}, and may complete later. Check those peers`,
   restarted: () => 'this peer restarted in-process. The change may still complete without it',
 };
 

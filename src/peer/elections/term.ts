@@ -73,13 +73,13 @@ export class Term {
     const { reason } = this.signal;
     const message =
       `The work function of ${this.#title} is still running ${describeMs(lastedMs)} after its ` +
-      `signal was aborted (${messageOf(reason)}). Until it settles, this peer will not campaign ` +
-      'again, and calls that stop the work will not resolve. ' +
+      `signal was aborted (${messageOf(reason)}). Until the function finishes, this peer cannot ` +
+      'become the leader again, and any call to stop the work will keep waiting. ' +
       (this.lock.held
         ? 'This peer still holds the lock, so no other peer can become the leader. '
         : '') +
-      'Make the function return when its signal is aborted by passing the signal to every call ' +
-      'that it awaits. To recover now, restart this process.';
+      'Pass the signal to every call that the function awaits, so that it returns when ' +
+      'aborted. To recover now, restart this process.';
     this.#context.warner.warn({ type: 'ignored-signal', message });
   }
 }

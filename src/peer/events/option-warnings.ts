@@ -75,8 +75,9 @@ const secretFormatWarning: PeerWarning = {
   message:
     'The secret option contains a comma, a line break, or leading or trailing whitespace. This ' +
     'peer treats the whole string as one secret, whereas optionsFromEnv and the CLI split and ' +
-    'trim it. Use optionsFromEnv, or pass an array of trimmed secrets. If running peers use the ' +
-    'whole string, keep it in the array until they have all restarted.',
+    'trim it. Use optionsFromEnv, or pass an array of trimmed secrets. If running peers ' +
+    'already use the whole string as their secret, keep that string in the array until they ' +
+    'have all restarted.',
 };
 
 /** A peer without `id` and `voters` waits for no other voter (rule 16.6). */

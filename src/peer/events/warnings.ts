@@ -112,7 +112,7 @@ function isNotStarted({ fault }: VoterView): boolean {
 
 const howToChange =
   'Restart each reconfigured peer with the old options. The "refused" warning explains how to ' +
-  'change them.';
+  'change the options.';
 
 const startTogether =
   'If your orchestrator waits for each instance to be ready before it starts the next, configure ' +
@@ -132,11 +132,11 @@ export interface NestedCall {
 
 export function nestedWarning({ wanted, held, inner, outer, isOwn }: NestedCall): PeerWarning {
   const problem = isOwn
-    ? 'is waiting inside a callback that already holds this lock. If the callback awaits the ' +
-      "call, the call will fail after one lease period. Use the callback's lock object instead."
-    : `is waiting while its caller holds ${describeNames(held)}, which other calls are waiting ` +
-      'for. If the holders all wait for each other, they will deadlock. Release the held lock ' +
-      'first, or set a timeout.';
+    ? 'is waiting inside a callback that already holds this lock. If the callback awaits it, ' +
+      "the call will fail after one lease period. Use the callback's lock object instead."
+    : `is waiting while its caller holds ${describeNames(held)}. Other calls are waiting for ` +
+      'the held lock, so this could cause a deadlock. Release the held lock first, or set a ' +
+      'timeout.';
   const message =
     `A call to acquire ${wanted} ${problem} If the holder does not await the call, set holding: ` +
     `[]. The call was made at ${inner ?? 'an unknown location'}. The held lock was requested at ` +
@@ -171,7 +171,7 @@ export function setBackWarning(aheadMs: number): PeerWarning {
 export function staleWarning(id: string): PeerWarning {
   const message =
     `Peer ${id} is restarting in-process and losing its locks because other peers have seen a ` +
-    `more recently started peer with the id ${id}. Check that no other process uses this id. If ` +
+    'peer with the same id and a later start time. Check that no other process uses this id. If ' +
     "this host's clock was set back, set the stateFile option.";
   return { type: 'restarted', message };
 }
@@ -202,8 +202,8 @@ export function certificateWarning(): PeerWarning {
 
 export function unsettledWarning(voters: readonly string[]): PeerWarning {
   const message =
-    'This peer is ready, but its mesh may not survive the next crash: a voter, or a connection ' +
-    `to one, has been missing for two lease periods. The voters are ${voters.join(', ')}. Run ` +
+    'This peer is ready, but its mesh may not survive the next crash: a voter or a connection to ' +
+    `a voter has been missing for two lease periods. The voters are ${voters.join(', ')}. Run ` +
     "npx lockmesh doctor to check that all instances can reach each other's ports.";
   return { type: 'unsettled', message };
 }

@@ -52,8 +52,8 @@ function fromAws(fields: readonly string[]): CronExpression {
   const reject = (rule: string): never => {
     const layout = 'the AWS format (minute hour day month weekday year)';
     const what =
-      `a six-field expression with ? in the third or fifth field is read in ${layout}, where ` +
-      `${rule}`;
+      `this expression has six fields and a ? in the third or fifth, so it is read in ${layout}. ` +
+      `In that format, ${rule}`;
     return refuse(act, what, fields.join(' '));
   };
   if (year !== '*') reject('the year must be * because a schedule has no end date');

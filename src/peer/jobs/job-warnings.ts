@@ -14,9 +14,9 @@ const skippedBecause: Readonly<Record<Skip, string>> = {
     'the previous run has not finished. If this keeps happening, speed up the work or schedule ' +
     'it less often. Use lockmesh jobs to see the run in progress.',
   'too-old':
-    'it is older than the job history kept by an instance with an older lockmesh version, so it ' +
-    'may already have run. Upgrade all instances. To run it anyway, identify it with a string ' +
-    'instead of a time.',
+    'it may already have run. One instance uses an older lockmesh version, and its job history ' +
+    'does not go back that far. Upgrade all instances. To run this occurrence anyway, identify ' +
+    'it with a string instead of a time.',
   late:
     'the call had to wait, and an instance with an older lockmesh version may have run this ' +
     'occurrence in the meantime. Upgrade all instances.',
@@ -37,28 +37,29 @@ export function lateWarning(job: string, fire: JobFire, ms: number): PeerWarning
 
 export function noRoomError(job: string, fire: JobFire): OverloadedError {
   const message =
-    `Cannot run ${describeFire(job, fire)}: the mesh had no space to record the due times around ` +
-    `it, so it could run twice. Each job stores up to ${(pagesMax * pageBytesMax) / 1_000} kB of ` +
-    'due times, subject to limits.recordsMax and limits.recordBytesMax. Raise these limits if ' +
-    'the voters have reached them, or split the occurrences across several jobs. To run this ' +
-    'occurrence anyway, identify it with a string instead of a time';
+    `Cannot run ${describeFire(job, fire)}: the mesh ran out of space for this part of the job ` +
+    'history, so it cannot prevent this occurrence from running twice. Each job stores up to ' +
+    `${(pagesMax * pageBytesMax) / 1_000} kB of scheduled times, subject to limits.recordsMax ` +
+    'and limits.recordBytesMax. Raise these limits if the voters have reached them, or split the ' +
+    'occurrences across several jobs. To run this occurrence anyway, identify it with a string ' +
+    'instead of a time';
   return new OverloadedError(message, { names: [job], by: 'voters' });
 }
 
 export function futureWarning(job: string, fire: JobFire): PeerWarning {
   const message =
     `This instance was asked to run ${describeFire(job, fire)}, which is more than an hour in ` +
-    'the future. A later call with the same time may be skipped. Pass the time at which the ' +
-    'occurrence was due, in milliseconds since the Unix epoch.';
+    'the future. A later call with the same time may be skipped. Pass the scheduled time of the ' +
+    'occurrence, in milliseconds since the Unix epoch.';
   return { type: 'job-time', message, ...fieldsOf(job, fire) };
 }
 
 export function ownClockWarning(job: string): PeerWarning {
   const message =
     `Instances are passing different times to job ${describeNames([job])} (for example, new ` +
-    'Date()), or only some of them pass a time. This peer skips one call for each recent run on ' +
-    'another instance. Make all instances pass the same kind of argument: the scheduled time, a ' +
-    'string that identifies the occurrence, or nothing.';
+    'Date()), or only some of them pass a time. To avoid duplicate runs, this peer skips one ' +
+    'call for each recent run on another instance. Make all instances pass the same kind of ' +
+    'argument: the scheduled time, a string that identifies the occurrence, or nothing.';
   return { type: 'job-time', message, job };
 }
 

@@ -126,9 +126,9 @@ function describeInterruption({ kind, ms }: Interruption): string {
   return kind === 'pause'
     ? `this process was paused for ${describeMs(ms)}, and its lease expired. Stop the protected ` +
         'work. Move long computations to a worker thread, or set a longer lease'
-    : `this host's wall clock jumped forward by ${describeMs(ms)}, which counts toward the time ` +
-        'the lock was held. Stop the protected work. Unless the host was suspended, configure ' +
-        'its time service (NTP) to adjust the clock gradually';
+    : `this host's wall clock jumped forward by ${describeMs(ms)}, and the jump counts as ` +
+        'elapsed time for the lock. Stop the protected work. Unless the host was suspended, ' +
+        'configure its time service (NTP) to adjust the clock gradually';
 }
 
 /** The error of a call for a lock that its caller holds. */

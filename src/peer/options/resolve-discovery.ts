@@ -61,7 +61,7 @@ const kinds: Readonly<Record<Source['kind'], { platform: Platform; defaultMs: nu
 const excluded = {
   voters: 'the peers choose their voters',
   id: 'each process gets a new id',
-  quorum: 'a majority decides',
+  quorum: 'discovery always uses a majority quorum',
   replicas: 'every voter votes on every lock',
   stateFile: 'an id is never reused after a restart',
 } as const;

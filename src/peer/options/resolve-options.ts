@@ -299,8 +299,8 @@ function requireRole({ id, listen, mesh }: ResolvedOptions): void {
     const message =
       `Cannot create peer: id must be one of the voters (${voters.join(', ')}), received ` +
       `${describeValue(id)}. If this peer should vote, add it to voters. Otherwise, set members: ` +
-      'true on this peer. The voters also need members: true, unless this peer is a voter that ' +
-      'is being removed';
+      'true on this peer. Set it on the voters as well, unless you are removing this peer from ' +
+      'the voter list';
     throw new ConfigError(message, { field: 'id' });
   }
   const isReached = members || voters.length > 1;

@@ -210,8 +210,11 @@ function explain(error: unknown): string {
       return 'the file system is read-only';
     default:
       return (
-        describeDenial(error, 'write', "the file's whole directory, which must exist") ??
-        messageOf(error)
+        describeDenial(
+          error,
+          'write',
+          'the directory that contains the file. The directory must already exist',
+        ) ?? messageOf(error)
       );
   }
 }

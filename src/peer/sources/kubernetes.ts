@@ -51,8 +51,9 @@ export async function listPods(
   // An unlisted member may be a job. But if the voters are missing too, the source is wrong.
   const isWrong = hasQuorum && obstacle && list.length === 0;
   const doubt = facts.replacesAllVoters
-    ? `This peer will not become ready, because no pod of ${pod?.workload} would be able to vote ` +
-      `after this rolling update. Add containerPort: ${query.port} back to the pod template.`
+    ? 'This peer will not become ready, because this rolling update would leave ' +
+      `${pod?.workload} without any pod that can vote. Add containerPort: ${query.port} back ` +
+      'to the pod template.'
     : isWrong && `Discovery lists no pods: ${obstacle}.`;
   return { ...answer, obstacle, ...(doubt && { doubt }) };
 }

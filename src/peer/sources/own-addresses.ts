@@ -92,23 +92,23 @@ export class OwnAddresses {
   #whyMissing({ extra = [], list }: SourceAnswer): string | undefined {
     if (this.#isUnreadable) {
       return (
-        'may list this peer, but the peer cannot check because it cannot read its network ' +
-        "interfaces. Set listen.host or advertise to its listed address. If you use systemd's " +
-        'RestrictAddressFamilies, add AF_NETLINK'
+        'may or may not list this peer. The peer cannot read its network interfaces to find its ' +
+        'own address. Set listen.host or advertise to the address that discovery lists for it. ' +
+        "If you use systemd's RestrictAddressFamilies, add AF_NETLINK"
       );
     }
     const [common] = list.flatMap((address) => this.#interfaces.get(address) ?? []);
     if (common !== undefined && this.#advertise === undefined) {
       return (
-        `lists this peer at ${common.ip} (interface ${common.name}), an address that many hosts ` +
-        'can share. List each instance at a unique address. If no other host has this address, ' +
-        `set listen.host to ${common.ip}`
+        `lists this peer at ${common.ip} (interface ${common.name}), but other hosts may have ` +
+        'the same address. Make discovery return a unique address for each instance. If ' +
+        `${common.ip} is already unique, set listen.host to ${common.ip}`
       );
     }
     if (!extra.some((address) => this.#own.includes(address))) return undefined;
     return (
-      'has IPv4 records, but only an IPv6 record for this peer. Give either all instances or ' +
-      'none of them an IPv4 record'
+      'has IPv4 records, but only an IPv6 record for this peer. Add an IPv4 record for every ' +
+      'instance, or remove all IPv4 records'
     );
   }
 }

@@ -146,9 +146,9 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
     try {
       if (this.#probe(name) === 'held') return release;
       const fault =
-        'cannot be used to detect running processes, because its disk or this runtime does not ' +
-        'support opening a file exclusively. Use Node, and choose a directory on a local NTFS ' +
-        'disk, such as ~/.billing-locks.';
+        'cannot be used, because its disk or this runtime cannot open a file exclusively. ' +
+        'lockmesh needs this to detect running processes. Use Node, and choose a directory on a ' +
+        'local NTFS disk, such as ~/.billing-locks.';
       throw new FolderError(this.#path, fault);
     } catch (error) {
       release();
