@@ -233,7 +233,7 @@ function addTrace(program: Command): void {
     .option('--without <list>', 'guarantees to skip: exclusion,tokens')
     .optionsGroup('History options:')
     .option('--model <model>', 'exclusive, fenced, shared, shared-fenced, semaphore:N or tokens')
-    .option('--strict', 'require a conflicting holder for every busy or timeout result')
+    .option('--strict', 'report busy or timeout results that have no conflicting holder')
     .option(
       '--budget <count>',
       'maximum number of configurations to search (default: 2000000)',

@@ -26,10 +26,10 @@ export const status: string = `
 Connecting to the mesh:
   - Flags take precedence over environment variables. The CLI tries LOCKMESH_URL
     first, then LOCKMESH_DISCOVER, then the variables for fixed voters.
-  - With --discover, the CLI queries the first peer that has a quorum, or the
-    oldest peer if none does. In single-host mode, run the CLI as the same user
-    as the peers. With a kubernetes: source, run it inside a pod.
-  - With --url, the CLI tries the URLs in order.
+  - If you use --discover, the CLI queries the first peer that has a quorum, or
+    the oldest peer if none does. In single-host mode, run the CLI as the same
+    user as the peers. For Kubernetes discovery, run it inside a pod.
+  - If you use --url, the CLI tries the URLs in order.
   - The output shows the mesh as one peer sees it. During a network partition,
     query a peer on each side.
   - LOCKMESH_SECRET and the secret file accept a comma-separated list of
@@ -53,10 +53,12 @@ Address results (status shows the first 10 addresses; doctor checks them all):
 
 The epoch counts configuration changes, which are changes to the voters or to
 other mesh-wide options. During a change, a lock needs a quorum of both the old
-and the new voters, and a voter that is being added still counts as a member.
-An unresponsive holder delays a change by up to one lease. A change is logged as
-slow after a quarter of a lease, and as abandoned if the old voters remain in
-place. Neither log message emits a warning event.
+and the new voters. A new voter is shown as a member until the change completes.
+
+An unresponsive lock holder can delay a change by up to one lease period. The
+voters log a message if a change takes longer than a quarter of the lease
+period. A change that is abandoned is also logged, and leaves the old voters in
+place. These log messages do not emit a warning event.
 
 Exit codes:
   0  the mesh can grant locks
@@ -65,21 +67,21 @@ ${failures}`;
 
 export const locks: string = `
 Listing locks:
-  - The list shows up to 20 locks, longest wait first. If it is truncated, it
-    can miss a call that uses linger and is waiting for a lock held by the same
-    peer.
+  - The list shows up to 20 locks, longest wait first.
+  - If a call uses the linger option and is waiting for a lock that its own peer
+    holds, a truncated list may leave that call out.
   - Election candidates are not counted as waiting calls, and neither are
     instances that wait while another instance runs a scheduled job.
   - A holder is "unconfirmed" if only the voters report it. This means that its
     process is busy, disconnected or dead.
-  - Each semaphore takes one row. "locks NAME" lists its oldest permits by
-    number.
+  - Each semaphore takes one row. Use "locks NAME" to see the numbers of the
+    permits that have been held the longest.
   - Names that start with lockmesh: are used by jobs and runOnce.
 
 Inspecting one lock:
   - The second line explains why callers are waiting. For example, the holder
     may be unresponsive, or two peers may have been waiting for each other for
-    more than one lease.
+    more than one lease period.
   - The holder's process ID is shown only if the holder responds. Look it up on
     the holder's host or in its container, for example with pm2 list.
   - A lock is reported as free only if all of its voters responded.
@@ -94,32 +96,37 @@ ${seeStatus}`;
 export const jobs: string = `
 The list shows up to 20 jobs, with failed and overdue jobs first. A node-cron
 task is listed as cron:NAME. For jobs that use schedule(), the list also shows
-the next due time and the attempt number, and "jobs NAME" shows the last error.
+the next scheduled time and the attempt number. To see the last error of such a
+job, use "jobs NAME".
 
 Outcomes:
   no run yet  an instance has scheduled the job, but no run has been recorded
   running     the run holds its lock. A crashed run can keep this state for up
-              to one lease
+              to one lease period
   succeeded   the job function returned
   failed      the job function threw, or a schedule() attempt was interrupted
   completed   the run finished. node-cron does not report whether it failed
   no result   the process crashed or shut down, or the run lost its lock. The
               run is not repeated unless it uses schedule() with retries
-  overdue     a schedule() job has not started one minute after its due time.
-              Other jobs are overdue if their last run started more than 1.1
-              intervals plus one minute ago. The interval is the longest of the
-              last 8 gaps between runs, so a longer planned gap is also reported
-              as overdue
+  overdue     the next run is late (see below)
+
+A schedule() job is overdue if it has not started within one minute of its
+scheduled time. For other jobs, lockmesh estimates the interval from the longest
+of the last 8 gaps between runs. Such a job is overdue once 110% of that
+interval, plus one minute, has passed since its last run started. This means
+that an unusually long gap is reported as overdue even if you planned it.
 
 The voters keep the last run of each job in memory for up to 35 days. There is
-room for about 20,000 jobs (a fifth of limits.recordsMax), and a job that runs
+room for about 20,000 jobs (a fifth of limits.recordsMax). A job that runs
 less than once a day counts as two. Job history is lost in a full shutdown,
 except for the last runs of schedule() jobs in single-host mode.
 
 Exit codes:
-  0  the mesh can grant locks. Without NAME, failed jobs do not affect the code
-  1  there is no quorum, or the named job is overdue, has no recorded run, or
-     has the outcome "failed" or "no result" with no retry expected
+  0  the mesh can grant locks. Jobs affect the exit code only if you pass NAME
+  1  there is no quorum, or the named job has one of these problems:
+       - it is overdue
+       - it has no recorded run
+       - its outcome is "failed" or "no result", and no retry is expected
 ${failures}
 
 ${seeStatus}`;
@@ -153,15 +160,15 @@ Symbols:
   ✓  a check that passed on all peers. If any peer did not send a report, only
      the address check can be marked as passed
 
-With --discover:
+If you use --discover:
   - doctor queries every address that discovery returns, so it also finds peers
-    outside the mesh. Run it where the instances run. With a kubernetes: source,
-    the pod needs the same RBAC Role as the peers.
+    outside the mesh. Run it where the instances run. For Kubernetes discovery,
+    run it in a pod that has the same RBAC Role as the peers.
   - An unresponsive address delays the output until --timeout expires.
   - If no peer responds, doctor still reports problems with the address list.
 
 Exit codes:
-  0  no problems were found. Failed or overdue jobs do not affect the code
+  0  no problems were found. Failed or overdue jobs do not affect the exit code
   1  a problem marked ✕ or ! was found
 ${failures}
 
@@ -172,10 +179,11 @@ Requires the allowSteal option on the mesh. The queried voter steals the lock
 and then releases it to the next waiter. Restarting the holder is safer.
 
   - The holder's lock.signal is aborted, but its code may keep running.
-  - If the holder is unreachable, steal waits for up to one lease.
-  - Without --yes, steal requires a terminal and prompts you to type the lock
-    name. It does nothing if the holder changes while you type. However, a new
-    holder that acquires the lock within milliseconds of this check loses it.
+  - If the holder is unreachable, steal waits for up to one lease period.
+  - Unless you pass --yes, steal requires a terminal and prompts you to type the
+    lock name. It does nothing if the holder changes while you type. However, if
+    the lock changes hands in the few milliseconds between that check and the
+    steal, it is stolen from the new holder.
   - To steal one permit of a semaphore, append its number: steal "smtp#3"
 
 Exit codes:
@@ -226,25 +234,25 @@ Exit codes: the command's own exit code, 128 + a signal number, or one of these:
 Joining the mesh of a service:
   - Use the same environment variables as the service, or the equivalent flags.
     run ignores the id, stateFile, trace, linger and advertise settings.
-  - With --discover, any mesh-wide option that you omit, such as the lease,
-    keeps its current value. If run bootstraps the mesh, the default is used.
-  - With --discover, a run with the wrong secret or mesh name prevents the
-    service from bootstrapping a mesh. For this reason, run exits with code 69
-    if a peer refuses it and no instance accepts it within 3 s (8 s if other run
-    processes are present). It waits longer while an address is unresponsive,
-    because that instance may just be busy.
+  - If you use --discover and omit a mesh-wide option, such as the lease, run
+    uses the mesh's current value. If it bootstraps a mesh, it uses the default.
+  - If you use --discover with the wrong secret or mesh name, run prevents the
+    service from bootstrapping a mesh. For this reason, it exits with code 69 if
+    a peer refuses its connection and no instance accepts it within 3 s. The
+    limit is 8 s if other run processes are present. run waits longer while an
+    address is unresponsive, because that instance may just be busy.
 
 When run can become a voter:
   --voters     never. The voters must set members: true
   NAME:PORT    if the DNS name resolves to this host and the port is free
   kubernetes:  if its pod matches the selector and declares the port, and the
                port is free. The pod needs the RBAC Role even if it never votes
-  a directory  after one lease, or sooner if no instance can vote
+  a directory  after one lease period, or sooner if no instance can vote
 
-  If a discovery directory is used only by run processes, they depend on each
-  other. Killing or pausing one can terminate the commands of the others, even
-  if they use different locks. No lock is granted while the only voter is
-  paused.
+  If only run processes use a discovery directory, they act as the voters for
+  each other. Killing or pausing one of them can then terminate the commands of
+  the others, even if they use different locks. No lock is granted while the
+  only voter is paused.
 
 Signals:
   - SIGINT, SIGTERM, SIGHUP and SIGQUIT are forwarded to the command and its
@@ -259,11 +267,11 @@ Signals:
 
 A guard process stops the command and its children before the lock can pass to
 another holder:
-  voters are unresponsive  SIGTERM a quarter of a lease before the lock expires,
-    or run is paused       then SIGKILL a twentieth of a lease before it expires
-  the lock is stolen       SIGKILL, before run releases the lock
-    or suddenly lost
-  run is killed            SIGKILL immediately
+  - If the voters are unresponsive or run is paused, the guard sends SIGTERM
+    when 25% of the lease period is left, and SIGKILL when 5% is left.
+  - If the lock is stolen or suddenly lost, the guard sends SIGKILL before run
+    releases the lock.
+  - If run is killed, the guard sends SIGKILL immediately.
 
 Work can still outlive the lock in these cases, so check the fencing token on
 every write:
@@ -272,7 +280,8 @@ every write:
     elsewhere (docker run, for example). On systems other than Linux, a child
     also escapes the guard by starting its own process group. The command itself
     can safely start a session or a process group.
-  - The command is a nested run, which stops its own command a moment later.
+  - The command is another lockmesh run. The inner command is stopped a moment
+    after the outer one.
   - A write is already in flight.
 
 Differences from flock:
@@ -286,8 +295,9 @@ Differences from flock:
   - The command runs in the guard's process group, so "kill -- -$$" finds no
     group, and "kill -KILL 0" or "kill -STOP 0" also signals the guard.
     Workaround: -- setsid COMMAND
-  - On a Linux system that does not have its own /proc, child processes are
-    killed when the command exits. Mount /proc, or use: -- setsid COMMAND
+  - In a Linux container or sandbox that does not mount its own /proc, child
+    processes are killed when the command exits. Mount /proc, or use:
+    -- setsid COMMAND
   - File descriptors above 2 may be closed. Put redirections such as 3>file
     inside sh -c.
   - Bytes that are not valid UTF-8 are replaced with U+FFFD in arguments and

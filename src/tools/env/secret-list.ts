@@ -45,7 +45,7 @@ function checkLines(text: string, secrets: readonly string[], variable: string):
     const why = `line ${note + 1} looks like a comment, but every entry is treated as a secret`;
     refuseVariable(
       variable,
-      `${why}. Remove it. To rotate a passphrase, put both on one line: OLD,NEW`,
+      `${why}. Remove it. To rotate a passphrase, put the old and new ones on one line: OLD,NEW`,
     );
   }
   for (const [index, secret] of secrets.entries()) {

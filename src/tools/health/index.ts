@@ -53,10 +53,11 @@ export interface HealthOptions {
  * - `closing`, `closed`: your code has called `close()`.
  * - `the peer closed because of a fatal error`: the peer must be restarted.
  *
- * With `joined: true`, `/joined` responds with the value of `peer.status().state`. The status code
- * is 200 for `ready` and `unready`, and 503 otherwise. Use `/joined` as the readiness probe, so
- * that a rolling update waits for each new instance but a lost quorum does not take your service
- * down. With fixed voters, use `/readyz` instead.
+ * If you set `joined: true`, the handler also serves `/joined`, which responds with the value of
+ * `peer.status().state`. The status code is 200 for `ready` and `unready`, and 503 otherwise. Use
+ * `/joined` as the readiness probe. It makes a rolling update wait for each new instance, but does
+ * not take your service down if the mesh loses its quorum. If you use fixed voters, probe `/readyz`
+ * instead.
  *
  * @throws `TypeError` if `peer` is not a peer, or if an option is invalid
  * @example

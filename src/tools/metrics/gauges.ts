@@ -41,8 +41,8 @@ const readings: Readonly<Record<string, Reading>> = {
     read: ({ peer }) => peer.status().held,
   },
   /**
-   * Includes calls that are waiting for a permit. Election candidates, singletons with
-   * `per: 'always'` and `schedule()` jobs are excluded from all call metrics, because they are
+   * Includes calls that are waiting for a permit. Election candidates, `schedule()` jobs and
+   * singletons that use `per: 'always'` are excluded from all call metrics, because they are
    * expected to wait for a long time.
    */
   calls_waiting: {
@@ -101,7 +101,7 @@ const readings: Readonly<Record<string, Reading>> = {
     help: 'Lease duration currently in effect.',
     read: ({ mesh }) => mesh.options.leaseMs / 1_000,
   },
-  /** A mesh with `discover` starts at 1, and fixed voters start at 0. */
+  /** The count starts at 1 if you use `discover`, and at 0 if you use fixed voters. */
   epoch: {
     help: 'Number of committed configuration changes.',
     read: ({ mesh }) => mesh.state.epoch,
@@ -126,9 +126,10 @@ const readings: Readonly<Record<string, Reading>> = {
   },
   /**
    * Series are exported for at most 1,000 jobs: overdue jobs first, then failed jobs, then the
-   * rest. Within each group, jobs that have run only once come last, unless their `fire` value is a
-   * string. Prometheus still stores every job name it has seen, so pass values such as an order ID
-   * as `fire` rather than in the job name, or drop such names with `metric_relabel_configs`.
+   * rest. Within each group, jobs that have run only once come last, unless their `fire` argument
+   * is a string. Prometheus still stores every job name it has seen, so keep values such as order
+   * IDs out of job names, and pass them as the `fire` argument instead. Alternatively, drop those
+   * series with `metric_relabel_configs`.
    */
   jobs: {
     help: 'Number of jobs with a recorded run, including jobs that have no series of their own.',
@@ -136,8 +137,9 @@ const readings: Readonly<Record<string, Reading>> = {
   },
   /**
    * Every voter reports the runs of all peers, so aggregate the job gauges with `max`. Members do
-   * not report them, and neither do voters that store no job history because of the `replicas`
-   * option. The label is called `job_name` because Prometheus sets `job` itself.
+   * not report these gauges. If you set `replicas`, some voters may store no job history, and those
+   * voters do not report them either. The label is called `job_name` because Prometheus sets `job`
+   * itself.
    */
   job_last_start_timestamp_seconds: {
     help: 'Start time of the last run of a job.',
@@ -149,7 +151,7 @@ const readings: Readonly<Record<string, Reading>> = {
   },
   /**
    * Based on the last 8 intervals, and absent until the second occurrence. For a `schedule()` job,
-   * it is the time between the last due time and the next one.
+   * it is the time between the last scheduled time and the next one.
    */
   job_interval_seconds: {
     help: 'Longest recent interval between two occurrences of a job.',
@@ -166,7 +168,7 @@ const readings: Readonly<Record<string, Reading>> = {
   },
   /** Stays in the past while the job is overdue. */
   job_next_timestamp_seconds: {
-    help: 'Next due time after the last run of a schedule() job.',
+    help: 'Scheduled time of the next run of a schedule() job.',
     ...secondsByJob('next'),
   },
   job_last_attempt: {

@@ -9,9 +9,9 @@ import type { Client } from './client.ts';
  * Every metric describes a single peer and has the `mesh` and `peer` labels. Lock names never
  * appear in labels. To enable metrics, call `registerMetrics` (see docs/api/lockmesh.metrics.md).
  *
- * With `discover`, every process gets a new `peer` label value. Counters are not reset when a peer
- * joins or bootstraps a new mesh. Registering a new peer removes the series of any closed peers in
- * the same mesh.
+ * If you use `discover`, every process gets a new `peer` label value. Counters are not reset when a
+ * peer joins or bootstraps a new mesh. Registering a new peer removes the series of any closed
+ * peers in the same mesh.
  */
 export type PeerLabels = Readonly<Record<'mesh' | 'peer', string>>;
 
@@ -20,8 +20,8 @@ export interface Instruments {
   /** Includes semaphore permits and leader locks. */
   readonly grants: Counter;
   /**
-   * `reason` is `timeout`, `no-quorum`, `deadlock`, `overloaded`, `closed`, `aborted`, or `busy`
-   * if the call returned `null`.
+   * `reason` is `timeout`, `no-quorum`, `deadlock`, `overloaded`, `closed`, `aborted` or `busy`. A
+   * call that returned `null` counts as `busy`.
    */
   readonly failures: Counter;
   /** `reason` is `lease`, `max-hold`, `stolen`, `restarted` or `failed`. */
@@ -33,17 +33,17 @@ export interface Instruments {
   readonly refusals: Counter;
   /**
    * `outcome` is `succeeded`, `failed` or `completed` for a run on this peer. It is `overlap` or
-   * `too-old` for an occurrence that this peer skipped on behalf of the whole mesh; the job name is
-   * in the log. Use `sum` across all peers. Every attempt of a `schedule()` job is counted, even if
-   * a later retry succeeds.
+   * `too-old` if this peer decided to skip an occurrence, in which case its log shows the job name.
+   * Use `sum` across all peers to get the total for the mesh. Every attempt of a `schedule()` job
+   * is counted, even if a later retry succeeds.
    */
   readonly fires: Counter;
   readonly acquire: Histogram;
   readonly hold: Histogram;
   /**
    * Every voter measures the handoffs of all peers, so do not sum the counts across voters. A
-   * sample can be off by one network trip. Takeovers after a crash are not measured, and neither
-   * are handoffs that happen inside another peer without any network message.
+   * sample can be off by the one-way network latency. Takeovers after a crash are not measured, and
+   * neither are handoffs that happen inside another peer without any network message.
    */
   readonly handOver: Histogram;
   /** Measured with a timer that runs every 100 ms. */

@@ -61,8 +61,8 @@ export class JobsFeed {
       const note = [
         total === 0 && `No known job has "${search}" in its name.`,
         total > shown.length &&
-          `Showing ${shown.length} of ${formatCount(total, 'job')}, jobs with problems first. ` +
-            'Search to find the others.',
+          `Showing ${shown.length} of ${formatCount(total, 'job')}. Failed and overdue jobs ` +
+            'come first. Search to find the others.',
         shown.filter(hasRun).some(({ outcome }) => outcome === 'unreported') &&
           `No result: ${noEndMeans}.`,
         this.#failure ?? describeUnanswered(found, 'jobs'),

@@ -72,7 +72,10 @@ function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
     return `${peer} has released the lock and is caching it. The next caller gets it immediately.`;
   }
   if (kind === 'remembered') {
-    return `${peer} has finished this run. The lock keeps older peers from repeating it.`;
+    return (
+      `${peer} has finished this run. It keeps the lock so that peers on older lockmesh ` +
+      'versions do not repeat the run.'
+    );
   }
   const isGone = holders.every((each) => {
     const entry = report.peers.find(({ id }) => id === each.peer);
@@ -80,7 +83,10 @@ function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
   });
   if (!isGone) {
     if (verdictOf(report).grants !== 'none') return null;
-    return 'Too few voters are available, so the holder may lose the lock. Restore them first.';
+    return (
+      'Too few voters are available, so the holder may lose the lock. Restore the missing ' +
+      'voters first.'
+    );
   }
   const lease = formatDuration(report.mesh.lease);
   return `${peer} is not responding. If it has stopped, the lock expires within ${lease}.`;

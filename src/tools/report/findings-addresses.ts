@@ -210,5 +210,6 @@ function describeAccepting(listing: Listing, isDown: boolean): string {
   const [accept, is] = ids.size === 1 ? ['accepts', 'is'] : ['accept', 'are'];
   return isDown
     ? `${who} ${accept} this command's connection, but cannot grant locks and may be misconfigured.`
-    : `${who} ${is} granting locks without that peer. While it is listed, no new mesh can form.`;
+    : `${who} ${is} granting locks without that peer. No new mesh can form while discovery ` +
+        'lists that peer.';
 }

@@ -85,7 +85,8 @@ function findTwoMeshes(seekers: readonly Seeker[]): Finding[] {
   const why = 'A lock may have had two holders. Review the work done during that time.';
   const mend =
     kindOfSource(seekers[0]?.source ?? '') === 'kubernetes'
-      ? `${check}. Force-deleting a running pod, deleting its node or removing its label hides it.`
+      ? `${check}. A running pod is no longer listed if you force-delete it, delete its node ` +
+        'or remove its label.'
       : `${check}, and that discoveryDelay is long enough for all caches to expire.`;
   return [{ ...finding, urgent: false, what, why, mend }];
 }

@@ -51,7 +51,8 @@ const describers: Record<LinkFindingKind, (found: Case) => Description> = {
 const mendsWithDiscover: Partial<Record<LinkFindingKind, (found: Case) => string>> = {
   options: ({ targets }) =>
     `Give ${targets} the same mesh and discover options as the other peers.`,
-  refused: ({ targets }) => `Check the log of ${targets}, and limits.membersMax on all peers.`,
+  refused: ({ targets }) =>
+    `Check the log of ${targets}. Also check limits.membersMax on all peers.`,
   unreachable: replaced,
   'wrong-address': replaced,
 };
@@ -59,7 +60,7 @@ const mendsWithDiscover: Partial<Record<LinkFindingKind, (found: Case) => string
 function replaced({ report, targets }: Case): string {
   const within = `within about ${formatDuration(report.mesh.lease)}`;
   const check = 'If the process is still running, check the network.';
-  return `A mesh with a quorum replaces ${targets} ${within}. ${check}`;
+  return `If the mesh still has a quorum, it will replace ${targets} ${within}. ${check}`;
 }
 
 const needRestart: readonly LinkFindingKind[] = ['options', 'secret', 'version'];
@@ -148,7 +149,9 @@ function describeWrongAddress({ first, witnesses }: Case): Description {
   const isOtherPeer = answeredAs !== null && answeredAs !== target;
   const other = isOtherPeer ? `peer ${answeredAs} responds instead` : clauseOf(first);
   const answer = status === undefined ? other : `a web server responds with HTTP ${status}`;
-  const proxy = ` If the server is a proxy, check that it forwards WebSockets and ${target} is up.`;
+  const proxy =
+    ` If the server is a proxy, check that it forwards WebSockets. Also check that ${target} is ` +
+    'running.';
   return {
     what: `${address} does not point to ${target}: ${answer}.`,
     mend: `Fix the URL of ${target} in the voters option on ${witnesses}.${status ? proxy : ''}`,

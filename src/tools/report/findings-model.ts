@@ -9,10 +9,11 @@ import type { MeshReport, PeerEntry, PeerReport } from '../observer/report.ts';
  * includes the `code` of each finding, and `--help` explains the symbols. Most findings clear
  * within about 10 s of the fix, once the peers have reconnected.
  *
- * A member that cannot reach any voter appears only if `--discover` lists it, so check that
- * member's log as well. A peer running 0.1.0 (`7da2199`) cannot send a report and is marked with
- * `?`. Connections between peers running 0.1.0 (`7da2199` or `40e1636`) are not checked for
- * encryption.
+ * If a member cannot reach any voter, `doctor` sees it only if you pass `--discover` and discovery
+ * lists the member. Check that member's log as well.
+ *
+ * A peer running 0.1.0 (`7da2199`) cannot send a report and is marked with `?`. Connections between
+ * peers running 0.1.0 (`7da2199` or `40e1636`) are not checked for encryption.
  */
 export const findingKinds = [
   /**
@@ -21,42 +22,45 @@ export const findingKinds = [
    * during the split. The finding remains for 24 h after the meshes have found each other, or until
    * every peer that noticed the split has exited.
    *
-   * `doctor` cannot detect a mesh that uses a different name or discovery directory, or a mesh of
-   * fixed voters that has no voter in common with the queried mesh.
+   * `doctor` cannot detect a second mesh that uses a different name or discovery directory. If you
+   * use fixed voters, it also cannot detect a second mesh that has no voter in common with the
+   * queried mesh.
    */
   'two-meshes',
   /**
    * The queried peer sees too few available voters to form a quorum. Fix the other reported
-   * problems first. With `discover`, this finding also appears while the mesh is still
-   * bootstrapping, and its second line explains what the peer is waiting for.
+   * problems first. If you use `discover`, this finding also appears while the mesh is still
+   * bootstrapping. In that case, its second line explains what the peer is waiting for.
    */
   'no-quorum',
   /**
    * Two processes use the same `id`. Give each process a unique ID.
    *
    * The finding remains for 75 s after the last refused connection was recorded, or until the first
-   * process restarts. The second peer shuts itself down, so after that the problem is visible only
-   * in the logs.
+   * process restarts. The second peer shuts itself down, so once the finding has cleared, the
+   * problem is visible only in the logs.
    */
   'duplicate-id',
   /**
-   * With `discover`, a listed peer uses a different `mesh` or `discover` option. Compare these
-   * options on both sides.
+   * Peers have different options. If you use `discover`, the `mesh` or `discover` option differs on
+   * one of the discovered peers. Compare these options on both sides.
    *
-   * With fixed voters, a peer's mesh-wide options are not in effect (`!`) or prevent the peer from
-   * working (`✕`). This finding is expected during a rolling update, until the last step. Finish
-   * the update, or restart the peer with the options that are currently in effect.
+   * If you use fixed voters, a peer's mesh-wide options differ from the ones in effect. The finding
+   * is marked `✕` if the difference prevents the peer from working, and `!` otherwise. This finding
+   * is expected during a rolling update, until the last step. Finish the update, or restart the
+   * peer with the options that are currently in effect.
    */
   'options',
   /**
    * A peer uses a different `secret`, or only one side has a secret. If the peer belongs to a
    * different environment, such as staging, keep the secrets different and give each environment
-   * its own addresses. Otherwise, if one side is granting locks, correct the secret on the other
-   * side. Any client can claim any peer ID, so verify the address first.
+   * its own addresses. Otherwise, correct the secret. If only one side is granting locks, change
+   * the side that is not. Before you change anything, check that the reported address is one of
+   * yours, because any client can claim any peer ID.
    *
-   * Your shell may have the same environment variables as the misconfigured instance. With
-   * `--discover`, `doctor` therefore reports a peer's secret or options as wrong only if the other
-   * side has a quorum.
+   * If you pass `--discover`, a mismatch could also mean that your own shell has the wrong
+   * settings. For this reason, `doctor` reports a peer's secret or options as wrong only if the
+   * peers that disagree with it have a quorum.
    */
   'secret',
   /** Two peers have no protocol version in common. Upgrade the older peer. */
@@ -72,9 +76,9 @@ export const findingKinds = [
    */
   'no-list',
   /**
-   * Discovery does not list a peer that would bootstrap the mesh, or a peer that has been running
-   * for 2 min. This finding also appears if the instances see different lists. See
-   * docs/api/warnings.md#not-listed.
+   * A running peer is missing from the discovery results. It is reported once it has been running
+   * for 2 min, or earlier if it is the peer that would bootstrap the mesh. This finding also
+   * appears if the instances see different lists. See docs/api/warnings.md#not-listed.
    */
   'not-listed',
   /**
@@ -87,16 +91,17 @@ export const findingKinds = [
    * docs/api/warnings.md#silent-address.
    *
    * If a mesh is already running, the finding is marked `!`. After a scale-down, a DNS cache can
-   * keep returning an address that is unresponsive or refuses connections for as long as
-   * `discoveryDelay`.
+   * keep returning the address of a removed instance for as long as `discoveryDelay`. That address
+   * may be unresponsive or refuse connections.
    */
   'silent-address',
   /**
-   * At least as many addresses refuse connections as respond, so a new mesh cannot form. See
-   * docs/api/warnings.md#refusing-addresses.
+   * Too many of the listed addresses refuse connections. A new mesh can form only if more addresses
+   * respond than refuse. See docs/api/warnings.md#refusing-addresses.
    *
-   * If a mesh is already running, the finding is marked `!`. If fewer addresses refuse connections,
-   * they are only marked `?`, as is a stopped container in Kubernetes.
+   * If a mesh is already running, the finding is marked `!`. If these addresses are too few to
+   * block a new mesh, `doctor` only lists them in a note marked `?`. A stopped container in
+   * Kubernetes is also listed in such a note.
    */
   'refusing-addresses',
   /**
@@ -127,9 +132,12 @@ export const findingKinds = [
    */
   'wrong-address',
   /**
-   * A connection was refused because a connection limit was reached, because the mesh does not
-   * allow `members`, or because the same peer has since been started again. The third line of the
-   * finding explains what to do.
+   * A peer's connection was refused. The third line of the finding explains what to do. The
+   * possible causes are:
+   *
+   * - A connection limit was reached.
+   * - The peer is not a voter, and the mesh does not allow `members`.
+   * - A peer with the same ID and a later start time has already been seen.
    *
    * If fixed voters refuse a member for any reason, the finding remains for 75 s after the last
    * recorded refusal, or until the member joins. A voter records one refusal per minute for each
@@ -142,14 +150,14 @@ export const findingKinds = [
    */
   'unreachable',
   /**
-   * A blocked event loop delayed one of the peer's timers by half a lease or more. Move
-   * CPU-intensive work to a worker thread, or increase `lease`. The finding remains for 15 min, or
-   * until the peer restarts or records 32 more pauses of at least 1 s.
+   * A blocked event loop delayed one of the peer's timers by half the lease period or more. Move
+   * CPU-intensive work to a worker thread, or increase `lease`. The finding clears after 15 min. It
+   * clears sooner if the peer restarts, or if the peer records 32 newer pauses of at least 1 s.
    */
   'stall',
   /**
-   * A peer's wall clock differs from the median of all clocks by more than 1 s or half a lease,
-   * whichever is less. Synchronize the clocks with NTP.
+   * A peer's wall clock differs from the median of all clocks by more than 1 s or half the lease
+   * period, whichever is less. Synchronize the clocks with NTP.
    */
   'clock',
   /**

@@ -115,7 +115,9 @@ function findNoQuorum(report: MeshReport): Finding[] {
 function findSilence(id: string, report: MeshReport): Finding[] {
   if (!isSilent(id, report)) return [];
   const what = `${id} is connected but not responding.`;
-  const why = `If ${id} stays unresponsive for one lease, it is disconnected and loses its locks.`;
+  const why =
+    `If ${id} stays unresponsive for one lease period, it will be disconnected and will lose its ` +
+    'locks.';
   const mend = `Check that the event loop of ${id} is not blocked, and that its host is up.`;
   return [{ code: 'unreachable', peer: id, urgent: true, what, why, mend }];
 }
@@ -154,8 +156,8 @@ function findStall({ id, report: own }: ReportingPeer, { at, mesh }: MeshReport)
   const lease = formatDuration(mesh.lease);
   const why =
     lost > 0
-      ? `${id} lost ${formatCount(lost, 'lock')} as a result. The lease is ${lease}.`
-      : `A peer loses its locks if a pause lasts almost as long as the ${lease} lease.`;
+      ? `${id} lost ${formatCount(lost, 'lock')} as a result. The lease period is ${lease}.`
+      : `A peer loses its locks if a pause lasts almost as long as the lease period (${lease}).`;
   const mend = 'Move long computations to a worker thread, or set a longer lease on all peers.';
   return [{ code: 'stall', peer: id, urgent: false, what, why, mend }];
 }
@@ -178,7 +180,7 @@ function findWrongClocks(report: MeshReport): Finding[] {
       peer: id,
       urgent: false,
       what: `The clock of ${id} is ${formatLead(offsetMs - median.offsetMs)} ${median.id}.`,
-      why: 'With clock skew, a job can run twice, and fencing tokens can decrease after a restart.',
+      why: 'Clock skew can make a job run twice, or fencing tokens decrease after a restart.',
       mend: `Synchronize both clocks with NTP${more}.`,
     }));
 }

@@ -80,7 +80,7 @@ export function verdictOf(report: MeshReport): Verdict {
     }
     const advice = isDiscovered(report)
       ? 'With three or more instances, the mesh uses three voters.'
-      : 'In production, run three.';
+      : 'Run three instances in production.';
     return { ...granted, text: `${alone} ${advice}` };
   }
   const tolerance = `The mesh can tolerate ${formatCount(spare, 'voter failure')}.`;
@@ -88,7 +88,7 @@ export function verdictOf(report: MeshReport): Verdict {
   return {
     ...granted,
     tone: 'warning',
-    text: `Locks are being granted, with no voter to spare. ${votes}`,
+    text: `Locks are being granted, but the mesh cannot tolerate a voter failure. ${votes}`,
   };
 }
 

@@ -60,7 +60,7 @@ export async function killHolder(stage: Stage, name: string): Promise<void> {
 
 /** Whether the holder, on waking, knew at once that it had lost. */
 async function pauseHolder(stage: Stage, name: string): Promise<boolean> {
-  chapter('4  The holder is paused for longer than its lease');
+  chapter('4  The holder is paused until its lease expires');
   await stage.stays(name);
   await sleep(300);
   const takenOver = stage.next('enter');
