@@ -74,7 +74,7 @@ export interface NodeSnapshot extends LinksSnapshot {
 export interface NodeSizes {
   /** Number of claims queued at this node's voter. */
   readonly entries: number;
-  /** Number of buckets in which the voter tracks the tokens of finished claims. */
+  /** Number of buckets that the voter uses to remember the fencing tokens of finished claims. */
   readonly tracked: number;
   /** Number of peer sessions at the voter, including its own. */
   readonly sessions: number;
@@ -122,8 +122,8 @@ export class Node {
   #persistAsked: Stamp;
 
   /**
-   * Creates a node. A voter starts in recovery. A bootstrapping peer leaves recovery either
-   * immediately or when it receives the `open` input.
+   * Creates a node. A voter starts in recovery, during which it does not vote. A peer that is
+   * bootstrapping a mesh leaves recovery either immediately or when it receives the `open` input.
    *
    * @param slots used only by `restore`
    */
@@ -271,8 +271,8 @@ export class Node {
   }
 
   /**
-   * Checks whether a claim is valid at `time`, even if `step` has not been called with that time
-   * yet (rule 6.7).
+   * Checks whether a claim (a lock request) is still held at `time`. The result is accurate even if
+   * you have not called `step` with that time yet (rule 6.7).
    */
   holds(claim: ClaimId, time: Time): boolean {
     return this.validForMs(claim, time) > 0;
@@ -302,8 +302,8 @@ export class Node {
   }
 
   /**
-   * This voter's precedence, which decides who may vote when voters have different mesh-wide
-   * options. `null` for a member.
+   * This voter's precedence, or `null` if the node is a member. When voters have different
+   * mesh-wide options, their precedence determines which of them may vote.
    */
   get precedence(): Precedence | null {
     return this.#roles.precedence;

@@ -37,8 +37,9 @@ export interface CampaignOptions {
  * The function that a peer runs while it is the leader.
  *
  * @param signal aborts before another peer can become the leader, unless the process is paused. Its
- * reason is a {@link LockLostError}, a {@link PeerClosedError}, the reason of the signal passed to
- * `run`, or an `AbortError` after `resign()`, `close()` or `stop()`
+ * reason is a {@link LockLostError} if the lock is lost, a {@link PeerClosedError} if the peer
+ * closes, or an `AbortError` after `resign()`, `close()` or `stop()`. If you abort the signal that
+ * you passed to `run`, that signal's reason is used
  * @param lock the leader's lock, which is held while the work runs and released afterward. Use its
  * `token` as the fencing token for the leader's writes. Calling `release()` early resigns the
  * leadership: `signal` aborts and the result of the work is discarded. Calling `downgrade()`
@@ -72,18 +73,20 @@ export interface Election extends AsyncDisposable, EventEmitter {
   /** The name of the election, and of the lock that its leader holds. */
   readonly name: string;
   /**
-   * The current leader as seen by this peer, or `null` if there is no known leader. After a new
-   * leader is granted the lock, the update takes one network hop to arrive if the leader is a
-   * voter, and two otherwise. The leader's token never decreases from one update to the next.
+   * The current leader as seen by this peer, or `null` if there is no known leader. News of a new
+   * leader reaches this peer after one network hop if that leader is a voter, or after two hops if
+   * it is not. The leader's token never decreases from one update to the next.
    *
    * The value can be slightly out of date, so use the fencing token for any operation that must not
    * be performed by a former leader.
    */
   readonly current: Leader | null;
   /**
-   * Whether this object's `run` call currently holds the lock and is running its work. The clock is
-   * checked on every read. The `change` event can be emitted before the work starts, so in a
-   * `change` listener, compare `leader.peer` with `peer.id` instead.
+   * Whether this object's `run` call currently holds the lock and is running its work. Each read
+   * checks whether the lease has expired, so the value is accurate even after a process pause.
+   *
+   * Do not use this property in a `change` listener, because that event can be emitted before the
+   * work starts. Compare `leader.peer` with `peer.id` instead.
    */
   readonly isLeader: boolean;
 
@@ -92,8 +95,8 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * while the mesh is overloaded or has no quorum.
    *
    * If the peer loses leadership, the signal passed to `work` aborts. `run` then waits for `work`
-   * to settle, discards its result, and campaigns again. Work that blocks the event loop until it
-   * returns never sees the abort, so its result is not discarded.
+   * to settle, discards its result, and campaigns again. However, if `work` blocks the event loop
+   * until it returns, the signal has no chance to abort, and the result is kept.
    *
    * If the work is still running one second after its signal aborted, the peer emits an
    * `ignored-signal` warning. Until the work settles, this peer does not campaign, and the
@@ -101,8 +104,9 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * peer still holds the lock, no other peer can become the leader either.
    *
    * If you call `peer.elect` again with the same name, the second election's `run` also waits for
-   * `work` to settle. It only starts earlier if `work` releases the lock while still holding it, or
-   * if `work` itself calls the second `run` after losing leadership.
+   * `work` to settle. There are two exceptions: the second `run` can start earlier if `work` calls
+   * `lock.release()` before it has lost the lock, or if `work` itself makes that `run` call after
+   * losing leadership.
    *
    * You do not have to await this method. Closing the election or the peer never causes an
    * unhandled rejection.
@@ -111,8 +115,9 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * the promise resolves to `undefined` once `work` has settled. The return type does not reflect
    * this, so if `work` returns a value, declare the result as `Value | undefined`
    * @throws any error that `work` throws while this peer is the leader
-   * @throws the abort reason if `options.signal` aborts, an `AbortError` if `close()` is called, or
-   * the fatal error that closed the peer. In each case, the call first waits for `work` to settle
+   * @throws the abort reason if `options.signal` aborts, or an `AbortError` if you close the
+   * election. If a fatal error closes the peer, the call rejects with that error. In each case, it
+   * first waits for `work` to settle
    * @throws {ReentrantError} if called inside a callback that holds a lock with the election's name
    * @throws `InvalidStateError` if this election is closed or another `run` call is in progress
    * @throws `TypeError` if an argument is invalid

@@ -27,8 +27,8 @@ export interface NamedLock {
 export type LockRequest = string | NamedLock | readonly (string | NamedLock)[];
 
 /**
- * A list of 1 to 32 locks, of which a call acquires one. Each item is a name or a name with a mode.
- * Locks are exclusive by default.
+ * A list of 1 to 32 locks to choose from. The call acquires only one of them. Each item is a name
+ * or a name with a mode. Locks are exclusive by default.
  */
 export type Alternatives = readonly (string | NamedLock)[];
 
@@ -62,18 +62,19 @@ export interface TryAcquireOptions {
 /** Options for calls that wait for a lock. */
 export interface AcquireOptions extends TryAcquireOptions {
   /**
-   * Maximum time to wait for the lock, in milliseconds. With 0, the call does not wait for another
-   * holder to release it. To limit how long the lock is held, use `maxHold` instead.
+   * Maximum time to wait for the lock, in milliseconds. If you set it to 0, the call does not wait
+   * for another holder to release the lock. To limit how long the lock is held, use `maxHold`
+   * instead.
    *
    * @default no limit
    */
   readonly timeout?: number | undefined;
   /**
-   * Whether to take the lock from its current holder, ahead of all waiters that are not also
-   * stealing. The holder first loses the lock with a {@link LockStolenError}, and this call is then
-   * granted with a higher fencing token. If the holder is unreachable, the call waits for the
-   * holder's lease to expire. The holder may lose the lock even if this call fails, for example
-   * because of its `timeout` or `signal`.
+   * Whether to take the lock from its current holder. The call skips the queue, and only waits
+   * behind other calls that use `steal`. The holder first loses the lock with a
+   * {@link LockStolenError}, and this call is then granted with a higher fencing token. If the
+   * holder is unreachable, the call waits for the holder's lease to expire. The holder may lose the
+   * lock even if this call fails, for example because of its `timeout` or `signal`.
    *
    * Requires the mesh-wide `allowSteal` option, and cannot be combined with shared locks or a
    * `timeout` of 0.
@@ -82,15 +83,16 @@ export interface AcquireOptions extends TryAcquireOptions {
    */
   readonly steal?: boolean | undefined;
   /**
-   * Locks that the caller already holds on this peer and keeps while it waits, used for deadlock
-   * detection. Pass `[]` if the caller holds no locks. When a deadlock occurs, the most recent call
-   * in the cycle fails with a {@link DeadlockError} after about `deadlockProbeAfter` milliseconds.
-   * Locks that are released or lost during the wait are ignored. Cycles of more than 32 calls are
-   * not detected.
+   * Locks that the caller already holds on this peer and will keep holding while it waits. The peer
+   * uses this list to detect deadlocks. Pass `[]` if the caller holds no locks. When a deadlock
+   * occurs, the most recent call in the cycle fails with a {@link DeadlockError} after about
+   * `deadlockProbeAfter` milliseconds. Locks that are released or lost during the wait are ignored.
+   * Cycles of more than 32 calls are not detected.
    *
-   * By default, the peer infers the held locks from the call's async context. The result is wrong
-   * for code that a lock callback starts but does not await, such as a server or a queued job. For
-   * this reason, inferred locks only cause a call to fail after it has waited for one lease.
+   * By default, the peer infers the held locks from the call's async context. This can be wrong if
+   * a lock callback starts something without awaiting it, such as a server or a queued job, because
+   * that code appears to hold the lock too. For this reason, a deadlock that involves inferred
+   * locks only makes a call fail after it has waited for one lease period.
    *
    * @default the locks and permits held by the enclosing callbacks
    */
@@ -105,29 +107,29 @@ export type AcquireAnyOptions = Omit<AcquireOptions, 'steal'>;
 
 /**
  * An acquired lock, which is held until it is released or lost. If it is lost, `held` becomes
- * `false` before the lock is granted to anyone else. `signal` has also aborted by then, unless the
- * process is paused.
+ * `false` before the lock is granted to anyone else. Unless the process is paused, `signal` also
+ * aborts before that happens.
  */
 export interface Lock extends AsyncDisposable {
   /** Time at which the lock was granted, in milliseconds since the Unix epoch (local clock). */
   readonly acquiredAt: number;
   /**
-   * Signal that aborts when another caller requests this lock in a conflicting mode, whether that
-   * caller waits or only tries to acquire it. Use it to release the lock early. The peer only
-   * starts watching for other callers once you read this property. The signal aborts at most once,
-   * and does not abort when the lock is released or lost.
+   * Signal that aborts when another caller requests this lock in a conflicting mode, even with a
+   * call that does not wait, such as `tryAcquire`. Use it to release the lock early. The peer only
+   * starts watching for other callers once you read this property. The signal aborts at most once.
+   * Releasing or losing the lock does not abort it.
    */
   readonly contended: AbortSignal;
   /**
    * Time at which the lock expires if no more messages arrive from other peers, in milliseconds
-   * since the Unix epoch (local clock). Messages from other peers extend the deadline. It is
-   * `Infinity` if this peer's own vote is enough to keep the lock and `maxHold` is not set, and `0`
-   * if the lock is not held.
+   * since the Unix epoch (local clock). The deadline is extended as messages arrive. It is `0` if
+   * the lock is not held. It is `Infinity` if the lock has no `maxHold` and this peer does not need
+   * any other voter to keep it.
    */
   readonly deadline: number;
   /**
-   * Whether the lock is currently held. The clock is checked on every read, so the value is
-   * accurate even if the process was stalled and `signal` has not aborted yet.
+   * Whether the lock is currently held. Each read checks whether the lease has expired, so the
+   * value is accurate even right after a process pause, when `signal` may not have aborted yet.
    */
   readonly held: boolean;
   /**

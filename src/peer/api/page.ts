@@ -8,13 +8,13 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
  * Options for the dashboard that `peer.page()` serves.
  *
  * The dashboard uses HTTP Basic authentication and accepts any user name. Browsers send the
- * password with every request, including requests to neighboring paths, so use HTTPS or a tunnel
- * for anything other than loopback access.
+ * password with every request, including requests to other paths under the same parent path, so use
+ * HTTPS or a tunnel for anything other than loopback access.
  *
- * Sign-in attempts are rate limited to one wrong password per second for each client address. Up to
- * 32 more attempts from that address are queued, whether or not they are correct, and any others
- * receive status 429. If more than 256 addresses are being limited, the additional addresses share
- * one queue. Addresses are never banned.
+ * Sign-in attempts are rate limited to one wrong password per second for each client address. While
+ * an address is being limited, up to 32 of its attempts are queued, even those with the correct
+ * password. Any further attempts receive status 429. If more than 256 addresses are being limited,
+ * the additional addresses share one queue. Addresses are never banned.
  *
  * Behind a proxy, all visitors have the same address, so a flood of wrong passwords can prevent new
  * browsers from signing in. If that happens, use the CLI or serve a second dashboard on a private
@@ -30,14 +30,18 @@ export interface PageOptions {
   readonly password?: string | undefined;
   /**
    * Whether a browser on this machine can open the dashboard without signing in. The request must
-   * come from a loopback address, have `localhost` or a loopback address in its `Host` header, and
-   * not appear to be proxied. A request is treated as proxied if it uses HTTP/1.0 or has a header
-   * such as `Forwarded`, `X-Forwarded-For`, `X-Real-IP` or `Via`. If neither a password nor a
-   * secret is set, all other requests receive status 403.
+   * meet all of these conditions:
    *
-   * A local proxy or sidecar that cannot be detected in this way exposes the dashboard to everyone
-   * who can reach the proxy. One example is a plain `proxy_pass` in nginx 1.29.7 or later. In that
-   * case, set `password` and omit this option.
+   * - It comes from a loopback address.
+   * - Its `Host` header is `localhost` or a loopback address.
+   * - It does not appear to come through a proxy. A request counts as proxied if it uses HTTP/1.0
+   *   or has a header such as `Forwarded`, `X-Forwarded-For`, `X-Real-IP` or `Via`.
+   *
+   * If you have not set a password or a secret, all other requests receive status 403.
+   *
+   * Some local proxies and sidecars cannot be detected, such as nginx 1.29.7 or later with a plain
+   * `proxy_pass`. Everyone who can reach such a proxy could then open the dashboard. If you use
+   * one, set `password` and omit this option.
    *
    * @default false if a password or secret is set, otherwise true
    */

@@ -34,20 +34,20 @@ export interface CloseOptions {
   /**
    * Grace period for a graceful shutdown, in milliseconds. During this period, held locks remain
    * valid and waiting calls can still be granted. The peer closes as soon as no locks are held and
-   * no calls are waiting. If a holder runs an endless loop, use {@link Peer.closing} to break out
-   * of it.
+   * no calls are waiting. If your code holds a lock in a long-running loop, check
+   * {@link Peer.closing} to exit the loop.
    *
    * Code that already holds a lock can still acquire more locks and permits, and run singleton jobs
-   * and `runOnce` calls. To qualify, a call must either be made inside the callback of a held lock
-   * (as in `locks.request` or a job) or list a held lock in `holding`. All other new calls,
-   * including mesh-wide queries, reject immediately.
+   * and `runOnce` calls. These calls must either be made from a callback that holds a lock (such as
+   * a `locks.request` callback or a job) or list a held lock in the `holding` option. All other new
+   * calls, including mesh-wide queries, reject immediately.
    *
-   * The peer does not become the leader of any election while it is draining. If it is already a
+   * The peer does not become the leader of any election during the grace period. If it is already a
    * leader, the signal passed to its work aborts immediately, and the work has time to finish.
    *
    * When the grace period expires, waiting calls reject with {@link PeerClosedError} and the
-   * signals of held locks abort. A longer period can delay the exit while the process waits for a
-   * busy lock, and a shorter one interrupts more work.
+   * signals of held locks abort. Choosing the period is a trade-off: a long one can delay the exit
+   * while a call waits for a busy lock, and a short one interrupts more work.
    *
    * @default 0 (lock signals abort immediately)
    */
@@ -65,14 +65,17 @@ export interface ReadyOptions {
  * one.
  */
 export interface Peer extends AsyncDisposable, EventEmitter {
-  /** The id of this peer. With `discover`, it consists of the host name and a random suffix. */
+  /**
+   * The id of this peer. If you use `discover`, the id consists of the host name and a random
+   * suffix.
+   */
   readonly id: string;
   /** Callback-based locking, compatible with the W3C Web Locks API. */
   readonly locks: Locks;
   /**
    * URL on which this peer listens, such as `ws://127.0.0.1:7400`, or `null` if it does not listen.
-   * In single-host mode, the URL refers to a socket file. With `listen.server`, it is `''` until
-   * the server is listening.
+   * In single-host mode, the URL refers to a socket file. If you set `listen.server`, the URL is an
+   * empty string until that server is listening.
    */
   readonly url: string | null;
   /**
@@ -95,27 +98,28 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Acquires one or more locks, waiting until they are available. Multiple locks are acquired
    * atomically (all or none), so such calls never deadlock with each other.
    *
-   * Conflicting calls on the same peer are granted in the order in which they were made, except for
-   * calls that use `steal` and nested readers (see {@link Locks.request}). Across peers, the order
-   * is approximately first come, first served, and no caller is starved.
+   * Conflicting calls on the same peer are granted in the order in which they were made. The
+   * exceptions are calls that use `steal`, and shared requests made from a callback that already
+   * holds the shared lock (see {@link Locks.request}). Across peers, the order is approximately
+   * first come, first served, and no caller is starved.
    *
-   * When a lock is heavily contended, several callers on one peer can share a single place in the
-   * queue as a *batch*. They can then overtake calls from other peers that are up to 10 ms older. A
-   * batch gets at most ten consecutive turns with three voters, or six with five voters. See rule
-   * 5.9 in docs/internals/protocol.md.
+   * When a lock is heavily contended, a peer can group several of its callers into a *batch* that
+   * takes a single place in the queue. Callers in a batch can overtake calls that other peers made
+   * up to 10 ms earlier. A batch gets at most ten consecutive turns if the mesh has three voters,
+   * or six if it has five. See rule 5.9 in docs/internals/protocol.md.
    *
    * @returns the acquired lock. Call `release()` when you are done, or declare it with
    * `await using`
    * @throws {LockTimeoutError} if the lock is not granted within `options.timeout`
-   * @throws {NoQuorumError} if too few fixed voters respond after the peer has first become ready.
-   * With `discover`, the call waits for a quorum instead, unless its `timeout` is 0. A call that
-   * uses `steal` can still fail
+   * @throws {NoQuorumError} if the mesh uses fixed voters and too few of them respond. Until the
+   * peer first becomes ready, the call waits instead. If you use `discover`, the call also waits
+   * for a quorum after that, but can still throw this error if you set `steal` or `timeout: 0`
    * @throws {OverloadedError} if a resource limit is reached
    * @throws {PeerClosedError} if the peer is closed before or during the call
    * @throws {DeadlockError} if the call is part of a deadlock
-   * @throws {ReentrantError} if the call would wait for a lock listed in `options.holding`, or if
-   * it has waited for one lease inside a `locks.request` callback that holds the same lock. See
-   * {@link AcquireOptions.holding}
+   * @throws {ReentrantError} if the call would wait for a lock listed in `options.holding`. A call
+   * made inside a `locks.request` callback that holds the same lock also throws this error, after
+   * waiting for one lease period. See {@link AcquireOptions.holding}
    * @throws {InternalError} if lockmesh detects an internal bug
    * @throws the abort reason if `options.signal` aborts
    * @throws `TypeError` if a name or option is invalid
@@ -136,11 +140,11 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * wait for another holder to release the lock.
    *
    * @returns the acquired lock, or `null` if another caller holds or is waiting for any of the
-   * names in a conflicting mode. A shared call made inside the callback of the same shared lock can
-   * skip ahead of waiters
+   * names in a conflicting mode. If you request a shared lock from inside a callback that already
+   * holds it, the request can skip the queue
    * @throws {NoQuorumError} if too few voters respond within `prepareTimeout`, in which case the
-   * lock may or may not be available. This also applies with `discover` and before the peer is
-   * ready, so await `ready()` after startup
+   * lock may or may not be available. Unlike `acquire`, this method does not keep waiting for a
+   * quorum, even at startup or when you use `discover`. Await `ready()` before the first call
    * @throws the same errors as `acquire`, except `LockTimeoutError`
    * @example
    * ```ts
@@ -189,9 +193,10 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * @param name name of the semaphore, up to 1,019 bytes (1,021 bytes if it has 100 permits or
    * fewer). Each permit is a lock, named `name#0`, `name#1` and so on
-   * @param permits number of permits, from 1 to 1,024. Each caller only uses the slots below the
-   * number that it passed, so if callers pass different numbers, the largest one is the effective
-   * limit. A reduced limit takes effect once all peers use it
+   * @param permits number of permits, from 1 to 1,024. If callers pass different numbers, the
+   * largest one is the effective limit, because a caller that passes 5 uses permits 0 to 4
+   * regardless of what the others pass. A lower limit therefore takes effect only once all peers
+   * use it
    * @throws `TypeError` if the name or the number of permits is invalid
    * @example
    * ```ts
@@ -226,14 +231,16 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * each time the job is due.
    *
    * By default, each occurrence starts at most once. With `retries`, it is retried until it
-   * succeeds, runs out of attempts, or the next occurrence is due. Both guarantees require clock
-   * skew of less than an hour, and depend on the record of the job's last run. In single-host mode,
-   * that record is saved to disk. Across hosts, it is lost when all instances stop.
+   * succeeds, runs out of attempts, or the next occurrence is due. In both cases, the clock skew
+   * between instances must be less than an hour.
    *
-   * Each run holds the lock called `name`, so no two runs hold it at the same time. If several
-   * occurrences are missed because of a long run or an outage, only the latest one runs. A failed
-   * attempt emits a `job-failed` warning and does not cause a promise rejection. Runs tend to go to
-   * the instance whose clock is furthest ahead.
+   * These guarantees also depend on the job history, which records the last run. In single-host
+   * mode, the history is saved to disk. Across hosts, it is lost when all instances stop.
+   *
+   * Each run holds an exclusive lock with the same name as the job. If several occurrences are
+   * missed because of a long run or an outage, only the latest one runs. A failed attempt emits a
+   * `job-failed` warning and does not cause a promise rejection. Runs are not spread evenly: the
+   * instance whose clock is furthest ahead tends to run the job.
    *
    * @param when a cron expression or an interval. A cron expression has five fields, or six with
    * seconds first. A six-field expression with `?` in the third or fifth field is interpreted as
@@ -262,10 +269,11 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * across all instances. Pass the returned function to the scheduler on every instance. The voters
    * keep the job history in memory.
    *
-   * The instance that wins an occurrence records it with a quorum of voters before starting the
-   * work. If the instance crashes before that point, another instance runs the occurrence up to
-   * about one lease late. If it fails after that point, the occurrence is not retried. An
-   * occurrence is also missed if the calls on all instances reject because there is no quorum.
+   * Before an instance starts the work, it records the occurrence with a quorum of voters. If the
+   * instance crashes before the occurrence is recorded, another instance runs it, with a delay of
+   * up to about one lease period. Once the occurrence is recorded, it is not retried, even if the
+   * instance fails. An occurrence is also missed if the mesh has no quorum and the call therefore
+   * rejects on every instance.
    *
    * See {@link Fire} for how calls are matched to occurrences, and for the limits on backfills.
    *
@@ -286,13 +294,14 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   singleton<T>(name: string, work: (lock: Lock) => T, options: SingletonOptions): SingletonFire<T>;
 
   /**
-   * Keeps long-running work, such as a queue consumer, running on one instance at a time. All open
-   * peers that make this call take part.
+   * Keeps long-running work, such as a queue consumer, running on one instance at a time. The work
+   * can run on any peer that has made this call and has not been closed.
    *
    * When the work returns or throws, the lock is released and a waiting instance starts the work
-   * immediately. This instance tries again after a backoff of up to 10 s. Errors thrown by the work
-   * are reported as `warning` events. If the lock is lost, another instance takes over, and this
-   * instance does not try again until its own work has settled.
+   * immediately. The previous instance requests the lock again after a backoff of up to 10 s.
+   * Errors thrown by the work are reported as `warning` events. If the lock is lost, another
+   * instance takes over. The instance that lost the lock does not request it again until its own
+   * work has settled.
    *
    * If the work ignores its abort signal, the peer waits for it to settle, as described in
    * {@link Election.run}.
@@ -315,14 +324,14 @@ export interface Peer extends AsyncDisposable, EventEmitter {
 
   /**
    * Creates a `runCoordinator` for node-cron, so that each occurrence of a task runs on only one
-   * instance. node-cron supplies the due time and handles error logging.
+   * instance. node-cron supplies the scheduled time and handles error logging.
    *
    * A run lasts until its task finishes, even if that takes longer than node-cron's
    * `distributedLease`. See {@link RunCoordinator.onComplete} for the exceptions. A closing peer
    * waits for running tasks, so use a finite `drain` if a task might hang.
    *
    * A task cannot acquire new locks during a graceful shutdown, because it does not run inside a
-   * lockmesh callback. If it needs to, use {@link Peer.schedule} instead.
+   * lockmesh callback. If your task needs to acquire locks, use {@link Peer.schedule} instead.
    *
    * @throws `TypeError` if an option is invalid
    * @example
@@ -343,25 +352,26 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Runs `work` for only one of the concurrent callers in the mesh, and returns a separate copy of
    * the result to each of them. Set `options.keep` to cache the result for later callers. If the
    * work throws, the next waiting caller runs its own `work`. If the instance crashes, the next
-   * caller takes over within about one lease.
+   * caller takes over within about one lease period.
    *
-   * The work must therefore be safe to repeat. For example, if it consumes a single-use refresh
-   * token and crashes before saving the new one, you will have to authorize again.
+   * Because it can run again after a failure, the work must be safe to repeat. For example, if the
+   * work consumes a single-use refresh token and crashes before saving the new one, you will have
+   * to authorize again.
    *
-   * Callers that are waiting on the same instance also receive copies of the result's
-   * non-enumerable properties. If any of those properties is a method or getter, these callers
-   * share the original object instead. Later callers and other instances only receive the
-   * enumerable data, and the peer emits a `run-once` warning about the difference.
+   * Non-enumerable properties of the result are only passed to callers that are already waiting on
+   * the instance that ran the work. If any of these properties is a method or getter, those callers
+   * receive the original object instead of a copy. All other callers receive only the enumerable
+   * properties, and the peer emits a `run-once` warning to alert you to this.
    *
-   * Results are sent to other peers, and can remain in their memory for up to 35 days after being
-   * renewed. They never appear in the dashboard, CLI output or traces.
+   * Results are sent to other peers. A result that has replaced an earlier one can remain in their
+   * memory for up to 35 days. Results never appear in the dashboard, CLI output or traces.
    *
    * @param name key that identifies the result. It does not conflict with your own lock names
    * @param work the function to run. It receives a lock that is held while it runs. It must return
    * plain data of at most 64 KiB when encoded as MessagePack. Dates, maps, sets and binary data are
-   * supported, but functions and instances of your own classes are not. An unsupported result is
-   * only returned to callers on this instance, as one shared object. In that case, the peer emits a
-   * `run-once` warning and the work may run again
+   * supported, but functions and instances of your own classes are not. If the result is not
+   * supported, only the callers on this instance receive it, and they all get the same object. In
+   * that case, the peer emits a `run-once` warning and the work may run again
    * @throws any error thrown by this caller's `work`
    * @throws {LockLostError} immediately if the lock is lost while the work is running
    * @throws {OverloadedError} if the voters have no room to store a new name
@@ -376,38 +386,44 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   runOnce<T>(name: string, work: (lock: Lock) => T, options?: RunOnceOptions): Promise<Awaited<T>>;
 
   /**
-   * Waits until the peer is ready, which means that a quorum of voters is voting for every lock
-   * name. If this peer is a voter, it must also be voting and have its copy of the job history.
+   * Waits until the peer is ready, which means that a quorum of voters is available for every lock
+   * name. If this peer is a voter, it must also have started voting and received its copy of the
+   * job history.
    *
-   * Calls that wait for a lock, such as `acquire`, work without this method. During a rolling
-   * restart, wait until each peer is ready before restarting the next instance, so that held locks
-   * and job history are preserved. With DNS discovery, a cold start takes `discoveryDelay` plus one
-   * lease.
+   * You do not need to call this method before `acquire` or other calls that wait for a lock.
+   * During a rolling restart, however, wait until each peer is ready before restarting the next
+   * instance, so that held locks and job history are preserved. With DNS discovery, a cold start
+   * takes `discoveryDelay` plus one lease period.
    *
-   * With `discover`, a new peer also waits up to two leases for the mesh to have a full set of
-   * voters. The peer can already acquire locks at this stage, so if `options.signal` aborts now,
-   * the call resolves instead of rejecting. This stage usually takes milliseconds, except in the
-   * following cases:
+   * If you use `discover`, a new peer also waits up to two lease periods for the mesh to have a
+   * full set of voters. The peer can already acquire locks during this wait, so aborting
+   * `options.signal` at that point resolves the call instead of rejecting it. The wait usually
+   * takes milliseconds, but is longer in the following cases:
    *
    * - An instance has just crashed while holding or waiting for a lock. The peer waits for that
-   *   instance's claims to expire.
-   * - Two new instances join a single existing instance (except in single-host mode). They wait
-   *   until one of the two has been running for one lease.
-   * - A peer that is about to become a voter is paused or unreachable. After two leases, this peer
-   *   emits an `unsettled` warning and becomes ready anyway.
-   * - Kubernetes does not list the pod yet, which adds up to 3 s. As long as the Kubernetes API
-   *   returns no instances at all, the peer stays unready, so a rolling update stalls if the RBAC
-   *   Role is missing.
+   *   instance's locks and requests to expire.
+   * - Two new instances join a mesh that has only one instance. Both wait until one of the two has
+   *   been running for one lease period. Single-host mode does not have this delay.
+   * - A peer that is about to become a voter is paused or unreachable. After two lease periods,
+   *   this peer emits an `unsettled` warning and becomes ready anyway.
+   * - Kubernetes does not list the new pod yet. This can take up to 3 s longer.
+   * - The Kubernetes API returns no instances at all, for example because the RBAC Role is missing.
+   *   The peer stays unready for as long as this lasts, which stalls a rolling update.
    *
-   * A restarted fixed voter is usually ready after a few round trips. It waits for up to one lease
-   * if another voter is missing, if its mesh-wide options differ from the current ones, or if
-   * `replicas` is 1. See the `members` option for more cases. A single voter configured with `id`,
-   * `voters` and `listen` waits for up to 1.5 s, in case voters from an earlier mesh connect to it.
+   * A restarted fixed voter is usually ready after a few round trips. It can take up to one lease
+   * period in the following cases (see the `members` option for others):
+   *
+   * - Another voter is missing.
+   * - The restarted voter's mesh-wide options differ from the ones in effect.
+   * - `replicas` is 1.
+   *
+   * If you set `id`, `voters` and `listen` for a mesh with only one voter, that voter waits up to
+   * 1.5 s in case voters from an earlier mesh connect to it.
    *
    * @throws {PeerClosedError} if the peer is closed before or during the call
    * @throws {ConfigError} if another running process uses this peer's id
-   * @throws the abort reason if `options.signal` aborts. If the runtime created the reason, as it
-   * does for `AbortSignal.timeout()`, its `cause` explains which voters are missing and why
+   * @throws the abort reason if `options.signal` aborts. If that reason is a built-in error, such
+   * as the one from `AbortSignal.timeout()`, its `cause` explains which voters are missing and why
    * @throws `TypeError` if an option is invalid
    * @example
    * ```ts
@@ -418,8 +434,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   ready(options?: ReadyOptions): Promise<void>;
 
   /**
-   * Lists the holders and waiters of locks on this peer. With `scope: 'mesh'`, it covers all peers,
-   * based on what the responding voters report.
+   * Lists the holders and waiters of locks on this peer. Set `scope: 'mesh'` to include all peers.
+   * The result is then based on information from the voters that respond.
    *
    * The result is intended for monitoring and debugging, and may already be out of date when you
    * receive it. Use `tryAcquire` to decide whether a lock is available.
@@ -472,13 +488,14 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * forbids framing.
    *
    * - It lists up to 13 locks and 20 jobs, but searches cover all of them. Waits longer than one
-   *   lease are highlighted in amber, except in elections. A `+` after a count means that a peer
-   *   did not report its data.
-   * - The problems that it shows are the findings of the `doctor` command, except for those that
-   *   require new connections.
+   *   lease period are highlighted in amber, except for election candidates.
+   * - A `+` after a count means that the count may be too low, because a peer did not report its
+   *   data.
+   * - It shows the same problems as the `doctor` command, but skips the checks that open new
+   *   connections.
    * - Round-trip times in the diagram include the time that a peer takes to report its state.
-   * - Handoffs are tracked for the first 200 lock names. A lock that is acquired and released
-   *   between two updates is not shown.
+   * - It tracks changes of holder for the first 200 lock names. A lock that is acquired and
+   *   released between two updates is not shown.
    * - Press `/` to search, `↑` and `↓` to select a lock, and `Esc` to clear the search and
    *   selection. The URL in the address bar links to the selected lock.
    *
@@ -504,9 +521,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * without a restart. Existing connections and the server in `listen.server` keep their current
    * certificates.
    *
-   * @throws {ConfigError} if the certificates are unusable, if the peer was created without `tls`,
-   * or if the call adds or removes `ca` on a peer that listens on its own port. The previous
-   * certificates then remain in use
+   * @throws {ConfigError} if the certificates are unusable or the peer was created without `tls`. A
+   * peer that listens on its own port also throws this error if you add or remove `ca`. After an
+   * error, the previous certificates remain in use
    * @example
    * ```ts
    * import { readFile } from 'node:fs/promises';
@@ -525,27 +542,33 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * {@link Peer.closing} aborts, and new lock requests reject immediately. During the `drain`
    * period, holders and waiting calls can finish, and code that holds a lock can acquire more
-   * locks. After that, the peer aborts the signals of any remaining locks and releases them. At
-   * that point, it does not wait for work that uses a lock from `acquire`.
+   * locks. After that, the peer aborts the signals of any remaining locks and releases them. Locks
+   * obtained with `acquire` are released immediately, even if your code is still using them.
    *
-   * A lock that is held by a callback (`locks.request`, a permit, a job or a leader) is only
-   * released after the callback and all callbacks nested in it have finished. If they take more
-   * than a second, the peer closes without releasing the lock, which then expires after about one
-   * lease. Restarting this peer can free the lock sooner if too few other voters have a record of
-   * it, as in a single-peer mesh.
+   * Locks that are held by a callback (a `locks.request` or semaphore callback, a job, or a
+   * leader's work) are only released after that callback and any nested callbacks have finished. If
+   * the callbacks take more than a second to stop, the peer closes without releasing their locks,
+   * which then expire after about one lease period. Restarting this peer can free those locks
+   * sooner if too few other voters know about them, as in a mesh with only one peer.
    *
-   * With `discover`, a voter first hands off its vote to another instance, which usually takes
-   * milliseconds. If another instance is busy or unresponsive, or has just crashed while holding a
-   * lock, the voter keeps trying for one lease plus one second. A change of voters can double that
-   * time. A voter that has no successor waits 5 s for an unresponsive address, and a pending DNS
-   * lookup can delay the process exit. If all instances close together, the vote passes to an
-   * instance that is still draining, so that it keeps its locks.
+   * If you use `discover`, a voter hands off its vote to another instance before it closes. When
+   * all instances close at the same time, the vote passes to one that is still draining, which
+   * allows the draining instance to keep its locks. The handoff usually takes milliseconds, but
+   * closing can take longer in these cases:
+   *
+   * - Another instance is busy or unresponsive, or has just crashed while holding a lock. The voter
+   *   keeps trying for one lease period plus one second, or up to twice as long if the set of
+   *   voters is changing.
+   * - No instance can take over the vote, and a discovered address does not respond. The voter
+   *   waits 5 s for that address.
+   * - A DNS lookup is still pending, which can delay the process exit.
    *
    * To close the peer from inside a lock callback, call `void peer.close({ drain: 10_000 })` and
-   * return. If the callback awaits `close()` instead, closing takes the full `drain` period plus
-   * one second, and the callback's lock is left to expire. With `drain: Infinity`, the peer does
-   * not wait for the callback that called `close()`. The callback's `request` rejects with
-   * {@link PeerClosedError} if the callback awaits `close()` or does not set `drain`.
+   * return. Do not await `close()` there, because the peer would be waiting for the callback at the
+   * same time. Closing would take the full `drain` period plus one second, and the callback's lock
+   * would be left to expire. (If you set `drain: Infinity`, the peer avoids this by not waiting for
+   * the callback that called `close()`.) If the callback awaits `close()` or omits `drain`, the
+   * `request` call that started it rejects with {@link PeerClosedError}.
    *
    * A closed peer does not keep the process alive. Calling `close()` again returns the same
    * promise.
@@ -557,17 +580,20 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * - The process is terminated by an uncaught exception or an unhandled signal.
    * - A file operation or child process is running or has just finished, or a worker thread or
-   *   message port is open. This does not apply if you have called `unref()` on it.
+   *   message port is open. Processes, threads and ports on which you have called `unref()` do not
+   *   prevent the release.
    * - The application uses the `signal-exit` package, whose handlers run later.
    * - The lock is held by a job or by `runOnce`.
-   * - The release message cannot be written to a socket immediately, or `process.exit()` is called
-   *   from a lockmesh listener.
+   * - The release message cannot be written to a socket immediately.
+   * - `process.exit()` is called from a lockmesh event listener.
    *
-   * A voter that exits without `close()` does not hand off its vote. With `discover`, the mesh may
-   * have to bootstrap again if its only voter exits, or if two voters exit within one lease of each
-   * other (about 250 ms in single-host mode). A rolling update without `close()` therefore requires
-   * at least two instances. In addition, each old instance must exit before the next new one
-   * starts, which a long `preStop` hook can prevent.
+   * A voter that exits without `close()` does not hand off its vote. If you use `discover`, the
+   * mesh may then have to bootstrap again. This can happen if its only voter exits, or if two
+   * voters exit less than one lease period apart (about 250 ms apart in single-host mode).
+   *
+   * To avoid this during a rolling update without `close()`, run at least two instances, and make
+   * sure that each old instance exits before the next new one starts. A long `preStop` hook can
+   * keep an old instance running past that point.
    *
    * @returns a promise that resolves when all connections are closed
    * @throws `TypeError` if an option is invalid, in which case the peer stays open

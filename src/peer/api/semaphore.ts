@@ -27,12 +27,13 @@ export type TryPermitOptions = Omit<TryAcquireOptions, 'mode'>;
  * Acquiring an available permit is about as fast as acquiring an available lock. When most permits
  * are in use, finding an available one can take up to a dozen round trips.
  *
- * While a peer has waiting calls, it may join the queue of every permit. Each of these queue
- * positions counts toward `limits.claimsMax`. If that peer crashes, all permits may be unavailable
- * for one lease.
+ * Each permit is a separate lock, and a peer that is waiting for a permit may queue for all of them
+ * at the same time. Each of these requests counts toward `limits.claimsMax`. If the waiting peer
+ * crashes, all permits may be unavailable for one lease period.
  *
- * Callers that hold one permit while waiting for another can deadlock. The peer can only warn about
- * such a call if it is made inside a `request` callback or sets `holding`.
+ * Callers that hold one permit while waiting for another can deadlock. The peer can only warn you
+ * about this if you request the second permit inside a `request` callback, or list the first one in
+ * `holding`.
  */
 export interface Semaphore {
   /** The name of the semaphore. */
@@ -76,7 +77,8 @@ export interface Semaphore {
 
   /**
    * Acquires a permit only if one is available. Before returning `null`, the peer tries every
-   * permit that it does not already hold. Concurrent calls share the same search.
+   * permit that it does not already hold. If several calls are made at the same time, the peer
+   * performs one search for all of them.
    *
    * @returns the acquired permit, or `null` if all permits are in use
    * @throws the same errors as `peer.tryAcquire`

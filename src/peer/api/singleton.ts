@@ -18,25 +18,28 @@ export interface SingletonOptions {
    */
   readonly maxHold?: number | undefined;
   /**
-   * Time for which the mesh remembers a run in order to skip duplicate calls, in milliseconds. A
-   * run that is identified by a past due time is always remembered for at least a day.
+   * Time for which the mesh remembers a run in order to skip duplicate calls, in milliseconds. If
+   * you pass a scheduled time that is in the past, the run is remembered for at least a day,
+   * regardless of this option.
    *
-   * If you identify occurrences by strings, this value must exceed the longest possible delay of a
-   * call. If you use `setInterval`, it must exceed the interval, because each instance starts its
-   * timer at a different time. When the instance that has been running the job stops, the gap
-   * before the next run can grow by this value plus the clock skew.
+   * If you identify occurrences by strings, set this value higher than the longest time by which a
+   * duplicate call can be late. If you use `setInterval`, set it higher than the interval, because
+   * each instance starts its timer at a different time.
    *
-   * @default the mesh's lease at the time `singleton` is called
+   * A high value has a cost: when the instance that has been running the job stops, the next run
+   * can be delayed by up to this value plus the clock skew.
+   *
+   * @default the mesh's lease period at the time `singleton` is called
    */
   readonly remember?: number | undefined;
   /**
    * Whether runs of the job can overlap. If `false`, an occurrence is skipped while an earlier run
    * is still in progress on any instance. The peer emits a `job-skipped` warning, and the
-   * occurrence is not run later. A crashed run blocks the job for up to about one lease.
+   * occurrence is not run later. A crashed run blocks the job for up to about one lease period.
    *
-   * If `true`, runs that are triggered without an argument can still only overlap on the same
-   * instance. A call on a different instance waits for the current run to finish, and is skipped if
-   * that takes longer than about one lease.
+   * If `true`, runs can overlap, with one restriction: if you call the job without an argument, its
+   * runs can overlap only on the same instance. A call on a different instance waits for the
+   * current run to finish, and is skipped if it has to wait longer than about one lease period.
    *
    * @default true
    */
@@ -64,17 +67,19 @@ export interface RunOnceOptions {
    * also set `keep` to receive the cached result, and the lower of the two values applies. When
    * caching an access token, use a value shorter than the token's lifetime.
    *
-   * - A cached result is younger than `keep` at the time of the call, even after a process pause.
-   *   Allow a margin of 0.1 s on a local network, plus 2% of both `keep` and the call's waiting
-   *   time for clock drift. Time during which a machine is suspended may not be counted.
-   * - A new run replaces both the result and its `keep` value, so you can renew a revoked token by
-   *   making a call with a short `keep`. The new result reaches all instances within a second,
-   *   provided that the voters respond in time.
-   * - A result that is already cached on this peer can be returned without a quorum. A call may
-   *   wait while the peer checks with the voters for a newer result. If they do not respond within
-   *   250 ms, for example because they are busy or unreachable, the call may return the older
-   *   result. See rule 15.9 in docs/internals/protocol.md.
-   * - Together, cached results can use up to half of `limits.recordsMax` and half of
+   * - A call only receives a cached result that is less than `keep` milliseconds old when the call
+   *   is made, even after a process pause. Because the age is not measured exactly, leave a margin
+   *   of 0.1 s on a local network. To allow for clock drift, add 2% of `keep` and 2% of the time
+   *   that the call waits.
+   * - Time during which a machine is suspended may not count toward the age of a result.
+   * - To refresh a result early, for example because a token was revoked, make a call with a short
+   *   `keep`. The new run replaces both the cached result and its `keep` value. The new result
+   *   reaches all instances within a second, provided that the voters respond in time.
+   * - A result that is already cached on this peer can be returned without a quorum. The peer may
+   *   first ask the voters for a newer result, and wait up to 250 ms for a response. If the voters
+   *   are too busy to respond in time or are unreachable, the call may return the older result. See
+   *   rule 15.9 in docs/internals/protocol.md.
+   * - In total, cached results can use up to half of `limits.recordsMax` and half of
    *   `limits.recordBytesMax`.
    *
    * @default 0 (only callers that are already waiting receive the result)
@@ -119,8 +124,8 @@ export interface DateLike {
 }
 
 /**
- * A callback argument from a scheduler that does not include the due time: either the job object
- * from `croner` or the `onComplete` function from `cron`.
+ * The argument that `croner` or `cron` passes to a job, which does not contain the scheduled time.
+ * `croner` passes its job object, and `cron` passes its `onComplete` function.
  */
 export type UntimedFire = { currentRun(): DateLike | null } | ((...args: never[]) => unknown);
 
@@ -130,30 +135,32 @@ export type UntimedFire = { currentRun(): DateLike | null } | ((...args: never[]
  * same on all instances. A number below 10^11 is treated as a string. The arguments that `croner`
  * and `cron` pass to a job are also accepted, and are treated as if no time had been passed.
  *
- * **With a due time.** You can make the call at the due time or later. Do not pass `new Date()`,
- * because it returns a different value on each instance. lockmesh may treat several times close to
- * the present as the same occurrence, so to identify an event by its timestamp, pass the timestamp
- * as a string.
+ * **With a scheduled time.** You can make the call at the scheduled time or later. Do not pass
+ * `new Date()`, because it returns a different value on each instance. To identify an event by its
+ * timestamp, pass the timestamp as a string. Otherwise, lockmesh may treat different timestamps
+ * that are close to the current time as the same occurrence.
  *
- * **Without a due time.** An instance skips one call for each run that another instance performed
- * within the `remember` period. Clock skew must be less than either `remember` or the interval
- * between occurrences.
+ * **Without a scheduled time.** Each time another instance runs the job, this instance skips one of
+ * its own calls, provided that the call is made within the `remember` period. This works as long as
+ * the clock skew is less than `remember`, or less than the interval between occurrences.
  *
- * If that interval is no longer than `remember` plus the clock skew, one occurrence may be skipped
- * during a deployment, because a new instance cannot determine which occurrence the last run
- * belonged to. An interval equal to `remember` is therefore too short, as with a job that runs
- * every 10 s and uses the default value. See rule 15.4 in docs/internals/protocol.md.
+ * Keep the interval between occurrences longer than `remember` plus the clock skew. Otherwise, one
+ * occurrence may be skipped during a deployment, because a new instance cannot determine which
+ * occurrence the last run belonged to. For example, this affects a job that runs every 10 s and
+ * uses the default `remember` of 10 s. See rule 15.4 in docs/internals/protocol.md.
  *
- * **Backfills.** You can pass past due times in any order, even while the regular schedule is
- * running. Each job stores up to 768 kB of due times, in up to 16 additional records (see
- * `limits.recordsMax`). Evenly spaced times in ascending order take almost no space. Otherwise,
- * there is room for 80,000 times that are about an hour apart, or more if they are closer together.
- * The space is freed after 1.3 days or 1.3 × `remember`, whichever is longer.
+ * **Backfills.** You can pass past scheduled times in any order, even while the regular schedule is
+ * running. To detect duplicates, the mesh stores up to 768 kB of these times per job. This uses up
+ * to 16 additional records, which count toward `limits.recordsMax`. Times that are evenly spaced
+ * and passed in ascending order take almost no space. For any other pattern, there is room for
+ * 80,000 times if they are about an hour apart, and for more if they are closer together. The space
+ * is freed after 1.3 days or 1.3 × `remember`, whichever is longer.
  *
- * If the job or the voters run out of space, the mesh only stores the range that additional past
- * times fall into. A call with an unknown time in that range rejects with `ERR_OVERLOADED`, because
- * that occurrence may already have run. A future time that does not fit is also rejected. The
- * regular schedule is not affected.
+ * If the job or the voters run out of space, the mesh stops storing individual past times, and only
+ * remembers the range that they cover. It can then no longer tell whether an occurrence in that
+ * range has already run, so a call for a time that is not stored rejects with `ERR_OVERLOADED`. A
+ * call for a future time also rejects if there is no room to store it. The regular schedule is not
+ * affected.
  */
 export type Fire = DateLike | number | string | { readonly date: DateLike } | UntimedFire;
 
@@ -164,9 +171,9 @@ export type Fire = DateLike | number | string | { readonly date: DateLike } | Un
  * @returns the result of the work, or `undefined` if this instance does not run the occurrence
  * @throws any error thrown by the work
  * @throws {LockLostError} immediately if the lock is lost while the work is running
- * @throws {NoQuorumError} if there is no quorum for longer than one lease
- * @throws {OverloadedError} if the voters have no room for the job's history, or previously had no
- * room for the due times around this one
+ * @throws {NoQuorumError} if there is no quorum for longer than one lease period
+ * @throws {OverloadedError} if the voters have no room for the job's history. Also thrown if they
+ * ran out of room during a backfill and cannot tell whether this occurrence has already run
  * @throws {PeerClosedError} if the peer is closed
  * @throws `TypeError` if `fire` is invalid
  */
@@ -179,8 +186,8 @@ export type SingletonFire<T> = (fire?: Fire) => Promise<Awaited<T> | undefined>;
 export interface RunCoordinator {
   /**
    * Determines whether this instance should run the occurrence identified by `key`, and resolves to
-   * `true` on only one instance. A key that ends with the due time, as node-cron's keys do, is
-   * remembered for a day. Any other key is remembered for `ttlMs`, which is node-cron's
+   * `true` on only one instance. A key that ends with the scheduled time, as node-cron's keys do,
+   * is remembered for a day. Any other key is remembered for `ttlMs`, which is node-cron's
    * `distributedLease`.
    *
    * @throws the same errors that a {@link SingletonFire} can throw before its work starts.
@@ -198,9 +205,11 @@ export interface RunCoordinator {
    * Reports that a run has finished. A closing peer waits for this call, just as it waits for a
    * lock callback to finish.
    *
-   * Unless `overlap` is `false`, a run is also considered finished without this call in two cases.
-   * A run whose key has no due time expires after `ttlMs`. If more than 10 runs of a task have
-   * exceeded `ttlMs`, the oldest one expires.
+   * If overlapping runs are allowed (the default), a run also counts as finished in the following
+   * cases, even if this method is never called:
+   *
+   * - Its key does not contain a scheduled time, and `ttlMs` has passed.
+   * - More than 10 runs of the task have exceeded `ttlMs`, and this run is the oldest of them.
    *
    * @example
    * ```ts

@@ -30,8 +30,8 @@ export interface TraceStart extends TraceHead {
   /** Version of the trace format. */
   readonly version: number;
   /**
-   * Version of the protocol's behavior, or 2 if absent. The trace can only be replayed by an
-   * implementation with the same version.
+   * Version of the protocol logic that produced the trace. Replaying the trace requires the same
+   * version. If this field is absent, the version is 2.
    */
   readonly protocol?: number;
   /** Options of the protocol state machine. They can contain voter URLs, but no secrets. */

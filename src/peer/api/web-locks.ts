@@ -7,9 +7,9 @@ import type { AcquireOptions, Lock, LockMode } from './lock.ts';
 /** Options for `locks.request()`. */
 export interface LockRequestOptions extends AcquireOptions {
   /**
-   * Whether to acquire the lock only if it is available. If it is not, the callback receives `null`
-   * instead of waiting. Combining this option with a `signal` or a nonzero `timeout` causes a
-   * `NotSupportedError`.
+   * Whether to acquire the lock only if it is available. If it is not, the call does not wait, and
+   * the callback receives `null`. Combining this option with a `signal` or a nonzero `timeout`
+   * causes a `NotSupportedError`.
    *
    * @default false
    */
@@ -18,10 +18,12 @@ export interface LockRequestOptions extends AcquireOptions {
    * Whether to take the lock from its current holder, whose request then rejects with a
    * {@link LockStolenError}.
    *
-   * The call fails with a `NotSupportedError` if the mesh does not have `allowSteal` enabled, or if
-   * this option is combined with `ifAvailable`, a `signal`, a `timeout` of 0 or `shared` mode. If
-   * the peer only finds out after the call was made that the mesh does not allow stealing, the call
-   * fails with a `TypeError` instead.
+   * You cannot combine this option with `ifAvailable`, `signal`, `timeout: 0` or `mode: 'shared'`.
+   * Doing so causes a `NotSupportedError`.
+   *
+   * The mesh must have `allowSteal` enabled. Otherwise, the call also fails with a
+   * `NotSupportedError`, or with a `TypeError` if the peer did not yet know about that setting when
+   * you made the call.
    *
    * @default false
    */
@@ -42,9 +44,9 @@ export interface LockInfo {
   /** The name of the lock. */
   name: string;
   /**
-   * The fencing token, absent for a pending request. If another peer holds the lock with `linger`,
-   * or acquired it for a batch of its callers, this is the highest token that the peer can assign
-   * to them.
+   * The fencing token, absent for a pending request. Another peer may reserve a range of tokens for
+   * its callers, either because it uses `linger` or because it grants the lock to several of them
+   * in a batch. In that case, this is the highest token in the range.
    */
   token?: number;
 }
@@ -68,9 +70,9 @@ export interface LocksSnapshot {
   truncated: boolean;
   /**
    * The ids of the voters that were unreachable or did not respond within `prepareTimeout`. Also
-   * includes voters that started less than one lease ago and do not have complete lock information
-   * yet. Locks that are known only to these voters are missing from the result. If a peer with
-   * `discover` has not joined a mesh, the list contains its own id.
+   * includes voters that started less than one lease period ago and do not have complete lock
+   * information yet. Locks that are known only to these voters are missing from the result. If this
+   * peer uses `discover` and has not joined a mesh yet, the list contains this peer's id.
    */
   unanswered: string[];
 }
@@ -80,7 +82,7 @@ export type QueryScope = 'local' | 'mesh';
 
 /** Options for `peer.query()` and `locks.query()`. */
 export interface QueryOptions {
-  /** Name of the only lock to include in the result. @default all names */
+  /** Lock name to filter the result by. @default all names */
   readonly name?: string | undefined;
   /**
    * Scope of the query. `local` returns the locks that this peer holds or is waiting for, without
@@ -91,8 +93,9 @@ export interface QueryOptions {
    * returns at most 10,000 names, so set `name` if you are looking for a specific lock.
    *
    * The entries for this peer are exact, but those for other peers may have changed since the
-   * voters responded. Another peer's request is omitted if it uses `linger` and is queued behind a
-   * request from that same peer. A batch of callers on another peer is listed as a single request.
+   * voters responded. Some requests from other peers are not listed individually. A request that
+   * uses `linger` is omitted while it is queued behind another request from the same peer, and
+   * requests that a peer has grouped into a batch appear as one.
    *
    * @default the peer's `queryScope` option, which defaults to `'local'`
    */
@@ -115,19 +118,21 @@ export interface Locks {
    * the work if it is safe to do so, for example because it uses an idempotency key.
    *
    * Locks are not reentrant. A request for the same name from inside the callback waits for the
-   * callback to finish, and causes a `reentrant` warning. After at least one lease, it fails with a
-   * {@link ReentrantError}, unless you set `holding: []` or `deadlockProbeAfter: Infinity`.
+   * callback to finish, and causes a `reentrant` warning. After waiting for at least one lease
+   * period, the inner request fails with a {@link ReentrantError}, unless you set `holding: []` or
+   * `deadlockProbeAfter: Infinity`.
    *
-   * The exception is a *nested reader*: a shared request made inside the callback of a shared lock
-   * that covers all of the requested names. A nested reader skips ahead of a waiting writer,
-   * because that writer is itself waiting for the callback. This does not apply to `acquireAny` and
-   * `tryAcquireAny`. While a writer is waiting:
+   * The exception is a *nested reader*: a shared request made from a callback that already holds a
+   * shared lock on all of the requested names. If an exclusive request (a *writer*) is waiting, the
+   * nested reader skips ahead of it, because the writer is itself waiting for the callback to
+   * finish. Calls to `acquireAny` and `tryAcquireAny` never count as nested readers. The following
+   * rules apply while a writer is waiting:
    *
    * - The nested reader gets the same `token` as the outer lock. It is lost whenever the outer lock
    *   is lost, including when the outer lock's `maxHold` expires.
    * - All names of the outer lock remain held until both locks are released.
-   * - After the outermost reader has released its lock, readers can nest three more levels. Any
-   *   deeper reader waits, so that the writer is not starved.
+   * - Once the outermost lock has been released, you can nest up to three more levels of readers. A
+   *   request that is nested more deeply waits in the queue, so that the writer is not starved.
    *
    * @returns the callback's return value
    * @throws any error thrown by the callback, or the abort reason if `options.signal` aborts

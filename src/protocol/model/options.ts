@@ -8,7 +8,7 @@ export type { MeshOptions };
 /** Options for a node, including the mesh-wide options that all peers share. */
 export interface NodeOptions extends MeshOptions {
   readonly id: PeerId;
-  /** Number that identifies this start of the peer. Must be greater than on every earlier start. */
+  /** Number that must increase each time the peer starts. */
   readonly incarnation: Incarnation;
   /**
    * Time in milliseconds after which a claim fails if no quorum responds (rule 5.6). See
@@ -16,15 +16,15 @@ export interface NodeOptions extends MeshOptions {
    */
   readonly prepareTimeoutMs: number;
   /**
-   * Time in milliseconds that a claim with `holding` waits before probing for a deadlock (rule
-   * 9.1).
+   * Time in milliseconds that a claim (a lock request) with `holding` waits before probing for a
+   * deadlock (rule 9.1).
    */
   readonly deadlockProbeMs: number;
   /** Maximum time in milliseconds that a hybrid clock may be ahead of the wall clock (rule 2.1). */
   readonly maxClockAheadMs: number;
   /**
-   * The clock mark stored in the state file at startup (rule 7.5). Use 0 for a new file, and `null`
-   * if there is no state file.
+   * The hybrid clock value that was read from the state file at startup (rule 7.5). Use 0 for a new
+   * file, and `null` if there is no state file.
    */
   readonly durableMark: Stamp | null;
   /**
@@ -48,8 +48,8 @@ export interface NodeOptions extends MeshOptions {
   readonly discovery?: DiscoveryStart;
   readonly limits: Limits;
   /**
-   * Name prefix of the stored records that may use only a share of the record limits (rule 14.9).
-   * Absent in older traces.
+   * Name prefix that identifies `runOnce` results among the stored records. These results can use
+   * at most half of each record limit (rule 14.9). Absent in older traces.
    */
   readonly resultPrefix?: string;
 }

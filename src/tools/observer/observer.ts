@@ -23,8 +23,8 @@ export interface ObserverOptions {
   /** Certificates for `wss:` URLs, in the same format as the peers' `tls` option. */
   readonly tls?: TlsOptions | undefined;
   /**
-   * Timeout for each connection attempt and each response, in milliseconds. `steal` may exceed this
-   * timeout by one lease plus twice `prepareTimeout`.
+   * Timeout for each connection attempt and each response, in milliseconds. A `steal` call is
+   * allowed extra time: one lease period plus twice the `prepareTimeout`.
    *
    * @default 5000
    */
@@ -61,8 +61,8 @@ export interface LocksOptions {
   readonly limit?: number | undefined;
   /**
    * Whether to list each semaphore that is in use as a single entry under its own name, instead of
-   * one entry per permit. Older peers ignore this option, and a semaphore that only older peers use
-   * is not detected as a semaphore.
+   * one entry per permit. Older peers ignore this option. If only older peers use a semaphore, its
+   * permits are still listed separately.
    *
    * @default false
    */

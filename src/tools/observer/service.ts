@@ -72,7 +72,7 @@ export class Service implements ObserverService {
       runtime: this.#parts.runtime,
       send: (bytes) => {
         if (connection.backlog <= 2 * observerLimits.partBytes) connection.send(bytes);
-        else connection.destroy('The observer does not read');
+        else connection.destroy('The observer is not reading its responses');
       },
       answer: async (question) => {
         if (!ofObservers.includes(question.type)) return undefined;

@@ -109,7 +109,7 @@ export class Session {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#channel.close();
-    this.#dial.connection.destroy('The observer gave up the connection');
+    this.#dial.connection.destroy('The observer closed the connection');
   }
 
   error(code: ObserverErrorCode, why: string, cause?: DialError): ObserverError {
