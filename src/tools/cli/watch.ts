@@ -5,7 +5,7 @@ import { printableName } from '../../peer/api/printable.ts';
 import { type MeshView, ObserverError } from '../observer/index.ts';
 import { ChangeFinder } from '../report/changes.ts';
 import { joinPermits, splitPermits } from '../report/permits.ts';
-import { formatCount, formatTime } from '../report/text.ts';
+import { formatCount, formatTime, formatVoterState } from '../report/text.ts';
 import { namesAsked } from './locks.ts';
 import { isScreen, type OutputFlags, print, printJson } from './output.ts';
 import { WatchScreen } from './watch-screen.ts';
@@ -41,8 +41,10 @@ async function printChanges(view: MeshView, { json, search }: WatchFlags): Promi
       const listed = json ? splitPermits(locks).locks : joinPermits(locks.locks);
       for (const change of finder.next(report, { ...locks, locks: listed })) {
         const name = printableName(change.name).padEnd(16);
+        const text =
+          change.type === 'voter' ? change.text.replace(/^\w+/, formatVoterState) : change.text;
         if (json) printJson(change);
-        else print([`${formatTime(change.at)}  ${name}  ${change.text}`]);
+        else print([`${formatTime(change.at)}  ${name}  ${text}`]);
       }
     } catch (error) {
       if (!(error instanceof ObserverError)) throw error;

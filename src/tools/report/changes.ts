@@ -7,7 +7,7 @@ import { askedStatus } from './findings-model.ts';
 import { rolloutFindingsOf } from './findings-rollout.ts';
 import { countPermits, holderIds, isInUse, nameHolders } from './lock-rows.ts';
 import { describeEpoch, epochLines, verdictOf, voterRows } from './summary.ts';
-import { formatTime, formatVoterState } from './text.ts';
+import { formatTime } from './text.ts';
 
 /** `name` and `text` are not escaped. */
 export interface Change {
@@ -69,13 +69,12 @@ function meshChanges(before: MeshReport | undefined, after: MeshReport): Change[
   const changes = voterRows(after)
     .filter(({ id, state }) => state !== (states.get(id) ?? 'votes'))
     .map(({ id, state, reason }): Change => {
-      const label = formatVoterState(state);
       return {
         at,
         type: 'voter',
         name: id,
         peer: id,
-        text: reason ? `${label}: ${reason}` : label,
+        text: reason ? `${state}: ${reason}` : state,
       };
     });
   const texts = before

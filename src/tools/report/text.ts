@@ -80,7 +80,7 @@ const voterLabels: Readonly<Record<string, string>> = {
   silent: 'unresponsive',
 };
 
-/** The label for a voter's state. The state itself is a value in the dashboard's JSON. */
+/** The label for a voter's state. The state itself is a value in JSON output. */
 export function formatVoterState(state: string): string {
   return voterLabels[state] ?? state;
 }
