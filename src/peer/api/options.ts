@@ -566,9 +566,9 @@ export interface PeerOptions {
    */
   readonly stateFile?: string | undefined;
   /**
-   * Certificates for TLS between peers. Include a `ca` to enable mutual TLS (mTLS). Connections
-   * then use `wss`, so the URLs in `voters` must start with `wss://`. This option is not allowed in
-   * single-host mode.
+   * Certificates for TLS between peers. If you set this option, connections use `wss`, so the URLs
+   * in `voters` must start with `wss://`. Include a `ca` to enable mutual TLS (mTLS). This option
+   * is not allowed in single-host mode.
    */
   readonly tls?: TlsOptions | undefined;
   /**

@@ -103,7 +103,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * holds the shared lock (see {@link Locks.request}). Across peers, the order is approximately
    * first come, first served, and no caller is starved.
    *
-   * When a lock is heavily contended, a peer can group several of its callers into a *batch* that
+   * When a lock is contended, a peer can group several of its callers into a *batch* that
    * takes a single place in the queue. Callers in a batch can overtake calls that other peers made
    * up to 10 ms earlier. A batch gets at most ten consecutive turns if the mesh has three voters,
    * or six if it has five. See rule 5.9 in docs/internals/protocol.md.
@@ -244,7 +244,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * @param when a cron expression or an interval. A cron expression has five fields, or six with
    * seconds first. A six-field expression with `?` in the third or fifth field is interpreted as
-   * AWS EventBridge syntax. An interval is a whole number of milliseconds (at least 100), and the
+   * AWS EventBridge syntax. An interval is an integer number of milliseconds (at least 100), and the
    * job is due at every multiple of it since the Unix epoch
    * @throws `TypeError` if an argument is invalid, the cron expression never matches, or this peer
    * already has a schedule with the same name

@@ -97,7 +97,7 @@ export interface DiscoveryStatus {
   readonly addresses: readonly AddressStatus[];
   /**
    * Time at which this peer's mesh was bootstrapped, in milliseconds since the Unix epoch, or
-   * `null` if the peer has not joined a mesh.
+   * `null` while the peer is not in a mesh.
    */
   readonly foundedAt: number | null;
   /**
@@ -218,8 +218,8 @@ export interface PeerStatus {
   /** The groups of voters responsible for lock names, and which of them have a quorum. */
   readonly groups: GroupsStatus;
   /**
-   * The current voters, sorted by id. If you use `discover`, the list is empty until the peer has
-   * joined a mesh.
+   * The current voters, sorted by id. If you use `discover`, the list is empty while the peer is
+   * not in a mesh.
    */
   readonly voters: readonly VoterStatus[];
   /** The ids of the non-voting members that are connected to this peer. */

@@ -48,7 +48,7 @@ export interface TraceStep extends TraceHead {
 /** The last trace record before a peer stops or restarts. */
 export interface TraceEnd extends TraceHead {
   readonly type: 'end';
-  /** The internal error that stopped the peer, or `null` if it was closed normally. */
+  /** The internal error that stopped the peer, or `null` if it stopped for any other reason. */
   readonly error: string | null;
   /**
    * The input that triggered the error. It is `null` if there was no error, or if the error

@@ -67,10 +67,11 @@ export const simMatchers = {
     const { witnessed } = received;
     const known = witnessed.map((each) => JSON.stringify(each)).join(', ') || 'none';
     const pass = witnessed.includes(goal);
-    const outcome = pass ? 'was reached' : 'was not reached';
+    const outcome = pass ? 'not to be reached' : 'to be reached';
     return {
       pass,
-      message: () => `The goal ${JSON.stringify(goal)} ${outcome}. Goals reached: ${known}`,
+      message: () =>
+        `Expected the goal ${JSON.stringify(goal)} ${outcome}. Goals reached: ${known}`,
     };
   },
 };

@@ -128,7 +128,7 @@ function describeOneWay({ first, symptoms, witnesses, targets }: Case): Descript
   const ports = formatPeers(symptoms.map(({ address }) => authorityOf(address)));
   const failure = first.code === 'connection-refused' ? 'refused' : describeFailure(first);
   return {
-    what: `${witnesses} cannot open a new connection to ${targets} (${failure}).`,
+    what: `${witnesses} cannot open a new connection to ${targets} (${failure}), although the existing connection works.`,
     mend: `Open ${ports} to ${witnesses} in the firewall. Check the listen option on ${targets}.`,
   };
 }
