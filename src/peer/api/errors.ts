@@ -3,9 +3,9 @@
 import { printable } from './printable.ts';
 
 /**
- * Every {@link LockmeshError} has a stable `code`. Check the code in your application rather than
- * the message, which is meant for humans. lockmesh never throws from a timer or socket callback,
- * and its internal promises never cause unhandled rejections.
+ * Every {@link LockmeshError} has a stable `code`. To identify an error, check its `code` rather
+ * than its message, which is meant for humans. lockmesh never throws from a timer or socket
+ * callback, and its internal promises never cause unhandled rejections.
  *
  * The following errors do not have a lockmesh code:
  *
@@ -28,7 +28,7 @@ export type ErrorCode =
 
 /** Base class for all errors that have an {@link ErrorCode}. See docs/api/errors.md for a list. */
 export abstract class LockmeshError extends Error {
-  /** Stable error code. Check it in your application instead of matching on the message. */
+  /** Stable error code. Use it to identify the error instead of matching on the message. */
   abstract readonly code: ErrorCode;
 
   /**
@@ -46,8 +46,8 @@ export interface LockHolder {
   readonly peer: string;
   /**
    * Time at which the lock was granted, in milliseconds since the Unix epoch according to the local
-   * clock. If the value is `null`, the peer is ahead in the queue but may still be waiting for the
-   * lock.
+   * clock. If the value is `null`, this holder's request is ahead of yours in the queue, but may
+   * not have been granted yet.
    */
   readonly since: number | null;
 }
@@ -104,9 +104,9 @@ export interface LockTimeoutDetails {
  * `maxHold` to limit how long holders keep the lock.
  *
  * The `holders` property lists the current holders, and `ahead` estimates how many requests were
- * ahead in the queue. If the message says `held or requested by b`, peer `b` is ahead in the queue
- * but may still be waiting itself. Run `npx lockmesh locks NAME` to find the actual holder. If the
- * holder has hung, restart its process.
+ * ahead in the queue. If the message says `held or requested by b`, peer `b` is ahead of you in the
+ * queue, but may not have the lock yet. In that case, run `npx lockmesh locks NAME` to find the
+ * actual holder. If the holder has hung, restart its process.
  */
 export class LockTimeoutError extends LockmeshError implements LockTimeoutDetails {
   override readonly name = 'LockTimeoutError';
@@ -140,7 +140,8 @@ export interface NoQuorumDetails {
   readonly quorum: number;
   /**
    * The ids of the voters that were queried. By default, this is all voters. If you set `replicas`,
-   * it is a group of voters that is responsible for a requested lock and has no quorum.
+   * each lock name has its own group of voters, and this property lists the group that had no
+   * quorum.
    */
   readonly group: readonly string[];
   /**
@@ -156,9 +157,9 @@ export interface NoQuorumDetails {
  * connect to them, so try again later. For troubleshooting steps, see
  * docs/api/warnings.md#no-quorum.
  *
- * If you use `discover`, a call that waits for a lock keeps waiting while there is no quorum, until
- * its `timeout` expires. If you use fixed voters, calls only wait for a quorum during startup,
- * until the peer first becomes ready.
+ * If you use `discover`, most calls do not fail with this error. Instead, they keep waiting for a
+ * quorum until their `timeout` expires. If you use fixed voters, calls only wait like this during
+ * startup, before the peer first becomes ready.
  *
  * The following calls can fail with this error whether you use `discover` or fixed voters:
  *
@@ -176,7 +177,8 @@ export class NoQuorumError extends LockmeshError implements NoQuorumDetails {
   readonly quorum: number;
   /**
    * The ids of the voters that were queried. By default, this is all voters. If you set `replicas`,
-   * it is a group of voters that is responsible for a requested lock and has no quorum.
+   * each lock name has its own group of voters, and this property lists the group that had no
+   * quorum.
    */
   readonly group: readonly string[];
   /**
@@ -259,8 +261,8 @@ export interface DeadlockedClaim {
   /** The id of the peer that made the request. */
   readonly peer: string;
   /**
-   * Names of the lock that this caller holds (at most 4). That lock blocks the previous request in
-   * the cycle. The list is empty if the caller is only waiting.
+   * Up to 4 lock names that this caller holds. The previous request in the cycle is waiting for
+   * this caller to release its lock. The list is empty if the caller is only waiting.
    */
   readonly holds: readonly string[];
   /** Up to 4 of the names that the request is waiting for. */
@@ -273,9 +275,10 @@ export interface DeadlockedClaim {
  * Release your locks and try again. To prevent deadlocks, request all locks in a single call, or
  * always acquire them in the same order.
  *
- * Deadlock detection only works for calls that list their locks in `holding` or run inside a
- * `locks.request` callback. Set a `timeout` on other calls. You should also set one on
- * `acquireAny`, because deadlocks between an `acquireAny` call and other callers are not detected.
+ * To detect a deadlock, lockmesh needs to know which locks a caller already holds. Detection
+ * therefore only works for calls that list those locks in the `holding` option or run inside a
+ * `locks.request` callback. Set a `timeout` on all other calls. Deadlocks between an `acquireAny`
+ * call and other callers are not detected, so set a `timeout` on `acquireAny` as well.
  */
 export class DeadlockError extends LockmeshError {
   override readonly name = 'DeadlockError';
@@ -320,8 +323,8 @@ export class OverloadedError extends LockmeshError {
  * `close()`. If the peer was closed by a fatal error, that error is available as `cause`, and you
  * should restart the process.
  *
- * This error is also the abort `reason` of `peer.closing`, and of the `signal` of any lock that
- * `close()` revokes.
+ * The `peer.closing` signal also aborts with this error as its `reason`. If `close()` revokes a
+ * lock, that lock's `signal` aborts with this error too.
  */
 export class PeerClosedError extends LockmeshError {
   override readonly name = 'PeerClosedError';
@@ -334,7 +337,8 @@ export class PeerClosedError extends LockmeshError {
  *
  * - The requested lock is listed in the call's `holding` option.
  * - The call waited for one lease period inside a `locks.request` callback that holds the same
- *   lock. If the callback does not await the call, pass `holding: []` to let the call keep waiting.
+ *   lock. If the callback does not await the call, pass `{ holding: [] }` to the call so that it is
+ *   not treated as nested and can keep waiting.
  */
 export class ReentrantError extends LockmeshError {
   override readonly name = 'ReentrantError';
@@ -362,9 +366,9 @@ export class InternalError extends LockmeshError {
  * option refers to a file or directory that cannot be used. The `field` property identifies the
  * option to fix, and the message describes the valid values.
  *
- * - A DNS name in `discover` is rejected if each machine would only discover itself. This happens
- *   if the name is the machine's host name, resolves to a loopback address, or maps only to this
- *   machine in `/etc/hosts`.
+ * - If `discover` is a DNS name, it must let this peer find other machines. The name is rejected if
+ *   it is this machine's host name, resolves to a loopback address, or maps only to this machine in
+ *   `/etc/hosts`.
  * - If you use fixed voters, this error can also mean that another process is using the same port
  *   or `id`.
  */

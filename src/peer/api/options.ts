@@ -108,15 +108,16 @@ export interface TlsOptions {
    */
   readonly ca?: string | Buffer | readonly (string | Buffer)[] | undefined;
   /**
-   * This peer's certificate. It must be valid for the name that other peers and the CLI expect,
+   * This peer's certificate. Other peers and the CLI verify it against a host name or IP address,
    * which depends on how they find this peer:
    *
-   * - If `discover` is a DNS name, they expect that name.
-   * - If you use Kubernetes discovery, they expect the first DNS name in their own certificate,
-   *   ignoring `localhost`. If their certificate has no such name, they expect the pod's IP
-   *   address.
-   * - If you use a discovery function, they expect the IP address that the function returns.
-   * - If you use fixed voters, they expect the host in the voter's URL.
+   * - If `discover` is a DNS name, the certificate must be valid for that name.
+   * - If you use Kubernetes discovery, the connecting side takes the first DNS name other than
+   *   `localhost` from its own certificate. This peer's certificate must be valid for that name or,
+   *   if there is no such name, for this pod's IP address.
+   * - If you use a discovery function, the certificate must be valid for the IP address that the
+   *   function returns.
+   * - If you use fixed voters, the certificate must be valid for the host in the voter's URL.
    */
   readonly cert: string | Buffer;
   /** Private key for `cert`. */
@@ -145,15 +146,15 @@ export interface PeerLimits {
    */
   readonly claimsMax?: number | undefined;
   /**
-   * Maximum number of elections that this peer can take part in at the same time. Voters also use
-   * this limit when they send election updates. A voter keeps each peer informed about at most this
-   * many elections, and sends no updates for the rest.
+   * Maximum number of elections that this peer can take part in at the same time. If this peer is a
+   * voter, it also sends each peer updates for at most this many elections. It sends no updates for
+   * any further elections.
    *
    * @default 10_000
    */
   readonly electionsMax?: number | undefined;
   /**
-   * Maximum number of other peers' finished claims (lock requests) that this peer remembers.
+   * Maximum number of finished lock requests from other peers that this peer keeps track of.
    *
    * @default 10_000
    */
@@ -189,8 +190,8 @@ export interface PeerLimits {
   readonly membersMax?: number | undefined;
   /**
    * Maximum total size of the job history and `runOnce` results that this peer stores, in bytes.
-   * Both names and values count toward the limit. A stored result is a third larger than the
-   * original.
+   * Both names and values count toward the limit. Results are stored as base64, which makes them a
+   * third larger.
    *
    * If there is no room for a new job or `runOnce` name, the call fails with `ERR_OVERLOADED`. If
    * there is room for the name but not for the result, the peer emits a `run-once` warning, and the
@@ -204,13 +205,13 @@ export interface PeerLimits {
   readonly recordBytesMax?: number | undefined;
   /**
    * Maximum number of records that this peer stores for job history and `runOnce` results. Each job
-   * uses two records. If you identify a job's occurrences with strings, each remembered string uses
-   * one more. Each `runOnce` result uses one record, and results can take up at most half of the
-   * limit.
+   * uses two records. If you identify a job's occurrences with string IDs instead of times, each
+   * stored ID uses one more record. Each `runOnce` result uses one record, and results can take up
+   * at most half of the limit.
    *
    * Once the limit is reached, calls with a new job or `runOnce` name fail with `ERR_OVERLOADED`.
-   * Jobs whose history is already stored on the voters keep running. The exception is a job whose
-   * occurrences are identified by strings, because each new string needs its own record.
+   * Jobs whose history is already stored on the voters keep running. However, a job that uses
+   * string IDs can still fail, because each new ID needs its own record.
    *
    * @default 100_000
    */
@@ -282,10 +283,10 @@ export interface PeerOptions {
    * a call has waited this long, and then repeats the check at the same interval. Set it to
    * `Infinity` to disable deadlock detection.
    *
-   * The peer only checks a call if its caller already holds other locks. If the call does not list
-   * those locks in {@link AcquireOptions.holding}, the first check happens after at least one lease
-   * period. A lower value detects deadlocks sooner, while a higher value sends fewer messages
-   * during long waits.
+   * The peer only checks a call if its caller already holds other locks. Unless you list those
+   * locks in {@link AcquireOptions.holding}, the peer waits at least one lease period before the
+   * first check. A shorter interval detects deadlocks sooner, while a longer one causes less
+   * network traffic during long waits.
    *
    * @default 1_000
    */
@@ -310,7 +311,8 @@ export interface PeerOptions {
    *
    *   On Windows, the path must start with `~/` or a local drive. The peer cannot check who has
    *   write access on Windows, so choose a location inside your home directory. Otherwise, other
-   *   users may be able to block the mesh. A `secret` only stops them from joining it.
+   *   users may be able to block the mesh. Setting a `secret` stops them from joining the mesh, but
+   *   not from blocking it.
    * - **Custom discovery**: a {@link ListAddresses} function. Requires the `listen` option.
    *
    * To prevent split brain, the source must list every running instance. Use a separate source for
@@ -321,8 +323,9 @@ export interface PeerOptions {
    * any other way, the old and new peers do not join the same mesh.
    *
    * You can also use a rolling update to switch between Kubernetes discovery and a DNS name or
-   * function. First deploy the pod label, the `containerPort`, the Role and any lockmesh upgrade,
-   * and then change `discover` in a separate update.
+   * function. Do this in two steps. First, deploy what Kubernetes discovery needs (the pod label,
+   * the `containerPort` and the Role), along with any lockmesh upgrade. Then change `discover` in a
+   * separate update.
    *
    * This option cannot be combined with `id`, `voters`, `quorum`, `replicas`, `stateFile` or
    * `listen.server`. If you use `discover` and the mesh loses its quorum, calls that are waiting
@@ -337,9 +340,9 @@ export interface PeerOptions {
    * value shortens cold starts, but a value that is too low can cause split brain during a network
    * partition.
    *
-   * In single-host mode, this is also the delay between a holder's crash and the next grant of its
-   * lock. A higher value gives the crashed holder's pending writes and child processes more time to
-   * finish. Use the same value in every process.
+   * In single-host mode, this option also sets how long the mesh waits after a holder crashes
+   * before it passes the lock to the next waiter. A higher value gives the crashed holder's pending
+   * writes and child processes more time to finish. Use the same value in every process.
    *
    * @default 30_000, or 2_000 for Kubernetes discovery. In single-host mode, the default and
    * minimum is 250
@@ -359,17 +362,18 @@ export interface PeerOptions {
    *   joins the mesh once the old process has exited. If the time runs out, the new peer closes
    *   with `ERR_CONFIG`.
    *
-   * In the second case, a dropped connection during the wait can cause the old peer to lose its
-   * locks, and one of the two peers then closes. To avoid this, give each voter its own port and
-   * each member process its own id.
+   * In the second case, both peers are running during the wait. If a connection drops, the old peer
+   * can lose its locks, and one of the two peers then closes. To avoid this, give each voter its
+   * own port and each member process its own id.
    *
-   * The new peer skips the wait if its own port is free, or if it can grant locks alone (as with
-   * `replicas: 1`). In both cases, the new peer closes once other peers have refused its
-   * connections for half a lease period.
+   * The new peer does not wait for the old process if it listens on its own port and that port is
+   * free. It also skips the wait if it can grant locks alone (as with `replicas: 1`). In both
+   * cases, the other peers refuse its connections while the id is in use, and it closes after being
+   * refused for half a lease period.
    *
-   * In a mesh with a single voter, that voter can only detect an old process by finding its port in
-   * use. That check is not possible if the voter uses `listen.server`, so in that case, stop the
-   * old process before you start the new one.
+   * If the mesh has a single voter, a port conflict is the only way for that voter to detect its
+   * old process. A voter that uses `listen.server` has no port of its own, so you must stop the old
+   * process before you start the new one.
    *
    * @default 'local', which is only allowed without `voters`. If you use `discover`, each process
    * generates its own id
@@ -394,9 +398,9 @@ export interface PeerOptions {
    * - A holder keeps its lock through any pause shorter than three quarters of the lease period.
    *   Measure your longest event loop pause before you shorten the lease.
    * - A holder keeps its lock when a minority of the voters fails, as long as network round trips
-   *   take less than a twelfth of the lease period. This assumes that no change to `lease` is in
-   *   progress. While those voters are down, a pause longer than 15% of the lease period can cause
-   *   the holder to lose its lock.
+   *   take less than a twelfth of the lease period. While those voters are down, however, a pause
+   *   longer than 15% of the lease period can cause the holder to lose its lock. This rule does not
+   *   apply while a change to `lease` is being rolled out.
    * - Locks can only be granted if network round trips take less than about 40% of the lease
    *   period.
    *
@@ -458,16 +462,16 @@ export interface PeerOptions {
    *
    * The trade-off is that a newly started voter waits for one lease period before it votes. It
    * skips this wait only if a quorum of other voters is voting and every peer that holds locks
-   * responds. A voter that crashed while holding or waiting for locks has to wait, because its
-   * previous process cannot respond.
+   * responds. If the voter crashed while it held or was waiting for locks, its old process is one
+   * of the peers that would need to respond, so the voter cannot skip the wait.
    *
    * The wait always applies after a cold start. It also always applies if the mesh has one or two
    * voters, or uses a unanimous quorum.
    *
-   * Do not rely on `members: false` for access control. When you change the voters, the mesh
-   * enables this option automatically for as long as an incoming or outgoing voter is running
-   * without being one of the current voters. Switching to `false` takes effect one lease period
-   * after the last member has stopped.
+   * Do not rely on `members: false` for access control. When you change the voters, a peer may be
+   * running before it has been added as a voter, or after it has been removed. The mesh
+   * automatically allows members for as long as such a peer is running. In addition, changing this
+   * option to `false` only takes effect one lease period after the last member has stopped.
    *
    * @default false (always true with `discover`)
    */
@@ -487,8 +491,9 @@ export interface PeerOptions {
    * calls and calls that use `steal`.
    *
    * If the voters become unresponsive while a call is queued behind a holder, the call can take up
-   * to about one lease period longer to fail. This is because the voters' earlier responses still
-   * count until their connections close. Use the `timeout` option to limit the total wait.
+   * to about one lease period longer to fail. This is because the voters have already responded to
+   * the call, and the peer relies on those responses until its connections to the voters close. Use
+   * the `timeout` option to limit the total wait.
    *
    * @default 2_000, or a fifth of `lease` if that is less
    */
@@ -525,9 +530,9 @@ export interface PeerOptions {
    * voters and three replicas, each voter handles a third of the load, although individual calls
    * are no faster.
    *
-   * A call that locks several names needs a quorum for each name. A job's history is only stored on
-   * the voters responsible for its name, so an occurrence can run again if a majority of those
-   * voters crash.
+   * A call that locks several names needs a quorum for each name. Job history is also affected: it
+   * is only stored on the voters responsible for the job's name. If a majority of those voters
+   * crash, an occurrence that has already run can run again.
    *
    * @default all voters
    */
@@ -539,9 +544,10 @@ export interface PeerOptions {
    * (mTLS) prevent such an attack.
    *
    * You can pass an array of up to 4 secrets. Two peers can connect if they have at least one in
-   * common. To rotate the secret, add the new one on all peers, and then remove the old one. A
-   * string is always treated as a single secret: only `optionsFromEnv` splits `OLD,NEW` into a list
-   * and removes a trailing newline.
+   * common. To rotate the secret, add the new one on all peers, and then remove the old one. If you
+   * pass a string, it is used as a single secret, even if it contains commas. To read a list such
+   * as `OLD,NEW` from an environment variable, use `optionsFromEnv`, which splits the list and
+   * removes a trailing newline.
    *
    * On non-loopback `ws://` connections, peers and the CLI encrypt and sign every message with keys
    * derived from the secret. A modified, replayed or reordered message closes the connection.
@@ -591,9 +597,9 @@ export interface PeerOptions {
    * either one is down. Keep a majority of the voters close together, because every grant requires
    * a round trip to the nearest majority.
    *
-   * Each voter sends its own URL to the other peers, so that URL must also work for them. A URL
-   * that contains a password or a query string is not sent. The CLI and the dashboard hide
-   * passwords and query strings, but `status()` returns the full URL.
+   * Each voter shares the URL from its own entry with the other peers, so they must be able to
+   * reach it at that URL. The URL is not shared if it contains a password or a query string. The
+   * CLI and the dashboard hide passwords and query strings, but `status()` returns the full URL.
    *
    * A proxy between peers must forward WebSocket upgrades and must not add an `Origin` header. If
    * the proxy terminates TLS, use `wss://` URLs and a `secret`, and omit `tls`. Peers send a

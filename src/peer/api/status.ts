@@ -19,9 +19,9 @@ export interface VoterStatus {
    */
   readonly since: number;
   /**
-   * Reason why the voter is unreachable, or `null` while it is connected. If the voter is this
-   * peer, the field explains why it is not voting. Either it cannot write its state file, or its
-   * mesh-wide options conflict with those of other voters.
+   * Reason why the voter is unreachable, or `null` while it is connected. In this peer's own entry,
+   * the field is set if the peer is not voting because it cannot write its state file, or because
+   * its mesh-wide options conflict with those of other voters.
    */
   readonly reason: string | null;
 }
@@ -32,8 +32,9 @@ export interface VoterStatus {
  */
 export interface GroupsStatus {
   /**
-   * Total number of groups. This is 1 unless you set `replicas`, in which case each possible
-   * combination of that many voters is a group.
+   * Total number of groups. By default, all voters form a single group. If you set `replicas`,
+   * there is one group for each possible combination of voters of that size. For example, five
+   * voters with `replicas: 3` form 10 groups.
    */
   readonly count: number;
   /** Number of groups that have a quorum. */
@@ -53,13 +54,16 @@ export interface AddressStatus {
    *
    * - `answers`: a peer of this service is running at the address.
    * - `refuses`: nothing is listening at the address, or the peer there belongs to a different
-   *   service (its `mesh` and `discover` options are both different).
+   *   service, meaning that it has both a different `mesh` name and a different discovery source.
    * - `silent`: any other outcome, including a secret mismatch.
    * - `unasked`: this peer has not probed the address recently. During bootstrap, only the oldest
    *   peer probes every address.
    */
   readonly result: 'answers' | 'refuses' | 'silent' | 'unasked';
-  /** The id of the peer that responded, or the reason for a `silent` result. Otherwise `null`. */
+  /**
+   * The id of the peer that responded or, if the result is `silent`, the reason. It is `null` in
+   * all other cases.
+   */
   readonly detail: string | null;
   /** Machine-readable reason for a `silent` result, such as `timeout` or `secret`, if known. */
   readonly cause?: string | undefined;
@@ -89,8 +93,8 @@ export interface DiscoveryStatus {
   /** This peer's zone. */
   readonly zone: string;
   /**
-   * The addresses that discovery last returned, sorted. A non-voting member does not refresh them
-   * while it has a quorum.
+   * The addresses that discovery last returned, sorted. On a non-voting member, the list can be out
+   * of date, because members do not refresh it while they have a quorum.
    */
   readonly list: readonly string[];
   /** The status of each address in `list` and each address reported by other peers, sorted. */
@@ -122,8 +126,8 @@ export interface OptionDifference {
   /** The value configured on this peer. */
   readonly here: string;
   /**
-   * The value currently in effect. If the status `code` is `mixed-start`, this is instead the value
-   * configured on the first peer in `waitingFor`.
+   * The value currently in effect. If `rollout.code` is `mixed-start`, no mesh exists yet, so this
+   * field shows the value configured on the first peer in `rollout.waitingFor`.
    */
   readonly there: string;
 }
@@ -137,28 +141,28 @@ export interface OptionDifference {
  * - `absent`: a new voter is not connected.
  * - `recovering`: a new voter has only just started.
  * - `old-version`: a connected peer runs a version of lockmesh that is too old to support
- *   configuration changes. As an exception, a peer that has not been admitted to the mesh yet
- *   cannot acquire locks in the meantime.
+ *   configuration changes. If this peer is still waiting to be admitted to the mesh, it cannot
+ *   acquire locks while it reports this code.
  * - `two-steps`: the old and new voter lists have no id in common, or have more than 32 ids in
  *   total. Change the voters in two steps, using an intermediate list.
  * - `pending`: the change is about to start. If an earlier change was abandoned, it can take up to
  *   8 lease periods to start.
- * - `outdated`: the mesh's configuration has changed since this peer started.
+ * - `outdated`: this peer's options were in effect earlier, but the mesh has since switched to a
+ *   different configuration.
  * - `removed`: a voter that was removed from the mesh is still running, and you can stop it.
- *   `waitingFor` lists the removed voters. The list is empty if this peer is the one that was
- *   removed.
+ *   `waitingFor` lists the removed voters, or is empty if this peer itself was removed.
  * - `outsiders`: the peers in `waitingFor` are running but are not voters, so the mesh keeps
  *   `members` enabled.
  *
  * For the following codes, the peer cannot vote or cannot acquire locks:
  *
- * - `not-admitted`: the mesh does not allow members, and can only admit this peer while all voters
- *   are running.
+ * - `not-admitted`: this peer cannot acquire locks until it becomes a voter, because the mesh does
+ *   not allow non-voting members. The peer can only be added while all voters are running.
  * - `mixed-start`: no mesh exists yet, and the voters were started with different options.
  * - `start-quorum`: too few of the voters in this peer's `voters` option are responding.
  * - `lost-voters`: too few of the current voters are responding.
- * - `running-voters`: too few of the current voters are responding. A new mesh cannot form either,
- *   because the voters in `waitingFor` are still voting.
+ * - `running-voters`: too few of the current voters are responding. The peers cannot form a new
+ *   mesh either, because the voters in `waitingFor` are still voting in the existing one.
  */
 export type RolloutCode =
   | ('old-voters' | 'new-voters' | 'absent' | 'recovering' | 'old-version' | 'two-steps')
@@ -197,10 +201,10 @@ export interface PeerStatus {
   /**
    * The lifecycle state of the peer:
    *
-   * - `starting`: the peer has not become ready yet, which can take one lease period for a
-   *   restarted voter. If you use `discover`, check `discovery.waiting` to see what the peer is
-   *   waiting for. The peer can remain in this state for up to two lease periods while the mesh
-   *   chooses its voters, but can acquire locks as soon as it has a quorum.
+   * - `starting`: the peer is not ready yet. A restarted voter can take one lease period to become
+   *   ready. If you use `discover`, check `discovery.waiting` to see what the peer is waiting for.
+   *   While the mesh is choosing its voters, the peer can remain in this state for up to two lease
+   *   periods. It can already acquire locks during that time if it has a quorum.
    * - `ready`: a quorum of voters is available for every lock name. If this peer is a voter, it is
    *   also voting and has a copy of the job history.
    * - `unready`: the peer was ready earlier, but no longer is. Check `voters` to see which voters
@@ -242,8 +246,8 @@ export interface PeerStatus {
   /** Number of locks that this peer holds. */
   readonly held: number;
   /**
-   * Number of calls that are waiting for a lock. Unlike the corresponding metric, it includes
-   * election candidates.
+   * Number of calls that are waiting for a lock. This count includes candidates that are waiting to
+   * win an election, whereas the metric for waiting calls does not.
    */
   readonly pending: number;
 }
