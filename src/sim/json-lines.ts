@@ -62,7 +62,8 @@ function isDense(text: string): boolean {
 
 function hintFor(text: string): string | null {
   if (/^\uFFFD*\0?\{\0/.test(text)) return 'The file is encoded as UTF-16. Convert it to UTF-8';
-  if (text === '{' || text.startsWith('[')) return 'Write one object on each line, as jq -c does';
+  if (text === '{' || text.startsWith('['))
+    return 'Put each JSON object on a single line, for example with jq -c';
   if (text.endsWith('},')) return 'Remove the trailing comma';
   if (text.startsWith('{') && !text.endsWith('}')) return 'The line is truncated. Fix or remove it';
   return null;

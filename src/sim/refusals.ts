@@ -65,5 +65,5 @@ export function knownOptions(act: string, value: unknown, known: readonly string
   }
   const unknown = Object.keys(value).find((name) => !known.includes(name));
   if (unknown !== undefined)
-    refuse(act, `the option name must be one of ${known.join(', ')}`, unknown);
+    refuse(act, `each option name must be one of ${known.join(', ')}`, unknown);
 }

@@ -62,8 +62,8 @@ type Declare = (
  * Declares a vitest test that runs a scenario once for each seed. See `runSim` in `lockmesh/sim`.
  *
  * If a run fails, the report includes a command that repeats only that run. The command sets the
- * `LOCKMESH_SIM_REPLAY` environment variable. When that variable is set, a simulation test is
- * skipped unless it uses the same options as the failed run.
+ * `LOCKMESH_SIM_REPLAY` environment variable. While that variable is set, simulation tests whose
+ * options differ from those of the failed run are skipped.
  *
  * @example
  * ```ts
@@ -88,7 +88,7 @@ function declaring(declare: Declare): DeclareSimTest {
       const replay = options.replay || env[replayVariable];
       const isOther = replay && parseToken(replay).fingerprint !== resolveSim(options).fingerprint;
       if (isOther && !options.replay)
-        context.skip(`${replayVariable} refers to a run with different options`);
+        context.skip(`${replayVariable} is set to replay a run with different options`);
       const describeRepeat = (token: string): string => lineFor(token, context);
       await runSeeds({ ...options, replay }, scenario, describeRepeat);
     };

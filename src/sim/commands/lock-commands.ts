@@ -23,7 +23,7 @@ export interface LockCommandsOptions {
    */
   readonly names?: readonly string[] | undefined;
   /**
-   * Number of nodes in the simulation. All of them must be voters.
+   * Number of nodes in the simulation that will run the commands. All of its nodes must be voters.
    *
    * @default 3
    */

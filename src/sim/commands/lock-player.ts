@@ -178,7 +178,8 @@ export class Player<Held> {
     const free = JSON.stringify(allowed.free.map(({ name }) => name));
     if (attempt === undefined) {
       throw new Error(
-        `${line}: the lock ${JSON.stringify(one.name)} was granted, but expected one of ${free}`,
+        `${line}: expected one of the locks ${free} to be granted, ` +
+          `but got ${JSON.stringify(one.name)}`,
       );
     }
     this.#grant(attempt, one.held);

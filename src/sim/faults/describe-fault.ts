@@ -34,7 +34,7 @@ function describeHurt(fault: Fault, name: Name): string {
     case 'crash':
       return `${name(fault.host)} crashes (${fault.network}; ${fault.disk})`;
     case 'stop':
-      return `${name(fault.host)} stops, draining for up to ${fault.drainMs} ms`;
+      return `${name(fault.host)} shuts down gracefully (drain: ${fault.drainMs} ms)`;
     case 'pause':
       return `${name(fault.host)} is paused`;
     case 'suspend':
@@ -43,8 +43,10 @@ function describeHurt(fault: Fault, name: Name): string {
       return `${name(fault.host)} takes ${fault.turnUs} µs per event loop turn`;
     case 'jump':
       return `${name(fault.host)}'s wall clock jumps by ${fault.ms} ms`;
-    case 'strobe':
-      return `${name(fault.host)}'s wall clock jumps by ${fault.ms} ms and back ${every(fault)}`;
+    case 'strobe': {
+      const clock = `${name(fault.host)}'s wall clock`;
+      return `${clock} jumps back and forth by ${fault.ms} ms ${every(fault)}`;
+    }
     case 'drift':
       return `${name(fault.host)}'s monotonic clock drifts by ${fault.ppm} ppm`;
     case 'storm':
@@ -56,7 +58,7 @@ function describeHurt(fault: Fault, name: Name): string {
     case 'duplicate':
       return `a second process called ${name(fault.host)} starts`;
     case 'join':
-      return `a member joins and will later ${fault.leaves}`;
+      return `a member joins and later ${fault.leaves === 'close' ? 'leaves' : 'crashes'}`;
     case 'misfit':
       return 'a peer with different mesh-wide options tries to connect';
     default:
@@ -78,17 +80,18 @@ function describeCut(fault: Cut, name: Name): string {
     case 'hold':
       return `traffic from ${name(fault.from)} to ${name(fault.to)} is blocked`;
     case 'reset': {
-      const delays = fault.toldMs.join(' and ');
-      return `${name(fault.a)} and ${name(fault.b)} are disconnected and notice after ${delays} ms`;
+      const [a, b] = [name(fault.a), name(fault.b)];
+      const delays = `${a} notices after ${fault.toldMs[0]} ms, ${b} after ${fault.toldMs[1]} ms`;
+      return `the connection between ${a} and ${b} breaks (${delays})`;
     }
     case 'half-open': {
-      const notified = { a: name(fault.a), b: name(fault.b), none: 'neither end' }[fault.told];
-      return `${name(fault.a)} and ${name(fault.b)} lose their connection, and ${notified} notices`;
+      const notified = fault.told === 'none' ? 'neither end' : `only ${name(fault[fault.told])}`;
+      return `${name(fault.a)} and ${name(fault.b)} lose their connection, but ${notified} notices`;
     }
     case 'refuse':
       return `connections between ${name(fault.a)} and ${name(fault.b)} are refused`;
     case 'lag': {
-      const much = `${fault.factor} times slower, plus a delay of ${fault.extraMs} ms`;
+      const much = `${fault.factor} times slower and are delayed by another ${fault.extraMs} ms`;
       return `messages from ${name(fault.from)} to ${name(fault.to)} are ${much}`;
     }
     case 'hostile': {

@@ -8,14 +8,16 @@ import type { Death } from '../world/network.ts';
 import type { Point } from '../world/point.ts';
 
 /**
- * The shape of a network partition. "First" and "second" refer to the order of the nodes.
+ * The shape of a network partition. Shapes depend on the order of the nodes, which you can change
+ * with the `order` option.
  *
  * - `halves`: separates the first half of the nodes from the second half.
  * - `minority`: separates the first few nodes (fewer than half) from the rest.
  * - `isolate`: separates the first node from all others.
- * - `bridge`: separates two halves from each other, but the first node can still reach both.
- * - `ring`: each node can reach a majority, but no two nodes reach the same majority. A mesh of
- *   three nodes stays fully connected.
+ * - `bridge`: splits all nodes except the first into two halves that cannot reach each other. The
+ *   first node can still reach both halves.
+ * - `ring`: each node can reach only its nearest neighbors, so each node sees a different majority.
+ *   This shape has no effect on three nodes, because they are all neighbors.
  * - `one-way`: blocks traffic from the first half to the second. The other direction still works.
  * - `swizzle`: isolates the nodes one after another, then reconnects them in the same order.
  */

@@ -23,11 +23,11 @@ export type SimFaultKind = Exclude<FaultKind, 'duplicate' | 'join' | 'misfit'>;
 export interface SwarmOptions {
   /**
    * Length of the time window in which faults are injected, in milliseconds of virtual time. The
-   * window opens when the scenario starts. Faults that are triggered by a protocol event, such as a
-   * vote, can still occur after the window closes. Call `sim.heal()` to cancel them.
+   * window opens when the scenario starts. Some faults wait for a protocol event, such as a vote,
+   * so they can occur after the window closes. To prevent that, call `sim.heal()`.
    *
    * Most faults end within a few lease periods. However, a connection can stay slow for the full
-   * length of the window, and some clock changes are never undone.
+   * length of the window, and some clock faults last for the rest of the run.
    *
    * @default 60_000
    */
@@ -38,17 +38,18 @@ export interface SwarmOptions {
    *
    * - A peer that uses the same id as one of the nodes.
    * - A peer with different mesh-wide options.
-   * - If the mesh has members, an extra member that joins, acquires the lock `x` and leaves.
+   * - An extra non-voting member that joins, acquires a lock named `x`, and leaves. This peer is
+   *   started only if the mesh already has non-voting members.
    *
    * @default false
    */
   readonly guests?: boolean | undefined;
   /**
-   * The kinds of faults to allow. Each seed uses a subset of these kinds. It schedules at least one
-   * fault, unless none of the kinds can be applied to your nodes.
+   * The kinds of faults to allow. Each run uses a random subset of these kinds. At least one fault
+   * is scheduled per run, unless none of the kinds can be applied to your nodes.
    *
-   * The `disk` and `strobe` kinds require a disk on every voter. If you use `discovery`, faults of
-   * the `refuse` kind are skipped, so a seed may end up with no faults.
+   * The `disk` and `strobe` kinds require a disk on every voter. If you use the `discovery` option,
+   * `refuse` faults are skipped, so a run that schedules only `refuse` faults has no faults at all.
    *
    * @default all kinds
    */

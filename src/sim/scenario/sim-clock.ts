@@ -55,8 +55,9 @@ export class SimClock {
   }
 
   /**
-   * Stops the monotonic clock. The process continues to run, but its timers do not fire. From then
-   * on, the run skips the checks that need working clocks, such as `exclusion`.
+   * Stops the monotonic clock. The process continues to run, but its timers do not fire. Some
+   * guarantees, such as mutual exclusion, depend on working clocks, so the simulator stops checking
+   * them for the rest of the run.
    */
   freeze(): void {
     this.#runState.judge?.noteFrozen();

@@ -17,13 +17,14 @@ import { waitUntil } from './sim-waiting.ts';
 /** Options for {@link SimDeployment.add}. */
 export interface SimAddOptions {
   /**
-   * Startup time of the process, in milliseconds. Until it is up, connections to it are refused.
+   * Time that the process takes to start, in milliseconds. The instance refuses connections during
+   * this time.
    *
    * @default a seeded random value from 250 to 5,000
    */
   readonly boot?: number | undefined;
   /**
-   * Delay before discovery lists the instance, in milliseconds, not counting caches.
+   * Delay before discovery lists the instance, in milliseconds. DNS caching can add to this delay.
    *
    * @default a seeded random value up to `discovery.lag`
    */
@@ -35,7 +36,8 @@ export interface SimAddOptions {
 /** Options for {@link SimDeployment.kill}. */
 export interface SimKillOptions extends Pick<SimCrashOptions, 'network'> {
   /**
-   * Delay before discovery stops listing the instance, in milliseconds, not counting caches.
+   * Delay before discovery stops listing the instance, in milliseconds. DNS caching can add to this
+   * delay.
    *
    * @default a seeded random value up to `discovery.lag`
    */
@@ -151,8 +153,9 @@ export class SimDeployment {
   }
 
   /**
-   * Adds an instance. Instances are assigned to zones in round-robin order. The fourth node of a
-   * run gets the id `d`, the fifth `e`, and so on. Ids that are already in use are skipped.
+   * Adds an instance. Instances are assigned to zones in round-robin order. Node ids are assigned
+   * alphabetically, so the fourth node of a run is `d`, the fifth is `e`, and so on. If an id is
+   * already in use, the next free one is chosen.
    *
    * @throws `TypeError` for invalid options, or if there would be more than 256 instances
    * @throws {ConfigError} for invalid peer options
@@ -189,9 +192,11 @@ export class SimDeployment {
 
   /**
    * Shuts down an instance gracefully, like {@link SimNode.stop}, and removes it. The shutdown
-   * starts within 2 s. If the instance is paused, the shutdown is delayed until it resumes. If the
-   * process is still running 30 s after the `drain` period, it is killed. Later attempts to connect
-   * to the instance behave the same way as after `kill()`.
+   * starts within 2 s, but a paused instance does not start shutting down until it resumes. If the
+   * process is still running 30 s after the `drain` period, it is killed.
+   *
+   * Once the instance is gone, attempts to connect to its address get no response, except in
+   * single-host mode.
    *
    * @returns a promise that resolves once the process has exited
    * @throws `TypeError` for an unknown node or invalid options
@@ -224,8 +229,8 @@ export class SimDeployment {
 
   /**
    * Kills an instance's process and removes the instance. Later attempts to connect to its address
-   * get no response, except in single-host mode. To keep the instance listed in discovery and have
-   * it refuse connections, use {@link SimNode.crash} instead.
+   * get no response, except in single-host mode. If you want a dead instance that is still listed
+   * in discovery and refuses connections, use {@link SimNode.crash} instead.
    *
    * @throws `TypeError` for an unknown node or invalid options
    * @example
@@ -374,8 +379,8 @@ export class SimDeployment {
 
   /**
    * Allows split brain for the next `ms` milliseconds. Normally, a run fails if two meshes can hold
-   * locks at the same time. Use this to test how your service copes when a lock has two holders.
-   * Each call replaces the previous one.
+   * locks at the same time. Use this method to test how your service behaves when two peers hold
+   * the same lock. If you call it again, the new period replaces the previous one.
    *
    * @throws `TypeError` for an invalid duration
    */

@@ -23,9 +23,11 @@ export interface SimIsolateOptions {
    */
   readonly from?: SimGroup | undefined;
   /**
-   * Whether to simulate a firewall that resets existing connections and refuses new ones. Such a
-   * firewall can cause split brain, because peers that use `discover` assume that a running peer
-   * never refuses connections. If you set this to `false`, the other side simply stops responding.
+   * Whether to simulate a firewall that resets existing connections and refuses new ones. If
+   * `false`, the other side of the partition simply stops responding.
+   *
+   * Refusing connections can cause split brain, because peers that use the `discover` option assume
+   * that a peer that refuses connections is no longer running.
    *
    * @default false
    */

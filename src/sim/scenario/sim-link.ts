@@ -115,13 +115,13 @@ export class SimLink {
   }
 
   /**
-   * Drops WebSocket frames on this link, which never happens on a real connection. The receiving
-   * peer detects that a frame is missing, and the two peers reconnect. A frame can contain several
-   * messages, and all of them are lost. Channel messages and `request` calls are not affected.
+   * Drops WebSocket frames on this link. A real connection never loses individual frames, but peers
+   * can detect a missing frame, and they reconnect when they do. If a dropped frame contains
+   * several messages, all of them are lost. Channel messages and `request` calls are not affected.
    *
    * @param type if set, only frames that contain a message of this type are dropped
-   * @returns a rule that stays active until `sim.heal()`. Use its `once()`, `times(n)` or `stop()`
-   * method to limit it
+   * @returns a rule that keeps dropping frames until you call `sim.heal()`. To end it sooner, call
+   * its `once()`, `times(n)` or `stop()` method
    * @throws `TypeError` for an unknown type
    */
   drop(type?: SimMessageType): SimDrop {

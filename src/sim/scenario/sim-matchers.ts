@@ -9,8 +9,8 @@ import { Sim } from './sim.ts';
 export interface SimMatchers {
   /**
    * Heals all faults in a `Sim`, then asserts that the mesh converges within `ms` milliseconds of
-   * virtual time. The mesh has converged when every node is up and ready, and reports all voters as
-   * voting. This matcher is asynchronous, so you must await it.
+   * virtual time. The mesh has converged when every node is up, and every peer is ready and reports
+   * each voter's state as `voting`. This matcher is asynchronous, so you must await it.
    *
    * @example
    * ```ts

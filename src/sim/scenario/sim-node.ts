@@ -4,7 +4,7 @@ import { PeerClosedError } from '../../peer/api/errors.ts';
 import type { Peer } from '../../peer/api/peer.ts';
 import { resolveOptions } from '../../peer/options/resolve-options.ts';
 import type { NodeSizes } from '../../protocol/node.ts';
-import { functionOf, knownOptions, msOf, refuse, wordOf } from '../refusals.ts';
+import { functionOf, knownOptions, msOf, wordOf } from '../refusals.ts';
 import { restartOptionsOf } from '../run/resolve-restart.ts';
 import type { RunState } from '../run/run-state.ts';
 import type { SimChangedOptions } from '../run/sim-options.ts';
@@ -66,8 +66,8 @@ export class SimNode {
   /** The node's clocks, which may be skewed or drifting. */
   readonly clock: SimClock;
   /**
-   * The id of the node, which is also the id of its peer. If you use `discovery`, the two ids
-   * differ, because each process gets its own `peer.id`.
+   * The id of the node. With fixed voters, this is also the id of its peer. If you use the
+   * `discovery` option, each process gets its own `peer.id`, which differs from the node id.
    */
   readonly id: string;
   /** The node's index in `sim.nodes`. */
@@ -112,7 +112,7 @@ export class SimNode {
     });
   }
 
-  /** Whether the node has a live process with a peer. A paused node is up. */
+  /** Whether the node's process is running and has created its peer. A paused node counts as up. */
   get isUp(): boolean {
     return this.#host.isUp;
   }
@@ -160,8 +160,8 @@ export class SimNode {
    * Kills the process, like `kill -9` or a power failure. Its memory is lost, and its pending calls
    * never return. Does nothing if the process has already exited.
    *
-   * The node stays down until you call `restart()` or `sim.heal()`. If a `swarm()` fault had
-   * already stopped the node, it also restarts when that fault ends.
+   * The node stays down until you call `restart()` or `sim.heal()`. There is one exception: if a
+   * `swarm()` fault had already stopped the node, the node restarts when that fault ends.
    *
    * @throws `TypeError` for invalid options
    * @example
@@ -184,8 +184,8 @@ export class SimNode {
    * aborts, then the peer closes, and finally the process exits. The node stays down, as it does
    * after `crash()`. Does nothing if the process has already exited or is still starting.
    *
-   * The shutdown starts immediately, but a paused node sends nothing until it resumes, so a pause
-   * can delay the exit.
+   * If the node is paused, the shutdown still starts immediately. However, the node cannot send
+   * messages until it resumes, so the process may take longer to exit.
    *
    * @returns a promise that resolves once the process has exited
    * @throws `TypeError` for invalid options
@@ -223,8 +223,9 @@ export class SimNode {
     const act = `remove ${this.id}`;
     const host = this.#host;
     if (host.instance !== null) {
-      const wanted = 'instances must be removed with sim.deployment.remove() if you use discovery';
-      refuse(act, wanted, this.id);
+      throw new TypeError(
+        `Cannot ${act}: this simulation uses discovery, so use sim.deployment.remove() instead`,
+      );
     }
     knownOptions(act, options, ['drain']);
     msOf(act, options.drain ?? 0, 'drain');
@@ -236,18 +237,18 @@ export class SimNode {
   }
 
   /**
-   * Starts the process and the programs that were passed to `run`. If the node is up, it is shut
-   * down gracefully first. A pause can delay that shutdown, so resume a paused node before you
-   * restart it.
+   * Restarts the node's process, along with the programs that you passed to `run`. If the node is
+   * up, it is shut down gracefully first. A paused node may not finish shutting down until it
+   * resumes, so resume it before you restart it.
    *
-   * This method also starts a spare node. To join a mesh with fixed voters, the spare must be
-   * listed in `peer.voters`, or the mesh must accept members.
+   * You can also use this method to start a spare node. If the mesh has fixed voters, the spare can
+   * join only if it is listed in `peer.voters` or the mesh allows non-voting members.
    *
-   * Any options that you change also apply to later restarts. The simulator keeps checking mutual
-   * exclusion, so the run fails if an unsafe change to the fixed voters' configuration gives a lock
-   * two holders.
+   * Any options that you change stay in effect for later restarts. The simulator keeps checking
+   * mutual exclusion while you reconfigure fixed voters. If a change is unsafe and two peers end up
+   * holding the same lock, the run fails.
    *
-   * @returns the new peer, once it has been created; it then connects to the other peers
+   * @returns the new peer, which may not have connected to the other peers yet
    * @throws `TypeError` for invalid options
    * @throws {ConfigError} for invalid peer options
    * @throws {Error} if the instance was removed from the deployment
@@ -275,7 +276,9 @@ export class SimNode {
     const act = `restart ${this.id}`;
     knownOptions(act, options, ['peer']);
     if (this.#host.instance !== null && this.#host.isGone) {
-      throw new Error(`Cannot ${act}: the instance was removed. Add a new one`);
+      throw new Error(
+        `Cannot ${act}: the instance was removed. Call sim.deployment.add() to start a new one`,
+      );
     }
     const restart = { host: this.#host, hosts: this.#runState.hosts, members: this.#members };
     const changed = restartOptionsOf(restart, options.peer);
@@ -350,22 +353,26 @@ export class SimNode {
 
   /**
    * Runs a program on this node. A program is the part of your service that uses locks. It runs
-   * from the beginning each time the process starts. Asynchronous calls on {@link SimProcess}
-   * return late if the process is paused, and never return if it crashes.
+   * from the beginning each time the process starts. If the process is paused, asynchronous calls
+   * on {@link SimProcess} do not return until it resumes. If the process crashes, they never
+   * return.
    *
    * The run fails if the program throws, or if a listener on a peer, an election or a signal
    * throws. However, the following errors are allowed:
    *
    * - `signal.reason` or a `PeerClosedError`, once the node is shutting down.
-   * - Errors from a singleton with `per: 'always'`, from a logger, or from a callback that has lost
-   *   its lock. These are tolerated as they are in production, but a failed assertion still fails
-   *   the run.
+   * - Errors thrown by a singleton with `per: 'always'`, by a logger, or by a callback that has
+   *   lost its lock, because lockmesh also tolerates these errors in production. A failed assertion
+   *   in any of these places still fails the run.
    *
-   * Virtual time advances only while the program is waiting. A loop that never waits either fails
-   * the run or blocks the test forever, so sleep before each retry, and return when `signal`
-   * aborts. A program that waits forever fails the run only if the scenario awaits it.
+   * Virtual time advances only while the program is waiting, so a loop that never waits either
+   * fails the run or hangs the test. If your program has a retry loop, sleep between attempts, and
+   * exit the loop when `signal` aborts.
    *
-   * @returns the first result that the program returns
+   * A program does not have to finish. However, if the scenario awaits a program that never
+   * finishes, the run fails.
+   *
+   * @returns the program's result, from the first time that it runs to completion
    * @throws `TypeError` if `service` is not a function
    * @example
    * ```ts

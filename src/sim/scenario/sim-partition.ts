@@ -14,8 +14,8 @@ export interface SimPartitionOptions {
    */
   readonly breaks?: boolean | undefined;
   /**
-   * Interval at which the partition turns on and off, in milliseconds. Works with all shapes except
-   * `swizzle`. Cannot be used with explicit groups.
+   * Interval at which the partition turns on and off, in milliseconds. This option works with every
+   * shape except `swizzle`. You cannot use it if you pass a list of node groups instead of a shape.
    *
    * @default the partition stays on
    */
@@ -27,7 +27,9 @@ export interface SimPartitionOptions {
    */
   readonly for?: number | undefined;
   /**
-   * The nodes that the shape applies to, in order, by id or index. Other nodes are not affected.
+   * The ids or indices of the nodes to partition. Their order determines where each node goes in
+   * the shape. For example, `isolate` cuts off the first node. Nodes that you do not list are not
+   * affected.
    *
    * @default all nodes, in their original order
    */
@@ -71,7 +73,7 @@ export function beginPartition(
   const faults: Fault[] = [];
   if (groups !== null) {
     if (periodMs > 0) {
-      const wanted = 'the `every` option works only with a shape, not with a list of groups';
+      const wanted = 'the `every` option must be omitted if you pass a list of groups';
       refuse('partition', wanted, every);
     }
     faults.push(...faultsBetween(groups, breaks));
@@ -94,7 +96,7 @@ function requireShape(shape: Shape, forMs: number): void {
     of: names.filter((name): name is Shape => name in shapes),
   });
   if (shape === 'swizzle' && forMs === 0) {
-    refuse('partition', 'the swizzle shape requires the `for` option', undefined);
+    refuse('partition', 'the swizzle shape requires a duration in the `for` option', undefined);
   }
 }
 

@@ -18,10 +18,12 @@ export interface SimSleepOptions {
  * The environment that a program receives. It is valid for the lifetime of the process. Its
  * functions do not use `this`, so you can pass them individually to the service under test.
  *
- * `Date`, `performance.now()`, `performance.timeOrigin` and `AbortSignal.timeout()` use the node's
- * clocks. A timeout signal aborts late if the process is paused, and never aborts if the process
- * crashes. The scenario itself uses the simulation's virtual time instead, and so does any function
- * that you pass to `request`. Virtual time starts at 2026-01-01T00:00Z.
+ * Inside a program, `Date`, `performance.now()`, `performance.timeOrigin` and
+ * `AbortSignal.timeout()` use the node's clocks. In the scenario, and in any function that you pass
+ * to `request`, they use the simulation's virtual time, which starts at 2026-01-01T00:00Z.
+ *
+ * If the process is paused, a signal from `AbortSignal.timeout()` does not abort until the process
+ * resumes. If the process crashes, the signal never aborts.
  *
  * If your program logs with pino, it can write to stdout, stderr, an in-memory stream or
  * `pino.destination(file)`. Pino transports do not work in a simulation. If you call
@@ -56,8 +58,8 @@ export interface SimProcess {
    */
   readonly request: <Result>(act: () => Result | Promise<Result>) => Promise<Result>;
   /**
-   * Waits for `ms` milliseconds on this node's clock. Returns late if the process is paused, and
-   * never returns if it crashes.
+   * Waits for `ms` milliseconds on this node's clock. If the process is paused, the call does not
+   * return until the process resumes. If the process crashes, the call never returns.
    *
    * @throws `TypeError` for an invalid duration
    */

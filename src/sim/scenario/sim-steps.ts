@@ -14,10 +14,12 @@ const movesMax = 200;
 type Ends = readonly [to: string, from: string];
 
 /**
- * Delivers messages between nodes one at a time. See {@link Sim.stepwise}. Keep-alives and channel
- * messages are delivered automatically, unless another message is queued ahead of them.
+ * Delivers messages between nodes one at a time. See {@link Sim.stepwise}. You do not need to
+ * deliver keep-alives or channel messages yourself. They arrive automatically, once any messages
+ * queued ahead of them have been delivered.
  *
- * A delivery takes no virtual time. Its promise resolves once the node has handled the delivery.
+ * Delivering a message takes no virtual time. The returned promise resolves once the receiving node
+ * has handled the message.
  */
 export class SimSteps {
   readonly #runState: RunState;
@@ -85,13 +87,13 @@ export class SimSteps {
   }
 
   /**
-   * Reconnects `node` to `from` after their previous connection has closed. The handshake runs only
-   * until `node` sees the new connection, so `from` may not see it yet. If `node` is the side that
-   * opens the connection, both nodes see it, because the accepting side always finishes the
-   * handshake first.
+   * Reconnects `node` to `from` after their previous connection has closed. If either node has not
+   * yet noticed that the old connection closed, this method notifies it first. It then waits up to
+   * 100 ms for one of the nodes to start reconnecting.
    *
-   * If necessary, this method first makes both sides notice that the old connection has closed, and
-   * waits up to 100 ms for the reconnect delay.
+   * The handshake is paused as soon as `node` considers itself connected. If `node` accepted the
+   * connection, `from` may still be waiting for the handshake to finish. If `node` opened the
+   * connection, both nodes are connected, because the accepting side always finishes first.
    *
    * @returns whether `node` has a new connection
    */
@@ -115,8 +117,8 @@ export class SimSteps {
   }
 
   /**
-   * Breaks the connection between two nodes. Each node can still receive the messages in transit
-   * until it notices the break. Later messages are lost.
+   * Breaks the connection between two nodes. Messages that are already in transit can still be
+   * delivered until the receiving node notices the break. Messages sent after the break are lost.
    */
   cut(one: SimNodeName, other: SimNodeName): void {
     this.#runState.world.network.sever(this.#idOf(one), this.#idOf(other));

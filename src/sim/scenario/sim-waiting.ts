@@ -24,12 +24,13 @@ export interface SimUntilOptions {
 
 /** The result of {@link Sim.at}, which describes where and when the awaited event happened. */
 export interface SimPassing {
-  /** The time at which the point was reached, in milliseconds of virtual time. */
+  /** The time at which the event happened, in milliseconds of virtual time. */
   readonly at: number;
-  /** The id of the node that reached the point. */
+  /** The id of the node on which the event happened. */
   readonly node: string;
   /**
-   * The node at the other end of the message or connection, or `null` for other kinds of points.
+   * The other node involved in the event, such as the recipient of a sent message. It is `null` if
+   * the event does not involve a message or a connection.
    */
   readonly other: string | null;
 }

@@ -17,10 +17,11 @@ export type { SimNodeName } from './sim-node.ts';
 
 /** Options for {@link Sim.at}. */
 export interface SimAtOptions {
-  /** The node that must reach the point. Defaults to any node. */
+  /** The node on which the event must happen. Defaults to any node. */
   readonly node?: SimNodeName | undefined;
   /**
-   * Number of times that the point must be reached after this call.
+   * Number of times that the event must happen before the promise resolves. Events from before the
+   * call to `at()` do not count.
    *
    * @default 1
    */
@@ -31,7 +32,10 @@ export interface SimAtOptions {
    * @default until the run ends
    */
   readonly timeout?: number | undefined;
-  /** The node at the other end of the message or connection. Defaults to any node. */
+  /**
+   * The other node involved in the event, such as the recipient of a sent message. Defaults to any
+   * node.
+   */
   readonly with?: SimNodeName | undefined;
 }
 
@@ -91,8 +95,8 @@ export class Sim {
    * @throws `TypeError` if the simulation does not use the `discovery` option
    */
   get deployment(): SimDeployment {
-    const wanted = 'the simulation must set the discovery option (for example, discovery: {})';
-    return this.#deployment ?? refuse('use the deployment', wanted, undefined);
+    const wanted = 'the discovery option of the simulation must be set (for example, to {})';
+    return this.#deployment ?? refuse('use sim.deployment', wanted, undefined);
   }
 
   /**
@@ -107,9 +111,10 @@ export class Sim {
    * Counts of the disruptions so far, by kind, such as `{ 'messages lost': 12, … }`. Even a run
    * without faults can lose a few connections and messages while its peers are connecting.
    *
-   * If a quorum of the voters that store a job's history crash at the same time, that history can
-   * be lost, and an occurrence of the job may run again. The simulation does not treat this as a
-   * failure, but counts it as `records lost with a quorum` or `records lost in a founding`.
+   * A job's history is stored on the voters. If a quorum of those voters crash at the same time,
+   * the history can be lost, and an occurrence of the job may run again. This does not fail the
+   * run. It is counted here as `records lost with a quorum`, or as `records lost in a founding` if
+   * the history was lost when a new mesh was bootstrapped.
    */
   get effects(): Readonly<Record<string, number>> {
     return this.#runState.world.effects.all();
@@ -195,10 +200,9 @@ export class Sim {
   }
 
   /**
-   * Heals all faults, including partitions, link faults and pauses, and cancels all current and
-   * future faults from the `faults` option. Processes that have exited or are stopping are
-   * restarted, except on spare and removed nodes. Frozen clocks resume, but clock jumps and drift
-   * are not undone.
+   * Heals all faults, including partitions, link faults and pauses, and stops the `faults` option
+   * from injecting any more. Nodes that are down or shutting down are restarted, unless they are
+   * spares or were removed. Frozen clocks resume, but clock jumps and drift are not undone.
    *
    * @example
    * ```ts
@@ -215,9 +219,9 @@ export class Sim {
    * Heals the faults on the given nodes and on the links between them. Use it to test that a quorum
    * is enough to make progress.
    *
-   * All other partitions, crashes and pauses last until you call `heal()`. In the meantime, trying
-   * to inject another partition, crash or pause throws an error. You can still call `link.hold()`
-   * and `deployment.isolate()`.
+   * Partitions, crashes and pauses that affect other nodes last until you call `heal()`. Until
+   * then, you cannot inject a new partition, crash or pause, and trying to do so throws an error.
+   * The `link.hold()` and `deployment.isolate()` methods are not restricted.
    *
    * @throws `TypeError` for an unknown node
    * @example
@@ -234,12 +238,12 @@ export class Sim {
   }
 
   /**
-   * Checks for leaks. The run fails if any peer still has a lock, a claim, or a leftover timer or
-   * connection. Does nothing if you set `checks: false`.
+   * Checks for leaks. The run fails if any peer still has a lock, a lock request, or a leftover
+   * timer or connection. Does nothing if you set `checks: false`.
    *
    * Before you call this method, wait until all faults are over, all calls have returned and all
-   * channels are closed. Then give the mesh time to clean up, which usually takes two lease periods
-   * plus 2 s. If you use `discovery`, allow 2 minutes.
+   * channels are closed. Then give the mesh time to clean up. With fixed voters, this usually takes
+   * two lease periods plus 2 s. If you use the `discovery` option, allow 2 minutes.
    *
    * @example
    * ```ts
@@ -295,8 +299,8 @@ export class Sim {
   }
 
   /**
-   * Waits until a condition is true. The condition is checked immediately and after each event.
-   * Once it is true, the caller resumes before the next event.
+   * Waits until a condition is true. The condition is checked immediately, and again after each
+   * simulated event. As soon as it is true, your code resumes, before any further event runs.
    *
    * @throws {SimTimeoutError} if the condition does not become true within `options.timeout`
    * @throws any error that the condition throws
@@ -317,7 +321,7 @@ export class Sim {
    * at the end of that node's event loop turn, before anything else happens. For example, if you
    * wait for `commit sent`, your code resumes while the message is still in transit.
    *
-   * @throws {SimTimeoutError} if the point is not reached within `options.timeout`
+   * @throws {SimTimeoutError} if the event does not happen within `options.timeout`
    * @throws `TypeError` for an unknown point or invalid options
    * @example
    * ```ts
@@ -367,10 +371,14 @@ export class Sim {
   }
 
   /**
-   * Heals all faults and waits for the mesh to converge. The mesh has converged when every node is
-   * up, and every peer is ready and reports all voters as voting. All peers must also agree on the
-   * voters and have a working connection to each of them. Spare and removed nodes are ignored
-   * unless they are listed as voters.
+   * Heals all faults and waits for the mesh to converge. The mesh has converged when all of the
+   * following are true:
+   *
+   * - Every node is up, and its peer is ready.
+   * - All peers agree on who the voters are, and report each voter's state as `voting`.
+   * - Every peer has a working connection to each voter.
+   *
+   * Spare and removed nodes do not need to be up, unless the peers still list them as voters.
    *
    * @param ms the maximum time to wait, in milliseconds of virtual time
    * @throws {SimTimeoutError} if the mesh does not converge in time
