@@ -32,8 +32,8 @@ export class Answers extends Checker {
       if (claim.asked.patience === 'steal' && other.asked.patience !== 'steal') continue;
       if (beganLater(other, claim)) continue;
       this.violate(
-        `lock granted out of order: ${describeClaim(claim)}, overtook an older request ` +
-          `(${describeClaim(other)})`,
+        `lock granted out of order: ${describeClaim(claim)}, overtook an older request that is ` +
+          `still waiting (${describeClaim(other)})`,
       );
     }
   }

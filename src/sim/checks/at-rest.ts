@@ -97,7 +97,10 @@ export class AtRest extends Checker {
     if (!other.links.has(core.core.peer) && this.#hasJustLeft(other, core)) return false;
     const who = `${notIdle} ${describeCore(core)}`;
     if (link.incarnation !== other.core.incarnation) {
-      this.violate(`${who} is still connected to a previous process of ${describeCore(other)}`);
+      this.violate(
+        `${who} is still connected to an old process of peer ${describeCore(other)}, ` +
+          'which has since restarted',
+      );
     } else if (link.recovers) {
       this.violate(`${who} still considers ${describeCore(other)} to be recovering`);
     } else if (!other.links.has(core.core.peer)) {

@@ -80,7 +80,7 @@ export class Bounds extends Checker {
     if (silentMs >= dueMs || receivedStamp - echoed >= core.mesh.leaseMs / 12) return;
     const who = `${describeCore(core)} sent a keep-alive to ${peer}`;
     this.violate(
-      `${who} too early: ${silentMs} ms after its previous message, instead of ${dueMs} ms`,
+      `${who} only ${silentMs} ms after its previous message, but should have waited ${dueMs} ms`,
     );
   }
 }

@@ -43,7 +43,10 @@ export class Carry extends Checker {
     for (const { quorum, voters } of asked.resources.flatMap((it) => core.mesh.groupsOf(it.name))) {
       const running = voters.filter(mayVote);
       if (running.length >= quorum)
-        return `its quorum was considered lost while ${running.join(', ')} could vote`;
+        return (
+          'the previous mesh was treated as having no quorum, although enough voters were ' +
+          `still running (${running.join(', ')})`
+        );
     }
     return null;
   }
@@ -56,7 +59,7 @@ export class Carry extends Checker {
 }
 
 function faultOf(claim: Claim, old: Claim | undefined): string | null {
-  if (claim.core.steps > 1) return 'the peer was already active in that mesh';
+  if (claim.core.steps > 1) return 'only after the peer had become active in that mesh';
   if (old?.state !== 'held') return 'the peer did not hold the lock in the previous mesh';
   if (termsOf(claim) !== termsOf(old))
     return `it no longer matches the original lock (${termsOf(old)})`;

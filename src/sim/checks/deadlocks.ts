@@ -52,8 +52,8 @@ export class Deadlocks extends Checker {
       for (const { asked } of this.#holding) {
         if (core.core.holds(asked.claim)) continue;
         this.violate(
-          `claim ${asked.claim} was silently dropped when another request by its holder ` +
-            'failed with a deadlock error',
+          `the lock for claim ${asked.claim} was dropped without notice when its holder ` +
+            'requested another lock and got a deadlock error',
         );
       }
       this.#holding = none;
@@ -64,7 +64,8 @@ export class Deadlocks extends Checker {
     const why = this.#whyNone(claim, cycle);
     if (why !== null) {
       const way = cycle.map(
-        ({ peer, round, via }) => `${peer} with request ${via}, waiting on request ${round}`,
+        ({ peer, round, via }) =>
+          `peer ${peer} (blocking request: ${via}, waiting request: ${round})`,
       );
       this.violate(
         `false deadlock: ${describeClaim(claim)} failed with a deadlock error, but ${why}. ` +
@@ -97,13 +98,19 @@ export class Deadlocks extends Checker {
       const inBetween = hop.via === hop.round;
       const target = inBetween ? next : this.#find(hop, hop.via, next.claim);
       if (target === undefined)
-        return `peer ${hop.peer} did not hold the lock from request ${hop.via} while waiting`;
+        return (
+          `peer ${hop.peer} was not holding the lock from request ${hop.via} ` +
+          `while request ${hop.round} was waiting`
+        );
       during = both(during, waitOf(next));
       const known = this.#known(hop.voter, searches, during);
       const kept = keptOutBy(waiter, target, known);
       during = both(during, inBetween ? { ...kept, from: 0 } : kept);
       if (isEmpty(during))
-        return `${hop.peer}'s request ${hop.via} did not overlap with the others in the cycle`;
+        return (
+          `${hop.peer}'s request ${hop.via} and the other requests in the cycle ` +
+          'were never all blocking each other at the same time'
+        );
       waiter = next;
     }
     return null;

@@ -20,8 +20,8 @@ export class Exclusion extends Checker {
       const clocks = describeClocks(rival.core.host);
       this.violate(
         `two holders: ${describeClaim(claim)}, conflicts with ${describeClaim(rival)}. ` +
-          'The earlier lock is still valid according to the clocks of ' +
-          `${rival.core.host.name} (${clocks})`,
+          `According to the clocks on node ${rival.core.host.name} (${clocks}), ` +
+          'the earlier lock has not expired yet',
       );
     }
   }

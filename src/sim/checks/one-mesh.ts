@@ -87,8 +87,9 @@ export class OneMesh extends Checker {
     if (one === undefined || other === undefined) return;
     this.violate(
       `split brain: ${describeCore(one)} and ${describeCore(other)} are in different meshes, and ` +
-        'both meshes can hold locks. Check that discovery lists every running instance within ' +
-        'discoveryDelay, and that no running peer refuses connections.',
+        'both meshes can hold locks. Check that discovery lists each new instance within the ' +
+        'time set by the discoveryDelay option, and keeps listing it while it runs. Also check ' +
+        'that no running peer refuses connections.',
     );
   }
 

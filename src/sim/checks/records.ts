@@ -81,7 +81,8 @@ export class Records extends Checker {
     const register = request && this.#registers.get(request.name);
     if (!claim || !request || !register) {
       return this.violate(
-        `${describeCore(core)} completed a record read or write that claim ${id} never requested`,
+        `${describeCore(core)} reported the result of reading or writing a record for ` +
+          `claim ${id}, but that claim has no such request pending`,
       );
     }
     this.#requests.delete(claim);
@@ -136,7 +137,10 @@ export class Records extends Checker {
     if (!isRecordMessage(message)) return;
     const sends = `${describeCore(core)} sent a ${message.type} message to ${link.peer}`;
     if (link.version < 3)
-      this.violate(`${sends}, but their protocol version (${link.version}) does not support it`);
+      this.violate(
+        `${sends}, but their connection uses protocol version ${link.version}, ` +
+          'which does not support that message',
+      );
     if (this.#registers.size === 0)
       this.violate(`${sends}, although no peer has read or written a record`);
     if (message.type !== 'record') return;
@@ -146,8 +150,8 @@ export class Records extends Checker {
     const { name, promised, token } = question;
     if (token < promised) {
       this.violate(
-        `${sends} that accepts token ${token} for ${name}, ` +
-          `although it had promised to reject tokens below ${promised}`,
+        `${sends}, accepting token ${token} for ${name}, ` +
+          `although the sender had promised to reject tokens below ${promised}`,
       );
     }
     const promises = this.#promises.get(core) ?? new Map<string, Question>();

@@ -16,10 +16,10 @@ import { knownOptions, wordOf } from '../refusals.ts';
 /**
  * The Jepsen model to export a history for. Below, `k` is a number that identifies one held lock.
  *
- * - `mutex`: writes `:acquire` and `:release` operations for `knossos.model/mutex`. Their value is
- *   `{:client k}`, with the fencing token in `:fence`. Knossos ignores this value, but models that
- *   track owners and fencing tokens can use it. A lost lock is written as a `:release` with
- *   `:lost true`, and `look` operations are omitted.
+ * - `mutex`: writes `:acquire` and `:release` operations for `knossos.model/mutex`. The value of
+ *   each operation is `{:client k}`, plus the fencing token in `:fence`. Knossos ignores the value,
+ *   but models that track owners and fencing tokens can use it. A lost lock is written as a
+ *   `:release` with `:lost true`, and `look` operations are omitted.
  * - `cas-register`: writes operations for `knossos.model/cas-register`, whose initial value is nil.
  *   A grant is `:cas [nil k]`, a release or loss is `:cas [k nil]`, and a `look` that found the
  *   lock held is `:read k`.

@@ -43,19 +43,22 @@ export interface Operation {
   readonly names: readonly string[];
   readonly mode: 'exclusive' | 'shared';
   /**
-   * The behavior of the client. Depending on this value, the client requests either all of the
-   * names or any one of them.
+   * The behavior of the client. This value also determines whether the client requests all of the
+   * locks in `names` or any one of them.
    *
    * - `polite`: releases the lock as soon as it is contended.
    * - `share`: downgrades the lock halfway through `holdMs`.
    * - `steal`: steals the lock, always in exclusive mode.
    * - `lead`: campaigns until it has been the leader for a total of `holdMs`.
    * - `resign`: like `lead`, but resigns halfway through.
-   * - `always`: runs a singleton for a total of `holdMs`. Its work fails halfway through.
-   * - `observe`: watches the election for `holdMs`. If that is 0, it watches as long as its peer is
-   *   running.
-   * - `nest`: requests the names one by one, and declares the locks that it already holds.
-   * - `nest unsaid`: like `nest`, but does not declare its locks, and eventually gives up waiting.
+   * - `always`: runs a singleton for a total of `holdMs`. The singleton's callback fails halfway
+   *   through.
+   * - `observe`: watches the election for `holdMs`. If `holdMs` is 0, the client watches for as
+   *   long as its peer is running.
+   * - `nest`: requests the names one by one, and lists the locks that it already holds in the
+   *   `holding` option.
+   * - `nest unsaid`: like `nest`, but does not list the locks that it holds, and eventually gives
+   *   up waiting.
    * - `nest and share`: like `nest`, but downgrades each lock after a while.
    * - `nest and let go`: like `nest`, but releases each lock after a while.
    */
@@ -63,7 +66,10 @@ export interface Operation {
     | ('wait' | 'try' | 'any' | 'try any' | 'polite' | 'share' | 'steal')
     | ('lead' | 'resign' | 'always' | 'observe')
     | ('nest' | 'nest unsaid' | 'nest and share' | 'nest and let go');
-  /** Time from grant to release, in milliseconds. A `nest` client divides it among its names. */
+  /**
+   * Time from grant to release, in milliseconds. If `patience` is `nest`, this time is divided
+   * among the locks in `names`.
+   */
   readonly holdMs: number;
   /** The `timeout` of the call, or 0 for none. */
   readonly timeoutMs: number;

@@ -89,7 +89,7 @@ function chance(): readonly GuardedName[] {
 }
 
 function network(): readonly GuardedName[] {
-  const instead = 'use a mock, or the connect() or request() function passed to your program';
+  const instead = 'use a mock, or use the connect() or request() function passed to your program';
   const queries = (module: object) => functionsOf(module, /^(lookup|resolve|reverse)/);
   return [
     ...named(globalThis, { prefix: '', instead }, ['fetch']),

@@ -13,8 +13,8 @@ export interface RefusedCall {
 /**
  * Thrown when code in a simulation uses real timers, random numbers, sockets, child processes,
  * files or `process.hrtime`. These calls are blocked because they could make two runs with the same
- * seed behave differently. Synchronous file system calls are allowed. `fs.write` is also allowed,
- * because loggers use it.
+ * seed behave differently. There are two exceptions for files: synchronous calls are allowed, and
+ * so is `fs.write`, which loggers depend on.
  */
 export class RealWorldError extends Error {
   override readonly name = 'RealWorldError';
@@ -43,7 +43,7 @@ export class RealWorldError extends Error {
 }
 
 /** For a stack without user code: Node loads a module, or calls a callback directly. */
-const byNode = 'called by Node itself, possibly to load a module for import()';
+const byNode = 'the call came from Node itself, possibly while loading a dynamic import';
 
 /** Enough stack frames to get past Node and libraries to the user's code. */
 const framesMax = 40;

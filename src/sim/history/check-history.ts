@@ -13,8 +13,8 @@ import { explain, type HistoryVerdict } from './verdict.ts';
 /** Options for {@link checkHistory}. */
 export interface CheckHistoryOptions extends Partial<HistoryModel> {
   /**
-   * Maximum number of states to search. If the check reaches this limit, it gives up with the
-   * verdict `unknown`. Each state is one possible outcome of a set of concurrent operations.
+   * Maximum number of states to search, where a state is one possible outcome of a set of
+   * concurrent operations. If the check reaches this limit, it gives up with the verdict `unknown`.
    *
    * @default 2_000_000
    */
@@ -75,8 +75,8 @@ export function checkHistory(
     }
     if (result.found === 'budget') {
       reason ??=
-        `the search ran out of budget at operation ${result.move.index + 1}, because ` +
-        'too many operations overlap or never returned. Increase the budget.';
+        `the search reached its limit at operation ${result.move.index + 1}, because too many ` +
+        'operations overlap or never returned. To search further, increase the budget option.';
     }
   }
   if (reason !== undefined) return { verdict: 'unknown', ...summary, reason };

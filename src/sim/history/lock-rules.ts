@@ -24,14 +24,15 @@ export interface HistoryModel {
    * - `shared-fenced`: the same as `shared`, but if two grants conflict, the later one must also
    *   have a higher token.
    * - `semaphore:N`: the holders of a semaphore have at most N permits in total.
-   * - `tokens`: only the fencing tokens are checked, so holders may overlap. Use this when leases
-   *   cannot be relied on.
+   * - `tokens`: only the fencing tokens are checked, so holders may overlap. Use this model if two
+   *   clients might both believe that their leases are valid.
    */
   readonly model: HistoryModelName;
   /**
    * Whether to treat a `busy` or `timeout` result as illegal if no conflicting lock was held during
-   * the call. Leave this off for runs with faults, where a mesh can deny a request for a free lock.
-   * For example, an aborted request or a crashed holder's unexpired lease may still be blocking it.
+   * the call. Leave this off for runs with faults, because a mesh can then deny a request even
+   * though no client holds the lock. For example, the lock may still be reserved for an aborted
+   * request, or for a crashed holder whose lease has not expired yet.
    *
    * @default false
    */

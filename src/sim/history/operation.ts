@@ -7,8 +7,8 @@ import type { LockMode } from '../../peer/api/lock.ts';
  *
  * - `acquire`: requests a lock and waits for it.
  * - `try`: requests a lock without waiting.
- * - `downgrade`: changes an exclusive lock to a shared lock. This applies to every name that the
- *   lock covers.
+ * - `downgrade`: changes an exclusive lock to a shared lock. If the lock covers several names, all
+ *   of them are downgraded.
  * - `release`: releases the lock.
  * - `lost`: the lock was lost, because its lease expired or its holder crashed.
  * - `look`: the holder checks whether it still holds the lock.
@@ -57,7 +57,8 @@ export interface HistoryOperation {
   readonly permits?: number;
   /**
    * An id that links all operations on one lock, from when it is acquired until it is released or
-   * lost. You must set this if a client holds several locks with the same names at the same time.
+   * lost. If a client holds several locks with identical `names` at the same time, you must set
+   * this id to tell them apart.
    *
    * @default derived from the client and the names
    */

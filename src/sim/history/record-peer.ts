@@ -47,8 +47,8 @@ export interface RecordPeerOptions {
  * request, grant, downgrade, release and loss, and every read of `lock.held`. Elections,
  * singletons, run coordinators and `runOnce` are not recorded.
  *
- * Whenever a lock is granted, the wrapper also records whether any other locks with the same name
- * in `recorder` are still held.
+ * Whenever a lock is granted, the wrapper also checks the other locks with the same name that
+ * `recorder` is tracking, and records whether each one is still held.
  *
  * @example
  * ```ts

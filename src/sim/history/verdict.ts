@@ -37,8 +37,8 @@ export interface HistoryIllegal {
   /** The locks that were held at the time of the illegal operation. */
   readonly holders: readonly HistoryHolder[];
   /**
-   * The indices of the operations that demonstrate the problem, sorted by call time. These
-   * operations form an illegal history even without the others.
+   * The indices of the operations that demonstrate the problem, sorted by call time. A history that
+   * contained only these operations would still be illegal.
    */
   readonly because: readonly number[];
   /** A human-readable, multi-line explanation. */
@@ -71,7 +71,8 @@ export function explain(
   const reason = printable(reasonFor(history, stuck));
   const shown = because.slice(0, shownMax);
   const message = [
-    `Illegal under the ${model} model: operation ${move.index + 1} does not fit any valid order`,
+    `Illegal under the ${model} model: there is no valid order that includes ` +
+      `operation ${move.index + 1}`,
     `  ${describeOperation(history, move.index)}`,
     `  because ${reason}`,
     `Operations that show the problem (${because.length}):`,
@@ -91,7 +92,7 @@ function reasonFor(history: readonly HistoryOperation[], { move, obstacle }: Stu
     case 'taken':
       return `${who}, and that lock is still held`;
     case 'held already':
-      return `${who}, and that lock has the same hold id and was not released`;
+      return `${who}, and this operation reuses that lock's hold id before the lock is released`;
     case 'token':
       return `${who}, and a later grant must have a higher token`;
     case 'still held':
@@ -99,10 +100,10 @@ function reasonFor(history: readonly HistoryOperation[], { move, obstacle }: Stu
     case 'free':
       return who === ''
         ? 'the request was denied although no client holds the lock'
-        : `${who}, but that does not block the request`;
+        : `${who}, which is no reason to deny the request`;
     case 'not held':
       return move.kind === 'end'
-        ? 'the lock being given up was never granted, or was already released or lost'
+        ? 'the operation gives up a lock that was never granted, or was already released or lost'
         : 'the lock was never granted, or was already released or lost';
   }
 }

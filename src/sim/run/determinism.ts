@@ -45,7 +45,7 @@ async function firstDifference(block: number, rerun: Rerun): Promise<Difference>
       return { event: block * checkpointTasks + at + 1, first: one, second: other };
     }
   }
-  const same = 'unknown (a rerun did not show the difference)';
+  const same = 'unknown (the difference did not appear when the seed was rerun)';
   return { event: block * checkpointTasks, first: same, second: same };
 }
 

@@ -20,7 +20,7 @@ export function discoveryOf(options: SimDiscoveryOptions): DiscoverySetting {
   const isExact = isFolder || source === 'kubernetes';
   const unused = ofDns.find((name) => isExact && options[name] !== undefined);
   if (unused !== undefined)
-    refuse(act, "source 'kubernetes' accepts only lag, reuse and zones", unused);
+    refuse(act, "source 'kubernetes' accepts only the lag, reuse and zones options", unused);
   const { cache = isExact ? 0 : 30_000, cachePerZone = false, lag = 2_000, reuse = 0 } = options;
   if (typeof cachePerZone !== 'boolean') {
     refuse(act, 'cachePerZone must be true or false', cachePerZone);

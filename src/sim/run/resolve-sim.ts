@@ -209,12 +209,13 @@ function instancesOf({ nodes = 3 }: SimOptions, sim: InstanceSim): readonly Reso
   return all.map(({ id, clock = {}, disk, spare, votes }, index) => {
     if (spare) {
       const wanted =
-        'spare nodes cannot be used with discovery (call sim.deployment.add() instead)';
+        'spare nodes cannot be used with discovery (to add a node later, call sim.deployment.add())';
       refuse(act, wanted, id);
     }
     if (disk !== undefined || votes !== undefined) {
       const wanted =
-        'a node cannot set votes or disk if you use discovery (the mesh chooses its own voters)';
+        'the votes and disk options cannot be set on a node if you use discovery ' +
+        '(the mesh chooses its own voters)';
       refuse(act, wanted, id);
     }
     return { ...instanceOf(sim, { id, index }), clock: clockOf(`${id}'s clock`, clock) };
@@ -255,7 +256,7 @@ function requireFaultsOfInstances(faults: Swarm | Plan | null, nodes: readonly u
     refuse(act, 'the guests option of swarm() cannot be used with discovery', faults.guests);
   }
   if (nodes.length > 0) return;
-  refuse(act, 'nodes must be at least 1 when faults come from swarm()', 0);
+  refuse(act, 'the nodes option must be at least 1 if you use swarm()', 0);
 }
 
 /** @throws `TypeError` for an option that the simulation sets by itself */
@@ -278,7 +279,7 @@ export function peerOptionsOf(act: string, own: SimPeerOptions = {}): SimPeerOpt
     refuse(act, 'peer.discover is not supported (use the discovery option instead)', own.discover);
   }
   const taken = Object.keys(own).find((name) => set.includes(name));
-  const why = 'peer must not include options that the simulator sets for you';
+  const why = 'the peer option must not include settings that the simulator manages for you';
   if (taken !== undefined) refuse(act, why, taken);
   return own;
 }
@@ -308,14 +309,16 @@ function listedNodes(nodes: readonly (string | SimNodeOptions)[]): readonly SimN
       const wanted = 'a node id must be 1 to 32 characters (a-z, 0-9, -) and start with a letter';
       refuse(act, wanted, node.id);
     }
-    if (node.id === outside) refuse(act, 'a node id must not be a reserved name', node.id);
+    if (node.id === outside)
+      refuse(act, `a node id must not be the reserved name '${outside}'`, node.id);
     if (known.has(node.id)) refuse(act, 'node ids must be unique', node.id);
     flagOf('votes', node.votes, true);
     flagOf('disk', node.disk, false);
     if (flagOf('spare', node.spare, false) && node.votes) {
       refuse(
         act,
-        'a spare node cannot start as a voter (pass voters to restart() instead)',
+        'a spare node cannot start as a voter (to make it a voter later, list it in the ' +
+          'peer.voters option of restart())',
         node.id,
       );
     }
@@ -363,15 +366,15 @@ function faultsOf(faults: unknown, nodes: readonly ResolvedNode[]): Swarm | Plan
     const haveDisks = nodes.every(({ votes, hasDisk }) => !votes || hasDisk);
     if (haveDisks || !needsDisks(faults)) return faults;
     const wanted =
-      'the selected fault kinds require a disk on every voter, as in ' +
-      "nodes: [{ id: 'a', disk: true }]";
+      'the selected fault kinds require a disk on every voter ' +
+      "(for example, nodes: [{ id: 'a', disk: true }])";
     return refuse(act, wanted, faults.kinds.join(' and '));
   }
   const nodeCount = nodes.length;
   const plan = parsePlan(faults);
   const hosts = plan.mesh.voters + plan.mesh.members;
   if (hosts <= nodeCount) return plan;
-  return refuse(act, `faults must be a plan for at most ${nodeCount} nodes`, hosts);
+  return refuse(act, `the plan in the faults option must use at most ${nodeCount} nodes`, hosts);
 }
 
 function seedsOf(seeds: unknown): readonly number[] {

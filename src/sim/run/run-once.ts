@@ -61,8 +61,9 @@ export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneR
   kernel.onTask = onTask ?? null;
   runState.world.asks.onEndlessLoop = (name, count, site) => {
     const why =
-      `Possible infinite loop: node ${name} received more than ${count} API calls ` +
-      `without virtual time advancing. The last call came from ${site}. Sleep before each retry.`;
+      `Possible infinite loop: your code made more than ${count} API calls without virtual ` +
+      `time advancing. The last call was made on node ${name}, at ${site}. ` +
+      'If this is a retry loop, sleep between attempts.';
     runState.fail('hang', hangError(runState, why));
   };
   const play = (): Promise<Halt | null> => {

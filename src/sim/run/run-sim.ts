@@ -25,9 +25,9 @@ export interface SimReport {
   /** Number of locks granted. */
   readonly grants: number;
   /**
-   * Number of locks granted while a fault was active. Most faults count as active for at least
-   * 500 ms, even if they are shorter. `link.drop()`, `link.break()` and `clock.freeze()` do not
-   * count as faults here.
+   * Number of locks granted while a fault was active. For this count, most faults are treated as
+   * lasting at least 500 ms, even if they end sooner. Faults injected with `link.drop()`,
+   * `link.break()` or `clock.freeze()` are ignored.
    */
   readonly grantsUnderFault: number;
   /** A hash of all events. Identical runs have the same hash. */
@@ -45,8 +45,8 @@ export interface SimReport {
   readonly simulatedMs: number;
   /**
    * The goals that were reached, sorted by name. If `checks` is enabled, the list also includes the
-   * simulator's built-in goals. For example, `a claim was lost by its lease` means that a holder
-   * lost its lock because its lease expired.
+   * simulator's built-in goals. For example, the built-in goal `a claim was lost by its lease` is
+   * reached when a holder loses its lock because the lease expired.
    */
   readonly witnessed: readonly string[];
 }
@@ -63,8 +63,8 @@ const shrinkRunsMax = 120;
  *
  * `Date`, `performance.now` and `AbortSignal.timeout` are simulated. Inside a program, they use the
  * clocks of the node that runs it. In the scenario, they use the simulation's virtual time. To keep
- * runs deterministic, all other timers, sockets and random number generators throw and fail the
- * run.
+ * runs deterministic, using any other timer, a real socket or a real random number generator throws
+ * an error and fails the run.
  *
  * The simulator does not detect the use of less common clocks, such as `Intl`, `os.uptime` and
  * `performance.mark`. It also cannot intercept a function if your code saved a reference to it
@@ -121,10 +121,11 @@ export async function runSeeds(
 function nameOf(token: string, { fingerprint }: ResolvedSim): SimRunName {
   const name = parseToken(token);
   if (name.fingerprint === fingerprint) return name;
-  const wanted = `Restore the original options, or use a token that contains ${fingerprint}`;
   const names = 'nodes, peer, network, faults, cold or discovery';
   const why = `the token is from a run with different options (${names})`;
-  return refuse('replay', `${why}. ${wanted}`, token);
+  const mend = 'Restore the options of that run to replay it';
+  const wanted = `For the current options, expected a token that contains ${fingerprint}`;
+  return refuse('replay', `${why}. ${mend}. ${wanted}`, token);
 }
 
 /** The runs of one simulation. */

@@ -52,7 +52,9 @@ export class SimGoalsError extends Error {
   constructor(goals: readonly string[], seeds: number) {
     const names = goals.map((goal) => JSON.stringify(goal)).join(', ');
     const runs = seeds === 1 ? 'one seed' : `${seeds} seeds`;
-    super(`Goals not reached in ${runs}: ${names}. Run more seeds, or change the scenario.`);
+    super(
+      `Goals not reached after running ${runs}: ${names}. Run more seeds, or change the scenario.`,
+    );
     this.goals = goals;
   }
 }
@@ -67,8 +69,8 @@ export interface SimFailureDetails {
   readonly events: readonly string[];
   /**
    * The injected faults (from the `faults` option) that are needed to reproduce the failure. If you
-   * set `shrink: false`, all injected faults are listed. The list is empty if the failure is a
-   * difference between two runs of the same seed (see the `twice` option).
+   * set `shrink: false`, all injected faults are listed. If the seed failed because the `twice`
+   * option found a difference between its two runs, the list is empty.
    */
   readonly faults: readonly string[];
   /** The call or command that repeats the run. */
@@ -76,8 +78,9 @@ export interface SimFailureDetails {
   /** The seed that failed. */
   readonly seed: number;
   /**
-   * The source of the failure: `scenario`, a node (such as `node a`), `hang`, `real world`,
-   * `twice`, or the name of a check.
+   * The source of the failure. This is `scenario`, a node (such as `node a`), the name of a failed
+   * check, `hang` (the run did not finish), `real world` (the code used a real timer, I/O or
+   * randomness) or `twice` (two runs of the same seed differed).
    */
   readonly source: string;
   /** A token that identifies this run. Pass it as the `replay` option to repeat the run. */
@@ -98,8 +101,8 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
   readonly events: readonly string[];
   /**
    * The injected faults (from the `faults` option) that are needed to reproduce the failure. If you
-   * set `shrink: false`, all injected faults are listed. The list is empty if the failure is a
-   * difference between two runs of the same seed (see the `twice` option).
+   * set `shrink: false`, all injected faults are listed. If the seed failed because the `twice`
+   * option found a difference between its two runs, the list is empty.
    */
   readonly faults: readonly string[];
   /** The call or command that repeats the run. */
@@ -107,8 +110,9 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
   /** The seed that failed. */
   readonly seed: number;
   /**
-   * The source of the failure: `scenario`, a node (such as `node a`), `hang`, `real world`,
-   * `twice`, or the name of a check.
+   * The source of the failure. This is `scenario`, a node (such as `node a`), the name of a failed
+   * check, `hang` (the run did not finish), `real world` (the code used a real timer, I/O or
+   * randomness) or `twice` (two runs of the same seed differed).
    */
   readonly source: string;
   /** A token that identifies this run. Pass it as the `replay` option to repeat the run. */

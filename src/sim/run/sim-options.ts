@@ -14,7 +14,7 @@ export interface SimClockOptions {
   /**
    * Drift of the monotonic clock, in parts per million (ppm). The clock runs fast if the value is
    * positive, and slow if it is negative. Peers assume that the rates of any two clocks differ by
-   * at most `maxClockDrift`, whose default corresponds to 10,000 ppm.
+   * at most `maxClockDrift`. By default, that limit is 1%, or 10,000 ppm.
    *
    * @default a seeded random value from -20 to 20
    */
@@ -108,23 +108,24 @@ export interface SimDiscoveryOptions {
    */
   readonly cache?: number | undefined;
   /**
-   * Whether each zone has its own DNS server. Otherwise, each query goes to one of two servers.
+   * Whether each zone has its own DNS server, and therefore its own cache. If `false`, all zones
+   * share two DNS servers, and each query goes to one of them.
    *
    * @default false
    */
   readonly cachePerZone?: boolean | undefined;
   /**
    * Maximum delay before discovery lists a new instance or stops listing a removed one. Each actual
-   * delay is chosen at random, based on the seed. If `source` is `kubernetes`, the delay applies to
-   * publishing a pod's IP address and to every container status update. For that source, the delay
-   * may be longer than the peers' `discoveryDelay`.
+   * delay is chosen at random, based on the seed. If `source` is `kubernetes`, this is the delay
+   * before the Kubernetes API shows a pod's IP address or a change in its container status. With
+   * Kubernetes, you can set `lag` higher than the peers' `discoveryDelay`.
    *
    * @default 2_000
    */
   readonly lag?: number | undefined;
   /**
-   * Maximum number of addresses in one DNS response. If there are more, a random subset is
-   * returned, based on the seed.
+   * Maximum number of addresses in one DNS response. If there are more instances than this, each
+   * response contains a seeded random subset of their addresses.
    *
    * @default no limit
    */
@@ -139,10 +140,12 @@ export interface SimDiscoveryOptions {
    * The kind of discovery source to simulate.
    *
    * - `dns`: a DNS name that resolves to the addresses of all instances.
-   * - `cluster-ip`: a DNS name that resolves only to a load balancer. No mesh can form.
-   * - `folder`: single-host mode. The discovery directory is always accurate, so none of the other
-   *   options are accepted.
-   * - `kubernetes`: the pods listed by the Kubernetes API. Accepts only `lag`, `reuse` and `zones`.
+   * - `cluster-ip`: a DNS name that resolves only to a load balancer. The peers cannot find each
+   *   other's addresses, so they cannot form a mesh.
+   * - `folder`: single-host mode. The discovery directory is always accurate, so you cannot set any
+   *   other discovery option.
+   * - `kubernetes`: the pods listed by the Kubernetes API. The only other options that you can set
+   *   are `lag`, `reuse` and `zones`.
    *
    * @default 'dns'
    */
@@ -160,8 +163,9 @@ export interface SimDiscoveryOptions {
 export interface SimOptions {
   /**
    * Whether to check the guarantees of lockmesh, such as mutual exclusion and fencing, during the
-   * run. If the run's clocks are inaccurate enough to break a guarantee, that check is skipped.
-   * `'promises'` is an alias for `true`.
+   * run. Some guarantees depend on the clocks. If the simulated clocks are too inaccurate for a
+   * guarantee to hold, the simulator does not check that guarantee. `'promises'` is an alias for
+   * `true`.
    *
    * @default true
    */
@@ -174,17 +178,18 @@ export interface SimOptions {
    */
   readonly cold?: boolean | undefined;
   /**
-   * Enables simulated discovery, and sets the `discover` option on every peer. The `nodes` option
-   * then specifies the initial instances, and can be 0. Use `sim.deployment` to add and remove
-   * instances. Pass `{}` to use the defaults.
+   * Enables simulated discovery, and sets the `discover` option on every peer. Pass `{}` to use the
+   * default discovery settings. If discovery is enabled, the `nodes` option specifies only the
+   * initial instances, and can be 0. Use `sim.deployment` to add and remove instances during the
+   * run.
    *
    * @default none, so the mesh has fixed voters
    */
   readonly discovery?: SimDiscoveryOptions | undefined;
   /**
-   * The faults to inject. Use `swarm()` to generate faults from the seed. You can also pass a plan,
-   * but this is deprecated. Only the plan's faults are used, not its lock operations or mesh
-   * settings.
+   * The faults to inject. Use `swarm()` to generate faults from the seed. Passing a `Plan` object
+   * is deprecated. If you do pass one, the simulator injects its faults and ignores its lock
+   * operations and mesh settings.
    *
    * @default none
    */
@@ -225,7 +230,7 @@ export interface SimOptions {
   readonly peer?: SimPeerOptions | ((node: { readonly id: string }) => SimPeerOptions) | undefined;
   /**
    * The token from a failure report. If it is set, the simulation repeats only that run and ignores
-   * `seeds`. `undefined` and `''` disable replay.
+   * `seeds`. An empty string or `undefined` is the same as omitting the option.
    */
   readonly replay?: string | undefined;
   /**
@@ -242,8 +247,8 @@ export interface SimOptions {
    */
   readonly shrink?: boolean | undefined;
   /**
-   * Maximum duration of a run, in milliseconds of virtual time, including mesh startup. A run that
-   * exceeds it fails and lists the calls that were still waiting.
+   * Maximum duration of a run, in milliseconds of virtual time, including mesh startup. If a run
+   * takes longer, it fails with an error that lists the calls that were still waiting.
    *
    * @default 600_000
    */
@@ -253,7 +258,7 @@ export interface SimOptions {
    * determines which run is traced:
    *
    * - If a seed fails, you get the failing run with the fewest faults.
-   * - If the `twice` option finds a difference, you get an additional run of that seed.
+   * - If the `twice` option finds a difference, the seed is run once more, and you get that run.
    * - Otherwise, you get the run of the last seed, or the run selected by `replay`.
    *
    * @default no trace is recorded

@@ -39,8 +39,10 @@ export function parseToken(token: unknown): SimRunName {
   if (match === null) return refuse(act, shape, token);
   const [, version = '2', fingerprint = '', seed = '', bits] = match;
   if (Number(version) !== tokenVersion) {
-    const why = 'the token is from a different version of lockmesh, which produces different runs';
-    return refuse(act, `${why}. Use that version, or rerun the seeds to get a new token`, token);
+    const why = 'the token is from a different version of lockmesh, so the run would differ';
+    const mend = 'Use that version, or rerun the seeds to get a new token';
+    const wanted = `Expected a token that starts with sim1-v${tokenVersion}`;
+    return refuse(act, `${why}. ${mend}. ${wanted}`, token);
   }
   const number = Number.parseInt(seed, 36);
   if (!Number.isSafeInteger(number)) return refuse(act, shape, token);

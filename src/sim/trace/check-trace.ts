@@ -43,8 +43,8 @@ export interface TraceFinding {
 /** The result of `checkTrace`. */
 export interface TraceReport {
   /**
-   * The problems that were found, in order, up to a limit of 100. A trace passes only if both
-   * `findings` and `unjudged` are empty.
+   * The problems that were found, in order, up to a limit of 100. A trace passes only if this list
+   * is empty and nothing was left unchecked (see `unjudged`).
    */
   readonly findings: readonly TraceFinding[];
   /** Number of steps that were replayed and compared. */
@@ -53,8 +53,8 @@ export interface TraceReport {
   readonly grants: number;
   /**
    * The processes that could not be replayed because they ran a different protocol version. Only
-   * their recorded outputs are checked. If this list is not empty, the whole trace is limited to
-   * the `exclusion`, `tokens` and `answers` checks.
+   * their recorded outputs are checked. If there are any such processes, only the `exclusion`,
+   * `tokens` and `answers` checks are run, even for the other processes in the trace.
    */
   readonly notReplayed: readonly string[];
   /** The parts of the trace that could not be checked, each with the reason. */
@@ -223,8 +223,8 @@ class Replay {
     if (late !== '') {
       this.#unjudged.push(
         `the protocol rules, because the first steps of ${late} are missing from the trace. ` +
-          'Requests made in those steps were skipped. For later requests, only the recorded ' +
-          'outputs were checked',
+          'Lock requests made during the missing steps were not checked. Later requests could ' +
+          'not be replayed, so only their recorded outputs were checked',
       );
     }
   }
@@ -240,7 +240,11 @@ class Replay {
     const { options, now, wall, process, sequence } = event;
     const name = `${event.peer} ${event.incarnation}`;
     if (this.#incarnations.has(name)) {
-      this.#find('replay', `${process} has the same peer id and incarnation as another process`);
+      this.#find(
+        'replay',
+        `${process} has the same peer id and incarnation as another process, ` +
+          'but each start of a peer must have its own incarnation number',
+      );
     }
     this.#incarnations.add(name);
     const { nowUs } = this.#world.kernel;

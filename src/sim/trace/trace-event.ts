@@ -66,9 +66,10 @@ export interface PeerPlace extends TracePlace {
    */
   readonly process: string;
   /**
-   * The vector clock of the event. It maps each process to the number of its events that are known
-   * to have happened up to and including this one. Compare two vector clocks to find out which
-   * event came first. If neither clock is ahead of the other, the order is unknown.
+   * The vector clock of the event. For each process, it counts the events that are known to have
+   * happened before this event. The count for the event's own process includes the event itself. To
+   * find out which of two events came first, compare their vector clocks. If neither clock is ahead
+   * of the other, the order is unknown.
    */
   readonly clock: Readonly<Record<string, number>>;
 }

@@ -26,7 +26,7 @@ export function findUnrecorded(events: readonly TimedEvent[]): readonly string[]
       missing.set(
         input.peer,
         `peer ${input.peer}, because its trace is missing. ` +
-          `Event ${id} shows that this peer was running, so include its trace file`,
+          `Event ${id} shows that this peer was running. To check it, include its trace file`,
       );
     } else if (at > last.at + lastMomentsMs) {
       const why = `its trace ends there, but event ${id} shows that the process kept running`;

@@ -13,12 +13,13 @@ import type { SeenStep, WorldListener } from './world.ts';
  *
  * - `commit sent`, `vote delivered` and so on: a node has sent or received a message of that type.
  *   At a `sent` event, the message is still in transit.
- * - `all votes in`: a lock has just been granted. Its `commit` message may already be in transit.
+ * - `all votes in`: a lock has just been granted. The `commit` message that announces the grant to
+ *   the voters may already be in transit.
  * - `claim failed`: a lock request has failed.
  * - `claim lost`: a held lock has been lost.
  * - `link up`, `link down`: a node's connection to another peer has opened or closed.
- * - `mark asked`: a voter has asked to save its high-water mark to disk. The mark keeps fencing
- *   tokens increasing after a restart.
+ * - `mark asked`: a voter has started saving its high-water mark to disk. The voter uses this
+ *   number after a restart to make sure that fencing tokens keep increasing.
  */
 export type Point =
   | `${Message['type']} sent`
