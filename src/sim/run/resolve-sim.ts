@@ -209,7 +209,7 @@ function instancesOf({ nodes = 3 }: SimOptions, sim: InstanceSim): readonly Reso
   return all.map(({ id, clock = {}, disk, spare, votes }, index) => {
     if (spare) {
       const wanted =
-        'spare nodes cannot be used with discovery (to add a node later, call sim.deployment.add())';
+        'spare nodes cannot be used with discovery (add nodes later with sim.deployment.add())';
       refuse(act, wanted, id);
     }
     if (disk !== undefined || votes !== undefined) {
