@@ -31,8 +31,8 @@ interface Words extends RolloutCase {
 type Describer = (words: Words) => Omit<RolloutText, 'what'> & Partial<RolloutText>;
 
 const inTwoSteps =
-  'To replace all voters, use two steps, and keep at least one voter from the previous list in ' +
-  'each step. Alternatively, stop all peers and then start the new voters.';
+  'Each change must keep at least one of the current voters, so replace the voters in two ' +
+  'steps. Alternatively, stop all peers and then start the new voters.';
 
 const describers: Record<RolloutCode, Describer> = {
   'old-voters': (words) => {
@@ -68,13 +68,15 @@ const describers: Record<RolloutCode, Describer> = {
     why:
       `${blocking ? `${who} cannot acquire locks. ` : ''}The configuration cannot change ` +
       `while an older lockmesh version is running on ${awaited}.`,
-    mend: `Upgrade lockmesh on ${awaited} first, keeping the active options.`,
+    mend:
+      `Upgrade lockmesh on ${awaited} first. During the upgrade, keep using the options that ` +
+      'are currently active.',
   }),
   'two-steps': ({ undo }) => ({
     why:
-      'The old and new voter lists must have at least one voter in common. Together, they can ' +
-      'contain at most 32 voters.',
-    mend: `Change the voters in two steps, using an intermediate list. First, ${undo}.`,
+      'The old and new voter lists must have at least one voter in common. The two lists ' +
+      'combined can contain at most 32 voters.',
+    mend: `Change the voters in two steps, using an intermediate list. Before you start, ${undo}.`,
   }),
   pending: () => ({
     why:
@@ -87,7 +89,7 @@ const describers: Record<RolloutCode, Describer> = {
   outdated: ({ peers, who }) => ({
     why:
       `The configuration has changed, and ${who} ${verb(peers, 'uses', 'use')} the new ` +
-      'configuration instead of the startup options.',
+      'configuration instead of the options that were passed at startup.',
     mend: `Restart ${who} with the active options.`,
   }),
   removed: ({ peers, who }) => ({
@@ -101,8 +103,8 @@ const describers: Record<RolloutCode, Describer> = {
       `The members option cannot be turned off while ${awaited} ` +
       `${verb(waitingFor, 'is', 'are')} running.`,
     mend:
-      'To add a voter, restart the remaining voters one at a time with the new list. ' +
-      `Otherwise, stop ${awaited}.`,
+      'If you are adding a voter, restart the remaining voters one at a time with the new ' +
+      `voter list. Otherwise, stop ${awaited}.`,
   }),
   'not-admitted': (words) => {
     const { awaited, inForce, voters, waitingFor, who } = words;
@@ -115,8 +117,9 @@ const describers: Record<RolloutCode, Describer> = {
       : '';
     return {
       why:
-        `${who} cannot acquire locks: this mesh does not allow members, so a new peer can join ` +
-        'only when all voters are running.',
+        `${who} cannot acquire locks yet. This mesh does not allow non-voting members, so its ` +
+        'configuration must change before a new peer can join. The mesh makes that change ' +
+        'automatically only when all voters are running.',
       mend: `Start ${awaited}.${other}`,
     };
   },
@@ -167,8 +170,8 @@ export function cureOfRefusal({ name, here, there }: OptionDifference): string |
   return areDisjoint
     ? inTwoSteps
     : `Before you change ${name}, upgrade any peers that run an older lockmesh version. Keep ` +
-        'the old options during the upgrade. If all peers run the same version, compare the ' +
-        'voter URLs.';
+        'the old options during the upgrade. If all peers already run the same version, check ' +
+        'that they use the same voter URLs.';
 }
 
 /** An added voter cannot start with the options in force, because they do not list it. */

@@ -26,7 +26,7 @@ export function encodeResult(result: unknown): string {
   const path = changedIn(result, decodeResult(text), 'result');
   if (path === null) return text;
   throw new Error(
-    `${path} cannot be serialized without changing it. Return plain data, without functions or ` +
+    `${path} would not be preserved by serialization. Return plain data, without functions or ` +
       'class instances',
   );
 }

@@ -57,8 +57,8 @@ export class DiscoveryLog {
 
   onPortInUse(): void {
     const message =
-      "This peer's port is already in use. The peer can acquire locks but cannot vote, and it " +
-      `retries the port every second. ${portCure}.`;
+      "This peer's port is already in use. The peer can acquire locks but cannot vote. It " +
+      `tries to listen on the port again every second. ${portCure}.`;
     if (!this.#hasToldPort) this.#context.warner.warn({ type: 'port-in-use', message });
     this.#hasToldPort = true;
   }
@@ -105,9 +105,9 @@ export class DiscoveryLog {
   onTwoMeshes(since: number): void {
     const forMs = Math.max(0, this.#context.runtime.wall() - since);
     const message =
-      `Split brain detected: two meshes were running during the last ${describeMs(forMs)}, so a ` +
-      'lock may have had two holders. The newer mesh is kept. Check that ' +
-      `${describeSource(this.#source)} lists every running instance.`;
+      `Split brain detected: two meshes were running during the last ${describeMs(forMs)}, so ` +
+      'two peers may have held the same lock. Only the newer mesh will keep running. Check ' +
+      `that ${describeSource(this.#source)} lists every running instance.`;
     this.#warnSeldom(`two-meshes ${since}`, { type: 'two-meshes', message }, 'error');
   }
 
@@ -117,13 +117,13 @@ export class DiscoveryLog {
       founding: 'it has no quorum',
       'newer-mesh': 'a newer mesh is running',
       pause:
-        'it was paused or its wall clock jumped forward. The gap was longer than both ' +
-        'discoveryDelay and the lease period, so other instances may have replaced this peer. ' +
-        'It is now looking for a mesh to join.',
+        'it was paused or its wall clock jumped forward. The pause or jump was longer than ' +
+        'both discoveryDelay and the lease period, so other instances may have replaced this ' +
+        'peer. It is now looking for a mesh to join.',
       hidden:
-        `it cannot restore its socket file in ${describeSource(this.#source)}, so other ` +
-        'instances cannot find it. Check that directory. The peer will rejoin once it can write ' +
-        'there.',
+        `it cannot recreate its socket file in ${describeSource(this.#source)}. Without that ` +
+        'file, other instances cannot find this peer. Check the directory. The peer will ' +
+        'rejoin once it can write there.',
     }[reason];
     const message = `This peer is leaving its mesh and losing its locks because ${why}`;
     if (reason === 'pause' || reason === 'hidden') warner.warn({ type: 'restarted', message });

@@ -114,8 +114,9 @@ function describeUnlisted({ addresses, advertise, list, source }: Setting): stri
   if (source.kind === 'kubernetes') {
     if (addresses.some((address) => list.includes(address))) {
       return (
-        "this pod's status does not show this container as running yet. If this persists, check " +
-        'the kubelet, and check that this container is the one that declares the port'
+        "Kubernetes does not report this peer's container as running yet. If the status does " +
+        'not change, check the kubelet. Also check that the lockmesh port is declared as a ' +
+        'containerPort of the container that runs the peer'
       );
     }
     return `${what}. This pod has no podIP yet. If this persists, check its postStart hooks`;
@@ -138,7 +139,8 @@ export function describeObstacle(obstacle: string, hasQuorum: boolean): string {
 // The faults of `lockmesh doctor` and of the page give these cures, too.
 
 const natCure =
-  'Behind NAT or a port mapping, set advertise to an address that reaches only this instance';
+  'If this instance is behind NAT or a port mapping, set the advertise option to an address ' +
+  'that reaches only this instance';
 
 const advertiseCure = "Check that the advertise address reaches this instance's port";
 
@@ -146,14 +148,19 @@ export const listingCures: Readonly<Record<Source['kind'], string>> = {
   name:
     'Use a DNS name that resolves to every instance, not to a load balancer. In Kubernetes, use ' +
     `a headless Service with publishNotReadyAddresses. Also check listen.host. ${natCure}`,
-  kubernetes: 'Stop any pod that is still running after it lost its label or was force-deleted',
-  function: `List every instance at its own address, with its listen.port. ${natCure}`,
+  kubernetes:
+    'If a pod was force-deleted or its label was removed, make sure that its process has ' +
+    'stopped',
+  function:
+    'Make the discovery function return the address and listen.port of every ' +
+    `instance. ${natCure}`,
   folder: 'Check that this process can write to the discovery directory',
 };
 
 export const portCure: string =
   'If an old instance is still using the port, wait for it to exit. Otherwise, give each ' +
-  'instance its own address or port, or use single-host mode if all processes run on one host';
+  'instance its own address or port. If all instances run on one host, you can use single-host ' +
+  'mode instead';
 
 export const refusingCure: string =
   'If instances at those addresses have stopped, start them. Remove unrelated addresses from ' +
@@ -161,12 +168,12 @@ export const refusingCure: string =
   'If an instance is running at one of the addresses, check its port and the firewall';
 
 export const zoneCure: string =
-  'Spread the instances across three hosts, or set the zone option. If the pods have a zone ' +
-  'label, spread them across three availability zones';
+  'Spread the instances across three hosts, or set the zone option. If you use Kubernetes and ' +
+  'the pods have a zone label, spread the pods across three availability zones';
 
 const eitherSide =
-  'Either side may be misconfigured. If only one side is granting locks, correct the side that ' +
-  'is not';
+  'Either side may be misconfigured. If only one side is granting locks, fix the options on ' +
+  'the other side';
 
 /** By the code of the fault. A peer cannot tell which side has the intended options. */
 const mismatchCures: ReadonlyMap<unknown, string> = new Map([
@@ -179,9 +186,9 @@ const mismatchCures: ReadonlyMap<unknown, string> = new Map([
   ['mesh', `Compare the mesh and discover options on both sides. ${eitherSide}`],
   [
     'tls',
-    'Compare the tls option on both sides. Each certificate must include the DNS name set in ' +
-      'discover. If you use a Kubernetes selector, all certificates must have the same first DNS ' +
-      'name',
+    'Compare the tls option on both sides. If the discover option is a DNS name, every ' +
+      'certificate must be valid for that name. If it is a Kubernetes selector, use certificates ' +
+      'that all list the same DNS name as their first entry',
   ],
   ['version', 'Upgrade lockmesh on the peer with the older version'],
 ]);
@@ -195,7 +202,9 @@ export function isMismatch(cause: string | undefined): boolean {
 export function silentCure(cause: string | undefined, isInFolder: boolean, pid?: number): string {
   const cure = mismatchCures.get(cause);
   if (cure !== undefined) return cure;
-  if (cause === 'crowded') return 'Look for a flood of connections, or raise limits.strangersMax';
+  if (cause === 'crowded') {
+    return 'Look for a flood of connections to that peer, or raise its limits.strangersMax';
+  }
   const isMute = cause === 'timeout' || cause === 'no-route';
   const isHangUp = cause === 'closed' || cause === 'other-service';
   if (!isMute && !isHangUp) return 'Check the log and the options of the process at that address';
@@ -215,9 +224,9 @@ export function silentCure(cause: string | undefined, isInFolder: boolean, pid?:
     );
   }
   return (
-    'A proxy, a sidecar or another program may be responding at that address, or tls may be set ' +
-    'on only one side. If you use a sidecar, exclude the port from it. If no instance runs at ' +
-    'that address, remove it from discovery'
+    'A proxy, a sidecar or another program may be responding at that address, or tls may be ' +
+    'set on only one side. If you use a sidecar, configure it not to intercept the lockmesh ' +
+    'port. If no instance runs at that address, remove the address from discovery'
   );
 }
 
@@ -230,9 +239,9 @@ export function silentPodCure({ name, node }: Pod, cause: string | undefined): s
   const which = `The address belongs to pod ${name}${node ? ` on node ${node}` : ''}`;
   if (cause !== 'timeout' && cause !== 'no-route') return `${which}. ${silentCure(cause, false)}`;
   return (
-    `${which}. If the pod is running, open the port in the firewall or network policy. Only if ` +
-    `the node is powered off, run kubectl taint node ${node ?? 'NODE'} ` +
-    'node.kubernetes.io/out-of-service:NoExecute'
+    `${which}. If the pod is running, open the port in the firewall or network policy. If you ` +
+    'are sure that the node is powered off, and only then, run kubectl taint node ' +
+    `${node ?? 'NODE'} node.kubernetes.io/out-of-service:NoExecute`
   );
 }
 

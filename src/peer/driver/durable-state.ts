@@ -221,7 +221,7 @@ async function read(storage: Storage, owner: string): Promise<Content> {
   if (bytes === undefined) return nothing;
   if (bytes.length === 0) {
     return refuseContent(
-      'an empty file. If the file itself is mounted, mount its directory instead',
+      'an empty file. If you mounted the file into a container, mount its directory instead',
     );
   }
   const decoded = decode(bytes);
@@ -270,6 +270,7 @@ function hashOf(text: string): string {
 function refuseContent(received: string): never {
   const expected = 'a new file or a state file that this version of lockmesh can read';
   const mend =
-    'Check the path. Delete a corrupt state file only if the clocks on all hosts are correct';
+    'Check the path. If the state file is corrupt, make sure that the clocks on all hosts are ' +
+    'correct, and then delete it';
   return refuseOption('stateFile', expected, `${received}. ${mend}`);
 }

@@ -46,14 +46,15 @@ const explanations: Readonly<Record<Reason, (peers: string) => string>> = {
   'no-members': () =>
     'configuration changes require a mesh that allows members. Set members: true on all peers',
   'too-many-voters': () =>
-    'the old and new voters add up to more than 32. Change them in several steps',
+    'the old and new voter lists contain more than 32 voters combined. Change the voters in ' +
+    'several steps',
   'old-version': (peers) => `the lockmesh version on ${peers} is too old. Upgrade it first`,
   'no-quorum': (peers) => `too few voters are voting. Check ${peers}`,
   unreachable: (peers) =>
     `too few of the new voters are responding. Start ${peers}, and check the URLs`,
   timeout: (peers) =>
     `the change is still waiting for ${peers}, and may complete later. Check those peers`,
-  restarted: () => 'this peer restarted in-process. The change may still complete without it',
+  restarted: () => 'this peer restarted in-process. The other voters may still complete the change',
 };
 
 function explainUrl({ voter, url, cause }: BadUrl): string {

@@ -32,9 +32,10 @@ export class Namesakes {
       if (entry.count < 2 || this.#warned.has(name) || this.#warned.size === warningsMax) return;
       this.#warned.add(name);
       const message =
-        `The ${kind} ${describeNames([name])} is queued behind earlier work with the same name ` +
-        'on this peer, which can happen after a hot reload. Restart the process, or stop the ' +
-        'earlier work first by calling stop() on the singleton or close() on the election.';
+        `The ${kind} ${describeNames([name])} is waiting because this peer already has a ` +
+        'singleton or election with the same name. This can happen after a hot reload. Restart ' +
+        'the process, or first call stop() on the earlier singleton or close() on the earlier ' +
+        'election.';
       this.#warner.warn({ type: 'same-name', message });
     });
   }

@@ -56,9 +56,9 @@ function isMissing({ votesInMs, why }: Candidate): boolean {
 
 /** No voter knows all members, so none can know that all of them have lost their locks. */
 const becauseOfMembers =
-  'because the mesh allows members, which may still hold locks granted before the voters ' +
-  'started. To shorten the wait, set a shorter lease, or set members: false if the mesh has no ' +
-  'members';
+  'because non-voting members may still hold locks that were granted before the voters ' +
+  'started. To shorten the wait, set a shorter lease. If all of your peers are voters, you can ' +
+  'set members: false instead';
 
 /** A voter as this peer sees it, with what keeps it from voting. */
 export interface VoterView extends VoterStatus, Candidate {

@@ -57,9 +57,9 @@ const swarmWarning: PeerWarning = {
   type: 'isolated',
   message:
     'The discover option looks like a Docker Swarm name (tasks.SERVICE). Swarm removes ' +
-    'unreachable tasks from DNS, so a single network partition can cause split brain, where a ' +
-    'lock has two holders. Multi-node Swarm is not supported. Pin all tasks to one node, and set ' +
-    'discover to a directory on a named volume. See docs/single-host.md.',
+    'unreachable tasks from DNS, so a single network partition can cause split brain, where ' +
+    'two peers hold the same lock. Multi-node Swarm is not supported. Pin all tasks to one ' +
+    'node, and set discover to a directory on a named volume. See docs/single-host.md.',
 };
 
 /** Whether `optionsFromEnv` would take other secrets from this text. */
@@ -84,9 +84,10 @@ const secretFormatWarning: PeerWarning = {
 const defaultIdWarning: PeerWarning = {
   type: 'mesh-options',
   message:
-    'The voters option includes the default id, local. If that voter restarts without the voters ' +
-    'option, for example after a rollback, it can grant locks that other peers hold. Replace it ' +
-    'with a voter that has a different id.',
+    'One of the voters has the id "local", which is the default id of a standalone peer. If ' +
+    'that voter restarts without the voters option, for example after a rollback, it will run ' +
+    'on its own and can grant locks that other peers hold. Replace it with a voter that has a ' +
+    'different id.',
 };
 
 function isWeak(secret: string): boolean {

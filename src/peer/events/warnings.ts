@@ -111,8 +111,8 @@ function isNotStarted({ fault }: VoterView): boolean {
 }
 
 const howToChange =
-  'Restart each reconfigured peer with the old options. The "refused" warning explains how to ' +
-  'change the options.';
+  'Restart each reconfigured peer with the old options. Then see the "refused" warning in the ' +
+  'log for how to roll out the new options.';
 
 const startTogether =
   'If your orchestrator waits for each instance to be ready before it starts the next, configure ' +
@@ -132,14 +132,16 @@ export interface NestedCall {
 
 export function nestedWarning({ wanted, held, inner, outer, isOwn }: NestedCall): PeerWarning {
   const problem = isOwn
-    ? 'is waiting inside a callback that already holds this lock. If the callback awaits it, ' +
-      "the call will fail after one lease period. Use the callback's lock object instead."
+    ? 'is waiting inside a callback that already holds this lock. The call will fail after ' +
+      "one lease period if the callback awaits it. Use the callback's lock object instead " +
+      'of acquiring the lock again.'
     : `is waiting while its caller holds ${describeNames(held)}. Other calls are waiting for ` +
       'the held lock, so this could cause a deadlock. Release the held lock first, or set a ' +
       'timeout.';
   const message =
-    `A call to acquire ${wanted} ${problem} If the holder does not await the call, set holding: ` +
-    `[]. The call was made at ${inner ?? 'an unknown location'}. The held lock was requested at ` +
+    `A call to acquire ${wanted} ${problem} If the code that holds the lock does not await the ` +
+    'call, pass { holding: [] } to the call so that it is not treated as nested. The call was ' +
+    `made at ${inner ?? 'an unknown location'}. The held lock was requested at ` +
     `${outer ?? 'an unknown location'}.`;
   return { type: 'reentrant', message };
 }
@@ -171,8 +173,9 @@ export function setBackWarning(aheadMs: number): PeerWarning {
 export function staleWarning(id: string): PeerWarning {
   const message =
     `Peer ${id} is restarting in-process and losing its locks because other peers have seen a ` +
-    'peer with the same id and a later start time. Check that no other process uses this id. If ' +
-    "this host's clock was set back, set the stateFile option.";
+    'peer with the same id and a later start time. Check that no other process uses this id. ' +
+    "This can also happen if this host's clock was set back. To protect against that, set the " +
+    'stateFile option.';
   return { type: 'restarted', message };
 }
 
@@ -186,9 +189,9 @@ export function givesWayWarning(detail: string): PeerWarning {
 export function otherMeshWarning(peer: string): PeerWarning {
   const message =
     `Closed the connection to ${peer} because it belongs to a different mesh with different ` +
-    'voters. Both meshes can grant the same lock (split brain). If they are the same service, ' +
-    'stop the peers of one mesh. Otherwise, give each service its own mesh name, and check the ' +
-    'URLs in the voters option.';
+    'voters. Both meshes can grant the same lock (split brain). If both meshes belong to the ' +
+    'same service, stop the peers of one mesh. Otherwise, give each service its own mesh name, ' +
+    'and check the URLs in the voters option.';
   return { type: 'refused', message, peer };
 }
 
@@ -230,12 +233,12 @@ export function lonePeersWarning(other: OtherLonePeer): PeerWarning {
   const act =
     other === 'this-thread'
       ? 'Create one peer and share it across the process. If a bundler or a test runner loads ' +
-        `your module twice, use ${folderLine}.`
+        `your module twice, use ${folderLine} so that both copies share their locks.`
       : `Use ${folderLine} in each thread.`;
   const message =
-    `Both this peer and ${where} were created without the discover or voters option, so they can ` +
-    `hold the same lock at the same time. ${act} If they are not meant to share locks, give one ` +
-    'of them a different mesh name.';
+    `Both this peer and ${where} were created without the discover or voters option, so they ` +
+    `can hold the same lock at the same time. ${act} If the two peers are not meant to share ` +
+    'locks, give one of them a different mesh name.';
   return { type: 'no-voters', message };
 }
 

@@ -52,8 +52,8 @@ function fromAws(fields: readonly string[]): CronExpression {
   const reject = (rule: string): never => {
     const layout = 'the AWS format (minute hour day month weekday year)';
     const what =
-      `this expression has six fields and a ? in the third or fifth, so it is read in ${layout}. ` +
-      `In that format, ${rule}`;
+      'this expression has six fields, and its third or fifth field is "?", so it is parsed in ' +
+      `${layout}. In that format, ${rule}`;
     return refuse(act, what, fields.join(' '));
   };
   if (year !== '*') reject('the year must be * because a schedule has no end date');

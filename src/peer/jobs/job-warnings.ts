@@ -14,9 +14,9 @@ const skippedBecause: Readonly<Record<Skip, string>> = {
     'the previous run has not finished. If this keeps happening, speed up the work or schedule ' +
     'it less often. Use lockmesh jobs to see the run in progress.',
   'too-old':
-    'it may already have run. One instance uses an older lockmesh version, and its job history ' +
-    'does not go back that far. Upgrade all instances. To run this occurrence anyway, identify ' +
-    'it with a string instead of a time.',
+    'it may already have run. An instance with an older lockmesh version does not keep enough ' +
+    'job history to rule that out. Upgrade all instances. To run this occurrence anyway, pass ' +
+    'a string ID instead of its scheduled time.',
   late:
     'the call had to wait, and an instance with an older lockmesh version may have run this ' +
     'occurrence in the meantime. Upgrade all instances.',
@@ -37,20 +37,20 @@ export function lateWarning(job: string, fire: JobFire, ms: number): PeerWarning
 
 export function noRoomError(job: string, fire: JobFire): OverloadedError {
   const message =
-    `Cannot run ${describeFire(job, fire)}: the mesh ran out of space for this part of the job ` +
-    'history, so it cannot prevent this occurrence from running twice. Each job stores up to ' +
-    `${(pagesMax * pageBytesMax) / 1_000} kB of scheduled times, subject to limits.recordsMax ` +
-    'and limits.recordBytesMax. Raise these limits if the voters have reached them, or split the ' +
-    'occurrences across several jobs. To run this occurrence anyway, identify it with a string ' +
-    'instead of a time';
+    `Cannot run ${describeFire(job, fire)}: the mesh ran out of space for the job's history ` +
+    'around that time, so it cannot prevent this occurrence from running twice. Each job ' +
+    `stores up to ${(pagesMax * pageBytesMax) / 1_000} kB of scheduled times, subject to ` +
+    'limits.recordsMax and limits.recordBytesMax. Raise these limits if the voters have ' +
+    'reached them, or split the occurrences across several jobs. To run this occurrence ' +
+    'anyway, pass a string ID instead of its scheduled time';
   return new OverloadedError(message, { names: [job], by: 'voters' });
 }
 
 export function futureWarning(job: string, fire: JobFire): PeerWarning {
   const message =
     `This instance was asked to run ${describeFire(job, fire)}, which is more than an hour in ` +
-    'the future. A later call with the same time may be skipped. Pass the scheduled time of the ' +
-    'occurrence, in milliseconds since the Unix epoch.';
+    'the future. When that time arrives, the real run may be skipped as a duplicate. Pass the ' +
+    'scheduled time of the occurrence, in milliseconds since the Unix epoch.';
   return { type: 'job-time', message, ...fieldsOf(job, fire) };
 }
 
@@ -58,16 +58,17 @@ export function ownClockWarning(job: string): PeerWarning {
   const message =
     `Instances are passing different times to job ${describeNames([job])} (for example, new ` +
     'Date()), or only some of them pass a time. To avoid duplicate runs, this peer skips one ' +
-    'call for each recent run on another instance. Make all instances pass the same kind of ' +
-    'argument: the scheduled time, a string that identifies the occurrence, or nothing.';
+    'of its own calls for each time that another instance recently ran the job. Make all ' +
+    'instances pass the same kind of argument: the scheduled time, a string that identifies ' +
+    'the occurrence, or nothing.';
   return { type: 'job-time', message, job };
 }
 
 export function unsharedWarning(name: string, cause: unknown): PeerWarning {
   const message =
     `Cannot share the result of ${describeNames([name])}: ${messageOf(cause)}. Only callers on ` +
-    'this instance receive it. Later callers will receive an earlier result or run the work ' +
-    'again.';
+    'this instance receive the result. Later callers will receive an earlier result or run the ' +
+    'work again.';
   return { type: 'run-once', message, cause };
 }
 
@@ -82,9 +83,9 @@ export function hiddenWarning(name: string, path: string): PeerWarning {
 export function resultRoomWarning(load: number): PeerWarning {
   const message =
     `Stored runOnce results use ${Math.floor(100 * load)}% of the space available to them on ` +
-    'this peer, which is at most half of limits.recordsMax and limits.recordBytesMax. At 100%, ' +
-    'calls with new names will fail or repeat their work. Use fewer names, lower the keep ' +
-    'option, or raise these limits.';
+    'this peer. At 100%, calls with new names will fail or repeat their work. Use fewer names, ' +
+    'lower the keep option, or raise limits.recordsMax and limits.recordBytesMax. Results can ' +
+    'use at most half of each limit.';
   return { type: 'run-once', message };
 }
 

@@ -76,9 +76,10 @@ export class Drain {
     for (const grant of [...held.values()]) this.#grants.forget(grant);
     if (names.length === 0) return;
     const message =
-      `Closing without releasing ${describeNames(names)}: the work is still running ${workMsMax} ` +
-      'ms after its signal was aborted. Other callers will have to wait for about one lease ' +
-      'period. Stop the work when its signal is aborted, or call close() with a longer drain.';
+      `Closing without releasing ${describeNames(names)}: the work is still running ` +
+      `${workMsMax} ms after its signal was aborted. Other callers will have to wait for about ` +
+      'one lease period. Make the work stop when its signal is aborted, or pass a longer drain ' +
+      'time to close().';
     context.log.write('warn', message);
   }
 

@@ -126,8 +126,8 @@ function describeInterruption({ kind, ms }: Interruption): string {
   return kind === 'pause'
     ? `this process was paused for ${describeMs(ms)}, and its lease expired. Stop the protected ` +
         'work. Move long computations to a worker thread, or set a longer lease'
-    : `this host's wall clock jumped forward by ${describeMs(ms)}, and the jump counts as ` +
-        'elapsed time for the lock. Stop the protected work. Unless the host was suspended, ' +
+    : `this host's wall clock jumped forward by ${describeMs(ms)}, so the lock is treated as ` +
+        'expired. Stop the protected work. If the jump was not caused by suspending the host, ' +
         'configure its time service (NTP) to adjust the clock gradually';
 }
 
@@ -146,7 +146,8 @@ function guessedReentrantError(holds: readonly string[], request: ClaimRequest):
   const message =
     `Cannot acquire ${describeRequest(request)}: the call waited for at least one lease period ` +
     `inside a callback that holds ${describeNames([held])}. Use the callback's lock object ` +
-    'instead. If the callback does not await this call, set holding: [].';
+    'instead of acquiring the lock again. If the callback does not await this call, pass ' +
+    '{ holding: [] } to the call so that it is not treated as nested.';
   return new ReentrantError(message, { held });
 }
 
@@ -165,8 +166,8 @@ function deadlockError(
     return `${peer} ${held}is waiting for ${describeNames(wants)}`;
   });
   const guessed = request.isGuess
-    ? ` The enclosing callback holds ${describeNames(held)}. If it does not await this call, set ` +
-      'holding: [].'
+    ? ` The enclosing callback holds ${describeNames(held)}. If the callback does not await ` +
+      'this call, pass { holding: [] } to the call so that it is not treated as nested.'
     : '';
   const message =
     `Cannot acquire ${describeRequest(request)}: deadlock detected (${waits.join('; ')}). ` +
@@ -280,7 +281,7 @@ function candidateOf(view: VoterView, { ahead, voters }: WaitReport): Candidate 
 const withheld = 'recovering from a restart, or unable to write its state file';
 
 const noVoteBecause: { readonly [Answer in Reply['answer']]?: string } = {
-  overloaded: 'has reached its limit on claims',
+  overloaded: 'has reached its limit on lock requests',
   queued: withheld,
   silent: 'connected, but has not responded',
   unlinked: 'just connected',

@@ -81,8 +81,9 @@ const alternativesMax = 32;
 
 /** Advice for a call with too many names. Other peers would close the link for such a claim. */
 const inBatches =
-  `Use fewer, coarser-grained locks. Alternatively, sort the names, acquire up to ${namesMax} ` +
-  'per call, and pass the locks acquired so far in the holding option';
+  'Use fewer, coarser-grained locks. Alternatively, sort the names and acquire them in batches ' +
+  `of up to ${namesMax}. In each call, pass the locks from the earlier batches in the holding ` +
+  'option';
 
 /** A name that is given as an object. */
 const namedLock: RecordKind = Object.freeze({

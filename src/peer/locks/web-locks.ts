@@ -69,11 +69,12 @@ function refuseUnsupported(name: string, { ifAvailable, raw, steal }: WebLocksRe
     refuse(`a name must not start with "-", received ${describeValue(name)}`);
   const { signal, timeout = 0 } = raw;
   if (signal !== undefined && ifAvailable) {
-    refuse('ifAvailable cannot be combined with signal because it does not wait');
+    refuse('ifAvailable never waits, so it cannot be combined with signal');
   }
   if (timeout !== 0 && ifAvailable) {
     refuse(
-      `ifAvailable cannot be combined with timeout because it does not wait, received ${timeout}`,
+      'ifAvailable never waits, so it cannot be combined with a nonzero timeout, ' +
+        `received ${timeout}`,
     );
   }
   if (signal !== undefined && steal)

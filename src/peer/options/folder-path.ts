@@ -24,7 +24,8 @@ export function folderOf(text: string): string {
     refuseOption(
       'discover',
       wanted,
-      `${describeValue(text)}. Without a drive letter, each drive would get its own mesh`,
+      `${describeValue(text)}. Without a drive letter, processes started from different drives ` +
+        'would form separate meshes',
     );
   }
   const slashed = process.platform === 'win32' ? path.replaceAll('\\', '/') : path;
@@ -32,7 +33,9 @@ export function folderOf(text: string): string {
     /[\p{Cc}\u200b\u200e\u200f\u202a-\u202e\u2060\ufeff]|\s(?=\/|#\s|$)/u.exec(slashed) ?? [];
   if (slip === undefined) return resolve(path);
   const wanted = 'a path without invisible characters, comments, or names that end in a space';
-  const cure = `Remove ${describeValue(slip)} and any comment. Save env files with LF line endings`;
+  const cure =
+    `Remove ${describeValue(slip)} and any comment from the path. If the path comes from an ` +
+    'env file, save that file with LF line endings';
   return refuseOption('discover', wanted, `${describeValue(path)}. ${cure}`);
 }
 

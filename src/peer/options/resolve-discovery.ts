@@ -63,7 +63,7 @@ const excluded = {
   id: 'each process gets a new id',
   quorum: 'discovery always uses a majority quorum',
   replicas: 'every voter votes on every lock',
-  stateFile: 'an id is never reused after a restart',
+  stateFile: 'a restarted peer gets a new id and does not need its old state',
 } as const;
 
 const notInFolder =
@@ -104,7 +104,7 @@ function advertiseOf(value: unknown, source: Source): string | undefined {
     return refuseOption('advertise', wanted, received);
   }
   if (source.kind === 'function' || address.endsWith(`:${source.port}`)) return address;
-  const wanted = `an address with port ${source.port} to match discover`;
+  const wanted = `an address with the same port as the discover option (${source.port})`;
   return refuseOption(
     'advertise',
     wanted,

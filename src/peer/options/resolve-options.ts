@@ -298,9 +298,9 @@ function requireRole({ id, listen, mesh }: ResolvedOptions): void {
     if (members) return;
     const message =
       `Cannot create peer: id must be one of the voters (${voters.join(', ')}), received ` +
-      `${describeValue(id)}. If this peer should vote, add it to voters. Otherwise, set members: ` +
-      'true on this peer. Set it on the voters as well, unless you are removing this peer from ' +
-      'the voter list';
+      `${describeValue(id)}. If this peer should vote, add it to voters. To run it as a ` +
+      'non-voting member, set members: true on this peer and on the voters. If you are only ' +
+      'removing this peer from the voter list, the voters do not need that option';
     throw new ConfigError(message, { field: 'id' });
   }
   const isReached = members || voters.length > 1;

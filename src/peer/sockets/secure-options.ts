@@ -39,8 +39,10 @@ export function checkRenewal(tls: TlsOptions, ofPort: TlsOptions | undefined): v
   if (ofPort === undefined || Boolean(tls.ca) === Boolean(ofPort.ca)) return;
   refuseRenewal(
     tls.ca
-      ? 'ca was passed, but this peer was started without one. Restart the peer with tls.ca'
-      : 'ca is missing, but this peer was started with one. Pass ca again',
+      ? 'ca was passed, but this peer was started without a CA. To add a CA, restart the peer ' +
+          'with tls.ca set'
+      : 'ca is required because this peer was started with tls.ca. Pass ca along with cert and ' +
+          'key',
   );
 }
 

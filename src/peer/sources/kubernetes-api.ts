@@ -118,12 +118,16 @@ const certificateCure =
 function cureOf(status: number | undefined, { account, selector }: PodQuery): string {
   switch (status) {
     case 400:
-      return `Correct the selector in discover. Test it with kubectl get pods -l '${selector}'`;
+      return (
+        'Correct the selector in the discover option. Test it with kubectl get pods -l ' +
+        `'${selector}'`
+      );
     case 401:
       return (
-        "This pod's service account token is expired or invalid. Check that the service account " +
-        'exists, and replace the pod. If this pod was force-deleted, terminate its process now: ' +
-        'new pods cannot discover it and may grant the locks that it holds'
+        "This pod's service account token is expired or invalid. Check that the service " +
+        'account exists, and replace the pod. If this pod was force-deleted, terminate its ' +
+        'process now. New pods cannot discover a deleted pod, so they may grant locks that it ' +
+        'still holds'
       );
     case 403:
       return (
@@ -132,8 +136,8 @@ function cureOf(status: number | undefined, { account, selector }: PodQuery): st
       );
     case 429:
       return (
-        'The API server is throttling requests. Reduce its load, or give this service account ' +
-        'a FlowSchema'
+        'The API server is throttling requests. Reduce its load, or create a FlowSchema that ' +
+        'gives this service account a higher priority'
       );
     default:
       return proxyCure;

@@ -62,9 +62,9 @@ export async function listPods(
 function whyTooSlow(ms: number): string | undefined {
   if (ms <= blindMs) return undefined;
   return (
-    `the Kubernetes API took ${describeMs(ms)} to list the pods, but bootstrapping needs a new ` +
-    `list every ${describeMs(blindMs)}. Reduce the load on the API server, or give this service ` +
-    'account a FlowSchema'
+    `the Kubernetes API took ${describeMs(ms)} to list the pods, but a peer can only bootstrap ` +
+    `a mesh if it receives a new list every ${describeMs(blindMs)}. Reduce the load on the API ` +
+    'server, or create a FlowSchema that gives this service account a higher priority'
   );
 }
 

@@ -92,9 +92,10 @@ export class OwnAddresses {
   #whyMissing({ extra = [], list }: SourceAnswer): string | undefined {
     if (this.#isUnreadable) {
       return (
-        'may or may not list this peer. The peer cannot read its network interfaces to find its ' +
-        'own address. Set listen.host or advertise to the address that discovery lists for it. ' +
-        "If you use systemd's RestrictAddressFamilies, add AF_NETLINK"
+        'might list this peer, but the peer cannot tell, because it cannot read its network ' +
+        'interfaces to find its own address. Set listen.host or advertise to the address that ' +
+        "discovery lists for this peer. If you use systemd's RestrictAddressFamilies, add " +
+        'AF_NETLINK'
       );
     }
     const [common] = list.flatMap((address) => this.#interfaces.get(address) ?? []);
@@ -107,8 +108,8 @@ export class OwnAddresses {
     }
     if (!extra.some((address) => this.#own.includes(address))) return undefined;
     return (
-      'has IPv4 records, but only an IPv6 record for this peer. Add an IPv4 record for every ' +
-      'instance, or remove all IPv4 records'
+      'lists this peer only by its IPv6 address, and IPv6 records are ignored when the name ' +
+      'also has IPv4 records. Add an IPv4 record for every instance, or remove all IPv4 records'
     );
   }
 }
@@ -125,7 +126,7 @@ function whyShared(listed: readonly string[]): string | undefined {
 function describeLocal(address: string): string {
   return (
     `This peer is listed only at ${address}, which other hosts cannot reach, so each host will ` +
-    'form its own mesh (split brain). List an address that the other hosts can reach. If all ' +
-    `instances run on this host, set listen.host to ${ipOf(address)}.`
+    'form its own mesh (split brain). Make discovery return an address that the other hosts ' +
+    `can reach. If all instances run on this host, set listen.host to ${ipOf(address)}.`
   );
 }

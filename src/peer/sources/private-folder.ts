@@ -25,8 +25,8 @@ const platformVariables = [
 const dockerDesktop = 0x6a656a63;
 
 const containerCure =
-  'Set discover to a DNS name or to kubernetes:SELECTOR:PORT. If all instances run on one host, ' +
-  'mount the same host directory in each of them.';
+  'Set discover to a DNS name or to kubernetes:SELECTOR:PORT. If all instances run on one ' +
+  'host, you can instead mount the same host directory in each container.';
 
 const doubts = {
   service:

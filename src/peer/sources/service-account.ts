@@ -47,9 +47,9 @@ export function findServiceAccount(): ServiceAccount {
     }
     const variable = host ? `${portName} is not set to a port` : 'HOST is not set';
     throw new KubernetesError(
-      `discover uses the Kubernetes API, but KUBERNETES_SERVICE_${variable}`,
-      'Run this inside a pod, for example with kubectl exec. Outside Kubernetes, set discover ' +
-        'to a directory or a DNS name',
+      `the discover option uses the Kubernetes API, but KUBERNETES_SERVICE_${variable}`,
+      'Run this process inside a pod, for example with kubectl exec. Outside Kubernetes, set ' +
+        'discover to a directory or a DNS name',
     );
   } catch (error) {
     throw new ConfigError(`Cannot create peer: ${messageOf(error)}`, { field: 'discover' });
@@ -68,8 +68,8 @@ export function readAccountFile(name: 'ca.crt' | 'namespace' | 'token'): string 
     throw new KubernetesError(
       `cannot read this pod's service account credentials (${messageOf(error)})`,
       describeDenial(error, 'read', `${folder}/*`) ??
-        'Set automountServiceAccountToken: true in the pod spec, and make the file readable by ' +
-          "the pod's user",
+        "Set automountServiceAccountToken: true in the pod spec, and make sure that the pod's " +
+          'user can read the credential files',
     );
   }
 }
