@@ -82,11 +82,16 @@ export interface NodeSizes {
   readonly rounds: number;
   /** Number of finished voting rounds that this peer remembers. */
   readonly endings: number;
-  /** Number of voting rounds that must finish before this peer's conditional votes count. */
+  /**
+   * Number of voting rounds that this peer is waiting on. It has received conditional votes that
+   * only count once those rounds have finished.
+   */
   readonly awaiting: number;
   /** Number of elections that this peer observes. */
   readonly elections: number;
-  /** Number of elections that the voter reports on, counted once per observer. */
+  /**
+   * Number of election subscriptions at the voter: one for each election that each peer observes.
+   */
   readonly observed: number;
 }
 
@@ -122,8 +127,9 @@ export class Node {
   #persistAsked: Stamp;
 
   /**
-   * Creates a node. A voter starts in recovery, during which it does not vote. A peer that is
-   * bootstrapping a mesh leaves recovery either immediately or when it receives the `open` input.
+   * Creates a node. A voter starts in recovery, during which it does not vote. A bootstrapping peer
+   * has no earlier votes to recover, so it starts voting immediately, or on the `open` input if
+   * `discovery.gathers` is set.
    *
    * @param slots used only by `restore`
    */
@@ -319,7 +325,10 @@ export class Node {
     return this.#clock.last;
   }
 
-  /** Peers that the configuration change in `mesh` is waiting for, as far as this peer knows. */
+  /**
+   * Peers that the current configuration change (see `mesh`) is still waiting for, as far as this
+   * peer knows.
+   */
   get awaited(): readonly PeerId[] {
     return this.#changes.awaited;
   }

@@ -19,8 +19,8 @@ export interface Leader {
 /** Options for `peer.elect()`. */
 export interface ElectOptions {
   /**
-   * Value to publish to all peers in the election while this peer is the leader, such as its
-   * address. It is limited to 1,024 bytes of UTF-8, without lone surrogates.
+   * A value to publish while this peer is the leader, such as its address. All peers in the
+   * election can read the value. It is limited to 1,024 bytes of UTF-8, without lone surrogates.
    *
    * @default '' (other peers only see the leader's id)
    */
@@ -38,11 +38,11 @@ export interface CampaignOptions {
  *
  * @param signal aborts before another peer can become the leader, unless the process is paused. Its
  * reason is a {@link LockLostError} if the lock is lost, a {@link PeerClosedError} if the peer
- * closes, or an `AbortError` after `resign()`, `close()` or `stop()`. If you abort the signal that
- * you passed to `run`, that signal's reason is used
+ * closes, or an `AbortError` after `resign()`, `close()` or `stop()`. If you cancel `run` with your
+ * own signal, your abort reason is passed on
  * @param lock the leader's lock, which is held while the work runs and released afterward. Use its
- * `token` as the fencing token for the leader's writes. Calling `release()` early resigns the
- * leadership: `signal` aborts and the result of the work is discarded. Calling `downgrade()`
+ * `token` as the fencing token for the leader's writes. If you call `release()` early, the peer
+ * steps down: `signal` aborts and the result of the work is discarded. Calling `downgrade()`
  * rejects with an `InvalidStateError`
  */
 export type LeaderWork<T> = (signal: AbortSignal, lock: Lock) => T;
@@ -55,8 +55,8 @@ export type LeaderListener = (leader: Leader | null) => void;
  * for leadership.
  *
  * An election is an `EventEmitter`, so it works with the `once` and `on` functions from
- * `node:events`. Pass them a `signal` to avoid waiting forever, because a closed election emits no
- * events.
+ * `node:events`. A closed election emits no events, so pass a `signal` to these functions to avoid
+ * waiting forever.
  *
  * @example
  * ```ts
@@ -75,7 +75,7 @@ export interface Election extends AsyncDisposable, EventEmitter {
   /**
    * The current leader as seen by this peer, or `null` if there is no known leader. News of a new
    * leader reaches this peer after one network hop if that leader is a voter, or after two hops if
-   * it is not. The leader's token never decreases from one update to the next.
+   * it is not. Updates never go back to an earlier leader, so `current.token` never decreases.
    *
    * The value can be slightly out of date, so use the fencing token for any operation that must not
    * be performed by a former leader.
@@ -95,8 +95,9 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * while the mesh is overloaded or has no quorum.
    *
    * If the peer loses leadership, the signal passed to `work` aborts. `run` then waits for `work`
-   * to settle, discards its result, and campaigns again. However, if `work` blocks the event loop
-   * until it returns, the signal has no chance to abort, and the result is kept.
+   * to settle, discards its result, and campaigns again. The exception is `work` that blocks the
+   * event loop until it returns. The peer then has no chance to abort the signal, so `run` returns
+   * the result as usual.
    *
    * If the work is still running one second after its signal aborted, the peer emits an
    * `ignored-signal` warning. Until the work settles, this peer does not campaign, and the
@@ -104,20 +105,21 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * peer still holds the lock, no other peer can become the leader either.
    *
    * If you call `peer.elect` again with the same name, the second election's `run` also waits for
-   * `work` to settle. There are two exceptions: the second `run` can start earlier if `work` calls
-   * `lock.release()` before it has lost the lock, or if `work` itself makes that `run` call after
-   * losing leadership.
+   * `work` to settle. It can start earlier in two cases:
+   *
+   * - `work` calls `lock.release()` while it still holds the lock.
+   * - `work` itself calls the second `run` after losing leadership.
    *
    * You do not have to await this method. Closing the election or the peer never causes an
    * unhandled rejection.
    *
    * @returns the result of `work`, after this peer has given up leadership. After `peer.close()`,
-   * the promise resolves to `undefined` once `work` has settled. The return type does not reflect
-   * this, so if `work` returns a value, declare the result as `Value | undefined`
+   * the promise resolves to `undefined` once `work` has settled. The return type does not include
+   * `undefined`, so add it to the type of your variable if you use the result
    * @throws any error that `work` throws while this peer is the leader
    * @throws the abort reason if `options.signal` aborts, or an `AbortError` if you close the
-   * election. If a fatal error closes the peer, the call rejects with that error. In each case, it
-   * first waits for `work` to settle
+   * election. If a fatal error closes the peer, the call rejects with that error. In each case,
+   * `run` waits for `work` to settle before it rejects
    * @throws {ReentrantError} if called inside a callback that holds a lock with the election's name
    * @throws `InvalidStateError` if this election is closed or another `run` call is in progress
    * @throws `TypeError` if an argument is invalid
@@ -167,9 +169,9 @@ export interface Election extends AsyncDisposable, EventEmitter {
 
   /**
    * Adds a listener that is called whenever `current` changes, except when the change is caused by
-   * closing the election or the peer. A listener added immediately after `elect()` is also called
-   * for an existing leader. If you add it later, read `current` first. Errors thrown by a listener
-   * are logged.
+   * closing the election or the peer. If you add the listener immediately after `elect()`, it is
+   * also called for a leader that was already elected. If you add it later, read `current` to get
+   * that leader. Errors thrown by a listener are logged.
    *
    * @example
    * ```ts

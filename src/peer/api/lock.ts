@@ -71,10 +71,10 @@ export interface AcquireOptions extends TryAcquireOptions {
   readonly timeout?: number | undefined;
   /**
    * Whether to take the lock from its current holder. The call skips the queue, and only waits
-   * behind other calls that use `steal`. The holder first loses the lock with a
-   * {@link LockStolenError}, and this call is then granted with a higher fencing token. If the
+   * behind other calls that use `steal`. The current holder loses the lock with a
+   * {@link LockStolenError}, and this call then acquires it with a higher fencing token. If the
    * holder is unreachable, the call waits for the holder's lease to expire. The holder may lose the
-   * lock even if this call fails, for example because of its `timeout` or `signal`.
+   * lock even if this call fails, for example because the call times out or is aborted.
    *
    * Requires the mesh-wide `allowSteal` option, and cannot be combined with shared locks or a
    * `timeout` of 0.
@@ -89,10 +89,10 @@ export interface AcquireOptions extends TryAcquireOptions {
    * `deadlockProbeAfter` milliseconds. Locks that are released or lost during the wait are ignored.
    * Cycles of more than 32 calls are not detected.
    *
-   * By default, the peer infers the held locks from the call's async context. This can be wrong if
-   * a lock callback starts something without awaiting it, such as a server or a queued job, because
-   * that code appears to hold the lock too. For this reason, a deadlock that involves inferred
-   * locks only makes a call fail after it has waited for one lease period.
+   * By default, the peer infers the held locks from the call's async context. This inference can be
+   * wrong. If a lock callback starts a server or a background task without awaiting it, that code
+   * also appears to hold the lock. To reduce false alarms, a call waits for one lease period before
+   * it fails because of a deadlock that involves inferred locks.
    *
    * @default the locks and permits held by the enclosing callbacks
    */
@@ -100,8 +100,8 @@ export interface AcquireOptions extends TryAcquireOptions {
 }
 
 /**
- * Options for `peer.acquireAny()`. Because the call needs only one of the locks, `holding` has an
- * effect only if the caller holds all of them.
+ * Options for `peer.acquireAny()`. The call can succeed with any one of the requested locks, so
+ * `holding` only affects deadlock detection if the caller already holds all of them.
  */
 export type AcquireAnyOptions = Omit<AcquireOptions, 'steal'>;
 
@@ -123,8 +123,8 @@ export interface Lock extends AsyncDisposable {
   /**
    * Time at which the lock expires if no more messages arrive from other peers, in milliseconds
    * since the Unix epoch (local clock). The deadline is extended as messages arrive. It is `0` if
-   * the lock is not held. It is `Infinity` if the lock has no `maxHold` and this peer does not need
-   * any other voter to keep it.
+   * the lock is not held. It is `Infinity` if the lock cannot expire, which is the case if it has
+   * no `maxHold` and this peer's own vote is enough to keep it.
    */
   readonly deadline: number;
   /**
@@ -133,8 +133,8 @@ export interface Lock extends AsyncDisposable {
    */
   readonly held: boolean;
   /**
-   * Mode of the lock. A lock on several names is `exclusive` if any of them is exclusive. After
-   * `downgrade()`, the mode is `shared`.
+   * Mode of the lock. If you acquired several names in one call, the mode is `exclusive` if any of
+   * them is held exclusively. After `downgrade()`, the mode is `shared`.
    */
   readonly mode: LockMode;
   /** Name of the lock, or the first name if several were requested. */
@@ -142,21 +142,24 @@ export interface Lock extends AsyncDisposable {
   /** All of the lock's names, in the order in which they were requested. */
   readonly names: readonly string[];
   /**
-   * Signal that aborts if the lock is lost or `peer.close()` revokes it. Pass it to the work that
-   * the lock protects. Its `reason` is a {@link LockLostError} or a {@link PeerClosedError},
-   * respectively. The signal does not abort when you release the lock.
+   * Signal that aborts if the lock is lost or `peer.close()` revokes it. Its `reason` is a
+   * {@link LockLostError} in the first case, and a {@link PeerClosedError} in the second. Pass the
+   * signal to the work that the lock protects. The signal does not abort when you release the lock.
    */
   readonly signal: AbortSignal;
   /**
-   * The fencing token: a safe integer that is greater than the token of every earlier conflicting
-   * grant for any of the lock's names. To protect a data store from late writes by a previous
-   * holder, have it reject any token lower than the highest one it has seen.
+   * The fencing token: a safe integer that is greater than the token of every earlier holder that
+   * conflicts with this one. If the lock covers several names, this is true for each name. To
+   * protect a data store from late writes by a previous holder, make the store reject any token
+   * that is lower than the highest one it has seen.
    */
   readonly token: number;
   /**
-   * Converts an exclusive lock to a shared lock, for all of its names. The change takes effect
-   * immediately, and the lock keeps its fencing token. Shared waiters at the front of the queue are
-   * granted the lock with higher tokens, while exclusive waiters keep waiting.
+   * Converts an exclusive lock to a shared lock. If the lock covers several names, all of them are
+   * downgraded. The change takes effect immediately, and the lock keeps its fencing token.
+   *
+   * Shared requests at the front of the queue are then granted, each with a higher token. Exclusive
+   * requests keep waiting.
    *
    * Does nothing if the lock is already shared or has been released. A downgraded lock is not
    * cached after its release (see `linger`).
@@ -180,9 +183,9 @@ export interface Lock extends AsyncDisposable {
    * call returns. Does nothing if the lock has already been released or lost. You can pass this
    * method directly as a callback, as in `.finally(lock.release)`.
    *
-   * In a loop, `void lock.release()` is faster than awaiting it, because the release and the next
-   * request are then sent in a single write. Await the last release before you exit or block the
-   * event loop.
+   * In a loop, `void lock.release()` is faster than `await lock.release()`, because the release and
+   * the next request are then sent together. However, await the last release before your code exits
+   * the process or blocks the event loop, to make sure that the release has been sent.
    *
    * @returns a promise that resolves when the release has been sent to the other peers, after which
    * the process can safely exit. It never rejects

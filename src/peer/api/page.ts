@@ -8,18 +8,18 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
  * Options for the dashboard that `peer.page()` serves.
  *
  * The dashboard uses HTTP Basic authentication and accepts any user name. Browsers send the
- * password with every request, including requests to other paths under the same parent path, so use
- * HTTPS or a tunnel for anything other than loopback access.
+ * password with every request to the dashboard, and also to other URLs that share its parent path.
+ * Use HTTPS or a tunnel unless you connect over a loopback address.
  *
- * Sign-in attempts are rate limited to one wrong password per second for each client address. While
- * an address is being limited, up to 32 of its attempts are queued, even those with the correct
- * password. Any further attempts receive status 429. If more than 256 addresses are being limited,
- * the additional addresses share one queue. Addresses are never banned.
+ * Each client address can try one wrong password per second. Further attempts from that address
+ * wait in a queue, even if they have the correct password. The queue holds 32 attempts, and any
+ * attempt beyond that receives status 429. Up to 256 addresses get their own queue, and any
+ * additional addresses share a single queue. Addresses are never banned.
  *
  * Behind a proxy, all visitors have the same address, so a flood of wrong passwords can prevent new
  * browsers from signing in. If that happens, use the CLI or serve a second dashboard on a private
- * port. A browser that has already signed in has a cookie that lets it skip the queue until the
- * process restarts.
+ * port. Browsers that have already signed in are not affected, because a cookie lets them skip the
+ * queue. The cookie is valid until the process restarts.
  */
 export interface PageOptions {
   /**
@@ -37,11 +37,12 @@ export interface PageOptions {
    * - It does not appear to come through a proxy. A request counts as proxied if it uses HTTP/1.0
    *   or has a header such as `Forwarded`, `X-Forwarded-For`, `X-Real-IP` or `Via`.
    *
-   * If you have not set a password or a secret, all other requests receive status 403.
+   * If you have not set a password or a secret, requests that do not meet these conditions receive
+   * status 403.
    *
-   * Some local proxies and sidecars cannot be detected, such as nginx 1.29.7 or later with a plain
-   * `proxy_pass`. Everyone who can reach such a proxy could then open the dashboard. If you use
-   * one, set `password` and omit this option.
+   * lockmesh cannot detect some local proxies and sidecars, such as nginx 1.29.7 or later with a
+   * plain `proxy_pass`. Their requests look local, so anyone who can reach the proxy could open the
+   * dashboard. If you use such a proxy, set `password` and omit `trustLoopback`.
    *
    * @default false if a password or secret is set, otherwise true
    */

@@ -37,13 +37,14 @@ export interface CloseOptions {
    * no calls are waiting. If your code holds a lock in a long-running loop, check
    * {@link Peer.closing} to exit the loop.
    *
-   * Code that already holds a lock can still acquire more locks and permits, and run singleton jobs
-   * and `runOnce` calls. These calls must either be made from a callback that holds a lock (such as
-   * a `locks.request` callback or a job) or list a held lock in the `holding` option. All other new
-   * calls, including mesh-wide queries, reject immediately.
+   * Code that already holds a lock can still acquire more locks and permits, run singleton jobs,
+   * and call `runOnce`. For such a call to be accepted, make it from a callback that holds a lock
+   * (such as a `locks.request` callback or a job), or pass a held lock in its `holding` option. All
+   * other new calls, including mesh-wide queries, reject immediately.
    *
    * The peer does not become the leader of any election during the grace period. If it is already a
-   * leader, the signal passed to its work aborts immediately, and the work has time to finish.
+   * leader, the signal passed to its work aborts immediately, and the work can use the grace period
+   * to finish.
    *
    * When the grace period expires, waiting calls reject with {@link PeerClosedError} and the
    * signals of held locks abort. Choosing the period is a trade-off: a long one can delay the exit
@@ -81,8 +82,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   /**
    * Signal that aborts as soon as `close()` is called or a fatal error closes the peer. Its
    * `reason` is a {@link PeerClosedError}. Locks remain held during a graceful shutdown (`drain`),
-   * so long-running work can check this signal between steps and stop cleanly. You can also pass it
-   * as the `signal` option of a call to stop waiting at shutdown.
+   * so long-running work can check this signal between steps and stop cleanly. If you pass it as
+   * the `signal` option of a call, that call stops waiting when the shutdown begins.
    *
    * @example
    * ```ts
@@ -103,17 +104,19 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * holds the shared lock (see {@link Locks.request}). Across peers, the order is approximately
    * first come, first served, and no caller is starved.
    *
-   * When a lock is contended, a peer can group several of its callers into a *batch* that
-   * takes a single place in the queue. Callers in a batch can overtake calls that other peers made
-   * up to 10 ms earlier. A batch gets at most ten consecutive turns if the mesh has three voters,
-   * or six if it has five. See rule 5.9 in docs/internals/protocol.md.
+   * When a lock is contended, a peer can group several of its callers into a *batch* that takes a
+   * single place in the queue. As a result, a call in a batch can overtake a call that another peer
+   * made up to 10 ms earlier. A batch holds the lock for at most ten callers in a row if the mesh
+   * has three voters, or six callers if it has five voters. See rule 5.9 in
+   * docs/internals/protocol.md.
    *
    * @returns the acquired lock. Call `release()` when you are done, or declare it with
    * `await using`
    * @throws {LockTimeoutError} if the lock is not granted within `options.timeout`
-   * @throws {NoQuorumError} if the mesh uses fixed voters and too few of them respond. Until the
-   * peer first becomes ready, the call waits instead. If you use `discover`, the call also waits
-   * for a quorum after that, but can still throw this error if you set `steal` or `timeout: 0`
+   * @throws {NoQuorumError} if too few voters respond. With fixed voters, the call waits for a
+   * quorum at startup, and only throws this error if the quorum is lost after the peer has become
+   * ready. If you use `discover`, the call keeps waiting for a quorum, and can only throw this
+   * error if you set `steal` or `timeout: 0`
    * @throws {OverloadedError} if a resource limit is reached
    * @throws {PeerClosedError} if the peer is closed before or during the call
    * @throws {DeadlockError} if the call is part of a deadlock
@@ -140,11 +143,12 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * wait for another holder to release the lock.
    *
    * @returns the acquired lock, or `null` if another caller holds or is waiting for any of the
-   * names in a conflicting mode. If you request a shared lock from inside a callback that already
-   * holds it, the request can skip the queue
+   * names in a conflicting mode. As an exception, a shared request can succeed despite waiting
+   * callers if you make it from a callback that already holds the shared lock
    * @throws {NoQuorumError} if too few voters respond within `prepareTimeout`, in which case the
    * lock may or may not be available. Unlike `acquire`, this method does not keep waiting for a
-   * quorum, even at startup or when you use `discover`. Await `ready()` before the first call
+   * quorum, even at startup or when you use `discover`. To avoid this error at startup, await
+   * `ready()` first
    * @throws the same errors as `acquire`, except `LockTimeoutError`
    * @example
    * ```ts
@@ -161,9 +165,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * @param requests 1 to 32 lock names in any order, each with an optional mode
    * @returns the acquired lock. Check its `name` to see which one was granted
-   * @throws the same errors as `acquire`. A {@link LockTimeoutError} describes the lock with the
-   * fewest callers ahead in its queue. A {@link ReentrantError} is only thrown if the caller
-   * already holds all of the locks
+   * @throws the same errors as `acquire`. If the call times out, the {@link LockTimeoutError}
+   * describes the lock for which it was closest to the front of the queue. A {@link ReentrantError}
+   * is only thrown if the caller already holds all of the locks
    * @example
    * ```ts
    * await using printer = await peer.acquireAny(['printer:1', 'printer:2']);
@@ -194,9 +198,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @param name name of the semaphore, up to 1,019 bytes (1,021 bytes if it has 100 permits or
    * fewer). Each permit is a lock, named `name#0`, `name#1` and so on
    * @param permits number of permits, from 1 to 1,024. If callers pass different numbers, the
-   * largest one is the effective limit, because a caller that passes 5 uses permits 0 to 4
-   * regardless of what the others pass. A lower limit therefore takes effect only once all peers
-   * use it
+   * largest one is the effective limit. For example, a caller that passes 5 can use permits 0 to 4
+   * even if all other callers pass 3. If you lower the limit, the change therefore takes effect
+   * only once all peers use the new number
    * @throws `TypeError` if the name or the number of permits is invalid
    * @example
    * ```ts
@@ -230,9 +234,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Schedules a recurring job. Make the same call on every instance, and one of them runs `work`
    * each time the job is due.
    *
-   * By default, each occurrence starts at most once. With `retries`, it is retried until it
-   * succeeds, runs out of attempts, or the next occurrence is due. In both cases, the clock skew
-   * between instances must be less than an hour.
+   * By default, each occurrence starts at most once. If you set `retries`, a failed occurrence is
+   * retried until it succeeds, the retries are used up, or the next occurrence is due. Both
+   * guarantees require the clock skew between instances to be less than an hour.
    *
    * These guarantees also depend on the job history, which records the last run. In single-host
    * mode, the history is saved to disk. Across hosts, it is lost when all instances stop.
@@ -243,9 +247,10 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * instance whose clock is furthest ahead tends to run the job.
    *
    * @param when a cron expression or an interval. A cron expression has five fields, or six with
-   * seconds first. A six-field expression with `?` in the third or fifth field is interpreted as
-   * AWS EventBridge syntax. An interval is an integer number of milliseconds (at least 100), and the
-   * job is due at every multiple of it since the Unix epoch
+   * seconds first. If a six-field expression has `?` in its third or fifth field, it is interpreted
+   * as AWS EventBridge syntax instead. An interval is a whole number of milliseconds, at least 100.
+   * Intervals are counted from the Unix epoch, so `60_000` runs the job at the start of every
+   * minute
    * @throws `TypeError` if an argument is invalid, the cron expression never matches, or this peer
    * already has a schedule with the same name
    * @throws {PeerClosedError} if the peer is closed
@@ -272,16 +277,16 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Before an instance starts the work, it records the occurrence with a quorum of voters. If the
    * instance crashes before the occurrence is recorded, another instance runs it, with a delay of
    * up to about one lease period. Once the occurrence is recorded, it is not retried, even if the
-   * instance fails. An occurrence is also missed if the mesh has no quorum and the call therefore
-   * rejects on every instance.
+   * instance fails. You can also miss an occurrence while the mesh has no quorum, because the call
+   * may then reject on every instance.
    *
    * See {@link Fire} for how calls are matched to occurrences, and for the limits on backfills.
    *
    * @param name name of the job, up to 992 bytes. If you identify occurrences by strings, the name
-   * and the string together are limited to about 1,000 bytes. The name does not conflict with your
-   * own lock names
-   * @param work the function to run. It receives a lock that is held while it runs, and is not
-   * called again for the same occurrence, even if it fails
+   * and the string together are limited to about 1,000 bytes. You can use the same name for one of
+   * your own locks without causing a conflict
+   * @param work the function to run. It receives a lock, which is held for the duration of the run.
+   * The function is not called again for the same occurrence, even if it fails
    * @throws `TypeError` if the name, the function or an option is invalid
    * @example
    * ```ts
@@ -326,12 +331,14 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Creates a `runCoordinator` for node-cron, so that each occurrence of a task runs on only one
    * instance. node-cron supplies the scheduled time and handles error logging.
    *
-   * A run lasts until its task finishes, even if that takes longer than node-cron's
-   * `distributedLease`. See {@link RunCoordinator.onComplete} for the exceptions. A closing peer
-   * waits for running tasks, so use a finite `drain` if a task might hang.
+   * lockmesh considers a run to be in progress until its task finishes, even if that takes longer
+   * than node-cron's `distributedLease` (see {@link RunCoordinator.onComplete} for exceptions). A
+   * closing peer waits for running tasks, so use a finite `drain` if a task might hang.
    *
-   * A task cannot acquire new locks during a graceful shutdown, because it does not run inside a
-   * lockmesh callback. If your task needs to acquire locks, use {@link Peer.schedule} instead.
+   * A node-cron task cannot acquire new locks during a graceful shutdown. A closing peer only
+   * accepts requests from code that already holds a lock, and it does not recognize the task as a
+   * lock holder, because the task does not run inside a lockmesh callback. If your task needs to
+   * acquire locks, use {@link Peer.schedule} instead.
    *
    * @throws `TypeError` if an option is invalid
    * @example
@@ -349,29 +356,32 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   runCoordinator(options?: RunCoordinatorOptions): RunCoordinator;
 
   /**
-   * Runs `work` for only one of the concurrent callers in the mesh, and returns a separate copy of
-   * the result to each of them. Set `options.keep` to cache the result for later callers. If the
-   * work throws, the next waiting caller runs its own `work`. If the instance crashes, the next
-   * caller takes over within about one lease period.
+   * Deduplicates concurrent calls across the mesh. Only one caller runs its `work`, and every
+   * caller receives its own copy of the result. Set `options.keep` to cache the result for later
+   * callers. If the work throws, the next waiting caller runs its own `work`. If the instance
+   * crashes, the next caller takes over within about one lease period.
    *
-   * Because it can run again after a failure, the work must be safe to repeat. For example, if the
-   * work consumes a single-use refresh token and crashes before saving the new one, you will have
-   * to authorize again.
+   * The work can run again after a failure, so it must be safe to repeat. For example, suppose that
+   * the work uses up a single-use refresh token, and the process crashes before it saves the new
+   * token. The next run then fails, and you have to reauthorize your application.
    *
-   * Non-enumerable properties of the result are only passed to callers that are already waiting on
-   * the instance that ran the work. If any of these properties is a method or getter, those callers
-   * receive the original object instead of a copy. All other callers receive only the enumerable
-   * properties, and the peer emits a `run-once` warning to alert you to this.
+   * Non-enumerable properties of the result cannot be sent to other peers, so the peer emits a
+   * `run-once` warning if the result has any. Only callers that are already waiting on the instance
+   * that ran the work receive these properties. If one of the properties is a method or getter,
+   * those callers share the original object instead of receiving copies.
    *
-   * Results are sent to other peers. A result that has replaced an earlier one can remain in their
-   * memory for up to 35 days. Results never appear in the dashboard, CLI output or traces.
+   * Results are sent to other peers. If a result replaces an earlier one, the peers may keep it in
+   * memory for up to 35 days, to prevent an outdated copy from bringing the earlier result back.
+   * Results never appear in the dashboard, CLI output or traces.
    *
-   * @param name key that identifies the result. It does not conflict with your own lock names
+   * @param name key that identifies the result. These keys are separate from lock names, so you can
+   * use the same name for both
    * @param work the function to run. It receives a lock that is held while it runs. It must return
    * plain data of at most 64 KiB when encoded as MessagePack. Dates, maps, sets and binary data are
-   * supported, but functions and instances of your own classes are not. If the result is not
-   * supported, only the callers on this instance receive it, and they all get the same object. In
-   * that case, the peer emits a `run-once` warning and the work may run again
+   * supported, but functions and instances of your own classes are not. An unsupported result
+   * cannot be sent to other peers, so the peer emits a `run-once` warning and the work may run
+   * again. The callers on this instance still receive the result, but share one object instead of
+   * receiving copies
    * @throws any error thrown by this caller's `work`
    * @throws {LockLostError} immediately if the lock is lost while the work is running
    * @throws {OverloadedError} if the voters have no room to store a new name
@@ -396,29 +406,30 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * takes `discoveryDelay` plus one lease period.
    *
    * If you use `discover`, a new peer also waits up to two lease periods for the mesh to have a
-   * full set of voters. The peer can already acquire locks during this wait, so aborting
-   * `options.signal` at that point resolves the call instead of rejecting it. The wait usually
-   * takes milliseconds, but is longer in the following cases:
+   * full set of voters. The peer is already able to acquire locks at this stage. For that reason,
+   * if `options.signal` aborts during this wait, `ready()` resolves instead of rejecting. The wait
+   * usually takes milliseconds, but is longer in the following cases:
    *
    * - An instance has just crashed while holding or waiting for a lock. The peer waits for that
    *   instance's locks and requests to expire.
-   * - Two new instances join a mesh that has only one instance. Both wait until one of the two has
-   *   been running for one lease period. Single-host mode does not have this delay.
+   * - Two new instances join a mesh that has only one instance. The new instances wait until one of
+   *   them has been running for one lease period. Single-host mode does not have this delay.
    * - A peer that is about to become a voter is paused or unreachable. After two lease periods,
    *   this peer emits an `unsettled` warning and becomes ready anyway.
-   * - Kubernetes does not list the new pod yet. This can take up to 3 s longer.
+   * - Kubernetes does not list the new pod yet. This adds up to 3 s to the wait.
    * - The Kubernetes API returns no instances at all, for example because the RBAC Role is missing.
-   *   The peer stays unready for as long as this lasts, which stalls a rolling update.
+   *   The peer does not become ready until the problem is fixed, so a rolling update stalls.
    *
    * A restarted fixed voter is usually ready after a few round trips. It can take up to one lease
-   * period in the following cases (see the `members` option for others):
+   * period if you enable the `members` option (see that option for details), and in the following
+   * cases:
    *
    * - Another voter is missing.
    * - The restarted voter's mesh-wide options differ from the ones in effect.
    * - `replicas` is 1.
    *
-   * If you set `id`, `voters` and `listen` for a mesh with only one voter, that voter waits up to
-   * 1.5 s in case voters from an earlier mesh connect to it.
+   * If you set `id`, `voters` and `listen`, and this peer is the only voter, it waits up to 1.5 s
+   * at startup. If the mesh previously had other voters, this gives them time to connect.
    *
    * @throws {PeerClosedError} if the peer is closed before or during the call
    * @throws {ConfigError} if another running process uses this peer's id
@@ -435,7 +446,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
 
   /**
    * Lists the holders and waiters of locks on this peer. Set `scope: 'mesh'` to include all peers.
-   * The result is then based on information from the voters that respond.
+   * A mesh-wide result only includes information from the voters that respond.
    *
    * The result is intended for monitoring and debugging, and may already be out of date when you
    * receive it. Use `tryAcquire` to decide whether a lock is available.
@@ -487,15 +498,16 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * external resources, and its content security policy allows only its own scripts and styles and
    * forbids framing.
    *
-   * - It lists up to 13 locks and 20 jobs, but searches cover all of them. Waits longer than one
-   *   lease period are highlighted in amber, except for election candidates.
+   * - The dashboard lists up to 13 locks and 20 jobs at a time, but a search covers all of them.
+   * - A call that has waited longer than one lease period is highlighted in amber, unless it is an
+   *   election candidate.
    * - A `+` after a count means that the count may be too low, because a peer did not report its
    *   data.
-   * - It shows the same problems as the `doctor` command, but skips the checks that open new
-   *   connections.
+   * - The dashboard shows the same problems as the `doctor` command, but skips the checks that open
+   *   new connections.
    * - Round-trip times in the diagram include the time that a peer takes to report its state.
-   * - It tracks changes of holder for the first 200 lock names. A lock that is acquired and
-   *   released between two updates is not shown.
+   * - Changes of lock holder are tracked for the first 200 lock names. If a lock is acquired and
+   *   released between two updates, the dashboard does not show it.
    * - Press `/` to search, `↑` and `↓` to select a lock, and `Esc` to clear the search and
    *   selection. The URL in the address bar links to the selected lock.
    *
@@ -521,9 +533,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * without a restart. Existing connections and the server in `listen.server` keep their current
    * certificates.
    *
-   * @throws {ConfigError} if the certificates are unusable or the peer was created without `tls`. A
-   * peer that listens on its own port also throws this error if you add or remove `ca`. After an
-   * error, the previous certificates remain in use
+   * @throws {ConfigError} if the certificates are unusable or the peer was created without `tls`.
+   * If the peer listens on its own port, you cannot add or remove `ca`, and trying to do so also
+   * throws this error. After an error, the previous certificates remain in use
    * @example
    * ```ts
    * import { readFile } from 'node:fs/promises';
@@ -540,35 +552,41 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Shuts down the peer and leaves the mesh. For a graceful shutdown, call this method on `SIGTERM`
    * and set `options.drain`.
    *
-   * {@link Peer.closing} aborts, and new lock requests reject immediately. During the `drain`
-   * period, holders and waiting calls can finish, and code that holds a lock can acquire more
-   * locks. After that, the peer aborts the signals of any remaining locks and releases them. Locks
-   * obtained with `acquire` are released immediately, even if your code is still using them.
+   * When you call it, the {@link Peer.closing} signal aborts, and new lock requests reject
+   * immediately. During the `drain` period, holders and waiting calls can finish, and code that
+   * holds a lock can acquire more locks. After that, the peer aborts the signals of any remaining
+   * locks and releases them. Locks obtained with `acquire` are released immediately, even if your
+   * code is still using them.
    *
    * Locks that are held by a callback (a `locks.request` or semaphore callback, a job, or a
    * leader's work) are only released after that callback and any nested callbacks have finished. If
    * the callbacks take more than a second to stop, the peer closes without releasing their locks,
-   * which then expire after about one lease period. Restarting this peer can free those locks
-   * sooner if too few other voters know about them, as in a mesh with only one peer.
+   * which then expire after about one lease period. In a mesh with only one peer, restarting that
+   * peer can free the locks sooner, because a restart erases its votes. The same is true in a
+   * larger mesh if the locks depended on this peer's vote and the other voters cannot block a new
+   * holder.
    *
-   * If you use `discover`, a voter hands off its vote to another instance before it closes. When
-   * all instances close at the same time, the vote passes to one that is still draining, which
-   * allows the draining instance to keep its locks. The handoff usually takes milliseconds, but
+   * If you use `discover`, a voter hands off its vote to another instance before it closes. If all
+   * instances close at the same time, the vote passes to an instance that is still draining, so
+   * that the draining instance can keep its locks. The handoff usually takes milliseconds, but
    * closing can take longer in these cases:
    *
    * - Another instance is busy or unresponsive, or has just crashed while holding a lock. The voter
-   *   keeps trying for one lease period plus one second, or up to twice as long if the set of
-   *   voters is changing.
+   *   retries the handoff for one lease period plus one second, or up to twice as long if the set
+   *   of voters is changing.
    * - No instance can take over the vote, and a discovered address does not respond. The voter
-   *   waits 5 s for that address.
+   *   waits 5 s in case an instance at that address responds.
    * - A DNS lookup is still pending, which can delay the process exit.
    *
    * To close the peer from inside a lock callback, call `void peer.close({ drain: 10_000 })` and
-   * return. Do not await `close()` there, because the peer would be waiting for the callback at the
-   * same time. Closing would take the full `drain` period plus one second, and the callback's lock
-   * would be left to expire. (If you set `drain: Infinity`, the peer avoids this by not waiting for
-   * the callback that called `close()`.) If the callback awaits `close()` or omits `drain`, the
-   * `request` call that started it rejects with {@link PeerClosedError}.
+   * return. If you omit `drain`, the callback's lock is revoked, and the `request` call rejects
+   * with {@link PeerClosedError}.
+   *
+   * Do not await `close()` inside the callback, because the peer and the callback would wait for
+   * each other. Closing would take the full `drain` period plus one second, the lock would be left
+   * to expire, and the `request` call would reject with {@link PeerClosedError}. With
+   * `drain: Infinity`, that wait would never end, so the peer does not wait for the callback that
+   * called `close()`.
    *
    * A closed peer does not keep the process alive. Calling `close()` again returns the same
    * promise.
@@ -580,8 +598,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * - The process is terminated by an uncaught exception or an unhandled signal.
    * - A file operation or child process is running or has just finished, or a worker thread or
-   *   message port is open. Processes, threads and ports on which you have called `unref()` do not
-   *   prevent the release.
+   *   message port is open. Child processes, threads and ports are ignored if you have called
+   *   `unref()` on them.
    * - The application uses the `signal-exit` package, whose handlers run later.
    * - The lock is held by a job or by `runOnce`.
    * - The release message cannot be written to a socket immediately.
@@ -591,9 +609,10 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * mesh may then have to bootstrap again. This can happen if its only voter exits, or if two
    * voters exit less than one lease period apart (about 250 ms apart in single-host mode).
    *
-   * To avoid this during a rolling update without `close()`, run at least two instances, and make
-   * sure that each old instance exits before the next new one starts. A long `preStop` hook can
-   * keep an old instance running past that point.
+   * If your application does not call `close()`, you can still avoid a bootstrap during a rolling
+   * update. Run at least two instances, and make sure that each old instance exits before the next
+   * new one starts. On Kubernetes, check that a long `preStop` hook does not keep the old instance
+   * running until then.
    *
    * @returns a promise that resolves when all connections are closed
    * @throws `TypeError` if an option is invalid, in which case the peer stays open

@@ -8,8 +8,8 @@ import type { AcquireOptions, Lock, TryAcquireOptions } from './lock.ts';
 export interface Permit extends Omit<Lock, 'downgrade'> {
   /**
    * Index of the permit, starting at 0. No two current holders have the same slot. Fencing tokens
-   * increase separately for each slot, so use both the name and the slot as the key when you check
-   * tokens.
+   * increase separately for each slot, so a data store that checks tokens must track the highest
+   * token for each combination of name and slot.
    */
   readonly slot: number;
 }
@@ -29,11 +29,12 @@ export type TryPermitOptions = Omit<TryAcquireOptions, 'mode'>;
  *
  * Each permit is a separate lock, and a peer that is waiting for a permit may queue for all of them
  * at the same time. Each of these requests counts toward `limits.claimsMax`. If the waiting peer
- * crashes, all permits may be unavailable for one lease period.
+ * crashes, its requests stay in the queues until they expire, which can block all permits for one
+ * lease period.
  *
  * Callers that hold one permit while waiting for another can deadlock. The peer can only warn you
- * about this if you request the second permit inside a `request` callback, or list the first one in
- * `holding`.
+ * if it knows about the first permit. To let it know, request the second permit from inside the
+ * first permit's `request` callback, or pass the first permit in the `holding` option.
  */
 export interface Semaphore {
   /** The name of the semaphore. */
@@ -48,7 +49,8 @@ export interface Semaphore {
    * @returns the acquired permit. Its `token` is higher than that of any earlier holder of the same
    * `slot`
    * @throws the same errors as `peer.acquire`. If the semaphore has several permits, a deadlock is
-   * only detected when the caller holds all of them, so set a `timeout`
+   * only detected when the caller holds all of them. Set a `timeout` so that other deadlocks do not
+   * block the call forever
    * @example
    * ```ts
    * await using permit = await peer.semaphore('gpus', 2).acquire({ timeout: 5_000 });

@@ -22,9 +22,10 @@ export interface SingletonOptions {
    * you pass a scheduled time that is in the past, the run is remembered for at least a day,
    * regardless of this option.
    *
-   * If you identify occurrences by strings, set this value higher than the longest time by which a
-   * duplicate call can be late. If you use `setInterval`, set it higher than the interval, because
-   * each instance starts its timer at a different time.
+   * If you identify occurrences by strings, set `remember` higher than the longest delay that you
+   * expect between a call and its duplicate. If you trigger the job with `setInterval`, set
+   * `remember` higher than the interval, because each instance starts its timer at a different
+   * time.
    *
    * A high value has a cost: when the instance that has been running the job stops, the next run
    * can be delayed by up to this value plus the clock skew.
@@ -37,9 +38,10 @@ export interface SingletonOptions {
    * is still in progress on any instance. The peer emits a `job-skipped` warning, and the
    * occurrence is not run later. A crashed run blocks the job for up to about one lease period.
    *
-   * If `true`, runs can overlap, with one restriction: if you call the job without an argument, its
-   * runs can overlap only on the same instance. A call on a different instance waits for the
-   * current run to finish, and is skipped if it has to wait longer than about one lease period.
+   * If `true`, runs can overlap. However, if you call the job without an argument, its runs can
+   * only overlap on the same instance. In that case, a call on a different instance waits for the
+   * current run to finish. If the run does not finish within about one lease period, the waiting
+   * call is skipped.
    *
    * @default true
    */
@@ -64,21 +66,22 @@ export interface RunOnceOptions {
   readonly holding?: readonly Omit<Lock, 'downgrade'>[] | undefined;
   /**
    * Time for which the result is cached after the work finishes, in milliseconds. Later calls must
-   * also set `keep` to receive the cached result, and the lower of the two values applies. When
-   * caching an access token, use a value shorter than the token's lifetime.
+   * also set `keep` to receive the cached result. If a later call sets a different `keep` than the
+   * call that produced the result, the lower value applies. When caching an access token, use a
+   * value shorter than the token's lifetime.
    *
    * - A call only receives a cached result that is less than `keep` milliseconds old when the call
-   *   is made, even after a process pause. Because the age is not measured exactly, leave a margin
-   *   of 0.1 s on a local network. To allow for clock drift, add 2% of `keep` and 2% of the time
-   *   that the call waits.
+   *   is made, even after a process pause. However, the age is not measured exactly, so leave a
+   *   safety margin when you choose `keep`. On a local network, allow 0.1 s. To cover clock drift,
+   *   also allow 2% of `keep` and 2% of the time that the call spends waiting.
    * - Time during which a machine is suspended may not count toward the age of a result.
    * - To refresh a result early, for example because a token was revoked, make a call with a short
    *   `keep`. The new run replaces both the cached result and its `keep` value. The new result
    *   reaches all instances within a second, provided that the voters respond in time.
    * - A result that is already cached on this peer can be returned without a quorum. The peer may
    *   first ask the voters for a newer result, and wait up to 250 ms for a response. If the voters
-   *   are too busy to respond in time or are unreachable, the call may return the older result. See
-   *   rule 15.9 in docs/internals/protocol.md.
+   *   are too busy to respond in time or are unreachable, the call may return this peer's cached
+   *   result even though a newer one exists. See rule 15.9 in docs/internals/protocol.md.
    * - In total, cached results can use up to half of `limits.recordsMax` and half of
    *   `limits.recordBytesMax`.
    *
@@ -96,8 +99,8 @@ export interface RunOnceOptions {
   readonly maxHold?: number | undefined;
   /**
    * Signal that cancels this caller's wait. It has no effect once this caller's own work has
-   * started. If the work keeps failing, the waiting callers each try in turn, so `maxHold` alone
-   * does not limit how long a caller waits.
+   * started. Use it to limit the total wait. `maxHold` is not enough for that, because if the work
+   * keeps failing, a caller may have to wait while each earlier caller tries in turn.
    */
   readonly signal?: AbortSignal | undefined;
 }
@@ -130,37 +133,47 @@ export interface DateLike {
 export type UntimedFire = { currentRun(): DateLike | null } | ((...args: never[]) => unknown);
 
 /**
- * Identifies one occurrence of a job, usually by the time it was due. It can be a date, a number of
- * milliseconds since the Unix epoch, a string, or an object with a `date` property, and must be the
- * same on all instances. A number below 10^11 is treated as a string. The arguments that `croner`
- * and `cron` pass to a job are also accepted, and are treated as if no time had been passed.
+ * Identifies one occurrence of a job, usually by the time it was due. All instances must pass the
+ * same value for the same occurrence. You can pass:
+ *
+ * - A date, or an object with a `date` property.
+ * - A string ID.
+ * - A number of milliseconds since the Unix epoch. A number below 10^11 is too small to be a recent
+ *   timestamp, so it is treated as a string ID.
+ * - The argument that `croner` or `cron` passes to a job. It does not contain the scheduled time,
+ *   so passing it is the same as calling the job without an argument.
  *
  * **With a scheduled time.** You can make the call at the scheduled time or later. Do not pass
- * `new Date()`, because it returns a different value on each instance. To identify an event by its
- * timestamp, pass the timestamp as a string. Otherwise, lockmesh may treat different timestamps
- * that are close to the current time as the same occurrence.
+ * `new Date()`, because it returns a different value on each instance. If you use an event's
+ * timestamp as its ID, convert it to a string first. lockmesh allows some tolerance when it
+ * compares times that are close to the current time, so it could otherwise mistake two events for
+ * the same occurrence.
  *
- * **Without a scheduled time.** Each time another instance runs the job, this instance skips one of
- * its own calls, provided that the call is made within the `remember` period. This works as long as
- * the clock skew is less than `remember`, or less than the interval between occurrences.
+ * **Without a scheduled time.** lockmesh matches calls to runs by counting them. For each run on
+ * another instance, this instance skips one of its own calls, provided that the call comes within
+ * `remember` milliseconds of the run. The matching works as long as the clock skew is less than
+ * `remember`, or less than the interval between occurrences.
  *
  * Keep the interval between occurrences longer than `remember` plus the clock skew. Otherwise, one
  * occurrence may be skipped during a deployment, because a new instance cannot determine which
- * occurrence the last run belonged to. For example, this affects a job that runs every 10 s and
- * uses the default `remember` of 10 s. See rule 15.4 in docs/internals/protocol.md.
+ * occurrence the last run belonged to. For example, a job that runs every 10 s can miss an
+ * occurrence if you keep the default `remember` of 10 s. See rule 15.4 in
+ * docs/internals/protocol.md.
  *
  * **Backfills.** You can pass past scheduled times in any order, even while the regular schedule is
- * running. To detect duplicates, the mesh stores up to 768 kB of these times per job. This uses up
- * to 16 additional records, which count toward `limits.recordsMax`. Times that are evenly spaced
- * and passed in ascending order take almost no space. For any other pattern, there is room for
- * 80,000 times if they are about an hour apart, and for more if they are closer together. The space
- * is freed after 1.3 days or 1.3 × `remember`, whichever is longer.
+ * running. To detect duplicates, the mesh stores the times that have already run. Each job can
+ * store up to 768 kB of times, in up to 16 additional records that count toward
+ * `limits.recordsMax`.
+ *
+ * Times that are evenly spaced and passed in ascending order take almost no space. Otherwise, a job
+ * has room for 80,000 times if they are about an hour apart, and for more if they are closer
+ * together. Stored times are deleted after 1.3 days or 1.3 × `remember`, whichever is longer.
  *
  * If the job or the voters run out of space, the mesh stops storing individual past times, and only
- * remembers the range that they cover. It can then no longer tell whether an occurrence in that
- * range has already run, so a call for a time that is not stored rejects with `ERR_OVERLOADED`. A
- * call for a future time also rejects if there is no room to store it. The regular schedule is not
- * affected.
+ * remembers the range that they cover. For a time in that range that is not stored individually,
+ * the mesh cannot tell whether the occurrence has already run, so the call rejects with
+ * `ERR_OVERLOADED`. A call with a future time also rejects if there is no room to store that time.
+ * Calls made on the regular schedule keep working.
  */
 export type Fire = DateLike | number | string | { readonly date: DateLike } | UntimedFire;
 
@@ -186,9 +199,9 @@ export type SingletonFire<T> = (fire?: Fire) => Promise<Awaited<T> | undefined>;
 export interface RunCoordinator {
   /**
    * Determines whether this instance should run the occurrence identified by `key`, and resolves to
-   * `true` on only one instance. A key that ends with the scheduled time, as node-cron's keys do,
-   * is remembered for a day. Any other key is remembered for `ttlMs`, which is node-cron's
-   * `distributedLease`.
+   * `true` on only one instance. node-cron's keys end with the scheduled time, and the mesh
+   * remembers such keys for a day in order to skip duplicates. It remembers any other key for
+   * `ttlMs` milliseconds. node-cron sets `ttlMs` to its `distributedLease` option.
    *
    * @throws the same errors that a {@link SingletonFire} can throw before its work starts.
    * node-cron then skips the occurrence
@@ -209,7 +222,8 @@ export interface RunCoordinator {
    * cases, even if this method is never called:
    *
    * - Its key does not contain a scheduled time, and `ttlMs` has passed.
-   * - More than 10 runs of the task have exceeded `ttlMs`, and this run is the oldest of them.
+   * - More than 10 runs of the task are still unfinished after `ttlMs`, and this run is the oldest
+   *   of them.
    *
    * @example
    * ```ts

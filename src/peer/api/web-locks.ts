@@ -21,9 +21,9 @@ export interface LockRequestOptions extends AcquireOptions {
    * You cannot combine this option with `ifAvailable`, `signal`, `timeout: 0` or `mode: 'shared'`.
    * Doing so causes a `NotSupportedError`.
    *
-   * The mesh must have `allowSteal` enabled. Otherwise, the call also fails with a
-   * `NotSupportedError`, or with a `TypeError` if the peer did not yet know about that setting when
-   * you made the call.
+   * The mesh must have `allowSteal` enabled. Otherwise, the call fails with a `NotSupportedError`.
+   * If you make the call before the peer has learned that the mesh does not allow stealing, it
+   * fails with a `TypeError` instead.
    *
    * @default false
    */
@@ -34,7 +34,8 @@ export interface LockRequestOptions extends AcquireOptions {
 export interface LockInfo {
   /**
    * Time at which the lock was granted or requested, in milliseconds since the Unix epoch (local
-   * clock). For another peer's pending request, the time is derived from the clocks of all peers.
+   * clock). For another peer's pending request, the time is approximate, because it comes from a
+   * logical clock that all peers advance.
    */
   since: number;
   /** The id of the peer that holds or requested the lock. */
@@ -44,9 +45,10 @@ export interface LockInfo {
   /** The name of the lock. */
   name: string;
   /**
-   * The fencing token, absent for a pending request. Another peer may reserve a range of tokens for
-   * its callers, either because it uses `linger` or because it grants the lock to several of them
-   * in a batch. In that case, this is the highest token in the range.
+   * The fencing token, absent for a pending request. For a lock on another peer, this value can be
+   * higher than the holder's actual token. A peer reserves a range of tokens when it uses `linger`
+   * or grants the lock to a batch of its callers, and the query reports the highest token in that
+   * range.
    */
   token?: number;
 }
@@ -93,9 +95,11 @@ export interface QueryOptions {
    * returns at most 10,000 names, so set `name` if you are looking for a specific lock.
    *
    * The entries for this peer are exact, but those for other peers may have changed since the
-   * voters responded. Some requests from other peers are not listed individually. A request that
-   * uses `linger` is omitted while it is queued behind another request from the same peer, and
-   * requests that a peer has grouped into a batch appear as one.
+   * voters responded. Some requests from other peers are not listed individually:
+   *
+   * - A request that uses `linger` is omitted while it is queued behind another request from the
+   *   same peer.
+   * - Requests that a peer has grouped into a batch appear as a single entry.
    *
    * @default the peer's `queryScope` option, which defaults to `'local'`
    */
@@ -119,20 +123,23 @@ export interface Locks {
    *
    * Locks are not reentrant. A request for the same name from inside the callback waits for the
    * callback to finish, and causes a `reentrant` warning. After waiting for at least one lease
-   * period, the inner request fails with a {@link ReentrantError}, unless you set `holding: []` or
+   * period, the inner request fails with a {@link ReentrantError}. To let it keep waiting instead,
+   * pass `holding: []` to the inner request, or create the peer with
    * `deadlockProbeAfter: Infinity`.
    *
-   * The exception is a *nested reader*: a shared request made from a callback that already holds a
-   * shared lock on all of the requested names. If an exclusive request (a *writer*) is waiting, the
-   * nested reader skips ahead of it, because the writer is itself waiting for the callback to
-   * finish. Calls to `acquireAny` and `tryAcquireAny` never count as nested readers. The following
-   * rules apply while a writer is waiting:
+   * Nested readers are an exception to this rule. A *nested reader* is a shared request made from a
+   * callback that already holds a shared lock on all of the requested names. If an exclusive
+   * request (a *writer*) is waiting, the nested reader skips ahead of it, because the writer is
+   * itself waiting for the callback to finish. Calls to `acquireAny` and `tryAcquireAny` never
+   * count as nested readers. The following rules apply while a writer is waiting:
    *
-   * - The nested reader gets the same `token` as the outer lock. It is lost whenever the outer lock
-   *   is lost, including when the outer lock's `maxHold` expires.
-   * - All names of the outer lock remain held until both locks are released.
-   * - Once the outermost lock has been released, you can nest up to three more levels of readers. A
-   *   request that is nested more deeply waits in the queue, so that the writer is not starved.
+   * - The nested reader gets the same `token` as the outer lock. If the outer lock is lost, for
+   *   example because its `maxHold` expires, the nested reader's lock is lost too.
+   * - If the outer lock covers several names, all of them remain held until both the outer lock and
+   *   the nested reader's lock are released.
+   * - A nested reader can outlive the outermost lock and start nested readers of its own, but only
+   *   for three more levels after that lock is released. A request that is nested more deeply waits
+   *   in the queue, so that the writer is not starved.
    *
    * @returns the callback's return value
    * @throws any error thrown by the callback, or the abort reason if `options.signal` aborts
@@ -178,8 +185,9 @@ export interface Locks {
   ): Promise<Awaited<T>>;
   /**
    * Lists held locks and pending requests on this peer or in the whole mesh, like `peer.query()`.
-   * In the Web Locks standard, this method reports the locks of all clients. If your code relies on
-   * that, create the peer with `queryScope: 'mesh'`.
+   * By default, it only covers this peer, whereas the Web Locks standard reports the locks of all
+   * clients. If your code relies on the standard behavior, create the peer with
+   * `queryScope: 'mesh'`.
    *
    * @example
    * ```ts

@@ -32,8 +32,8 @@ export interface NodeOptions extends MeshOptions {
    */
   readonly setBackFrom?: Stamp;
   /**
-   * Settings for a peer with a fixed ID, which an earlier process may have used. When this is set,
-   * the mesh-wide options are treated as the peer's desired configuration (section 16).
+   * Settings for a peer with a fixed ID, that is, an ID that is reused across restarts. When this
+   * is set, the mesh-wide options are treated as the peer's desired configuration (section 16).
    */
   readonly fixedIds?: FixedIdsOptions;
   /**
@@ -49,7 +49,8 @@ export interface NodeOptions extends MeshOptions {
   readonly limits: Limits;
   /**
    * Name prefix that identifies `runOnce` results among the stored records. These results can use
-   * at most half of each record limit (rule 14.9). Absent in older traces.
+   * at most half of `limits.recordsMax` and half of `limits.recordBytesMax` (rule 14.9). Absent in
+   * older traces.
    */
   readonly resultPrefix?: string;
 }

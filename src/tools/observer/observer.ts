@@ -61,8 +61,8 @@ export interface LocksOptions {
   readonly limit?: number | undefined;
   /**
    * Whether to list each semaphore that is in use as a single entry under its own name, instead of
-   * one entry per permit. Older peers ignore this option. If only older peers use a semaphore, its
-   * permits are still listed separately.
+   * one entry per permit. Peers that run an older lockmesh version ignore this option, so the
+   * permits of a semaphore are still listed separately if only those peers use it.
    *
    * @default false
    */
@@ -73,8 +73,8 @@ export interface LocksOptions {
 export type JobsOptions = Omit<LocksOptions, 'semaphores'>;
 
 /**
- * A view of a mesh through one of its peers. If that peer is a member and is ready, it forwards
- * each query to a voter. The methods reject with a `TypeError` if an argument is invalid.
+ * A view of a mesh through one of its peers. If that peer is a non-voting member and is ready, it
+ * forwards each query to a voter. The methods reject with a `TypeError` if an argument is invalid.
  */
 export interface MeshView {
   /**
@@ -190,7 +190,8 @@ export interface Observer extends MeshView, AsyncDisposable {
  * - `unreachable`: the observer could not connect (see `fault`), or the connection was lost.
  * - `secret`: the peer uses a different secret, or only one side has a secret.
  * - `other-service`: the other side is not a lockmesh peer.
- * - `too-old`: the peer runs a lockmesh version that does not support observers or listing jobs.
+ * - `too-old`: the peer runs a lockmesh version that does not support observers, or that cannot
+ *   list jobs.
  * - `version`: the two sides have no protocol version in common, or the response could not be
  *   parsed.
  * - `busy`: the peer is handling too many observers or queries, or the response is too large.

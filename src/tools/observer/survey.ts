@@ -132,7 +132,7 @@ export class Survey {
           source.lateAdvice,
         );
       this.answer = answer;
-      const { extra = [], list, obstacle = 'discovery lists no instances' } = this.answer;
+      const { extra = [], list, obstacle = 'discovery found no instances' } = this.answer;
       return list.length > 0 ? [...list, ...extra] : this.#error(obstacle);
     } catch (error) {
       if (error instanceof KubernetesError) return this.#error(error.what, error.advice);
@@ -157,7 +157,7 @@ export class Survey {
       return answer instanceof ObserverError ? answer : [];
     });
     const [first] = errors;
-    const why = `no listed address responded (${first?.facts?.detail ?? 'connection lost'})`;
+    const why = `no discovered address responded (${first?.facts?.detail ?? 'connection lost'})`;
     return errors.find(isTelling) ?? this.#error(why, undefined, first?.fault ?? null);
   }
 
