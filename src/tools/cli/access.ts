@@ -70,7 +70,8 @@ function readTls(env: Environment): TlsOptions | undefined {
   const { ca, cert, key } = tlsFromEnv(env);
   if (cert !== undefined && key !== undefined) return { ca, cert, key };
   if ((ca ?? cert ?? key) === undefined) return undefined;
-  const mend = 'If you have no client certificate, set NODE_EXTRA_CA_CERTS and use a wss:// URL.';
+  const mend =
+    'For TLS without a client certificate, set NODE_EXTRA_CA_CERTS and use a wss:// URL.';
   throw new Failure('usage', 'TLS needs both --tls-cert-file and --tls-key-file', mend);
 }
 

@@ -233,10 +233,10 @@ function addTrace(program: Command): void {
     .option('--without <list>', 'guarantees to skip: exclusion,tokens')
     .optionsGroup('History options:')
     .option('--model <model>', 'exclusive, fenced, shared, shared-fenced, semaphore:N or tokens')
-    .option('--strict', 'report busy or timeout results that have no conflicting holder')
+    .option('--strict', 'report calls that were busy or timed out with no conflicting holder')
     .option(
       '--budget <count>',
-      'maximum number of configurations to search (default: 2000000)',
+      'maximum number of search states to explore (default: 2000000)',
       wholeNumber(0),
     )
     .action(async (paths, flags) => {

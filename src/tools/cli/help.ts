@@ -57,8 +57,8 @@ and the new voters. A new voter is shown as a member until the change completes.
 
 An unresponsive lock holder can delay a change by up to one lease period. The
 voters log a message if a change takes longer than a quarter of the lease
-period. A change that is abandoned is also logged, and leaves the old voters in
-place. These log messages do not emit a warning event.
+period. If a change is abandoned, they log that too, and the old voters stay in
+place. Neither case triggers a warning event.
 
 Exit codes:
   0  the mesh can grant locks
@@ -68,14 +68,15 @@ ${failures}`;
 export const locks: string = `
 Listing locks:
   - The list shows up to 20 locks, longest wait first.
-  - If a call uses the linger option and is waiting for a lock that its own peer
-    holds, a truncated list may leave that call out.
+  - A truncated list can omit a lock even if a call has waited a long time for
+    it. This can happen if the call uses the linger option and waits inside the
+    peer that holds the lock, where the voters cannot see it.
   - Election candidates are not counted as waiting calls, and neither are
     instances that wait while another instance runs a scheduled job.
   - A holder is "unconfirmed" if only the voters report it. This means that its
     process is busy, disconnected or dead.
-  - Each semaphore takes one row. Use "locks NAME" to see the numbers of the
-    permits that have been held the longest.
+  - Each semaphore takes one row. Use "locks NAME" to list its longest-held
+    permits, each with its permit number.
   - Names that start with lockmesh: are used by jobs and runOnce.
 
 Inspecting one lock:
@@ -118,8 +119,9 @@ that an unusually long gap is reported as overdue even if you planned it.
 
 The voters keep the last run of each job in memory for up to 35 days. There is
 room for about 20,000 jobs (a fifth of limits.recordsMax). A job that runs
-less than once a day counts as two. Job history is lost in a full shutdown,
-except for the last runs of schedule() jobs in single-host mode.
+less than once a day takes up the space of two jobs. Job history is lost in a
+full shutdown. However, single-host mode keeps the last run of each schedule()
+job.
 
 Exit codes:
   0  the mesh can grant locks. Jobs affect the exit code only if you pass NAME
@@ -157,8 +159,8 @@ Symbols:
   !  a problem that will affect the mesh later, or a failed or overdue job
   ?  a note, such as a peer that was not checked, a voter that is not voting
      yet, a configuration change in progress, or unencrypted connections
-  ✓  a check that passed on all peers. If any peer did not send a report, only
-     the address check can be marked as passed
+  ✓  a check that passed on all peers. If a peer did not send a report, doctor
+     cannot confirm this, so only the check of discovered addresses can show ✓
 
 If you use --discover:
   - doctor queries every address that discovery returns, so it also finds peers
@@ -181,9 +183,9 @@ and then releases it to the next waiter. Restarting the holder is safer.
   - The holder's lock.signal is aborted, but its code may keep running.
   - If the holder is unreachable, steal waits for up to one lease period.
   - Unless you pass --yes, steal requires a terminal and prompts you to type the
-    lock name. It does nothing if the holder changes while you type. However, if
-    the lock changes hands in the few milliseconds between that check and the
-    steal, it is stolen from the new holder.
+    lock name. After you confirm, it checks the holder again and does nothing if
+    the holder has changed. If the lock changes hands in the few milliseconds
+    after that check, it is stolen from the new holder.
   - To steal one permit of a semaphore, append its number: steal "smtp#3"
 
 Exit codes:
@@ -235,15 +237,16 @@ Joining the mesh of a service:
   - Use the same environment variables as the service, or the equivalent flags.
     run ignores the id, stateFile, trace, linger and advertise settings.
   - If you use --discover and omit a mesh-wide option, such as the lease, run
-    uses the mesh's current value. If it bootstraps a mesh, it uses the default.
+    uses the mesh's current value. If run has to bootstrap the mesh itself, it
+    uses the option's default value.
   - If you use --discover with the wrong secret or mesh name, run prevents the
-    service from bootstrapping a mesh. For this reason, it exits with code 69 if
-    a peer refuses its connection and no instance accepts it within 3 s. The
-    limit is 8 s if other run processes are present. run waits longer while an
-    address is unresponsive, because that instance may just be busy.
+    service from bootstrapping a mesh. To limit the damage, run exits with code
+    69 if a peer refuses its connection and no instance accepts it within 3 s
+    (8 s if other run processes are present). If an address is unresponsive, run
+    waits longer, because the instance at that address may just be busy.
 
 When run can become a voter:
-  --voters     never. The voters must set members: true
+  --voters     never. It joins as a member, so the voters need members: true
   NAME:PORT    if the DNS name resolves to this host and the port is free
   kubernetes:  if its pod matches the selector and declares the port, and the
                port is free. The pod needs the RBAC Role even if it never votes
@@ -278,10 +281,10 @@ every write:
   - The guard is paused or killed together with run, or the host is suspended.
   - A child of the command starts its own session, switches user, or runs
     elsewhere (docker run, for example). On systems other than Linux, a child
-    also escapes the guard by starting its own process group. The command itself
-    can safely start a session or a process group.
-  - The command is another lockmesh run. The inner command is stopped a moment
-    after the outer one.
+    also escapes the guard by starting its own process group. If the command
+    itself starts a session or a process group, the guard can still stop it.
+  - The command is itself a lockmesh run. When the outer run stops it, the
+    innermost command keeps running for a moment.
   - A write is already in flight.
 
 Differences from flock:
@@ -292,14 +295,14 @@ Differences from flock:
     Use non-interactive authentication.
   - The command can read from the terminal on stdin, even in the background.
     To prevent this, add </dev/null before &.
-  - The command runs in the guard's process group, so "kill -- -$$" finds no
-    group, and "kill -KILL 0" or "kill -STOP 0" also signals the guard.
-    Workaround: -- setsid COMMAND
+  - The command shares the guard's process group. As a result, "kill -- -$$"
+    fails, and "kill -KILL 0" or "kill -STOP 0" also signals the guard. To give
+    the command its own process group, use: -- setsid COMMAND
   - In a Linux container or sandbox that does not mount its own /proc, child
     processes are killed when the command exits. Mount /proc, or use:
     -- setsid COMMAND
-  - File descriptors above 2 may be closed. Put redirections such as 3>file
-    inside sh -c.
+  - The command might not inherit file descriptors above 2. If it needs one,
+    open it in a shell: -- sh -c 'COMMAND 3>file'
   - Bytes that are not valid UTF-8 are replaced with U+FFFD in arguments and
     environment variables. Pass such data on stdin.
   - If a real-time signal kills the command, Node reports exit code 0.

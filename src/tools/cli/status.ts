@@ -37,7 +37,9 @@ export async function status(view: MeshView): Promise<Answer> {
   const { grants, spare } = verdict;
   const seesAll = voterRows(report).every(({ state }) => state === 'votes' || state === 'recovers');
   if (grants !== 'all' && !seesAll && !isDiscovered(report)) {
-    lines.push(`The other voters may have a quorum without ${from}. Query one with --url.`);
+    lines.push(
+      `The other voters may have a quorum without ${from}. Use --url to query one of them.`,
+    );
   }
   const json = { at, from, grants, spare, ...askedStatus(report), faults: findingsOf(report) };
   return { exitCode: grants === 'all' ? 0 : 1, lines, json };

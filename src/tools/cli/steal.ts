@@ -85,7 +85,7 @@ function answerOf(json: StealReport): Answer {
     return { exitCode: 0, lines: [`${name} is free. There is nothing to steal.`], json };
   }
   if (outcome !== 'taken') {
-    const mend = `However, the holder may still have lost it. ${lookAgain(json.name)}`;
+    const mend = `The holder may have lost the lock anyway. ${lookAgain(json.name)}`;
     throw notTaken(reason ?? outcome, mend);
   }
   const taken = `Stole ${name} from ${describeList(from)} in ${formatDuration(tookMs)}.`;

@@ -13,7 +13,7 @@ interface Exclusion {
 }
 
 const excluded: Exclusion = {
-  why: 'With discovery, IDs and voters are chosen automatically',
+  why: 'When you use discovery, IDs and voters are chosen automatically',
   patterns: {
     voters: /^LOCKMESH_(VOTERS|STATEFULSET_(NAME|PORT|SERVICE|SIZE))$/,
     id: /^LOCKMESH_ID$/,

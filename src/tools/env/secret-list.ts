@@ -42,16 +42,17 @@ export function parseSecrets(text: string, variable: string): readonly string[] 
 function checkLines(text: string, secrets: readonly string[], variable: string): void {
   const note = text.split('\n').findIndex((line) => isNote(line.trim()));
   if (note >= 0) {
-    const why = `line ${note + 1} looks like a comment, but every entry is treated as a secret`;
+    const why = `line ${note + 1} looks like a comment, but the list must contain only secrets`;
     refuseVariable(
       variable,
-      `${why}. Remove it. To rotate a passphrase, put the old and new ones on one line: OLD,NEW`,
+      `${why}. If it is a comment, remove it. If it is a passphrase, put all the secrets on ` +
+        'one line, as in OLD,NEW',
     );
   }
   for (const [index, secret] of secrets.entries()) {
     if (isGeneratedKey(secret) && !isQuoted(secret) && faultOf(secret) === undefined) continue;
     const entry = entryOf(index, secrets);
-    const why = `${entry} does not look like a generated key, but it grants access to the mesh`;
+    const why = `${entry} does not look like a generated key, but still grants access to the mesh`;
     const mend = 'Remove anything that is not a secret. To generate a key, run npx lockmesh keygen';
     // No peer exists yet, so there is no log.
     process.emitWarning(`Check ${variable}: ${why}. ${mend}.`);
@@ -72,7 +73,7 @@ function isComment(entry: string): boolean {
 function checkOneLine(text: string, secrets: readonly string[], variable: string): void {
   if ([text, ...secrets].some(isQuoted)) {
     const mend =
-      'Remove them. If running peers use the quoted secret, see ' +
+      'Remove the quotes. If they are already part of the secret on your running peers, see ' +
       '"Secrets" in docs/api/lockmesh.env.md';
     refuseVariable(
       variable,
@@ -106,6 +107,7 @@ function faultInList(secret: string, list: string): string | undefined {
   if (/^#[a-z]+(-[a-z\d]+)*$/.test(secret)) return 'looks like a comment. Remove it';
   if (!/,\s/.test(list) || !/\s/.test(secret)) return undefined;
   if (!/[\w+/=-]{32}/.test(list) && !/[.!?]$|(^|\s)#/.test(secret)) return undefined;
-  const mend = 'Remove it. If it is a secret, remove the space after the comma instead';
-  return `looks like a comment, but every entry is treated as a secret. ${mend}`;
+  const mend =
+    'If it is a comment, remove it. If it really is a secret, remove the spaces after the commas';
+  return `looks like a comment, but the list must contain only secrets. ${mend}`;
 }

@@ -30,7 +30,11 @@ export function refuseVariable(variable: string, why: string): never {
 export function readText(env: Environment, variable: string): string | undefined {
   const text = env[variable]?.trim();
   if (text !== undefined && /.LOCKMESH_[A-Z_]{1,40}=/s.test(text)) {
-    refuseVariable(variable, 'the value includes another variable. End each line with LF or CRLF');
+    refuseVariable(
+      variable,
+      'the value contains another variable assignment. Put each variable on its own line, ' +
+        'with LF or CRLF line endings',
+    );
   }
   if (text !== '') return text;
   return refuseVariable(variable, 'the variable is empty. Give it a value, or unset it');
@@ -118,11 +122,12 @@ export function parsePath(text: string, variable: string): string {
   }
   if (/[\p{Cc}\p{Cf}\uFFFD]/u.test(text)) {
     const mend =
-      'Retype it in UTF-8. Use / instead of \\, because \\n in double quotes is a line break';
+      'Retype the path in UTF-8. If it contains backslashes, use forward slashes, because \\n ' +
+      'inside double quotes becomes a line break';
     refuseVariable(variable, `the path contains a line break or non-printing character. ${mend}`);
   }
   if (parseSwitch(text) !== text || /^(null|none|stdout|stderr|-)$/i.test(text)) {
-    const mend = `If no file is needed, unset the variable. Otherwise, use ./${text}`;
+    const mend = `Unset the variable if you need no file. For a file with that name, use ./${text}`;
     refuseVariable(variable, `the value must be a file path, received "${text}". ${mend}`);
   }
   return text;

@@ -95,7 +95,7 @@ function damageOf(name: string, meant: string): string {
   }
   if (name.endsWith(meant) && /[\r\n]/.test(name)) {
     const why =
-      'the name was merged with the previous line, which contains only spaces or has no =';
+      'the name was merged with the previous line, because that line has only spaces or no = sign';
     return `${why}. Remove that line, or comment it out with #`;
   }
   return `the name is surrounded by extra characters. Write the line as ${meant}=value`;

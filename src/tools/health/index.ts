@@ -35,8 +35,8 @@ export interface HealthOptions {
  * `peer.health()`. Responses never include lock names, peer IDs or addresses, so the probes do not
  * need authentication.
  *
- * The liveness probe, `/livez`, fails only if a fatal error has closed the peer. It never depends
- * on the quorum, because an orchestrator would then restart all peers during an outage and prolong
+ * The liveness probe, `/livez`, fails only if a fatal error has closed the peer. It does not fail
+ * when the mesh loses its quorum. If it did, your orchestrator would restart every peer and prolong
  * the outage.
  *
  * `/readyz` responds with 200 and the body `ready`, or with 503 and a reason:
@@ -54,10 +54,11 @@ export interface HealthOptions {
  * - `the peer closed because of a fatal error`: the peer must be restarted.
  *
  * If you set `joined: true`, the handler also serves `/joined`, which responds with the value of
- * `peer.status().state`. The status code is 200 for `ready` and `unready`, and 503 otherwise. Use
- * `/joined` as the readiness probe. It makes a rolling update wait for each new instance, but does
- * not take your service down if the mesh loses its quorum. If you use fixed voters, probe `/readyz`
- * instead.
+ * `peer.status().state`. The status code is 200 for `ready` and `unready`, and 503 otherwise.
+ *
+ * If you use `discover`, point the readiness probe at `/joined`. A rolling update then waits for
+ * each new instance to join, but your service stays up if the mesh loses its quorum. If you use
+ * fixed voters, point the readiness probe at `/readyz`.
  *
  * @throws `TypeError` if `peer` is not a peer, or if an option is invalid
  * @example

@@ -71,7 +71,7 @@ const readings: Readonly<Record<string, Reading>> = {
     help: 'Number of voters required for every lock to have a quorum.',
     read: ({ mesh }) => votersForAll(mesh.options),
   },
-  /** The series is removed when that peer stops being a voter. */
+  /** When a voter is removed or replaced, its series disappears. */
   voter_voting: {
     help: '1 if the voter is voting, as seen by this peer.',
     labels: ['voter'],
@@ -108,7 +108,7 @@ const readings: Readonly<Record<string, Reading>> = {
   },
   /** Absent while the peer has no mesh. */
   founded_timestamp_seconds: {
-    help: 'Time when the mesh was bootstrapped, for peers that use discover.',
+    help: 'Time when the mesh was bootstrapped, if the peer uses the discover option.',
     read: ({ peer }) => {
       const foundedAt = peer.status().discovery?.foundedAt;
       return foundedAt ? foundedAt / 1_000 : [];
@@ -126,10 +126,11 @@ const readings: Readonly<Record<string, Reading>> = {
   },
   /**
    * Series are exported for at most 1,000 jobs: overdue jobs first, then failed jobs, then the
-   * rest. Within each group, jobs that have run only once come last, unless their `fire` argument
-   * is a string. Prometheus still stores every job name it has seen, so keep values such as order
-   * IDs out of job names, and pass them as the `fire` argument instead. Alternatively, drop those
-   * series with `metric_relabel_configs`.
+   * rest. Within each group, recurring jobs come first. A job counts as recurring if it has run
+   * more than once or its `fire` argument is a string. Prometheus still stores series for every job
+   * name it has seen, even beyond 1,000, so pass values such as order IDs as the `fire` argument
+   * and keep them out of job names. If you cannot rename such jobs, drop their series with
+   * `metric_relabel_configs`.
    */
   jobs: {
     help: 'Number of jobs with a recorded run, including jobs that have no series of their own.',
@@ -151,7 +152,7 @@ const readings: Readonly<Record<string, Reading>> = {
   },
   /**
    * Based on the last 8 intervals, and absent until the second occurrence. For a `schedule()` job,
-   * it is the time between the last scheduled time and the next one.
+   * the value is instead the gap between its last and next scheduled times.
    */
   job_interval_seconds: {
     help: 'Longest recent interval between two occurrences of a job.',

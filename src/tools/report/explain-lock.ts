@@ -46,7 +46,7 @@ export function explainLock(
 function noteOnSizes({ permits = [] }: LockRow): string {
   if (permits.length < 2) return '';
   const sizes = describeList(permits.map(String));
-  return ` Callers use different numbers of permits: ${sizes}. The highest number is the limit.`;
+  return ` Callers use different numbers of permits: ${sizes}. The highest one applies.`;
 }
 
 export function describeHolders(lock: LockReport, at: number): string {
@@ -65,7 +65,7 @@ function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
   if (holder === undefined) {
     if (verdictOf(report).grants !== 'all')
       return 'Too few voters are available. See: npx lockmesh status';
-    return 'The lock is passing to the next waiter, or that waiter also needs another lock.';
+    return 'The next waiter is either about to get this lock or still waiting for another one.';
   }
   const { kind, peer } = holder;
   if (kind === 'cached') {

@@ -205,7 +205,7 @@ function findStrangers(listing: Listing, kind: Stranger, isDown: boolean): Findi
 function describeAccepting(listing: Listing, isDown: boolean): string {
   const ids = new Set(reportsOf(listing).map(({ status }) => status.id));
   if (ids.size === 0)
-    return "No peer accepts this connection, so this command's options may be wrong.";
+    return "No peer accepts this command's connection, so the command's own options may be wrong.";
   const who = formatPeers([...ids]);
   const [accept, is] = ids.size === 1 ? ['accepts', 'is'] : ['accept', 'are'];
   return isDown

@@ -74,7 +74,7 @@ function findTwoMeshes(seekers: readonly Seeker[]): Finding[] {
   const check = `Check that ${seekers[0]?.source} lists every running instance`;
   if (meshes.length > 1) {
     const what = `Split brain: ${meshes.length} meshes are granting locks, ${meshes.join('; ')}.`;
-    const why = 'A lock can have two holders until the meshes find each other.';
+    const why = 'Two peers can hold the same lock until the meshes find each other.';
     const mend = `${check}, and that the instances can reach each other.`;
     return [{ ...finding, urgent: true, what, why, mend }];
   }
@@ -82,11 +82,11 @@ function findTwoMeshes(seekers: readonly Seeker[]): Finding[] {
   const ageMs = Math.min(...ages);
   if (ageMs > twoMeshesAgeMsMax) return [];
   const what = `Split brain: two meshes were running until ${formatDuration(ageMs)} ago.`;
-  const why = 'A lock may have had two holders. Review the work done during that time.';
+  const why = 'Two peers may have held the same lock. Review the work done during the split.';
   const mend =
     kindOfSource(seekers[0]?.source ?? '') === 'kubernetes'
-      ? `${check}. A running pod is no longer listed if you force-delete it, delete its node ` +
-        'or remove its label.'
+      ? `${check}. A pod can drop off the list while it is still running if you ` +
+        'force-delete it, delete its node or remove its label.'
       : `${check}, and that discoveryDelay is long enough for all caches to expire.`;
   return [{ ...finding, urgent: false, what, why, mend }];
 }
@@ -102,7 +102,8 @@ export const harms = {
   'no-list': 'Without an address list, a mesh cannot form, and new instances may fail to join.',
   'not-listed': 'A peer can bootstrap a mesh only if all other instances can discover it.',
   'silent-address':
-    'A new mesh cannot form while an address is unresponsive: a peer there may be granting locks.',
+    'A new mesh cannot form while an address is unresponsive, because a peer at that address ' +
+    'may already be granting locks.',
   'refusing-addresses':
     'A new mesh can form only if more addresses respond than refuse connections.',
 } as const;

@@ -52,7 +52,7 @@ const mendsWithDiscover: Partial<Record<LinkFindingKind, (found: Case) => string
   options: ({ targets }) =>
     `Give ${targets} the same mesh and discover options as the other peers.`,
   refused: ({ targets }) =>
-    `Check the log of ${targets}. Also check limits.membersMax on all peers.`,
+    `Check the log of ${targets}. Also check whether any peer has reached limits.membersMax.`,
   unreachable: replaced,
   'wrong-address': replaced,
 };
@@ -105,14 +105,17 @@ function describeUnreachable({ report, first, symptoms, witnesses }: Case): Desc
   if (isRunning) {
     return {
       what: `${target} has been unreachable from ${witnesses} for ${age}: ${failure}.`,
-      mend: `Other peers can reach ${target}. Check the firewalls and its URL on ${witnesses}.`,
+      mend:
+        `Other peers can reach ${target}. Check the firewalls, and check that the voters option ` +
+        `on ${witnesses} has the correct URL for ${target}.`,
     };
   }
   return {
     what: `${target} has been unreachable for ${age}: ${failure}.`,
     mend:
       code === 'connection-refused'
-        ? `Start ${target}. If it is running, compare its listen option with its URL in voters.`
+        ? `Start ${target}. If it is already running, check that its listen option matches its ` +
+          'URL in the voters option.'
         : `Check that ${target} is running, and look for a blocked event loop or a firewall.`,
   };
 }
@@ -126,10 +129,13 @@ function describeFailure(symptom: Symptom): string {
 
 function describeOneWay({ first, symptoms, witnesses, targets }: Case): Description {
   const ports = formatPeers(symptoms.map(({ address }) => authorityOf(address)));
-  const failure = first.code === 'connection-refused' ? 'refused' : describeFailure(first);
+  const failure =
+    first.code === 'connection-refused' ? 'the attempt was refused' : describeFailure(first);
   return {
-    what: `${witnesses} cannot open a new connection to ${targets} (${failure}), although the existing connection works.`,
-    mend: `Open ${ports} to ${witnesses} in the firewall. Check the listen option on ${targets}.`,
+    what: `${witnesses} cannot open a new connection to ${targets}: ${failure}.`,
+    mend:
+      `Allow ${witnesses} to reach ${ports} through the firewall. ` +
+      `Also check the listen option on ${targets}.`,
   };
 }
 
@@ -182,7 +188,7 @@ function describeDuplicate({ first }: Case): Description {
   return {
     peer: id,
     what: `Two processes used the ID ${id}${places}, ${formatDuration(first.ageMs)} ago.`,
-    why: 'The second process is refused. In a network partition, both could hold the same lock.',
+    why: 'The second one was refused, but in a network partition both could hold the same lock.',
     mend: 'Give each process a unique id option, such as its hostname.',
   };
 }

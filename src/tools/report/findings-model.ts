@@ -9,8 +9,8 @@ import type { MeshReport, PeerEntry, PeerReport } from '../observer/report.ts';
  * includes the `code` of each finding, and `--help` explains the symbols. Most findings clear
  * within about 10 s of the fix, once the peers have reconnected.
  *
- * If a member cannot reach any voter, `doctor` sees it only if you pass `--discover` and discovery
- * lists the member. Check that member's log as well.
+ * `doctor` can miss a member that cannot reach any voter. It finds such a member only if you pass
+ * `--discover` and the member is in the discovery results, so check the member's own log as well.
  *
  * A peer running 0.1.0 (`7da2199`) cannot send a report and is marked with `?`. Connections between
  * peers running 0.1.0 (`7da2199` or `40e1636`) are not checked for encryption.
@@ -30,15 +30,16 @@ export const findingKinds = [
   /**
    * The queried peer sees too few available voters to form a quorum. Fix the other reported
    * problems first. If you use `discover`, this finding also appears while the mesh is still
-   * bootstrapping. In that case, its second line explains what the peer is waiting for.
+   * bootstrapping. In that case, the second line of the finding explains what the peer is waiting
+   * for.
    */
   'no-quorum',
   /**
    * Two processes use the same `id`. Give each process a unique ID.
    *
-   * The finding remains for 75 s after the last refused connection was recorded, or until the first
-   * process restarts. The second peer shuts itself down, so once the finding has cleared, the
-   * problem is visible only in the logs.
+   * The peer in the second process is refused and shuts itself down. The finding clears 75 s after
+   * the last recorded refusal, or when the first process restarts. After that, the problem is
+   * visible only in the logs.
    */
   'duplicate-id',
   /**
@@ -46,17 +47,19 @@ export const findingKinds = [
    * one of the discovered peers. Compare these options on both sides.
    *
    * If you use fixed voters, a peer's mesh-wide options differ from the ones in effect. The finding
-   * is marked `✕` if the difference prevents the peer from working, and `!` otherwise. This finding
-   * is expected during a rolling update, until the last step. Finish the update, or restart the
-   * peer with the options that are currently in effect.
+   * is marked `✕` if the difference prevents the peer from working, and `!` otherwise. If you are
+   * changing these options in a rolling update, the finding is expected until the last step, so
+   * finish the update. Otherwise, restart the peer with the options that are currently in effect.
    */
   'options',
   /**
    * A peer uses a different `secret`, or only one side has a secret. If the peer belongs to a
    * different environment, such as staging, keep the secrets different and give each environment
-   * its own addresses. Otherwise, correct the secret. If only one side is granting locks, change
-   * the side that is not. Before you change anything, check that the reported address is one of
-   * yours, because any client can claim any peer ID.
+   * its own addresses.
+   *
+   * If the peer should be part of this mesh, first check that the reported address is one of yours,
+   * because any client can claim any peer ID. Then correct the secret. If only one side is granting
+   * locks, keep its secret and change the secret on the other side.
    *
    * If you pass `--discover`, a mismatch could also mean that your own shell has the wrong
    * settings. For this reason, `doctor` reports a peer's secret or options as wrong only if the
@@ -66,8 +69,9 @@ export const findingKinds = [
   /** Two peers have no protocol version in common. Upgrade the older peer. */
   'version',
   /**
-   * A listed peer uses fixed `voters`, or runs a lockmesh version that does not support `discover`.
-   * No mesh can form while that peer is running. Stop it, or restart it with `discover`.
+   * A discovered peer uses fixed `voters`, or runs a lockmesh version that does not support
+   * `discover`. No mesh can form while that peer is running. Stop it, or restart it with
+   * `discover`.
    */
   'fixed-voters',
   /**
@@ -76,9 +80,10 @@ export const findingKinds = [
    */
   'no-list',
   /**
-   * A running peer is missing from the discovery results. It is reported once it has been running
-   * for 2 min, or earlier if it is the peer that would bootstrap the mesh. This finding also
-   * appears if the instances see different lists. See docs/api/warnings.md#not-listed.
+   * A running peer is missing from the discovery results. `doctor` reports this once the peer has
+   * been running for 2 min, or earlier if that peer is the one that would bootstrap the mesh. The
+   * finding also appears if discovery returns different results to different instances. See
+   * docs/api/warnings.md#not-listed.
    */
   'not-listed',
   /**
@@ -90,18 +95,19 @@ export const findingKinds = [
    * A listed address neither responds nor refuses the connection, so a new mesh cannot form. See
    * docs/api/warnings.md#silent-address.
    *
-   * If a mesh is already running, the finding is marked `!`. After a scale-down, a DNS cache can
-   * keep returning the address of a removed instance for as long as `discoveryDelay`. That address
-   * may be unresponsive or refuse connections.
+   * If a mesh is already running, the finding is marked `!`. It can appear temporarily after a
+   * scale-down, because a DNS cache can keep returning the address of a removed instance for as
+   * long as `discoveryDelay`. Such an address may be unresponsive, or it may refuse connections.
    */
   'silent-address',
   /**
    * Too many of the listed addresses refuse connections. A new mesh can form only if more addresses
    * respond than refuse. See docs/api/warnings.md#refusing-addresses.
    *
-   * If a mesh is already running, the finding is marked `!`. If these addresses are too few to
-   * block a new mesh, `doctor` only lists them in a note marked `?`. A stopped container in
-   * Kubernetes is also listed in such a note.
+   * If a mesh is already running, the finding is marked `!`. If only a few addresses refuse
+   * connections and a new mesh could still form, `doctor` lists them in a note marked `?` and does
+   * not report this finding. In Kubernetes, the address of a stopped container also appears in that
+   * note.
    */
   'refusing-addresses',
   /**
@@ -111,8 +117,8 @@ export const findingKinds = [
   'port-in-use',
   /**
    * A voter cannot write its `stateFile` and has stopped casting new votes. Check the path, the
-   * permissions and the free disk space. An idle voter does not write to the file, so the problem
-   * appears only on the next write.
+   * permissions and the free disk space. An idle voter does not write to the file, so `doctor`
+   * cannot detect the problem until the voter next tries to write.
    */
   'state-file',
   /**
@@ -137,11 +143,13 @@ export const findingKinds = [
    *
    * - A connection limit was reached.
    * - The peer is not a voter, and the mesh does not allow `members`.
-   * - A peer with the same ID and a later start time has already been seen.
+   * - The peer appears to be outdated, because a process with the same ID and a later start time
+   *   has already connected.
    *
    * If fixed voters refuse a member for any reason, the finding remains for 75 s after the last
-   * recorded refusal, or until the member joins. A voter records one refusal per minute for each
-   * host and cause, so other members on the same host may not be reported.
+   * recorded refusal, or until the member joins. If several members on one host are refused for the
+   * same reason, `doctor` may report only one of them, because a voter records only one such
+   * refusal per minute.
    */
   'refused',
   /**
@@ -152,12 +160,13 @@ export const findingKinds = [
   /**
    * A blocked event loop delayed one of the peer's timers by half the lease period or more. Move
    * CPU-intensive work to a worker thread, or increase `lease`. The finding clears after 15 min. It
-   * clears sooner if the peer restarts, or if the peer records 32 newer pauses of at least 1 s.
+   * can clear sooner if the peer restarts or keeps pausing, because a peer remembers only its last
+   * 32 pauses of 1 s or more.
    */
   'stall',
   /**
-   * A peer's wall clock differs from the median of all clocks by more than 1 s or half the lease
-   * period, whichever is less. Synchronize the clocks with NTP.
+   * A peer's wall clock is too far from the median of all the peers' clocks. The limit is 1 s or
+   * half the lease period, whichever is less. Synchronize the clocks with NTP.
    */
   'clock',
   /**

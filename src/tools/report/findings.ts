@@ -107,7 +107,8 @@ function findNoQuorum(report: MeshReport): Finding[] {
   const why = 'Calls will wait or fail, and held locks can be lost.';
   const mend =
     sound.length >= needed
-      ? `Fix any other problems. A voter waits up to ${formatDuration(lease)} after startup.`
+      ? 'Fix any other problems. If a voter has just started, it can take up to ' +
+        `${formatDuration(lease)} to begin voting.`
       : `Restore ${formatCount(needed - sound.length, 'voter')}. The other findings explain how.`;
   return [{ code: 'no-quorum', peer: null, urgent: true, what, why, mend }];
 }
@@ -180,7 +181,7 @@ function findWrongClocks(report: MeshReport): Finding[] {
       peer: id,
       urgent: false,
       what: `The clock of ${id} is ${formatLead(offsetMs - median.offsetMs)} ${median.id}.`,
-      why: 'Clock skew can make a job run twice, or fencing tokens decrease after a restart.',
+      why: 'Clock skew can make a job run twice, or make fencing tokens decrease after a restart.',
       mend: `Synchronize both clocks with NTP${more}.`,
     }));
 }
@@ -190,6 +191,6 @@ function findTwoVoters(report: MeshReport): Finding[] {
   const what = 'This mesh has two voters.';
   const why = 'If either voter stops, locks cannot be granted.';
   const mend =
-    'Add a third voter to the voters option in a rolling update. A small host is enough.';
+    'Add a third voter to the voters option in a rolling update. It can run on a small host.';
   return [{ code: 'two-voters', peer: null, urgent: false, what, why, mend }];
 }

@@ -23,7 +23,8 @@ const purposes: Readonly<Record<Exclude<RecordKind, 'last'>, Purpose>> = {
   },
   running: {
     note: 'running a job, no overlap',
-    sentence: 'A job with overlap: false holds this lock while it runs. Other runs are skipped.',
+    sentence:
+      'A job with overlap: false holds this lock while it runs, so overlapping runs are skipped.',
   },
   once: {
     note: 'runOnce',

@@ -86,7 +86,9 @@ function heldWith(name: string, { discover, mesh = 'lockmesh', voters }: PeerOpt
   const outer = process.env.LOCK_HELD?.split(',') ?? [];
   if (!outer.includes(mark)) return [...outer, mark].join(',');
   const what = `An enclosing lockmesh run already holds ${printableName(name)}`;
-  const mend = 'Run the command directly. If the enclosing run has exited, unset LOCK_HELD.';
+  const mend =
+    'Remove the nested lockmesh run and call the command directly. If the enclosing run has ' +
+    'already exited, unset the LOCK_HELD environment variable and try again.';
   throw new Failure('usage', what, mend);
 }
 
