@@ -133,7 +133,7 @@ const readings: Readonly<Record<string, Reading>> = {
    * `metric_relabel_configs`.
    */
   jobs: {
-    help: 'Number of jobs with a recorded run, including jobs that have no series of their own.',
+    help: 'Number of jobs with a recorded run, including those not exported as separate series.',
     read: async ({ jobs }) => (await jobs())?.total ?? [],
   },
   /**

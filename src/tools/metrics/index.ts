@@ -77,7 +77,7 @@ export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
   const { instruments, peers } = registeredIn(registry, client);
   const key = `${peer.id} in mesh ${mesh.options.name}`;
   if (peers.has(key) && peers.get(key)?.peer.status().state !== 'closed') {
-    refuse(`the registry already has a peer ${key}. Give each peer a unique ID`);
+    refuse(`the registry already contains peer ${key}. Give each peer a unique ID`);
   }
   if (context.options.discovery !== null) removeReplaced(peers, mesh.options.name);
   const meter = new LockMeter(context, instruments);

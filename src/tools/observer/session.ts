@@ -30,7 +30,7 @@ function adviceFor(cause: DialError | undefined): string | undefined {
 
 /** What a peer with `tls.ca` needs from a client. */
 export const clientCertificate: string =
-  'a valid certificate that allows client authentication, issued by the CA that the peers trust';
+  'a valid certificate that allows client authentication and is issued by a CA the peers trust';
 
 const codeByFault: Partial<Record<FaultCode, ObserverErrorCode>> = {
   secret: 'secret',

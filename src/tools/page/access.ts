@@ -20,8 +20,8 @@ const loopbackHost = /^(localhost|\[::1\]|127(\.\d+){3})(:\d+)?$/i;
 const proxyHeader = /^(via$|forwarded$|x-forwarded-|x-envoy-)|-(real|client|connecting)-ip$/;
 
 const localOnly =
-  'This dashboard has no password, so it only accepts local requests. Open it on 127.0.0.1 ' +
-  'without a proxy, or use peer.page({ password }).';
+  'This dashboard has no password, so it only accepts local requests. Either open it on ' +
+  '127.0.0.1 without a proxy, or set a password with peer.page({ password }).';
 const crowded = 'Too many failed sign-in attempts from your address. Try again in a minute.';
 
 export class Guard {

@@ -59,12 +59,12 @@ export class JobsFeed {
       const total = countJobs(found);
       const shown = listedJobs(found).slice(0, rowsMax);
       const note = [
-        total === 0 && `No known job has "${search}" in its name.`,
+        total === 0 && `No jobs found matching "${search}".`,
         total > shown.length &&
           `Showing ${shown.length} of ${formatCount(total, 'job')}. Failed and overdue jobs ` +
             'come first. Search to find the others.',
         shown.filter(hasRun).some(({ outcome }) => outcome === 'unreported') &&
-          `No result: ${noEndMeans}.`,
+          `"No result" means that ${noEndMeans}.`,
         this.#failure ?? describeUnanswered(found, 'jobs'),
       ];
       const rows = shown.map((job) => describeRow(job, found.at));

@@ -42,7 +42,7 @@ export function describeList(found: LocksReport, count: number, search: string):
     return note(`Showing ${shown} of ${all}, longest wait first. Search to find the others.`);
   }
   if (count > 0) return note(`${formatCount(count, 'lock')}, longest wait first.`);
-  if (search !== '') return note(`No known lock has "${printable(search)}" in its name.`);
+  if (search !== '') return note(`No locks found matching "${printable(search)}".`);
   return note(unanswered ? 'No locks found.' : 'No locks are held, and no calls are waiting.');
 }
 

@@ -117,7 +117,7 @@ function describeEvents(
     if (type === 'lost') {
       const reason = lostBecause[event.reason] ?? event.reason;
       const name = printableName(event.name);
-      return { at, health: 'bad', text: `${peer} lost ${name}, because ${reason}.` };
+      return { at, health: 'bad', text: `${peer} lost the lock ${name} because ${reason}.` };
     }
     if (type !== 'voter') return [];
     if (event.state === 'unreachable') {

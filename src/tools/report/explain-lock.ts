@@ -46,7 +46,7 @@ export function explainLock(
 function noteOnSizes({ permits = [] }: LockRow): string {
   if (permits.length < 2) return '';
   const sizes = describeList(permits.map(String));
-  return ` Callers use different numbers of permits: ${sizes}. The highest one applies.`;
+  return ` Callers have configured different permit counts (${sizes}). The highest count applies.`;
 }
 
 export function describeHolders(lock: LockReport, at: number): string {
@@ -65,11 +65,14 @@ function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
   if (holder === undefined) {
     if (verdictOf(report).grants !== 'all')
       return 'Too few voters are available. See: npx lockmesh status';
-    return 'The next waiter is either about to get this lock or still waiting for another one.';
+    return (
+      'Either the next waiter is about to get this lock, or it also needs another lock ' +
+      'and is still waiting for that one.'
+    );
   }
   const { kind, peer } = holder;
   if (kind === 'cached') {
-    return `${peer} has released the lock and is caching it. The next caller gets it immediately.`;
+    return `${peer} has cached the lock after releasing it. The next caller gets it immediately.`;
   }
   if (kind === 'remembered') {
     return (

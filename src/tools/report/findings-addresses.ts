@@ -164,7 +164,7 @@ export function addressFindingsOf(listing: Listing): Finding[] {
   const refusing = closed.filter((address) => !listing.stopped?.includes(address));
   if (refusing.length >= Math.max(1, results.length - closed.length - silent.length)) {
     const count = `${refusing.length} of ${results.length} listed addresses`;
-    const what = `Connections are refused at ${count}: ${formatPeers(refusing)}.`;
+    const what = `${count} refused the connection: ${formatPeers(refusing)}.`;
     add('refusing-addresses', what, refusingCure);
   }
   return findings;
@@ -205,11 +205,15 @@ function findStrangers(listing: Listing, kind: Stranger, isDown: boolean): Findi
 function describeAccepting(listing: Listing, isDown: boolean): string {
   const ids = new Set(reportsOf(listing).map(({ status }) => status.id));
   if (ids.size === 0)
-    return "No peer accepts this command's connection, so the command's own options may be wrong.";
+    return (
+      'Because no peer accepted the connection, you may be running this command with the ' +
+      'wrong options.'
+    );
   const who = formatPeers([...ids]);
   const [accept, is] = ids.size === 1 ? ['accepts', 'is'] : ['accept', 'are'];
   return isDown
-    ? `${who} ${accept} this command's connection, but cannot grant locks and may be misconfigured.`
+    ? `${who} ${accept} connections from this command but cannot grant locks, ` +
+        'possibly because of a configuration error.'
     : `${who} ${is} granting locks without that peer. No new mesh can form while discovery ` +
         'lists that peer.';
 }

@@ -73,7 +73,7 @@ function findTwoMeshes(seekers: readonly Seeker[]): Finding[] {
   const finding = { code: 'two-meshes', peer: null } as const;
   const check = `Check that ${seekers[0]?.source} lists every running instance`;
   if (meshes.length > 1) {
-    const what = `Split brain: ${meshes.length} meshes are granting locks, ${meshes.join('; ')}.`;
+    const what = `Split brain: ${meshes.length} meshes are granting locks (${meshes.join('; ')}).`;
     const why = 'Two peers can hold the same lock until the meshes find each other.';
     const mend = `${check}, and that the instances can reach each other.`;
     return [{ ...finding, urgent: true, what, why, mend }];
@@ -87,7 +87,7 @@ function findTwoMeshes(seekers: readonly Seeker[]): Finding[] {
     kindOfSource(seekers[0]?.source ?? '') === 'kubernetes'
       ? `${check}. A pod can drop off the list while it is still running if you ` +
         'force-delete it, delete its node or remove its label.'
-      : `${check}, and that discoveryDelay is long enough for all caches to expire.`;
+      : `${check}, and that discoveryDelay is long enough for cached results to expire.`;
   return [{ ...finding, urgent: false, what, why, mend }];
 }
 
@@ -156,8 +156,10 @@ function findPortsInUse(seekers: readonly Seeker[]): Finding[] {
       code: 'port-in-use',
       peer: first.id,
       urgent: !first.isQuorate,
-      what: `The port of ${formatPeers(portless.map(({ id }) => id))} is already in use.`,
-      why: 'A peer without a port can acquire locks, but cannot vote or bootstrap a mesh.',
+      what:
+        `${formatPeers(portless.map(({ id }) => id))} cannot listen for connections because ` +
+        'the port is already in use.',
+      why: 'A peer that is not listening can acquire locks, but cannot vote or bootstrap a mesh.',
       mend: `${portCure}.`,
     },
   ];

@@ -134,7 +134,7 @@ function describeOneWay({ first, symptoms, witnesses, targets }: Case): Descript
   return {
     what: `${witnesses} cannot open a new connection to ${targets}: ${failure}.`,
     mend:
-      `Allow ${witnesses} to reach ${ports} through the firewall. ` +
+      `Check that the firewall allows connections from ${witnesses} to ${ports}. ` +
       `Also check the listen option on ${targets}.`,
   };
 }
@@ -142,10 +142,10 @@ function describeOneWay({ first, symptoms, witnesses, targets }: Case): Descript
 function describeDeadName({ symptoms, witnesses, targets }: Case): Description {
   const hosts = new Set(symptoms.map(({ address }) => authorityOf(address).replace(/:\d+$/, '')));
   return {
-    what: `${witnesses} cannot resolve ${describeList([...hosts])} in the URL of ${targets}.`,
+    what: `${witnesses} cannot resolve the address of ${targets} (${describeList([...hosts])}).`,
     mend:
-      `Correct the DNS record, or the voters option on ${witnesses}. ` +
-      'If the name belongs to a stopped container, start the container.',
+      `Either fix the DNS record or correct the voters option on ${witnesses}. ` +
+      'If the hostname belongs to a stopped container, start the container.',
   };
 }
 
@@ -159,7 +159,7 @@ function describeWrongAddress({ first, witnesses }: Case): Description {
     ` If the server is a proxy, check that it forwards WebSockets. Also check that ${target} is ` +
     'running.';
   return {
-    what: `${address} does not point to ${target}: ${answer}.`,
+    what: `The URL ${address} does not point to ${target}: ${answer}.`,
     mend: `Fix the URL of ${target} in the voters option on ${witnesses}.${status ? proxy : ''}`,
   };
 }
@@ -172,8 +172,8 @@ function describeCertificate({ first, witnesses, targets }: Case): Description {
       peer: witnesses === first.witness ? first.witness : first.target,
       what: `The client certificate of ${witnesses} ${state} ${targets}.`,
       mend:
-        `Set tls.cert on ${witnesses} to a valid certificate that allows client authentication, ` +
-        `issued by a CA trusted by ${targets}.`,
+        `Set tls.cert on ${witnesses} to a valid certificate. It must allow client ` +
+        `authentication, and its CA must be trusted by ${targets}.`,
     };
   }
   return {
@@ -184,12 +184,16 @@ function describeCertificate({ first, witnesses, targets }: Case): Description {
 
 function describeDuplicate({ first }: Case): Description {
   const { id = first.target, addresses } = first.facts.duplicate ?? {};
-  const places = addresses ? ` at ${describeList(addresses)}` : '';
+  const places = addresses ? ` (at ${describeList(addresses)})` : '';
   return {
     peer: id,
-    what: `Two processes used the ID ${id}${places}, ${formatDuration(first.ageMs)} ago.`,
-    why: 'The second one was refused, but in a network partition both could hold the same lock.',
-    mend: 'Give each process a unique id option, such as its hostname.',
+    what:
+      `Two processes${places} were using the same ID, ${id}. ` +
+      `Detected ${formatDuration(first.ageMs)} ago.`,
+    why:
+      'The second process was refused. During a network partition, however, both processes ' +
+      'could hold the same lock.',
+    mend: 'Set the id option to a unique value in each process, such as the hostname.',
   };
 }
 
@@ -199,7 +203,8 @@ function describeRefused({ first, witnesses }: Case): Description {
     what: `${target} cannot connect to ${witnesses}: ${clauseOf(first)}.`,
     mend:
       code === 'crowded'
-        ? 'Raise limits.membersMax or limits.strangersMax on the voters, or run fewer clients.'
+        ? 'Either run fewer clients, or raise limits.membersMax or limits.strangersMax on the ' +
+          'voters.'
         : `Check the id option, the voters option and the clock on ${target}.`,
   };
 }
@@ -233,7 +238,7 @@ function describeSecret(found: Case): Description {
   const mend =
     without === undefined || isOddWithout
       ? `Restart ${odd} with the same secret as ${others}.`
-      : `Give all peers the same secret, or restart ${odd} without one.`;
+      : `Either give all peers the same secret, or restart ${odd} without a secret.`;
   const isKnown = isVoter(found.first.target, found.report);
   return {
     peer,
@@ -275,7 +280,9 @@ function describeVersion(found: Case): Description {
   }
   return {
     peer,
-    what: `${what}: ${first.target} uses protocol ${theirs}, and ${first.witness} uses ${ours}.`,
+    what:
+      `${what}: ${first.target} uses protocol ${theirs}, ` +
+      `but ${first.witness} uses protocol ${ours}.`,
     mend:
       theirs < ours
         ? `Upgrade lockmesh on ${targets}.`
@@ -286,11 +293,13 @@ function describeVersion(found: Case): Description {
 function describeClock(found: Case): Description {
   const { peer, odd, others, isTargetOdd } = sidesOf(found);
   const leadMs = (found.first.facts.aheadMs ?? 0) * (isTargetOdd ? 1 : -1);
-  const lead = leadMs === 0 ? 'far from' : formatLead(leadMs);
+  const lead = leadMs === 0 ? 'out of sync with' : formatLead(leadMs);
   return {
     peer,
-    what: `The clock of ${odd} is ${lead} ${others}, which is more than maxClockAhead allows.`,
-    mend: `Synchronize the clock of ${odd} with NTP.`,
+    what:
+      `The clock on ${odd} is ${lead} the clock on ${others}. ` +
+      'The difference exceeds maxClockAhead.',
+    mend: `Use NTP to synchronize the clock on ${odd}.`,
   };
 }
 

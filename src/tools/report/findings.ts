@@ -101,15 +101,17 @@ function findNoQuorum(report: MeshReport): Finding[] {
   const discovery = askedStatus(report)?.discovery;
   if (discovery) {
     const why = discovery.waiting?.message ?? 'Calls will wait, and held locks can be lost.';
-    const mend = 'Fix any other problems. The peers will then join or form a mesh automatically.';
+    const mend =
+      'Fix any other reported problems. The peers will then join or form a mesh automatically.';
     return [{ code: 'no-quorum', peer: null, urgent: true, what, why, mend }];
   }
   const why = 'Calls will wait or fail, and held locks can be lost.';
   const mend =
     sound.length >= needed
-      ? 'Fix any other problems. If a voter has just started, it can take up to ' +
+      ? 'Fix any other reported problems. If a voter has just started, it can take up to ' +
         `${formatDuration(lease)} to begin voting.`
-      : `Restore ${formatCount(needed - sound.length, 'voter')}. The other findings explain how.`;
+      : `Bring ${formatCount(needed - sound.length, 'voter')} back online. ` +
+        'See the other reported problems for details.';
   return [{ code: 'no-quorum', peer: null, urgent: true, what, why, mend }];
 }
 
@@ -119,7 +121,7 @@ function findSilence(id: string, report: MeshReport): Finding[] {
   const why =
     `If ${id} stays unresponsive for one lease period, it will be disconnected and will lose its ` +
     'locks.';
-  const mend = `Check that the event loop of ${id} is not blocked, and that its host is up.`;
+  const mend = `Check that the event loop on ${id} is not blocked, and that its host is up.`;
   return [{ code: 'unreachable', peer: id, urgent: true, what, why, mend }];
 }
 
@@ -152,8 +154,8 @@ function findStall({ id, report: own }: ReportingPeer, { at, mesh }: MeshReport)
     const isExpiry = event.type === 'lost' && event.reason === 'lease';
     return isExpiry && Math.abs(event.at - stall.at) <= mesh.lease / 2;
   });
-  const when = `${formatDuration(stall.ms)}, ${formatDuration(at - stall.at)} ago`;
-  const what = `The event loop of ${id} was blocked for ${when}.`;
+  const when = `${formatDuration(stall.ms)} (${formatDuration(at - stall.at)} ago)`;
+  const what = `The event loop on ${id} was blocked for ${when}.`;
   const lease = formatDuration(mesh.lease);
   const why =
     lost > 0
@@ -180,9 +182,11 @@ function findWrongClocks(report: MeshReport): Finding[] {
       code: 'clock',
       peer: id,
       urgent: false,
-      what: `The clock of ${id} is ${formatLead(offsetMs - median.offsetMs)} ${median.id}.`,
+      what:
+        `The clock on ${id} is ${formatLead(offsetMs - median.offsetMs)} ` +
+        `the clock on ${median.id}.`,
       why: 'Clock skew can make a job run twice, or make fencing tokens decrease after a restart.',
-      mend: `Synchronize both clocks with NTP${more}.`,
+      mend: `Use NTP to synchronize both clocks${more}.`,
     }));
 }
 
@@ -191,6 +195,7 @@ function findTwoVoters(report: MeshReport): Finding[] {
   const what = 'This mesh has two voters.';
   const why = 'If either voter stops, locks cannot be granted.';
   const mend =
-    'Add a third voter to the voters option in a rolling update. It can run on a small host.';
+    'Use a rolling update to add a third voter to the voters option. ' +
+    'The new voter can run on a small host.';
   return [{ code: 'two-voters', peer: null, urgent: false, what, why, mend }];
 }

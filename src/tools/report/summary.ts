@@ -139,7 +139,7 @@ export function describeLongestWait(locks: LocksReport): string | null {
   if (lock?.waiters[0] === undefined) return null;
   const wait = formatLongestWait(lock, locks.at);
   const command = commandFor('locks', lock.name);
-  return `The longest wait is ${wait}, for ${printableName(lock.name)}. See: ${command}`;
+  return `The longest wait is ${wait} (lock ${printableName(lock.name)}). See: ${command}`;
 }
 
 /** `null` if all voters have answered. */
