@@ -72,7 +72,7 @@ function readTls(env: Environment): TlsOptions | undefined {
   if ((ca ?? cert ?? key) === undefined) return undefined;
   const mend =
     'For TLS without a client certificate, set NODE_EXTRA_CA_CERTS and use a wss:// URL.';
-  throw new Failure('usage', 'TLS needs both --tls-cert-file and --tls-key-file', mend);
+  throw new Failure('usage', 'TLS requires both --tls-cert-file and --tls-key-file', mend);
 }
 
 /** A flag outranks a variable. `LOCKMESH_URL` is for commands only, so it outranks the rest. */
@@ -109,7 +109,8 @@ function readUrls(env: Environment, tls: TlsOptions | undefined): readonly strin
   if (urls.length === 0) {
     const mend =
       'Set LOCKMESH_DISCOVER or --discover to the value that the peers use. For fixed voters, ' +
-      `set LOCKMESH_URL or --url to a URL such as ${example}. For a demo, run: npx lockmesh demo`;
+      `set LOCKMESH_URL or --url to a URL such as ${example}. ` +
+      'To try a demo, run: npx lockmesh demo';
     throw new Failure('usage', 'No mesh specified', mend);
   }
   const invalid = urls.find((url) => !/^wss?:\/\//i.test(url) || !URL.canParse(url) || isList(url));

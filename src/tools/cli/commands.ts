@@ -94,7 +94,11 @@ function addMeshCommands(program: Command): void {
 
 function refuseListFlags({ all, search }: LocksFlags): void {
   if (!all && search === undefined) return;
-  throw new Failure('usage', '--all and --search cannot be used with a name', 'Omit the name.');
+  throw new Failure(
+    'usage',
+    '--all and --search cannot be used with a name',
+    'Remove either the flag or the name.',
+  );
 }
 
 function addMeshCommand(program: Command, usage: string, description: string): Command {
@@ -233,7 +237,7 @@ function addTrace(program: Command): void {
     .option('--without <list>', 'guarantees to skip: exclusion,tokens')
     .optionsGroup('History options:')
     .option('--model <model>', 'exclusive, fenced, shared, shared-fenced, semaphore:N or tokens')
-    .option('--strict', 'report calls that were busy or timed out with no conflicting holder')
+    .option('--strict', 'report busy results and timeouts that had no conflicting holder')
     .option(
       '--budget <count>',
       'maximum number of search states to explore (default: 2000000)',

@@ -57,7 +57,8 @@ function failureOf({
   }
   if (code === 'secret') {
     return refused(
-      "Set LOCKMESH_SECRET to the peers' secret. --secret and --secret-file override it.",
+      'Set LOCKMESH_SECRET to the secret that the peers use. The --secret and --secret-file ' +
+        'flags take precedence over this variable.',
     );
   }
   if (facts?.clientCertificate) {

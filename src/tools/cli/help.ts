@@ -42,7 +42,7 @@ Voter states:
   recovering    just started and not voting yet
   cannot write  unable to write its state file, so it casts no new votes
   unresponsive  connected, but did not respond in time
-  unreachable   not connected to the queried peer
+  unreachable   not connected to the peer that the CLI queried
   refused       the voter or the queried peer refused the connection
 
 Address results (status shows the first 10 addresses; doctor checks them all):
@@ -68,9 +68,9 @@ ${failures}`;
 export const locks: string = `
 Listing locks:
   - The list shows up to 20 locks, longest wait first.
-  - A truncated list can omit a lock even if a call has waited a long time for
-    it. This can happen if the call uses the linger option and waits inside the
-    peer that holds the lock, where the voters cannot see it.
+  - If a call uses the linger option and is queued on the peer that holds the
+    lock, the voters cannot see that it is waiting. A truncated list may then
+    omit the lock, even if the call has been waiting for a long time.
   - Election candidates are not counted as waiting calls, and neither are
     instances that wait while another instance runs a scheduled job.
   - A holder is "unconfirmed" if only the voters report it. This means that its
@@ -159,8 +159,8 @@ Symbols:
   !  a problem that will affect the mesh later, or a failed or overdue job
   ?  a note, such as a peer that was not checked, a voter that is not voting
      yet, a configuration change in progress, or unencrypted connections
-  ✓  a check that passed on all peers. If a peer did not send a report, doctor
-     cannot confirm this, so only the check of discovered addresses can show ✓
+  ✓  a check that passed on all peers. If any peer did not send a report, only
+     the discovery address check can be marked as passed
 
 If you use --discover:
   - doctor queries every address that discovery returns, so it also finds peers
@@ -177,8 +177,9 @@ ${failures}
 ${seeStatus}`;
 
 export const steal: string = `
-Requires the allowSteal option on the mesh. The queried voter steals the lock
-and then releases it to the next waiter. Restarting the holder is safer.
+Restarting the holder is safer than stealing its lock. This command requires the
+allowSteal option on the mesh. The voter that the CLI connects to steals the
+lock and then releases it to the next waiter.
 
   - The holder's lock.signal is aborted, but its code may keep running.
   - If the holder is unreachable, steal waits for up to one lease period.
@@ -252,10 +253,10 @@ When run can become a voter:
                port is free. The pod needs the RBAC Role even if it never votes
   a directory  after one lease period, or sooner if no instance can vote
 
-  If only run processes use a discovery directory, they act as the voters for
-  each other. Killing or pausing one of them can then terminate the commands of
-  the others, even if they use different locks. No lock is granted while the
-  only voter is paused.
+  If a discovery directory is used only by lockmesh run, those processes act as
+  voters for each other. Killing or pausing one of them can then terminate the
+  commands of the others, even if they use different locks. If there is only one
+  voter, no locks are granted while it is paused.
 
 Signals:
   - SIGINT, SIGTERM, SIGHUP and SIGQUIT are forwarded to the command and its

@@ -140,7 +140,7 @@ class Budget {
     if (this.#lines > linesMax) this.#refuse(formatCount(linesMax, 'line'));
     const entriesMax = Math.floor(this.#bytesMax / bytesPerClockEntry);
     if (this.#lines * this.#processes > entriesMax) {
-      this.#refuse(`${formatCount(this.#lines - 1, 'line')} with ${this.#processes} processes`);
+      this.#refuse(`${formatCount(this.#lines - 1, 'line')} from ${this.#processes} processes`);
     }
   }
 
@@ -154,9 +154,10 @@ class Budget {
     const names = this.#paths.map((path) => (path === '-' ? 'stdin' : path));
     throw new Failure(
       'usage',
-      `Cannot read ${names.join(', ')}: the input exceeds ${size}, the limit for this heap size`,
-      'Select a shorter period with --from and --to (traces only), or raise the limit by setting ' +
-        `NODE_OPTIONS to --max-old-space-size=MB. Allow ${heapPerByte} MB per MB of input.`,
+      `Cannot read ${names.join(', ')}: the input is too large for the heap (limit: ${size})`,
+      'To raise the limit, set NODE_OPTIONS to --max-old-space-size=MB, allowing ' +
+        `${heapPerByte} MB of heap per MB of input. For a trace, you can also select a shorter ` +
+        'time range with --from and --to.',
     );
   }
 }

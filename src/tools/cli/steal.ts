@@ -19,7 +19,11 @@ export async function steal(
   isConfirmed: boolean,
 ): Promise<Answer> {
   if (!isConfirmed && !(process.stdin.isTTY && process.stderr.isTTY)) {
-    throw new Failure('usage', 'steal needs a terminal for its prompt', 'In a script, add --yes.');
+    throw new Failure(
+      'usage',
+      'Cannot prompt for confirmation without a terminal',
+      'Pass --yes to skip the prompt.',
+    );
   }
   const [report, locks] = await Promise.all([observer.report(), findLock(observer, name)]);
   const shown = printableName(name);

@@ -82,7 +82,9 @@ async function read(
   const events = mergeTraces(records);
   if (events.some(isOfPeer) || (events.length > 0 && !period)) return { events, notes };
   // A recorder that wrote nothing must not pass as a good run.
-  const where = period?.span ? ` in this period. Their records range ${period.span}` : '';
+  const where = period?.span
+    ? ` in the selected time range. They cover the period ${period.span}`
+    : '';
   throw new Error([`The files contain no records${where}`, ...notes].join('. '));
 }
 
@@ -136,7 +138,7 @@ function showTrace(input: ReadTrace, paths: readonly string[], flags: TraceFlags
   if (report === undefined) {
     return {
       exitCode: 0,
-      lines: [...lines, 'The trace was not checked. Add --check to check it'],
+      lines: [...lines, 'The trace was not checked. Pass --check to verify the guarantees'],
       json,
     };
   }

@@ -33,7 +33,7 @@ async function printChanges(view: MeshView, { json, search }: WatchFlags): Promi
       ]);
       if (!isAnswering) note('The mesh is responding again.');
       if (locks.truncated && !wasTruncated) {
-        note(`Only the first ${formatCount(namesAsked, 'lock')} are watched. Use --search TEXT.`);
+        note(`Watching only the first ${formatCount(namesAsked, 'lock')}. Use --search to filter.`);
       }
       isAnswering = true;
       wasTruncated = locks.truncated;
@@ -48,7 +48,7 @@ async function printChanges(view: MeshView, { json, search }: WatchFlags): Promi
       }
     } catch (error) {
       if (!(error instanceof ObserverError)) throw error;
-      if (isAnswering) note(`No response. Retrying every second. ${error.message}`);
+      if (isAnswering) note(`The mesh is not responding. Retrying every second. ${error.message}`);
       isAnswering = false;
     }
   }

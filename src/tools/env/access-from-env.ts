@@ -43,7 +43,8 @@ function readCertificates(env: Environment, variable: string): string | undefine
     return text;
   } catch {
     const mend =
-      'It must have a -----BEGIN CERTIFICATE----- line, real line breaks and no indentation';
+      'Check that it has a -----BEGIN CERTIFICATE----- line, uses real line breaks and ' +
+      'is not indented';
     return refuseVariable(variable, `the file contains no valid PEM certificate. ${mend}`);
   }
 }

@@ -46,7 +46,7 @@ function checkLines(text: string, secrets: readonly string[], variable: string):
     refuseVariable(
       variable,
       `${why}. If it is a comment, remove it. If it is a passphrase, put all the secrets on ` +
-        'one line, as in OLD,NEW',
+        'one line, separated by commas (OLD,NEW)',
     );
   }
   for (const [index, secret] of secrets.entries()) {
@@ -97,7 +97,10 @@ function isQuoted(text: string): boolean {
 function faultOf(secret: string): string | undefined {
   const [first = '', rest] = secret.split(/\s|;(?=\w{16}|$)|\\[nr](?=\w{16}|\\n|$)/, 2);
   if (rest !== undefined && /^[\w+/=-]{32,}$/.test(first) && isGeneratedKey(first)) {
-    return 'is a key followed by other text. Remove the text, or separate keys with commas';
+    return (
+      'is a key followed by other text. Remove the extra text. ' +
+      'To list several keys, separate them with commas'
+    );
   }
   return faults.find(([pattern]) => pattern.test(secret))?.[1];
 }

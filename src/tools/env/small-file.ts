@@ -57,8 +57,8 @@ function readStart(path: string, length: number, variable: string): Buffer {
       filled += count ?? 0;
       if (count) continue;
       if (waitedMs >= waitMsMax) {
-        const why = `the file is a pipe or device that stayed open for ${waitMsMax / 1_000} s`;
-        refuseVariable(variable, `${why}. Check the program that writes to it`);
+        const why = `timed out after ${waitMsMax / 1_000} s while reading from a pipe or device`;
+        refuseVariable(variable, `${why}. Check that the program writing to it closes it`);
       }
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs);
       waitedMs += pauseMs;

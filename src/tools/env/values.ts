@@ -60,7 +60,7 @@ export function readVariable(env: Environment, variable: string): string | undef
     const mend = 'Check the template or script that sets it';
     refuseVariable(
       variable,
-      `the value contains a placeholder, such as $NAME or <no value>. ${mend}`,
+      `the value contains an unexpanded placeholder, such as $NAME or <no value>. ${mend}`,
     );
   }
   return text;
@@ -122,12 +122,14 @@ export function parsePath(text: string, variable: string): string {
   }
   if (/[\p{Cc}\p{Cf}\uFFFD]/u.test(text)) {
     const mend =
-      'Retype the path in UTF-8. If it contains backslashes, use forward slashes, because \\n ' +
+      'Retype the path in UTF-8. Use forward slashes instead of backslashes, because \\n ' +
       'inside double quotes becomes a line break';
     refuseVariable(variable, `the path contains a line break or non-printing character. ${mend}`);
   }
   if (parseSwitch(text) !== text || /^(null|none|stdout|stderr|-)$/i.test(text)) {
-    const mend = `Unset the variable if you need no file. For a file with that name, use ./${text}`;
+    const mend =
+      'If you do not need a file, unset the variable. ' +
+      `If this really is the file name, use ./${text}`;
     refuseVariable(variable, `the value must be a file path, received "${text}". ${mend}`);
   }
   return text;

@@ -80,7 +80,10 @@ export function requireIntactNames(env: Environment): void {
     if (text === undefined) continue;
     // This is all that Node keeps of such a file.
     if (/^\uFFFD\uFFFD.?$/.test(name)) {
-      refuseVariable('--env-file', 'the file is in UTF-16, so Node ignores it. Save it as UTF-8');
+      refuseVariable(
+        '--env-file',
+        'the file is encoded as UTF-16, so Node ignores it. Save it as UTF-8',
+      );
     }
     for (const line of name.split(/[\r\n]/)) {
       const [, meant] = /^[^\w#;/]*(?:export\s+|set\s+|env:)?(LOCKMESH_\w*)/i.exec(line) ?? [];
@@ -91,12 +94,14 @@ export function requireIntactNames(env: Environment): void {
 
 function damageOf(name: string, meant: string): string {
   if (name.startsWith('\uFEFF')) {
-    return 'the name is preceded by a byte-order mark. Save the file as UTF-8 without BOM';
+    return 'the name is preceded by a byte-order mark. Save the env file as UTF-8 without a BOM';
   }
   if (name.endsWith(meant) && /[\r\n]/.test(name)) {
-    const why =
-      'the name was merged with the previous line, because that line has only spaces or no = sign';
-    return `${why}. Remove that line, or comment it out with #`;
+    const why = 'the variable name was merged with the previous line of the env file';
+    return (
+      `${why}. This happens when a line contains only spaces or has no = sign. ` +
+      'Remove that line, or comment it out with #'
+    );
   }
   return `the name is surrounded by extra characters. Write the line as ${meant}=value`;
 }

@@ -28,8 +28,8 @@ export function votersFromEnv(env: Environment, options: RawOptions): RawOptions
   const message =
     'Set LOCKMESH_DISCOVER so that the instances can find each other. Use a DNS name such as ' +
     'billing-peers:7400, or a directory such as ~/.billing-locks. To use fixed voters instead, ' +
-    `set LOCKMESH_VOTERS to a list such as ${example}. For a single-process mesh, set it to ` +
-    '"alone"';
+    `set LOCKMESH_VOTERS to a list such as ${example}. For a single-process mesh, set ` +
+    'LOCKMESH_VOTERS=alone';
   throw new ConfigError(message, { field: 'LOCKMESH_VOTERS' });
 }
 
@@ -64,10 +64,13 @@ function parseVoters(list: string): Record<string, string> | undefined {
     }
     const [, id, url] = /^([\w.-]+)=(\S+)$/.exec(entry) ?? [];
     if (id === undefined || url === undefined) {
-      refuseVariable('LOCKMESH_VOTERS', `entry ${index + 1} must be id=url, as in ${example}`);
+      refuseVariable(
+        'LOCKMESH_VOTERS',
+        `entry ${index + 1} must have the form id=url, as in ${example}`,
+      );
     }
     if (voters.has(id)) {
-      refuseVariable('LOCKMESH_VOTERS', `${id} is listed twice. Give each voter a unique ID`);
+      refuseVariable('LOCKMESH_VOTERS', `voter ${id} is listed twice. Give each voter a unique ID`);
     }
     voters.set(id, url);
   }

@@ -109,7 +109,7 @@ async function keepRunning(stage: Stage, server: Server): Promise<never> {
   await Promise.all([stage.start(), stage.start(), stage.start()]);
   await stage.untilVoters(3);
   sayPage(server);
-  say('demo', 'import:catalog is stuck. To investigate, open a second terminal here and run:');
+  say('demo', 'The import:catalog lock is stuck. To investigate, run this in a second terminal:');
   for (const line of linesToSet(stage.options.folder)) say('demo', `  ${line}`);
   say('demo', '  npx lockmesh locks import:catalog');
   say('demo', 'A holder is killed about every 20 s. Press Ctrl-C to exit.');

@@ -65,11 +65,11 @@ export class Register {
 
   #enter(visitor: Visitor, token: number): boolean {
     if (token <= this.#greatestToken) {
-      this.#trouble(`${visitor.who} presented token ${token} after ${this.#greatestToken}`);
+      this.#trouble(`${visitor.who} used token ${token} after token ${this.#greatestToken}`);
       return false;
     }
     if (this.#inside !== null && this.#inside !== this.#paused)
-      this.#trouble(`${visitor.who} entered while ${this.#inside.who} was inside`);
+      this.#trouble(`${visitor.who} acquired the lock while ${this.#inside.who} still held it`);
     this.#greatestToken = token;
     this.#inside = visitor;
     visitor.entered += 1;

@@ -68,7 +68,7 @@ export class Stage {
     this.#workers.set(name, worker);
     const { id } = await ready;
     const after = duration(moment() - startedAt);
-    say(name, `started as process ${child.pid}, peer ${id}: ready after ${after}`);
+    say(name, `started (process ${child.pid}, peer ${id}) and was ready in ${after}`);
     return name;
   }
 
@@ -106,7 +106,7 @@ export class Stage {
     const staying = this.next('staying', (news) => news.from === name);
     this.#worker(name).child.order({ type: 'stay' });
     const { token } = await staying;
-    say(name, `holds the lock (token ${token}) and keeps it`);
+    say(name, `acquires the lock (token ${token}) and does not release it`);
   }
 
   /** Pauses a worker. The other workers resume it if this process is killed. */

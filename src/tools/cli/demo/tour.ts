@@ -82,11 +82,11 @@ async function pauseHolder(stage: Stage, name: string): Promise<boolean> {
     name,
     `wakes up after ${duration(wokeAt - resumedAt)}, and lock.held is ${shown(!held, held)}`,
   );
-  say(name, `lock.signal aborts after ${duration(abortedAt - resumedAt)}, with ${reason}`);
+  say(name, `lock.signal is aborted with ${reason} after ${duration(abortedAt - resumedAt)}`);
   const fate = lateWriteTaken ? 'accepted' : 'rejected';
   say(
     'register',
-    `stale write from ${name}, which ignored lock.held: ${shown(!lateWriteTaken, fate)}`,
+    `${shown(!lateWriteTaken, fate)} a stale write from ${name}, which ignored lock.held`,
   );
   return isWell;
 }

@@ -106,4 +106,5 @@ export class GuardedCommand {
   }
 }
 
-const outlived = 'The command has exited. The lock stays held until its child processes exit.';
+const outlived =
+  'The command has exited. Waiting for its child processes to exit before releasing the lock.';

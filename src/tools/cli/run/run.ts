@@ -85,7 +85,7 @@ function heldWith(name: string, { discover, mesh = 'lockmesh', voters }: PeerOpt
   const mark = createHash('sha256').update(key).digest('hex').slice(0, 16);
   const outer = process.env.LOCK_HELD?.split(',') ?? [];
   if (!outer.includes(mark)) return [...outer, mark].join(',');
-  const what = `An enclosing lockmesh run already holds ${printableName(name)}`;
+  const what = `An enclosing lockmesh run already holds the lock ${printableName(name)}`;
   const mend =
     'Remove the nested lockmesh run and call the command directly. If the enclosing run has ' +
     'already exited, unset the LOCK_HELD environment variable and try again.';
@@ -128,7 +128,8 @@ function exitCodeOf(outcome: Outcome, file: string, lock: Lock): number {
       return outcome.exitCode;
     case 'unstarted': {
       const what = `Cannot start ${printableName(file)}: ${outcome.code}`;
-      if (outcome.code !== 'ENOENT') throw new Failure('not-executable', what, 'Check the file.');
+      if (outcome.code !== 'ENOENT')
+        throw new Failure('not-executable', what, 'Check that the file is executable.');
       const mend = "Check the name and PATH. To run a shell command line, use: -- sh -c 'LINE'";
       throw new Failure('not-found', what, mend);
     }

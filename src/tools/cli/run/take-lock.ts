@@ -61,7 +61,7 @@ export async function takeLock(peer: Peer, wanted: Wanted): Promise<Lock> {
   } finally {
     for (const timer of timers) clearTimeout(timer);
   }
-  const what = `The command did not run because ${printableName(name)} is held`;
+  const what = `The command did not run because the lock ${printableName(name)} is already held`;
   throw new Failure('held', what, `See: ${commandFor('locks', name)}`);
 }
 
