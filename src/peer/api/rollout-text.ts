@@ -57,11 +57,13 @@ const describers: Record<RolloutCode, Describer> = {
     };
   },
   absent: ({ awaited, undo }) => ({
-    why: `The change is waiting for ${awaited} because all new voters must be running.`,
+    why: `The change cannot be applied until all new voters are running. Waiting for ${awaited}.`,
     mend: `Start ${awaited}, or check the voter URLs. To cancel the change, ${undo}.`,
   }),
   recovering: ({ awaited }) => ({
-    why: `The change is waiting for ${awaited} because all new voters must finish starting up.`,
+    why:
+      'The change cannot be applied until all new voters have finished starting. ' +
+      `Waiting for ${awaited}.`,
     mend: `If this takes longer than two lease periods, check the logs on ${awaited}.`,
   }),
   'old-version': ({ awaited, blocking, who }) => ({
@@ -74,9 +76,9 @@ const describers: Record<RolloutCode, Describer> = {
   }),
   'two-steps': ({ undo }) => ({
     why:
-      'The old and new voter lists must have at least one voter in common. The two lists ' +
-      'combined can contain at most 32 voters.',
-    mend: `Change the voters in two steps, using an intermediate list. Before you start, ${undo}.`,
+      'This change cannot be made in one step. The old and new lists must have at least one ' +
+      'voter in common, and no more than 32 voters in total.',
+    mend: `First, ${undo}. Then change the voters in two steps, using an intermediate list.`,
   }),
   pending: () => ({
     why:
@@ -88,8 +90,8 @@ const describers: Record<RolloutCode, Describer> = {
   }),
   outdated: ({ peers, who }) => ({
     why:
-      `The configuration has changed, and ${who} ${verb(peers, 'uses', 'use')} the new ` +
-      'configuration instead of the options that were passed at startup.',
+      `The mesh configuration has changed, so ${who} ${verb(peers, 'is', 'are')} using the ` +
+      'active options instead of the ones passed at startup.',
     mend: `Restart ${who} with the active options.`,
   }),
   removed: ({ peers, who }) => ({
@@ -125,7 +127,7 @@ const describers: Record<RolloutCode, Describer> = {
   },
   'mixed-start': ({ awaited, differences, waitingFor, who }) => ({
     what: describeDifferences(differences, who, `on ${waitingFor[0]}`),
-    why: `No mesh can form because the options of ${who} differ from those of ${awaited}.`,
+    why: `The mesh cannot form because the options on ${who} do not match those on ${awaited}.`,
     mend: 'Restart the voters with the same options.',
   }),
   'start-quorum': ({ awaited, undo, who }) => ({
@@ -135,8 +137,8 @@ const describers: Record<RolloutCode, Describer> = {
   'lost-voters': ({ awaited, voters, who }) => ({
     why: `${who} cannot vote because too few of the active voters are responding.`,
     mend:
-      `${awaited && `Start ${awaited}. `}After a full shutdown, start ${listOf(voters)} with ` +
-      'identical options, and a new mesh will form after one lease period.',
+      `${awaited && `Start ${awaited}. `}If you are recovering from a full shutdown, start ` +
+      `${listOf(voters)} with identical options. A new mesh will then form after one lease period.`,
   }),
   'running-voters': ({ awaited, voters, waitingFor, who }) => {
     const [staying, leaving] = split(waitingFor, voters);
@@ -147,7 +149,8 @@ const describers: Record<RolloutCode, Describer> = {
     const todo = steps.filter(Boolean).join(', and ');
     return {
       why:
-        `${who} cannot vote: too few of the active voters are responding, but ${awaited} ` +
+        `${who} cannot vote because too few of the active voters are responding. ` +
+        `However, ${awaited} ` +
         `${verb(waitingFor, 'is', 'are')} still voting.`,
       mend: `Start the missing voters. If they are permanently gone, ${todo}.`,
     };

@@ -57,8 +57,8 @@ function isMissing({ votesInMs, why }: Candidate): boolean {
 /** No voter knows all members, so none can know that all of them have lost their locks. */
 const becauseOfMembers =
   'because non-voting members may still hold locks that were granted before the voters ' +
-  'started. To shorten the wait, set a shorter lease. If all of your peers are voters, you can ' +
-  'set members: false instead';
+  'started. To shorten this wait, either reduce the lease option or, if all of your peers are ' +
+  'voters, set members: false';
 
 /** A voter as this peer sees it, with what keeps it from voting. */
 export interface VoterView extends VoterStatus, Candidate {

@@ -75,8 +75,8 @@ export interface Lead {
 
 export function clockAheadWarning(peer: string, { aheadMs, allowedMs }: Lead): PeerWarning {
   const message =
-    `Closed the connection to ${peer}: the clock that it uses for fencing tokens is ${aheadMs} ` +
-    `ms ahead of this host's wall clock, but maxClockAhead allows only ${allowedMs} ms. Check ` +
+    `Closed the connection to ${peer} because its fencing token clock is ${aheadMs} ms ahead of ` +
+    `this host's wall clock. The limit (maxClockAhead) is ${allowedMs} ms. Check ` +
     `the clocks on both hosts. If both are correct and ${peer} does not reconnect, set ` +
     `maxClockAhead above ${aheadMs} ms on all peers.`;
   return { type: 'clock-ahead', message, peer };
@@ -111,8 +111,8 @@ function isNotStarted({ fault }: VoterView): boolean {
 }
 
 const howToChange =
-  'Restart each reconfigured peer with the old options. Then see the "refused" warning in the ' +
-  'log for how to roll out the new options.';
+  'Revert the options on any peers that you changed, and restart those peers. The "refused" ' +
+  'warning in the log explains how to roll out the new options.';
 
 const startTogether =
   'If your orchestrator waits for each instance to be ready before it starts the next, configure ' +
@@ -148,12 +148,13 @@ export function nestedWarning({ wanted, held, inner, outer, isOwn }: NestedCall)
 
 export function singletonWarning(name: string, cause: unknown): PeerWarning {
   const why = messageOf(cause);
-  const message = `Singleton ${JSON.stringify(name)} failed and will run again soon: ${why}`;
+  const message = `Singleton ${JSON.stringify(name)} failed and will be restarted shortly: ${why}`;
   return { type: 'singleton', message, cause, job: name };
 }
 
 export function stateFileWarning(cause: unknown): PeerWarning {
-  const effect = 'This voter retries every second and casts no new votes until a write succeeds.';
+  const effect =
+    'This voter will retry every second, and will not cast new votes until the write succeeds.';
   return { type: 'state-file', message: `${messageOf(cause)}. ${effect}`, cause };
 }
 
@@ -172,10 +173,10 @@ export function setBackWarning(aheadMs: number): PeerWarning {
 
 export function staleWarning(id: string): PeerWarning {
   const message =
-    `Peer ${id} is restarting in-process and losing its locks because other peers have seen a ` +
-    'peer with the same id and a later start time. Check that no other process uses this id. ' +
-    "This can also happen if this host's clock was set back. To protect against that, set the " +
-    'stateFile option.';
+    `Peer ${id} is restarting in-process and will lose its locks. Other peers have seen a peer ` +
+    'with the same id and a later start time. Either another process is using this id, or this ' +
+    "host's clock was set back. Make sure that the id is unique, and set the stateFile option to " +
+    'protect against clock changes.';
   return { type: 'restarted', message };
 }
 
@@ -205,15 +206,17 @@ export function certificateWarning(): PeerWarning {
 
 export function unsettledWarning(voters: readonly string[]): PeerWarning {
   const message =
-    'This peer is ready, but its mesh may not survive the next crash: a voter or a connection to ' +
-    `a voter has been missing for two lease periods. The voters are ${voters.join(', ')}. Run ` +
+    'This peer is ready, but the mesh may not survive if a peer crashes. For two lease periods, ' +
+    'either a voter has been missing or a connection to a voter has been down. ' +
+    `The current voters are ${voters.join(', ')}. Run ` +
     "npx lockmesh doctor to check that all instances can reach each other's ports.";
   return { type: 'unsettled', message };
 }
 
 export function twoVotersWarning(): PeerWarning {
   const message =
-    'With two voters, no locks can be granted while either one is down. Use three voters or one.';
+    'This mesh has two voters, so no locks can be granted while either one is down. Use three ' +
+    'voters, or a single voter.';
   return { type: 'two-voters', message };
 }
 
@@ -265,8 +268,8 @@ function withSuppressed(message: string, suppressed: number): string {
 
 export function authorityWarning(): PeerWarning {
   const message =
-    'All or part of tls.ca cannot be parsed. Node ignores that part, so this peer may reject ' +
-    'valid certificates from other peers. Pass complete PEM certificates, with real line breaks ' +
-    'instead of \\n and without indentation.';
+    'The tls.ca option contains data that cannot be parsed. Node ignores this data, so this peer ' +
+    'may reject valid certificates from other peers. Check that each PEM certificate is ' +
+    'complete, is not indented, and uses real line breaks instead of \\n.';
   return { type: 'certificate', message };
 }

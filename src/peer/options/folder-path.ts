@@ -13,29 +13,28 @@ export function isFolderPath(text: string): boolean {
 /** Each of these slips names another folder than was meant, and so gives a second mesh. */
 export function folderOf(text: string): string {
   if (process.platform !== 'win32' && !/^~?\//.test(text)) {
-    const wanted = 'a path that begins with / or ~/ on this system, such as ~/.billing-locks';
+    const wanted = 'a POSIX path that starts with / or ~/, such as ~/.billing-locks';
     refuseOption('discover', wanted, `the Windows path ${describeValue(text)}`);
   }
   const path = text.replace(/^~/, () => homeFor(text));
   if (!isFull(path)) {
-    const wanted =
-      'a path with a drive letter on Windows, or a path in your home directory such as ' +
-      '~/.billing-locks';
+    const wanted = 'a path that starts with a drive letter or ~/ (such as ~/.billing-locks)';
     refuseOption(
       'discover',
       wanted,
-      `${describeValue(text)}. Without a drive letter, processes started from different drives ` +
-        'would form separate meshes',
+      `${describeValue(text)}. On Windows, this path depends on the current drive, so ` +
+        'processes started from different drives would form separate meshes',
     );
   }
   const slashed = process.platform === 'win32' ? path.replaceAll('\\', '/') : path;
   const [slip] =
     /[\p{Cc}\u200b\u200e\u200f\u202a-\u202e\u2060\ufeff]|\s(?=\/|#\s|$)/u.exec(slashed) ?? [];
   if (slip === undefined) return resolve(path);
-  const wanted = 'a path without invisible characters, comments, or names that end in a space';
+  const wanted = 'a path without stray characters';
   const cure =
-    `Remove ${describeValue(slip)} and any comment from the path. If the path comes from an ` +
-    'env file, save that file with LF line endings';
+    `The first stray character is ${describeValue(slip)}. Check for invisible characters, a ` +
+    'trailing comment, or a space after a directory name. If the path comes from an env file, ' +
+    'save that file with LF line endings';
   return refuseOption('discover', wanted, `${describeValue(path)}. ${cure}`);
 }
 
@@ -55,7 +54,8 @@ function homeFor(text: string): string {
     found = `unknown (${messageOf(error)})`;
   }
   const variable = process.platform === 'win32' ? 'USERPROFILE' : 'HOME';
-  const cure = `Set ${variable} to an absolute path, or use the directory's full path`;
-  const wanted = `a path without ~ when the home directory is ${found}`;
-  return refuseOption('discover', wanted, `${describeValue(text)}. ${cure}`);
+  const cure =
+    `Cannot expand ~ because the home directory is ${found}. To fix this, either set ` +
+    `${variable} to an absolute path or replace ~ with the full path`;
+  return refuseOption('discover', 'an absolute path', `${describeValue(text)}. ${cure}`);
 }

@@ -28,7 +28,7 @@ export function listenOf(value: unknown): ResolvedListen | null {
   const listen = optionGroupOf('listen', value, ['host', 'path', 'port', 'server']);
   if (listen.server !== undefined) return onServer(listen);
   if (listen.path !== undefined) {
-    return refuseOption('listen.path', 'set only together with listen.server', 'no listen.server');
+    return refuseOption('listen.path', 'used with listen.server', 'a path but no server');
   }
   const port = numberOf('listen.port', listen.port, { min: 0, max: 65_535, whole: true });
   const { host } = listen;
@@ -71,7 +71,8 @@ export function tlsOf(value: unknown): TlsOptions | null {
 
 function authoritiesOf(value: unknown): readonly (string | Buffer)[] {
   if (!Array.isArray(value)) return [pemOf('tls.ca', value)];
-  if (value.length === 0) return refuseOption('tls.ca', 'at least one certificate', 'none');
+  if (value.length === 0)
+    return refuseOption('tls.ca', 'one or more certificates', 'an empty array');
   return value.map((item, index) => pemOf(`tls.ca[${index}]`, item));
 }
 
@@ -92,7 +93,7 @@ export function secretsOf(value: unknown): readonly string[] {
     return refuseOption(
       'secret',
       `a string or an array of 1 to ${secretsMax} strings`,
-      `${value.length}`,
+      `an array of length ${value.length}`,
     );
   }
   const secrets = value.map((item, index) => secretOf(`secret[${index}]`, item));
@@ -107,8 +108,10 @@ function secretOf(field: string, value: unknown): string {
     return refuseOption(field, wanted, `a string of length ${value.length}`);
   }
   if (!isPlaceholder(value)) return value;
-  const received = 'a placeholder for a missing value, such as undefined, <no value> or $NAME';
-  return refuseOption(field, 'a private value, such as a key from npx lockmesh keygen', received);
+  const received =
+    'a placeholder (such as undefined, <no value> or $NAME). Generate a secret with: npx ' +
+    'lockmesh keygen';
+  return refuseOption(field, 'a real secret', received);
 }
 
 /**
@@ -121,9 +124,9 @@ export function requireProtection(options: Protected): void {
   if (tls?.ca !== undefined) return requireCertificates(listen);
   const message =
     `Cannot create peer: the listener on ${describePlace(listen)} would accept any client ` +
-    'without authentication. Set a secret, set tls with a ca (mTLS), or listen on host ' +
-    '127.0.0.1. To allow unauthenticated clients, set insecure: true. Generate a secret with: ' +
-    'npx lockmesh keygen';
+    'without authentication. To fix this, either set a secret, enable mTLS with tls.ca, or ' +
+    'listen on 127.0.0.1. To allow unauthenticated clients, set insecure: true. You can ' +
+    'generate a secret with: npx lockmesh keygen';
   throw new ConfigError(message, { field: 'secret' });
 }
 

@@ -59,22 +59,21 @@ const kinds: Readonly<Record<Source['kind'], { platform: Platform; defaultMs: nu
 
 /** Why `discover` excludes each of these options. */
 const excluded = {
-  voters: 'the peers choose their voters',
-  id: 'each process gets a new id',
-  quorum: 'discovery always uses a majority quorum',
-  replicas: 'every voter votes on every lock',
-  stateFile: 'a restarted peer gets a new id and does not need its old state',
+  voters: 'With discovery, voters are chosen automatically',
+  id: 'With discovery, each process generates its own id',
+  quorum: 'With discovery, the quorum is always a majority',
+  replicas: 'With discovery, every voter votes on every lock',
+  stateFile: 'With discovery, a restarted peer gets a new id and does not need its old state',
 } as const;
 
-const notInFolder =
-  'omitted when discover is a directory, because single-host mode uses socket files';
+const notInFolder = 'omitted when discover is a directory (peers connect through socket files)';
 
 /** @throws {ConfigError} for the first invalid option */
 export function discoveryOf(raw: RawOptions, zone: string): Omit<ResolvedDiscovery, 'wish'> {
   const source = sourceOf(raw.discover);
   for (const [name, why] of Object.entries(excluded)) {
     if (raw[name] === undefined) continue;
-    refuseOption(name, `omitted when discover is set, because ${why}`, describeValue(raw[name]));
+    refuseOption(name, 'omitted when discover is set', `${describeValue(raw[name])}. ${why}`);
   }
   if (raw.members === false)
     refuseOption('members', 'true or omitted when discover is set', 'false');
@@ -98,10 +97,10 @@ function advertiseOf(value: unknown, source: Source): string | undefined {
   if (source.kind === 'folder') return refuseOption('advertise', notInFolder, received);
   const address = typeof value === 'string' ? parseAddress(value) : null;
   if (address === null) {
-    const wanted =
-      'the IP address and port that discovery lists for this instance, such as 10.0.0.1:7400 or ' +
+    const hint =
+      'Use the address that discovery lists for this instance, such as 10.0.0.1:7400 or ' +
       '[fd00::1]:7400';
-    return refuseOption('advertise', wanted, received);
+    return refuseOption('advertise', 'an IP address and port', `${received}. ${hint}`);
   }
   if (source.kind === 'function' || address.endsWith(`:${source.port}`)) return address;
   const wanted = `an address with the same port as the discover option (${source.port})`;
@@ -127,16 +126,16 @@ export function sourceOf(value: unknown): Source {
   const [, name = '', digits] = /^([\w-][\w.-]{0,252}):(\d{1,5})$/.exec(text) ?? [];
   const port = Number(digits);
   if (isIP(name) !== 0) {
-    const wanted =
-      'a DNS name that resolves to all instances (for fixed addresses, use a function)';
-    return refuseOption('discover', wanted, describeValue(value));
+    const wanted = 'a DNS name that resolves to all instances';
+    const hint = 'To use fixed IP addresses, pass a function that returns them';
+    return refuseOption('discover', wanted, `${describeValue(value)}. ${hint}`);
   }
   if (port >= 1 && port <= 65_535) return { kind: 'name', name: name.toLowerCase(), port };
-  const wanted =
-    'a DNS name and port (billing-peers:7400), an absolute directory path (~/.billing-locks), a ' +
-    'Kubernetes selector and port (kubernetes:app=billing:7400), or a function that returns ' +
-    'addresses';
-  return refuseOption('discover', wanted, describeValue(value));
+  const hint =
+    'Use one of the following: a DNS name and port (billing-peers:7400), an absolute directory ' +
+    'path (~/.billing-locks), a Kubernetes selector and port (kubernetes:app=billing:7400), or a ' +
+    'function that returns addresses';
+  return refuseOption('discover', 'a valid discovery source', `${describeValue(value)}. ${hint}`);
 }
 
 /** The API server checks the grammar of the selector. An empty selector would match all pods. */
@@ -177,24 +176,29 @@ export function listenFor(source: Source, raw: RawOptions): ResolvedListen | nul
   if (listen === null) {
     return refuseOption(
       'listen',
-      'set when discover is a function, for example to { port: 7400 }',
-      'none',
+      'set when discover is a function',
+      'no value. For example, use listen: { port: 7400 }',
     );
   }
   if ('server' in listen) {
-    const wanted = 'omitted when discover is set, because each peer needs its own port';
-    return refuseOption('listen.server', wanted, 'a server');
+    const wanted = 'omitted when discover is set';
+    const received = 'a server. With discovery, each peer needs its own port';
+    return refuseOption('listen.server', wanted, received);
   }
   if (source.kind === 'function' || listen.port === source.port) return listen;
   // The platform maps the advertised port to this one.
   if (raw.advertise !== undefined) return listen;
-  return refuseOption('listen.port', `${source.port} to match discover`, String(listen.port));
+  return refuseOption(
+    'listen.port',
+    `the same as the port in the discover option (${source.port})`,
+    String(listen.port),
+  );
 }
 
 /** These options would do nothing, so they are probably a mistake. */
 export function requireNoDiscovery(raw: RawOptions): void {
   for (const name of ['advertise', 'discoveryDelay', 'zone']) {
     if (raw[name] !== undefined)
-      refuseOption(name, 'set only together with discover', 'no discover option');
+      refuseOption(name, 'used with the discover option', `${name} without discover`);
   }
 }

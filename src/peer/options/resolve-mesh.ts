@@ -38,7 +38,7 @@ function replicasOf({ replicas }: RawOptions, voterCount: number): number {
   if (replicas === undefined) return voterCount;
   const isOdd = typeof replicas === 'number' && Number.isInteger(replicas) && replicas % 2 === 1;
   if (isOdd && replicas >= 1 && replicas <= voterCount) return replicas;
-  const wanted = `an odd number from 1 to ${voterCount} (the mesh has ${countOf(voterCount)})`;
+  const wanted = `a positive odd number no greater than the number of voters (${voterCount})`;
   return refuseOption('replicas', wanted, describeValue(replicas));
 }
 
@@ -52,7 +52,7 @@ function quorumOf(raw: RawOptions, voterCount: number): number {
   const numbers =
     majority === voterCount ? `${majority}` : `a number from ${majority} to ${voterCount}`;
   const of = raw.replicas === undefined ? countOf(voterCount) : `replicas: ${voterCount}`;
-  const wanted = `'majority', 'unanimous' or ${numbers} (with ${of})`;
+  const wanted = `'majority', 'unanimous' or ${numbers} for a mesh with ${of}`;
   return refuseOption('quorum', wanted, describeValue(quorum));
 }
 

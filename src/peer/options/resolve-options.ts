@@ -179,7 +179,7 @@ function deadlockProbeOf(raw: RawOptions): number {
 
 function idOf(raw: RawOptions): PeerId {
   if (raw.id === undefined && raw.voters !== undefined) {
-    return refuseOption('id', `set when voters is set (${idWanted})`, 'none');
+    return refuseOption('id', 'set when you use the voters option', `no id. Use ${idWanted}`);
   }
   const id = raw.id ?? defaultId;
   return isPeerId(id) ? id : refuseOption('id', idWanted, describeValue(id));
@@ -200,7 +200,7 @@ function votersOf(raw: RawOptions, id: PeerId): ReadonlyMap<PeerId, string> {
     return refuseOption(
       'voters',
       `an object with 1 to ${votersMax} entries`,
-      String(entries.length),
+      `${entries.length} entries`,
     );
   }
   const urls = new Map<PeerId, string>();
@@ -220,7 +220,7 @@ function requireDistinct(urls: ReadonlyMap<PeerId, string>): void {
     const other = seen.get(key);
     if (other !== undefined && key !== '') {
       const received = withWorkerAdvice(describeUrl(url));
-      refuseOption(`voters.${voter}`, `different from the URL of ${other}`, received);
+      refuseOption(`voters.${voter}`, `different from voters.${other}`, received);
     }
     seen.set(key, voter);
   }
@@ -299,13 +299,13 @@ function requireRole({ id, listen, mesh }: ResolvedOptions): void {
     const message =
       `Cannot create peer: id must be one of the voters (${voters.join(', ')}), received ` +
       `${describeValue(id)}. If this peer should vote, add it to voters. To run it as a ` +
-      'non-voting member, set members: true on this peer and on the voters. If you are only ' +
-      'removing this peer from the voter list, the voters do not need that option';
+      'non-voting member, set members: true on this peer and on the voters. If you are ' +
+      'removing this peer from the mesh, only this peer needs members: true';
     throw new ConfigError(message, { field: 'id' });
   }
   const isReached = members || voters.length > 1;
   if (isReached && listen === null) {
-    refuseOption('listen', 'set so that other peers can reach this voter', 'none');
+    refuseOption('listen', 'set so that other peers can reach this voter', 'no value');
   }
 }
 

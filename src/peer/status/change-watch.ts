@@ -75,7 +75,11 @@ export class ChangeWatch {
     }
     if (isNewEpoch) this.#report('info', news);
     else if (state.target !== null) this.#report('info');
-    else this.#report('warn', ' A configuration change was abandoned. Check the new voters.');
+    else
+      this.#report(
+        'warn',
+        ' A configuration change was abandoned. Check that the new voters are reachable.',
+      );
   }
 
   /** A new core runs. Discovery may have put it into another mesh, or into none. */

@@ -142,9 +142,9 @@ export class Readiness {
     this.#reminder = null;
     reminder?.cancel();
     if (!reminder?.hasReported || this.#hasFailed) return;
-    const absence = `${describeMs(reminder.lastedMs)} without a quorum of voters`;
+    const absence = `There was no quorum for ${describeMs(reminder.lastedMs)}`;
     // A log that shows the warning also shows this line, because both have the same level.
-    this.#context.log.write('warn', `Locks can now be granted, after ${absence}.`);
+    this.#context.log.write('warn', `Locks can now be granted. ${absence}.`);
   }
 
   #warn(): void {

@@ -37,7 +37,7 @@ async function openFile(path: string, limits: TraceLimits): Promise<TraceSink> {
   } catch (error) {
     file.destroy();
     const why = describeDenial(error, 'write', path) ?? messageOf(error);
-    const message = `Cannot create peer: trace must be a writable file: ${why}`;
+    const message = `Cannot create peer: the trace file is not writable: ${why}`;
     throw new ConfigError(message, { field: 'trace', cause: error });
   }
 }
