@@ -82,7 +82,8 @@ export class DiscoveryLog {
     if (isMismatch(cause) || Math.max(silentMs, overdueMs) < podMsMin) return;
     const message =
       `Locks are working, but ${pod.addresses[0]} is unresponsive (${detail}). If the voters ` +
-      `crash, that address will prevent a new mesh from forming. ${silentPodCure(pod, cause)}.`;
+      'crash, a new mesh cannot form while that address is unresponsive. ' +
+      `${silentPodCure(pod, cause)}.`;
     this.#warnSeldom(`pod ${pod.name}`, { type: 'silent-address', message: printable(message) });
   }
 
@@ -105,9 +106,10 @@ export class DiscoveryLog {
   onTwoMeshes(since: number): void {
     const forMs = Math.max(0, this.#context.runtime.wall() - since);
     const message =
-      `Split brain detected: two meshes were running during the last ${describeMs(forMs)}, so ` +
-      'two peers may have held the same lock. Only the newer mesh will keep running. Check ' +
-      `that ${describeSource(this.#source)} lists every running instance.`;
+      'Split brain detected: two meshes ran at the same time within the last ' +
+      `${describeMs(forMs)}, so two peers may have held the same lock. Only the newer mesh will ` +
+      `keep running. Check that discovery (${describeSource(this.#source)}) lists every ` +
+      'running instance.';
     this.#warnSeldom(`two-meshes ${since}`, { type: 'two-meshes', message }, 'error');
   }
 
@@ -119,11 +121,11 @@ export class DiscoveryLog {
       pause:
         'it was paused or its wall clock jumped forward. The pause or jump was longer than ' +
         'both discoveryDelay and the lease period, so other instances may have replaced this ' +
-        'peer. It is now looking for a mesh to join.',
+        'peer. The peer is now looking for a mesh to join.',
       hidden:
         `it cannot recreate its socket file in ${describeSource(this.#source)}. Without that ` +
         'file, other instances cannot find this peer. Check the directory. The peer will ' +
-        'rejoin once it can write there.',
+        'rejoin once the directory is writable.',
     }[reason];
     const message = `This peer is leaving its mesh and losing its locks because ${why}`;
     if (reason === 'pause' || reason === 'hidden') warner.warn({ type: 'restarted', message });

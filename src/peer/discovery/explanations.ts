@@ -31,7 +31,7 @@ export function describeWait(wait: Wait, setting: Setting): string {
   switch (wait.code) {
     case 'asking':
       return (
-        `Forming a mesh: waiting for responses from ${source} and the other peers` +
+        `Forming a mesh: waiting for responses from discovery (${source}) and other peers` +
         describeMissing(setting)
       );
     case 'joining':
@@ -41,15 +41,15 @@ export function describeWait(wait: Wait, setting: Setting): string {
       );
     case 'discovery-delay':
       return (
-        `Forming a mesh: waiting another ${describeMs(wait.leftMs)} so that ${source} has time ` +
-        'to list every instance (discoveryDelay)' +
-        (isFolder(setting) ? '' : ', followed by one lease period') +
+        `Forming a mesh: giving discovery (${source}) another ${describeMs(wait.leftMs)} to list ` +
+        'every instance (see the discoveryDelay option)' +
+        (isFolder(setting) ? '' : '. After that, this peer waits for one lease period') +
         describeMissing(setting)
       );
     case 'old-locks':
       return (
         `Forming a mesh: waiting up to ${describeMs(wait.leftMs)} more for any locks from a ` +
-        'previous mesh to expire (lease)'
+        'previous mesh to expire (see the lease option)'
       );
     case 'no-list':
       return `${start}: ${wait.detail.replace(/\.$/, '')}`;
@@ -61,9 +61,9 @@ export function describeWait(wait: Wait, setting: Setting): string {
     case 'not-listed':
       if (wait.twin) {
         return describeObstacle(
-          `another peer (${wait.twin.id}) responds at this peer's advertise address ` +
-            `(${wait.twin.address}), or advertises the same address. Set advertise to each ` +
-            "instance's own address, not to a load balancer",
+          `this peer's advertise address (${wait.twin.address}) is also advertised by, or routed ` +
+            `to, another peer (${wait.twin.id}). Set the advertise option to each instance's ` +
+            'own address, not to a load balancer',
           hasQuorum,
         );
       }
@@ -81,10 +81,11 @@ export function describeWait(wait: Wait, setting: Setting): string {
       const { address, cause, detail, forMs } = wait;
       const pod = podAt(address, setting.pods);
       const what = isMismatch(cause)
-        ? 'refuses this peer'
+        ? 'rejected this peer'
         : `has been unresponsive for ${describeMs(forMs)}`;
       return (
-        `${start}: ${named(address)} ${what} (${detail}) and may still be granting locks. ` +
+        `${start}: ${named(address)} ${what} (${detail}). ` +
+        'A peer at that address may still be granting locks. ' +
         (pod
           ? silentPodCure(pod, cause)
           : silentCure(cause, isFolder(setting), setting.pidAt?.(address)))
@@ -104,10 +105,13 @@ function describeMissing({ addresses, list, unanswered }: Setting): string {
 }
 
 function describeUnlisted({ addresses, advertise, list, source }: Setting): string {
-  const lists = `${describeSource(source)} lists ${fewOf(list)}, but not this`;
+  const lists = `discovery (${describeSource(source)}) lists ${fewOf(list)}, but not this`;
   // `lockmesh run` has an address only if it is listed.
   if (addresses.length === 0) {
-    return `${lists} process, so it can only join a running mesh. Start the listed instances`;
+    return (
+      `${lists} process. An unlisted process can only join a running mesh, so start the ` +
+      'listed instances'
+    );
   }
   const what = `${lists} peer (${fewOf(addresses.toSorted(loopbackLast))})`;
   // For each other cause, this source reports an obstacle.
@@ -119,7 +123,7 @@ function describeUnlisted({ addresses, advertise, list, source }: Setting): stri
         'containerPort of the container that runs the peer'
       );
     }
-    return `${what}. This pod has no podIP yet. If this persists, check its postStart hooks`;
+    return `${what}. This pod has no podIP yet. If this persists, check the pod's postStart hooks`;
   }
   if (advertise !== undefined) return `${what}. Set advertise to this instance's listed address`;
   const isV6 = (address: string): boolean => address.startsWith('[');
@@ -128,7 +132,8 @@ function describeUnlisted({ addresses, advertise, list, source }: Setting): stri
   }
   return (
     `${what}. Discovery lists only IPv${list.some(isV6) ? 6 : 4} addresses, but this peer is not ` +
-    "listening on one. Remove listen.host, or set it to this instance's listed address"
+    'listening on an address of that family. Either remove listen.host or set it to this ' +
+    "instance's listed address"
   );
 }
 
@@ -163,9 +168,9 @@ export const portCure: string =
   'mode instead';
 
 export const refusingCure: string =
-  'If instances at those addresses have stopped, start them. Remove unrelated addresses from ' +
-  'discovery, such as the pods of a job or another service (in Kubernetes, narrow the selector). ' +
-  'If an instance is running at one of the addresses, check its port and the firewall';
+  'If the instances at those addresses have stopped, start them. If they are running, check ' +
+  'their ports and the firewall. If an address belongs to something else, such as a job or ' +
+  'another service, remove it from discovery (in Kubernetes, narrow the selector)';
 
 export const zoneCure: string =
   'Spread the instances across three hosts, or set the zone option. If you use Kubernetes and ' +
@@ -186,9 +191,9 @@ const mismatchCures: ReadonlyMap<unknown, string> = new Map([
   ['mesh', `Compare the mesh and discover options on both sides. ${eitherSide}`],
   [
     'tls',
-    'Compare the tls option on both sides. If the discover option is a DNS name, every ' +
-      'certificate must be valid for that name. If it is a Kubernetes selector, use certificates ' +
-      'that all list the same DNS name as their first entry',
+    'Compare the tls option on both sides. If you use DNS discovery, every certificate must be ' +
+      'valid for the DNS name in the discover option. If you use Kubernetes discovery, the ' +
+      'first DNS name in each certificate must be the same',
   ],
   ['version', 'Upgrade lockmesh on the peer with the older version'],
 ]);
@@ -203,7 +208,10 @@ export function silentCure(cause: string | undefined, isInFolder: boolean, pid?:
   const cure = mismatchCures.get(cause);
   if (cure !== undefined) return cure;
   if (cause === 'crowded') {
-    return 'Look for a flood of connections to that peer, or raise its limits.strangersMax';
+    return (
+      'Check whether that peer is being flooded with connections, or raise its ' +
+      'limits.strangersMax option'
+    );
   }
   const isMute = cause === 'timeout' || cause === 'no-route';
   const isHangUp = cause === 'closed' || cause === 'other-service';
@@ -224,9 +232,9 @@ export function silentCure(cause: string | undefined, isInFolder: boolean, pid?:
     );
   }
   return (
-    'A proxy, a sidecar or another program may be responding at that address, or tls may be ' +
-    'set on only one side. If you use a sidecar, configure it not to intercept the lockmesh ' +
-    'port. If no instance runs at that address, remove the address from discovery'
+    'Possible causes: a proxy, a sidecar or another program is responding at that address, or ' +
+    'the tls option is set on only one side. If you use a sidecar, configure it not to intercept ' +
+    'the lockmesh port. If no instance runs at that address, remove the address from discovery'
   );
 }
 
@@ -239,9 +247,10 @@ export function silentPodCure({ name, node }: Pod, cause: string | undefined): s
   const which = `The address belongs to pod ${name}${node ? ` on node ${node}` : ''}`;
   if (cause !== 'timeout' && cause !== 'no-route') return `${which}. ${silentCure(cause, false)}`;
   return (
-    `${which}. If the pod is running, open the port in the firewall or network policy. If you ` +
-    'are sure that the node is powered off, and only then, run kubectl taint node ' +
-    `${node ?? 'NODE'} node.kubernetes.io/out-of-service:NoExecute`
+    `${which}. If the pod is running, open the port in the firewall or network policy. If the ` +
+    `node is powered off, run kubectl taint node ${node ?? 'NODE'} ` +
+    'node.kubernetes.io/out-of-service:NoExecute. Do not run this command unless you are sure ' +
+    'that the node is off'
   );
 }
 

@@ -203,7 +203,7 @@ function explain(error: unknown): string {
       return 'the path is a directory, not a file';
     case 'EEXIST':
     case 'ENOTDIR':
-      return 'a parent in the path is a file, not a directory';
+      return 'part of the path is a file, not a directory';
     case 'ENOSPC':
       return 'the disk is full';
     case 'EROFS':

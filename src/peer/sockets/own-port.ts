@@ -145,7 +145,7 @@ const silentMs = 10 * retryMs;
 
 function describeWait(options: OwnPort): string {
   return withWorkerAdvice(
-    `Waiting up to ${options.portTimeoutMs / 1_000} s for ${placeOf(options)}, which is in use. ` +
+    `Waiting up to ${options.portTimeoutMs / 1_000} s for ${placeOf(options)} to become free. ` +
       "This instance's previous process may still be shutting down. If another program is using " +
       'the port, stop that program or choose a different port.',
   );
@@ -185,8 +185,8 @@ function explainListenError(error: NodeJS.ErrnoException, options: OwnPort): str
     case 'EADDRINUSE':
       if (options.portTimeoutMs === 0) return 'the port is in use';
       return withWorkerAdvice(
-        `the port is still in use after ${options.portTimeoutMs / 1_000} s; stop the other ` +
-          'program or choose a different port (0 picks a free one)',
+        `the port is still in use after ${options.portTimeoutMs / 1_000} s. Either stop the ` +
+          'program that is using it or choose a different port (0 picks a free port)',
       );
     case 'EACCES':
       return (

@@ -20,8 +20,8 @@ export function checkTls(tls: TlsOptions): void {
   } catch (error) {
     const why = messageOf(error);
     throw new ConfigError(
-      'Cannot use tls: cert, key and ca must be in PEM format, and key must match cert. Node ' +
-        `reports: ${why}`,
+      `Cannot use the tls option (${why}). Check that cert, key and ca are in PEM format, and ` +
+        'that the key matches the certificate',
       { field: 'tls', cause: error },
     );
   }
@@ -34,7 +34,7 @@ export function checkTls(tls: TlsOptions): void {
  */
 export function checkRenewal(tls: TlsOptions, ofPort: TlsOptions | undefined): void {
   const missing = (['cert', 'key'] as const).find((field) => !tls?.[field]);
-  if (missing) refuseRenewal(`both cert and key are required, received no ${missing}`);
+  if (missing) refuseRenewal(`both cert and key are required, but ${missing} is missing`);
   checkTls(tls);
   if (ofPort === undefined || Boolean(tls.ca) === Boolean(ofPort.ca)) return;
   refuseRenewal(

@@ -66,7 +66,7 @@ export async function listName({ name, port }: DnsName): Promise<SourceAnswer> {
   const loopback = loopbackIn(answer);
   if (loopback) {
     throw new Error(
-      `${name} resolves to a loopback address (${loopback}). Set discover to ${wanted}.`,
+      `${name} resolves to a loopback address (${loopback}). Set the discover option to ${wanted}.`,
     );
   }
   const all = [...new Set(answer.flatMap(({ address }) => addressOf(address, port) ?? []))];
@@ -83,7 +83,7 @@ function faultOfHostsFile(name: string, answer: readonly LookupAddress[]): strin
   if (!answer.every(({ address }) => own.includes(address)) || !isInHostsFile(name)) return;
   return (
     `${hostsFile} maps ${name} to this host only, so each host would discover only itself. ` +
-    `Remove the name from that file, or set discover to ${wanted}`
+    `Either remove the name from that file, or set the discover option to ${wanted}`
   );
 }
 
@@ -118,7 +118,7 @@ function loopbackIn(answer: readonly LookupAddress[]): string | undefined {
 
 function explain(name: string, { code, message }: NodeJS.ErrnoException): string {
   return code === 'ENOTFOUND'
-    ? `${name} does not resolve (ENOTFOUND). Check the name, and check that your platform also ` +
-        'publishes DNS records for instances that are not ready.'
+    ? `${name} does not resolve (ENOTFOUND). Check the name, and make sure that your platform ` +
+        'publishes DNS records even for instances that are not ready yet.'
     : `the DNS lookup for ${name} failed (${code ?? message}). Check the DNS server.`;
 }

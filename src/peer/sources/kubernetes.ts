@@ -42,8 +42,8 @@ export async function listPods(
   // An observer, or a peer whose port is in use.
   if (own.all.length === 0) {
     const obstacle =
-      `${selector} matches no pod that has a podIP and containerPort: ${query.port}. Check the ` +
-      "pods' labels and ports";
+      `${selector} matches no pod that has an IP address and declares containerPort ` +
+      `${query.port}. Check the pods' labels and ports`;
     return list.length > 0 ? answer : { ...answer, obstacle };
   }
   const self = named ?? all.find(isHere) ?? all.find(mayBeThisPod);
@@ -62,9 +62,9 @@ export async function listPods(
 function whyTooSlow(ms: number): string | undefined {
   if (ms <= blindMs) return undefined;
   return (
-    `the Kubernetes API took ${describeMs(ms)} to list the pods, but a peer can only bootstrap ` +
-    `a mesh if it receives a new list every ${describeMs(blindMs)}. Reduce the load on the API ` +
-    'server, or create a FlowSchema that gives this service account a higher priority'
+    `the Kubernetes API took ${describeMs(ms)} to list the pods. To bootstrap a mesh, a peer ` +
+    `needs a new pod list at least every ${describeMs(blindMs)}. Either reduce the load on the ` +
+    'API server, or create a FlowSchema that gives this service account a higher priority'
   );
 }
 

@@ -92,10 +92,10 @@ export class OwnAddresses {
   #whyMissing({ extra = [], list }: SourceAnswer): string | undefined {
     if (this.#isUnreadable) {
       return (
-        'might list this peer, but the peer cannot tell, because it cannot read its network ' +
-        'interfaces to find its own address. Set listen.host or advertise to the address that ' +
-        "discovery lists for this peer. If you use systemd's RestrictAddressFamilies, add " +
-        'AF_NETLINK'
+        'returned a list of addresses, but this peer cannot read its network interfaces to ' +
+        'check whether it is on that list. Set listen.host or advertise to the address that ' +
+        "discovery lists for this peer. If you use systemd's RestrictAddressFamilies setting, " +
+        'add AF_NETLINK to it'
       );
     }
     const [common] = list.flatMap((address) => this.#interfaces.get(address) ?? []);
@@ -103,13 +103,14 @@ export class OwnAddresses {
       return (
         `lists this peer at ${common.ip} (interface ${common.name}), but other hosts may have ` +
         'the same address. Make discovery return a unique address for each instance. If ' +
-        `${common.ip} is already unique, set listen.host to ${common.ip}`
+        `${common.ip} is unique to this host, set listen.host to ${common.ip}`
       );
     }
     if (!extra.some((address) => this.#own.includes(address))) return undefined;
     return (
       'lists this peer only by its IPv6 address, and IPv6 records are ignored when the name ' +
-      'also has IPv4 records. Add an IPv4 record for every instance, or remove all IPv4 records'
+      'also has IPv4 records. Either add an IPv4 record for every instance or remove all IPv4 ' +
+      'records'
     );
   }
 }

@@ -122,7 +122,7 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
     if (!/^\\\\(?![?.]\\[a-z]:)/i.test(path)) return;
     const fault =
       'is on a network drive, but single-host mode does not work across hosts. Choose a ' +
-      'directory on a local disk. To run across hosts, use a DNS name.';
+      'directory on a local disk. To run across hosts, set the discover option to a DNS name.';
     throw new FolderError(this.#path, fault);
   }
 
@@ -146,9 +146,9 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
     try {
       if (this.#probe(name) === 'held') return release;
       const fault =
-        'cannot be used, because its disk or this runtime cannot open a file exclusively. ' +
-        'lockmesh needs this to detect running processes. Use Node, and choose a directory on a ' +
-        'local NTFS disk, such as ~/.billing-locks.';
+        'cannot be used because the file system or the JavaScript runtime does not support ' +
+        'exclusive file access, which lockmesh needs to detect running processes. Use Node, and ' +
+        'choose a directory on a local NTFS disk, such as ~/.billing-locks.';
       throw new FolderError(this.#path, fault);
     } catch (error) {
       release();

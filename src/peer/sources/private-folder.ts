@@ -25,20 +25,20 @@ const platformVariables = [
 const dockerDesktop = 0x6a656a63;
 
 const containerCure =
-  'Set discover to a DNS name or to kubernetes:SELECTOR:PORT. If all instances run on one ' +
-  'host, you can instead mount the same host directory in each container.';
+  'Set the discover option to a DNS name or to kubernetes:SELECTOR:PORT. If all instances run ' +
+  'on one host, you can instead mount the same host directory in each container.';
 
 const doubts = {
   service:
     "for example because of systemd's PrivateTmp or DynamicUser. Instances in other units will " +
-    'form their own mesh and can hold the same locks. Choose a directory that all instances ' +
-    "share, for example in their user's home directory.",
+    'form a separate mesh, so two instances could hold the same lock. Choose a directory that ' +
+    "all instances share, for example under the service user's home directory.",
   container:
     'because it is not on a volume. If other containers or pods run this service, each will form ' +
-    `its own mesh and can hold the same locks. ${containerCure}`,
+    `its own mesh, so two instances could hold the same lock. ${containerCure}`,
   pod:
     'for example because it is an emptyDir. If other pods run this service, each will form its ' +
-    `own mesh and can hold the same locks. ${containerCure}`,
+    `own mesh, so two instances could hold the same lock. ${containerCure}`,
 };
 
 /** A warning if the folder is private. The workers of one service or pod may still share it. */
@@ -46,9 +46,9 @@ export function doubtAbout(folder: string): string | undefined {
   if (statfsSync(folder).type === dockerDesktop) {
     return (
       `The discovery directory ${printable(folder)} is a Docker Desktop bind mount, which does ` +
-      'not share socket files with the host. Instances on the host will form their own mesh and ' +
-      'can hold the same locks. Run all instances in containers that share one named volume, or ' +
-      'run them all on the host.'
+      'not share socket files with the host. Instances on the host will form a separate mesh, so ' +
+      'two instances could hold the same lock. Either run all instances in containers that share ' +
+      'one named volume, or run them all on the host.'
     );
   }
   const scope = privateScopeOf(realPathOf(folder), readProc('self/mountinfo'), process.env);

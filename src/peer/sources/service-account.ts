@@ -49,7 +49,7 @@ export function findServiceAccount(): ServiceAccount {
     throw new KubernetesError(
       `the discover option uses the Kubernetes API, but KUBERNETES_SERVICE_${variable}`,
       'Run this process inside a pod, for example with kubectl exec. Outside Kubernetes, set ' +
-        'discover to a directory or a DNS name',
+        'the discover option to a directory or a DNS name',
     );
   } catch (error) {
     throw new ConfigError(`Cannot create peer: ${messageOf(error)}`, { field: 'discover' });
