@@ -20,7 +20,9 @@ export function encodeResult(result: unknown): string {
   const bytes = roomAfter(result, packedBytesMax) < 0 ? null : new Packr(options).pack(result);
   if (bytes === null || bytes.length > resultBytesMax) {
     const size = bytes?.length ?? `over ${packedBytesMax}`;
-    throw new Error(`it is ${size} bytes, but the limit is ${resultBytesMax}. Return less data`);
+    throw new Error(
+      `the result is ${size} bytes, but the limit is ${resultBytesMax} bytes. Return less data`,
+    );
   }
   const text = bytes.toString('base64');
   const path = changedIn(result, decodeResult(text), 'result');

@@ -93,6 +93,6 @@ export class Life {
 
 export function crashError(cause: unknown): InternalError {
   const why = messageOf(cause);
-  const message = `Closed this peer because of a bug in lockmesh. Please report it: ${why}`;
+  const message = `This peer closed because of a bug in lockmesh. Please report it. Cause: ${why}`;
   return new InternalError(message, { cause });
 }

@@ -268,7 +268,7 @@ function hashOf(text: string): string {
 }
 
 function refuseContent(received: string): never {
-  const expected = 'a new file or a state file that this version of lockmesh can read';
+  const expected = 'a new file or a valid state file for this lockmesh version';
   const mend =
     'Check the path. If the state file is corrupt, make sure that the clocks on all hosts are ' +
     'correct, and then delete it';

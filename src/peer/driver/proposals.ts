@@ -41,15 +41,15 @@ export class ChangeError extends Error {
 }
 
 const explanations: Readonly<Record<Reason, (peers: string) => string>> = {
-  busy: () => 'this peer has already proposed another change. Wait for its result',
+  busy: () => 'this peer has already proposed another change. Wait for that change to finish',
   'not-a-voter': () => 'this peer is not a voter. Propose the change from a voter',
   'no-members': () =>
     'configuration changes require a mesh that allows members. Set members: true on all peers',
   'too-many-voters': () =>
     'the old and new voter lists contain more than 32 voters combined. Change the voters in ' +
     'several steps',
-  'old-version': (peers) => `the lockmesh version on ${peers} is too old. Upgrade it first`,
-  'no-quorum': (peers) => `too few voters are voting. Check ${peers}`,
+  'old-version': (peers) => `the lockmesh version on ${peers} is too old. Upgrade lockmesh first`,
+  'no-quorum': (peers) => `too few voters are available for a quorum. Check ${peers}`,
   unreachable: (peers) =>
     `too few of the new voters are responding. Start ${peers}, and check the URLs`,
   timeout: (peers) =>

@@ -65,7 +65,7 @@ export class Elections {
     const given = Object.entries(options).filter(([, value]) => value !== undefined);
     const unknown = given.map(([option]) => option).find((option) => option !== 'per');
     if (unknown !== undefined)
-      refuse(act, "per: 'always' cannot be combined with other options", unknown);
+      refuse(act, "no other options are allowed with per: 'always'", unknown);
     const claim = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
     const standing = new StandingSingleton(this.#context, claim, work);
     this.#standing.add(standing);
@@ -116,7 +116,7 @@ export class Elections {
     const { core, options } = this.#context;
     if (this.#byName.size >= options.limits.electionsMax) {
       const why =
-        'this peer has reached limits.electionsMax. Close an election, or raise the limit';
+        'this peer has reached limits.electionsMax. Close an unused election, or raise the limit';
       const message = `Cannot create election ${describeNames([name])}: ${why}`;
       throw new OverloadedError(message, { names: [name], by: 'peer' });
     }

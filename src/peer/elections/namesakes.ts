@@ -33,9 +33,9 @@ export class Namesakes {
       this.#warned.add(name);
       const message =
         `The ${kind} ${describeNames([name])} is waiting because this peer already has a ` +
-        'singleton or election with the same name. This can happen after a hot reload. Restart ' +
-        'the process, or first call stop() on the earlier singleton or close() on the earlier ' +
-        'election.';
+        'singleton or election with the same name. This can happen after a hot reload. To fix ' +
+        'this, either restart the process, or stop the old one before you create the new one. ' +
+        'Use stop() for a singleton and close() for an election.';
       this.#warner.warn({ type: 'same-name', message });
     });
   }

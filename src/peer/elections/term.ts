@@ -73,8 +73,8 @@ export class Term {
     const { reason } = this.signal;
     const message =
       `The work function of ${this.#title} is still running ${describeMs(lastedMs)} after its ` +
-      `signal was aborted (${messageOf(reason)}). Until the function finishes, this peer cannot ` +
-      'become the leader again, and any call to stop the work will keep waiting. ' +
+      `signal was aborted (${messageOf(reason)}). Until the function returns, this peer cannot ` +
+      'become the leader again, and calls that stop the work will not resolve. ' +
       (this.lock.held
         ? 'This peer still holds the lock, so no other peer can become the leader. '
         : '') +

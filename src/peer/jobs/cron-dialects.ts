@@ -28,10 +28,10 @@ const weekdays = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Frida
 export function expressionOf(when: unknown): CronExpression {
   const pattern = typeof when === 'string' ? when.trim() : '';
   if (/^(CRON_)?TZ=/i.test(pattern)) {
-    refuse(act, 'use the timezone option instead of a TZ= or CRON_TZ= prefix', when);
+    refuse(act, 'when must not start with TZ= or CRON_TZ= (use the timezone option instead)', when);
   }
   if (pattern.startsWith('cron('))
-    refuse(act, 'remove the cron( ) wrapper from the AWS expression', when);
+    refuse(act, 'an AWS expression must not be wrapped in cron(...)', when);
   if (!cronShape.test(pattern)) {
     const what =
       "a cron expression with five or six fields, such as '0 3 * * *', or an interval in " +
@@ -52,12 +52,12 @@ function fromAws(fields: readonly string[]): CronExpression {
   const reject = (rule: string): never => {
     const layout = 'the AWS format (minute hour day month weekday year)';
     const what =
-      'this expression has six fields, and its third or fifth field is "?", so it is parsed in ' +
-      `${layout}. In that format, ${rule}`;
+      `a six-field expression with "?" as its third or fifth field is parsed in ${layout}. In ` +
+      `that format, ${rule}`;
     return refuse(act, what, fields.join(' '));
   };
-  if (year !== '*') reject('the year must be * because a schedule has no end date');
-  if (fields.filter((field) => field === '?').length > 1) reject('only one field may be ?');
+  if (year !== '*') reject('the year must be "*" (schedules have no end date)');
+  if (fields.filter((field) => field === '?').length > 1) reject('only one field may be "?"');
 
   // croner lacks two AWS forms: hours that wrap around midnight, and L alone for Saturday.
   const hours = hour.split(',').map((range) => {
@@ -82,11 +82,11 @@ export function ambiguityOf(when: unknown): string | null {
   if (numbers.length === 0) return null;
   const reading = numbers.map((number) => `${number} as ${weekdays[number % 7]}`).join(' and ');
   // Quartz has no weekday 0.
-  const quartz = numbers.includes(0) ? '' : `, or as ${withNames(field, 1)} for the Quartz meaning`;
+  const quartz = numbers.includes(0) ? '' : `, or as ${withNames(field, 1)} to match Quartz`;
   return (
     `The weekday in ${describeValue(when)} is ambiguous: lockmesh reads ${reading}, ` +
     'as Spring does, but Quartz numbers Sunday as 1. ' +
-    `Write the weekday as ${withNames(field, 0)} to keep this meaning${quartz}.`
+    `Write the weekday as ${withNames(field, 0)} to keep the current schedule${quartz}.`
   );
 }
 

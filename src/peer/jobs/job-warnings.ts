@@ -14,11 +14,11 @@ const skippedBecause: Readonly<Record<Skip, string>> = {
     'the previous run has not finished. If this keeps happening, speed up the work or schedule ' +
     'it less often. Use lockmesh jobs to see the run in progress.',
   'too-old':
-    'it may already have run. An instance with an older lockmesh version does not keep enough ' +
-    'job history to rule that out. Upgrade all instances. To run this occurrence anyway, pass ' +
-    'a string ID instead of its scheduled time.',
+    'it may already have run. One of the instances uses an older lockmesh version that keeps ' +
+    'too little job history to rule out a duplicate. Upgrade all instances. To run this ' +
+    'occurrence anyway, pass a string ID as the fire argument instead of the scheduled time.',
   late:
-    'the call had to wait, and an instance with an older lockmesh version may have run this ' +
+    'the call was delayed, and an instance with an older lockmesh version may have run this ' +
     'occurrence in the meantime. Upgrade all instances.',
 };
 
@@ -37,12 +37,12 @@ export function lateWarning(job: string, fire: JobFire, ms: number): PeerWarning
 
 export function noRoomError(job: string, fire: JobFire): OverloadedError {
   const message =
-    `Cannot run ${describeFire(job, fire)}: the mesh ran out of space for the job's history ` +
-    'around that time, so it cannot prevent this occurrence from running twice. Each job ' +
-    `stores up to ${(pagesMax * pageBytesMax) / 1_000} kB of scheduled times, subject to ` +
-    'limits.recordsMax and limits.recordBytesMax. Raise these limits if the voters have ' +
-    'reached them, or split the occurrences across several jobs. To run this occurrence ' +
-    'anyway, pass a string ID instead of its scheduled time';
+    `Cannot run ${describeFire(job, fire)}: the mesh ran out of space for job history, so it ` +
+    'cannot prevent a duplicate run. If the voters have reached limits.recordsMax or ' +
+    'limits.recordBytesMax, raise that limit. If the history of this job has reached its ' +
+    `maximum size (${(pagesMax * pageBytesMax) / 1_000} kB), split the job into several jobs. ` +
+    'To run this occurrence anyway, pass a string ID as the fire argument instead of the ' +
+    'scheduled time';
   return new OverloadedError(message, { names: [job], by: 'voters' });
 }
 
@@ -56,11 +56,11 @@ export function futureWarning(job: string, fire: JobFire): PeerWarning {
 
 export function ownClockWarning(job: string): PeerWarning {
   const message =
-    `Instances are passing different times to job ${describeNames([job])} (for example, new ` +
-    'Date()), or only some of them pass a time. To avoid duplicate runs, this peer skips one ' +
-    'of its own calls for each time that another instance recently ran the job. Make all ' +
-    'instances pass the same kind of argument: the scheduled time, a string that identifies ' +
-    'the occurrence, or nothing.';
+    `Instances disagree on the scheduled time of job ${describeNames([job])}. Either each ` +
+    'instance passes its own current time, such as new Date(), or only some instances pass a ' +
+    'time. To avoid duplicates, this peer skips one call for each recent run on another ' +
+    'instance. Use the same kind of fire argument on all instances: the scheduled time, a ' +
+    'string ID for the occurrence, or no argument.';
   return { type: 'job-time', message, job };
 }
 
@@ -76,16 +76,18 @@ export function hiddenWarning(name: string, path: string): PeerWarning {
   const cause = new Error(`${truncate(path, 200)} is not enumerable, or its key is a symbol`);
   const message =
     `Cannot share the full result of ${describeNames([name])}: ${cause.message}. Only callers ` +
-    'that were waiting on this instance receive that field. Return plain data.';
+    'that were already waiting on this instance will receive that property. Return plain data ' +
+    'from the work function.';
   return { type: 'run-once', message, cause };
 }
 
 export function resultRoomWarning(load: number): PeerWarning {
   const message =
-    `Stored runOnce results use ${Math.floor(100 * load)}% of the space available to them on ` +
-    'this peer. At 100%, calls with new names will fail or repeat their work. Use fewer names, ' +
-    'lower the keep option, or raise limits.recordsMax and limits.recordBytesMax. Results can ' +
-    'use at most half of each limit.';
+    `This peer has used ${Math.floor(100 * load)}% of its storage for runOnce results. When ` +
+    'the storage is full, calls with new names will fail or repeat their work. To free up ' +
+    'space, either use fewer distinct runOnce names or lower the keep option. To add space, ' +
+    'raise limits.recordsMax and limits.recordBytesMax (results can use up to half of each ' +
+    'limit).';
   return { type: 'run-once', message };
 }
 

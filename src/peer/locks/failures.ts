@@ -144,10 +144,11 @@ function guessedReentrantError(holds: readonly string[], request: ClaimRequest):
   const names = namesAskedBy(request);
   const held = holds.find((name) => names.includes(name)) ?? holds[0] ?? '';
   const message =
-    `Cannot acquire ${describeRequest(request)}: the call waited for at least one lease period ` +
-    `inside a callback that holds ${describeNames([held])}. Use the callback's lock object ` +
-    'instead of acquiring the lock again. If the callback does not await this call, pass ' +
-    '{ holding: [] } to the call so that it is not treated as nested.';
+    `Cannot acquire ${describeRequest(request)}: the call was made inside a callback that ` +
+    `already holds ${describeNames([held])}, and has been blocked for at least one lease ` +
+    "period. Use the callback's lock object instead of acquiring the lock again. If the " +
+    'callback does not await this call, pass { holding: [] } to the call so that it is not ' +
+    'treated as nested.';
   return new ReentrantError(message, { held });
 }
 
@@ -211,9 +212,10 @@ function overloadedError(
   const names = namesShownFor(request);
   const why =
     reason === 'overloaded'
-      ? 'too many voters have reached a limit. Make fewer concurrent calls, or raise ' +
-        'limits.entriesMax or limits.waitersMax'
-      : 'this peer has reached limits.claimsMax. Make fewer concurrent calls, or raise the limit';
+      ? 'the request cannot get a quorum because voters are at capacity. Either make fewer ' +
+        'concurrent lock requests, or raise limits.entriesMax or limits.waitersMax'
+      : 'this peer has reached limits.claimsMax. Make fewer concurrent lock requests, or ' +
+        'raise the limit';
   const by = reason === 'overloaded' ? 'voters' : 'peer';
   return new OverloadedError(`Cannot acquire ${describeRequest(request)}: ${why}`, { names, by });
 }

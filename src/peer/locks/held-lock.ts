@@ -128,7 +128,8 @@ const detachable = ['release'] as const;
 function requireLock(lock: unknown, method: string): void {
   if (lock instanceof HeldLock) return;
   throw new TypeError(
-    `Cannot call ${method} after detaching it from its lock object. Use () => lock.${method}()`,
+    `${method}() must be called on a lock object. To pass it as a callback, use ` +
+      `() => lock.${method}()`,
   );
 }
 

@@ -81,9 +81,9 @@ const alternativesMax = 32;
 
 /** Advice for a call with too many names. Other peers would close the link for such a claim. */
 const inBatches =
-  'Use fewer, coarser-grained locks. Alternatively, sort the names and acquire them in batches ' +
-  `of up to ${namesMax}. In each call, pass the locks from the earlier batches in the holding ` +
-  'option';
+  'Either use fewer, coarser-grained locks, or sort the names and acquire them in batches of ' +
+  `up to ${namesMax}. If you use batches, pass the locks that you already hold in the holding ` +
+  'option of each call';
 
 /** A name that is given as an object. */
 const namedLock: RecordKind = Object.freeze({
@@ -161,7 +161,7 @@ function withoutMode(options: unknown): unknown {
   if (!isRecord(options) || !('mode' in options)) return options;
   const { mode, ...others } = options;
   if (mode === undefined) return others;
-  return refuse(act, 'mode must be omitted because a permit is always exclusive', mode);
+  return refuse(act, 'permits are always exclusive, so mode must be omitted', mode);
 }
 
 /** A single permit is a plain lock. */
@@ -263,7 +263,7 @@ function resourcesOf(request: unknown, mode: Mode): readonly Resource[] {
     if (other !== undefined && other.mode !== resource.mode) {
       const name = describeValue(resource.name);
       throw new TypeError(
-        `Cannot acquire: ${name} must be either exclusive or shared, received both modes`,
+        `Cannot acquire: ${name} is listed as both exclusive and shared. Use one mode per name`,
       );
     }
     byName.set(resource.name, resource);

@@ -72,10 +72,7 @@ function refuseUnsupported(name: string, { ifAvailable, raw, steal }: WebLocksRe
     refuse('ifAvailable never waits, so it cannot be combined with signal');
   }
   if (timeout !== 0 && ifAvailable) {
-    refuse(
-      'ifAvailable never waits, so it cannot be combined with a nonzero timeout, ' +
-        `received ${timeout}`,
-    );
+    refuse(`ifAvailable never waits, so timeout must be 0 or omitted, received ${timeout}`);
   }
   if (signal !== undefined && steal)
     refuse('steal cannot be combined with signal. Remove one of them');
