@@ -25,7 +25,9 @@ export class Answers extends Checker {
 
   #onGranted(claim: Claim, round: RoundNumber): void {
     if (round !== claim.number) {
-      this.violate(`${describeClaim(claim)}, was granted in the wrong voting round (${round})`);
+      this.violate(
+        `lock granted in the wrong voting round (round ${round}): ${describeClaim(claim)}`,
+      );
     }
     for (const other of this.model.claims.olderWaiting(claim)) {
       // A stealing claim waits only for other stealing claims (rule 8.8).

@@ -42,7 +42,7 @@ export class AtRest extends Checker {
     const left = Object.entries({
       'queued claims': entries,
       'claims of its own': rounds,
-      'voting rounds to wait for': awaiting,
+      'dependencies on other voting rounds': awaiting,
     }).filter(([, count]) => count > 0);
     for (const [what, count] of left) {
       this.violate(`${notIdle} ${describeCore(core)} still has ${count} ${what}`);
@@ -98,8 +98,8 @@ export class AtRest extends Checker {
     const who = `${notIdle} ${describeCore(core)}`;
     if (link.incarnation !== other.core.incarnation) {
       this.violate(
-        `${who} is still connected to an old process of peer ${describeCore(other)}, ` +
-          'which has since restarted',
+        `${who} still has a connection to ${describeCore(other)} ` +
+          'from before that peer restarted',
       );
     } else if (link.recovers) {
       this.violate(`${who} still considers ${describeCore(other)} to be recovering`);

@@ -61,7 +61,10 @@ export class Bounds extends Checker {
       most: limits.idleResourcesMax,
     });
     const awaitingMost = rounds * voters.size * limits.lookAhead;
-    this.#check(core, 'voting rounds to wait for', { size: awaiting, most: awaitingMost });
+    this.#check(core, 'dependencies on other voting rounds', {
+      size: awaiting,
+      most: awaitingMost,
+    });
     if (entries <= limits.entriesMax) return;
     // A voter keeps committed entries even if it is full.
     const committed = core.entries.committedCount() + core.held.size;

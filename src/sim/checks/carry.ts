@@ -33,7 +33,10 @@ export class Carry extends Checker {
         this.#faultOfDeadline(claim, old) ??
         (isOrphan && old ? this.#faultOfOrphan(old) : null);
       if (fault !== null)
-        this.violate(`${describeClaim(claim)}, was carried over to a new mesh, but ${fault}`);
+        this.violate(
+          `a lock was carried over to a new mesh, but ${fault}. ` +
+            `Affected lock: ${describeClaim(claim)}`,
+        );
     });
   }
 

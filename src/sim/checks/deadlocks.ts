@@ -52,8 +52,8 @@ export class Deadlocks extends Checker {
       for (const { asked } of this.#holding) {
         if (core.core.holds(asked.claim)) continue;
         this.violate(
-          `the lock for claim ${asked.claim} was dropped without notice when its holder ` +
-            'requested another lock and got a deadlock error',
+          `claim ${asked.claim} silently lost its lock when its holder's request for ` +
+            'another lock failed with a deadlock error',
         );
       }
       this.#holding = none;

@@ -25,8 +25,8 @@ export class LostIsFinal extends Checker {
   #object(claim: Claim, was: string): void {
     const { core, validForMs } = claim;
     this.violate(
-      `${describeClaim(claim)}, ${was}, but ${core.host.name} kept running without ` +
-        `reporting the lock as lost. Time left on the lock: ${validForMs} ms ` +
+      `node ${core.host.name} kept running without reporting the loss of a lock that ${was}. ` +
+        `Affected lock: ${describeClaim(claim)}. Remaining validity: ${validForMs} ms ` +
         `(${describeClocks(core.host)})`,
     );
   }

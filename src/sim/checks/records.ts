@@ -81,7 +81,7 @@ export class Records extends Checker {
     const register = request && this.#registers.get(request.name);
     if (!claim || !request || !register) {
       return this.violate(
-        `${describeCore(core)} reported the result of reading or writing a record for ` +
+        `${describeCore(core)} reported the result of a record read or write for ` +
           `claim ${id}, but that claim has no such request pending`,
       );
     }

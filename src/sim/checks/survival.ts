@@ -105,8 +105,8 @@ export class Survival extends Checker {
     });
     if (!hasEnough) return;
     this.violate(
-      `${describeClaim(claim)}, was lost although enough voters were healthy ` +
-        `(${present.healthy.join(', ')})`,
+      `a lock was lost although enough voters (${present.healthy.join(', ')}) were healthy. ` +
+        `Affected lock: ${describeClaim(claim)}`,
     );
   }
 

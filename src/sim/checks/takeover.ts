@@ -16,8 +16,8 @@ export class Takeover extends Checker {
     const requireExit = (core: CoreView, peer: PeerId, action: string): void => {
       if (processes.get(peer)?.isAlive === false) return;
       this.violate(
-        `${describeCore(core)} ${action} of peer ${peer} as if ${peer} had exited, ` +
-          `but ${peer} is still running`,
+        `${describeCore(core)} ${action} of peer ${peer} as if that peer had exited, ` +
+          'but it is still running',
       );
     };
     model.taken.push((core, input) => {

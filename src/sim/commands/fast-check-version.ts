@@ -4,7 +4,7 @@
 export function requireFastCheck(version: string | undefined): void {
   if (Number.parseInt(version ?? '', 10) >= 3) return;
   throw new Error(
-    `Cannot use lockmesh/sim/fast-check: it requires fast-check 3 or newer, but found ` +
+    `Cannot use lockmesh/sim/fast-check: it requires fast-check 3 or newer, but you have ` +
       `${version ?? 'an older version'}. Update fast-check`,
   );
 }

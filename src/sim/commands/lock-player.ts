@@ -209,7 +209,7 @@ export class Player<Held> {
     const [outcome, held] = await outcomeOf(call);
     if (allowed.has(outcome)) return held;
     throw new Error(
-      `${line}: the outcome was ${outcome}, but expected ${[...allowed].join(' or ')}`,
+      `${line}: expected the outcome to be ${[...allowed].join(' or ')}, but got ${outcome}`,
     );
   }
 

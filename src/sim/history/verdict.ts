@@ -71,7 +71,7 @@ export function explain(
   const reason = printable(reasonFor(history, stuck));
   const shown = because.slice(0, shownMax);
   const message = [
-    `Illegal under the ${model} model: there is no valid order that includes ` +
+    `The history violates the ${model} model: no valid order of operations includes ` +
       `operation ${move.index + 1}`,
     `  ${describeOperation(history, move.index)}`,
     `  because ${reason}`,
@@ -100,7 +100,7 @@ function reasonFor(history: readonly HistoryOperation[], { move, obstacle }: Stu
     case 'free':
       return who === ''
         ? 'the request was denied although no client holds the lock'
-        : `${who}, which is no reason to deny the request`;
+        : `${who}, which does not justify denying the request`;
     case 'not held':
       return move.kind === 'end'
         ? 'the operation gives up a lock that was never granted, or was already released or lost'

@@ -208,15 +208,16 @@ function instancesOf({ nodes = 3 }: SimOptions, sim: InstanceSim): readonly Reso
   const all = typeof nodes === 'number' ? countedNodes(nodes) : listedNodes(nodes);
   return all.map(({ id, clock = {}, disk, spare, votes }, index) => {
     if (spare) {
-      const wanted =
-        'spare nodes cannot be used with discovery (add nodes later with sim.deployment.add())';
-      refuse(act, wanted, id);
+      throw new TypeError(
+        `Cannot ${act}: node ${id} is a spare, but spare nodes cannot be used with discovery. ` +
+          'To add a node later, call sim.deployment.add()',
+      );
     }
     if (disk !== undefined || votes !== undefined) {
-      const wanted =
-        'the votes and disk options cannot be set on a node if you use discovery ' +
-        '(the mesh chooses its own voters)';
-      refuse(act, wanted, id);
+      throw new TypeError(
+        `Cannot ${act}: node ${id} sets the votes or disk option. These options cannot be used ` +
+          'with discovery, because the mesh chooses its own voters',
+      );
     }
     return { ...instanceOf(sim, { id, index }), clock: clockOf(`${id}'s clock`, clock) };
   });
@@ -276,10 +277,10 @@ export function peerOptionsOf(act: string, own: SimPeerOptions = {}): SimPeerOpt
     'voters',
   ];
   if ('discover' in own) {
-    refuse(act, 'peer.discover is not supported (use the discovery option instead)', own.discover);
+    refuse(act, 'use the discovery option instead of peer.discover', own.discover);
   }
   const taken = Object.keys(own).find((name) => set.includes(name));
-  const why = 'the peer option must not include settings that the simulator manages for you';
+  const why = 'the peer option must not include settings that the simulator manages';
   if (taken !== undefined) refuse(act, why, taken);
   return own;
 }
@@ -315,11 +316,9 @@ function listedNodes(nodes: readonly (string | SimNodeOptions)[]): readonly SimN
     flagOf('votes', node.votes, true);
     flagOf('disk', node.disk, false);
     if (flagOf('spare', node.spare, false) && node.votes) {
-      refuse(
-        act,
-        'a spare node cannot start as a voter (to make it a voter later, list it in the ' +
-          'peer.voters option of restart())',
-        node.id,
+      throw new TypeError(
+        `Cannot ${act}: node ${node.id} is a spare, so it cannot start as a voter. ` +
+          'To make it a voter later, list it in the peer.voters option of restart()',
       );
     }
     known.add(node.id);
@@ -365,10 +364,10 @@ function faultsOf(faults: unknown, nodes: readonly ResolvedNode[]): Swarm | Plan
   if (isSwarm(faults)) {
     const haveDisks = nodes.every(({ votes, hasDisk }) => !votes || hasDisk);
     if (haveDisks || !needsDisks(faults)) return faults;
-    const wanted =
-      'the selected fault kinds require a disk on every voter ' +
-      "(for example, nodes: [{ id: 'a', disk: true }])";
-    return refuse(act, wanted, faults.kinds.join(' and '));
+    throw new TypeError(
+      `Cannot ${act}: the selected fault kinds (${faults.kinds.join(', ')}) require a disk on ` +
+        "every voter. Set disk: true on each voter, as in nodes: [{ id: 'a', disk: true }]",
+    );
   }
   const nodeCount = nodes.length;
   const plan = parsePlan(faults);

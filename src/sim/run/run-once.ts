@@ -102,7 +102,7 @@ async function live(runState: RunState, scenario: Scenario): Promise<void> {
   if (runState.options.isCold) {
     for (const start of started) start.catch((error: unknown) => runState.fail('scenario', error));
   } else {
-    const wait = runState.waits.begin(null, 'has been waiting for all peers to be ready');
+    const wait = runState.waits.begin(null, 'is waiting for all peers to be ready');
     const peers = await Promise.all(started);
     await Promise.all(peers.map((peer) => peer.ready()));
     runState.waits.end(wait);

@@ -121,10 +121,10 @@ export async function runSeeds(
 function nameOf(token: string, { fingerprint }: ResolvedSim): SimRunName {
   const name = parseToken(token);
   if (name.fingerprint === fingerprint) return name;
-  const names = 'nodes, peer, network, faults, cold or discovery';
-  const why = `the token is from a run with different options (${names})`;
-  const mend = 'Restore the options of that run to replay it';
-  const wanted = `For the current options, expected a token that contains ${fingerprint}`;
+  const names = 'nodes, peer, network, faults, cold and discovery';
+  const why = 'the token is from a run with different options';
+  const mend = `Use the same ${names} options as that run`;
+  const wanted = `Expected a token that contains ${fingerprint}`;
   return refuse('replay', `${why}. ${mend}. ${wanted}`, token);
 }
 

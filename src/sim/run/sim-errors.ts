@@ -52,9 +52,7 @@ export class SimGoalsError extends Error {
   constructor(goals: readonly string[], seeds: number) {
     const names = goals.map((goal) => JSON.stringify(goal)).join(', ');
     const runs = seeds === 1 ? 'one seed' : `${seeds} seeds`;
-    super(
-      `Goals not reached after running ${runs}: ${names}. Run more seeds, or change the scenario.`,
-    );
+    super(`Goals not reached in ${runs}: ${names}. Run more seeds or change the scenario.`);
     this.goals = goals;
   }
 }

@@ -10,7 +10,7 @@ import type { SeenStep, WorldListener } from '../world/world.ts';
 export interface Wait {
   /** The process that waits; `null` for the scenario. */
   readonly actor: Actor | null;
-  /** A description, such as `has been sleeping (5 ms)`. */
+  /** A description, such as `is sleeping for 5 ms`. */
   readonly what: string;
   readonly sinceMs: number;
   /** `null` unless call sites are recorded. Recording costs more than the rest of a call. */
@@ -62,8 +62,8 @@ export class Waits {
 
 function describeWait({ actor, what, sinceMs, site }: Wait): string {
   const who = actor === null ? 'the scenario' : actor.name;
-  const where = site === null ? '' : ` (${site})`;
-  return `${who} ${what} since ${formatMs(sinceMs)}${where}`;
+  const where = site === null ? '' : `, called from ${site}`;
+  return `${who} ${what} (started at virtual time ${formatMs(sinceMs)}${where})`;
 }
 
 /** Formats a time, as in `1,234.567 ms`. */
@@ -86,11 +86,7 @@ export class AcquireWaits implements WorldListener {
   onStep({ host, core, step: { input, outputs } }: SeenStep): void {
     if (input.type === 'acquire') {
       const names = input.resources.map(({ name }) => JSON.stringify(name)).join(', ');
-      const wait = this.#waits.begin(
-        host.process,
-        `has been waiting to acquire ${names}`,
-        framesMax,
-      );
+      const wait = this.#waits.begin(host.process, `is waiting to acquire ${names}`, framesMax);
       const ofCore = this.#pending.get(core) ?? new Map<ClaimId, Wait>();
       this.#pending.set(core, ofCore.set(input.claim, wait));
     } else if (input.type === 'release') this.#end(core, input.claim);

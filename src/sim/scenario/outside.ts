@@ -16,7 +16,7 @@ export function callOutside<Result>(
   const { kernel, network } = runState.world;
   const there = network.link(process.name, outside);
   const back = network.link(outside, process.name);
-  const wait = runState.waits.begin(process, 'has been waiting for request() to return');
+  const wait = runState.waits.begin(process, 'is waiting for request() to return');
   return new Promise((resolve, reject) => {
     if (!process.isAlive) return;
     const answer = (settle: () => void): void => {

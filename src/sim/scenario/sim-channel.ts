@@ -70,7 +70,7 @@ export class SimChannel implements AsyncIterable<unknown> {
     if (this.#arrived.length > 0) return Promise.resolve(this.#arrived.shift());
     if (this.isClosed) return Promise.reject(this.#closedError());
     const { waits } = this.#runState;
-    const wait = waits.begin(this.#process, `has been waiting for a message from ${this.remote}`);
+    const wait = waits.begin(this.#process, `is waiting for a message from ${this.remote}`);
     return new Promise((resolve, reject) => {
       this.#receivers.push({
         resolve: (message) => {

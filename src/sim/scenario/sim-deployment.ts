@@ -427,7 +427,9 @@ export class SimDeployment {
   }
 
   #hostOf({ id, index }: SimNode): Host {
-    return this.#runState.hosts[index] ?? refuse('find the node', 'it must belong to this run', id);
+    return (
+      this.#runState.hosts[index] ?? refuse('find the node', 'the node must belong to this run', id)
+    );
   }
 }
 

@@ -414,7 +414,7 @@ export class SimNode {
   /** Adds a callback to `list`, and resolves at its call. The scenario waits meanwhile. */
   #waits<Value = void>(what: string, list: ((value: Value) => void)[]): Promise<Value> {
     const { kernel } = this.#runState.world;
-    const wait = this.#runState.waits.begin(null, `has been waiting for ${this.id} to ${what}`);
+    const wait = this.#runState.waits.begin(null, `is waiting for ${this.id} to ${what}`);
     return new Promise((resolve) => {
       list.push((value) => {
         this.#runState.waits.end(wait);

@@ -114,7 +114,7 @@ function sleepOn(
   if (signal?.aborted === true) {
     return runState.world.onAsk(process.name, true) ?? Promise.reject(signal.reason);
   }
-  const wait = runState.waits.begin(process, `has been sleeping (${ms} ms)`);
+  const wait = runState.waits.begin(process, `is sleeping for ${ms} ms`);
   return new Promise((resolve, reject) => {
     const onAbort = (): void => {
       if (!process.isAlive) return;

@@ -167,10 +167,7 @@ export class SimSteps {
 
   /** Waits `ms`, and then for the tasks that follow at the same instant. */
   async #settle(ms: number): Promise<void> {
-    const wait = this.#runState.waits.begin(
-      null,
-      'has been waiting for a sim.stepwise() step to finish',
-    );
+    const wait = this.#runState.waits.begin(null, 'is waiting for a sim.stepwise() step to finish');
     await this.#later(ms);
     await this.#later(0);
     this.#runState.waits.end(wait);

@@ -76,7 +76,7 @@ export async function waitAt(runState: RunState, barrier: Barrier): Promise<SimP
   const nth = numberOf(act, barrier.nth ?? 1, bounds);
   const timeout = timeoutOf(act, barrier.timeout);
   const where = node === null ? '' : ` on ${node}`;
-  const what = `waiting for "${point}"${where}${nth === 1 ? '' : ` (#${nth})`}`;
+  const what = `waiting for "${point}"${where}${nth === 1 ? '' : ` (occurrence ${nth})`}`;
   const passing = await bounded(runState, { what, timeout }, () =>
     passingOf(runState, barrier, nth),
   );
@@ -116,9 +116,9 @@ async function bounded<Result>(
   { what, timeout }: { readonly what: string; readonly timeout: number | null },
   begin: () => Pending<Result>,
 ): Promise<Result> {
-  const wait = runState.waits.begin(null, `has been ${what}`, framesMax);
+  const wait = runState.waits.begin(null, `is ${what}`, framesMax);
   const { result, giveUp } = begin();
-  const error = new SimTimeoutError(`Timed out after ${formatMs(timeout ?? 0)} ${what}`);
+  const error = new SimTimeoutError(`Timed out after ${formatMs(timeout ?? 0)} while ${what}`);
   const timer = timeout === null ? null : runState.later(timeout, () => giveUp(error));
   try {
     return await result;

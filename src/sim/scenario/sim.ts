@@ -95,7 +95,7 @@ export class Sim {
    * @throws `TypeError` if the simulation does not use the `discovery` option
    */
   get deployment(): SimDeployment {
-    const wanted = 'the discovery option of the simulation must be set (for example, to {})';
+    const wanted = 'the discovery option must be set to a value such as {}';
     return this.#deployment ?? refuse('use sim.deployment', wanted, undefined);
   }
 
@@ -289,7 +289,7 @@ export class Sim {
    */
   sleep(ms: number): Promise<void> {
     msOf('sleep', ms);
-    const wait = this.#runState.waits.begin(null, `has been sleeping (${ms} ms)`);
+    const wait = this.#runState.waits.begin(null, `is sleeping for ${ms} ms`);
     return new Promise((resolve) => {
       this.#runState.later(ms, () => {
         this.#runState.waits.end(wait);
