@@ -114,9 +114,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * `await using`
    * @throws {LockTimeoutError} if the lock is not granted within `options.timeout`
    * @throws {NoQuorumError} if too few voters respond. With fixed voters, the call waits for a
-   * quorum at startup, and only throws this error if the quorum is lost after the peer has become
-   * ready. If you use `discover`, the call keeps waiting for a quorum, and can only throw this
-   * error if you set `steal` or `timeout: 0`
+   * quorum only until the peer first becomes ready. If you use `discover`, the call keeps waiting
+   * for a quorum, but can still throw this error if you set `steal`. A call with `timeout: 0` does
+   * not keep waiting for a quorum in either case
    * @throws {OverloadedError} if a resource limit is reached
    * @throws {PeerClosedError} if the peer is closed before or during the call
    * @throws {DeadlockError} if the call is part of a deadlock
@@ -433,7 +433,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * @throws {PeerClosedError} if the peer is closed before or during the call
    * @throws {ConfigError} if another running process uses this peer's id
-   * @throws the abort reason if `options.signal` aborts. If that reason is a built-in error, such
+   * @throws the abort reason if `options.signal` aborts. If that reason is a `DOMException`, such
    * as the one from `AbortSignal.timeout()`, its `cause` explains which voters are missing and why
    * @throws `TypeError` if an option is invalid
    * @example

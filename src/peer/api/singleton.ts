@@ -151,8 +151,8 @@ export type UntimedFire = { currentRun(): DateLike | null } | ((...args: never[]
  *
  * **Without a scheduled time.** lockmesh matches calls to runs by counting them. For each run on
  * another instance, this instance skips one of its own calls, provided that the call comes within
- * `remember` milliseconds of the run. The matching works as long as the clock skew is less than
- * `remember`, or less than the interval between occurrences.
+ * `remember` milliseconds of the run. The clock skew must be less than `remember`, or less than the
+ * interval between occurrences.
  *
  * Keep the interval between occurrences longer than `remember` plus the clock skew. Otherwise, one
  * occurrence may be skipped during a deployment, because a new instance cannot determine which

@@ -161,7 +161,7 @@ export const findingKinds = [
    * A blocked event loop delayed one of the peer's timers by half the lease period or more. Move
    * CPU-intensive work to a worker thread, or increase `lease`. The finding clears after 15 min. It
    * can clear sooner if the peer restarts or keeps pausing, because a peer remembers only its last
-   * 32 pauses of 1 s or more.
+   * 32 pauses. A pause counts if it lasts at least 1 s or half the lease period, whichever is less.
    */
   'stall',
   /**
