@@ -46,8 +46,8 @@ export interface LockHolder {
   readonly peer: string;
   /**
    * Time at which the lock was granted, in milliseconds since the Unix epoch according to the local
-   * clock. If the value is `null`, this holder's request is ahead of yours in the queue, but may
-   * not have been granted yet.
+   * clock. The value is `null` if the peer's request is ahead of yours in the queue, but may not
+   * have been granted yet.
    */
   readonly since: number | null;
 }
@@ -158,8 +158,8 @@ export interface NoQuorumDetails {
  * docs/api/warnings.md#no-quorum.
  *
  * If you use `discover`, most calls do not fail with this error. Instead, they keep waiting for a
- * quorum until their `timeout` expires. If you use fixed voters, calls only wait like this during
- * startup, before the peer first becomes ready.
+ * quorum until their `timeout` expires. If you use fixed voters, calls only keep waiting for a
+ * quorum during startup, before the peer first becomes ready.
  *
  * The following calls can fail with this error whether you use `discover` or fixed voters:
  *
@@ -211,8 +211,9 @@ export interface LockLostDetails {
 /**
  * The reason a lock was lost.
  *
- * - `lease`: the lease expired because too few voters responded. If it expired because this process
- *   was paused or the wall clock jumped forward, the error message says so.
+ * - `lease`: the lease expired because too few voters responded. A lease can also expire because
+ *   this process was paused or the wall clock jumped forward, in which case the error message
+ *   mentions that cause.
  * - `max-hold`: the lock's `maxHold` time expired.
  * - `restarted`: this peer restarted internally or left its mesh. Check the log for the cause.
  * - `stolen`: another caller took the lock using `steal`. The error is a {@link LockStolenError}.
@@ -262,7 +263,8 @@ export interface DeadlockedClaim {
   readonly peer: string;
   /**
    * Up to 4 lock names that this caller holds. The previous request in the cycle is waiting for
-   * this caller to release its lock. The list is empty if the caller is only waiting.
+   * this caller to release its lock. The list is empty if the previous request is queued behind
+   * this caller's waiting request rather than behind a lock that the caller holds.
    */
   readonly holds: readonly string[];
   /** Up to 4 of the names that the request is waiting for. */
@@ -277,8 +279,8 @@ export interface DeadlockedClaim {
  *
  * To detect a deadlock, lockmesh needs to know which locks a caller already holds. Detection
  * therefore only works for calls that list those locks in the `holding` option or run inside a
- * `locks.request` callback. Set a `timeout` on all other calls. Deadlocks between an `acquireAny`
- * call and other callers are not detected, so set a `timeout` on `acquireAny` as well.
+ * `locks.request` callback. Deadlocks between an `acquireAny` call and other callers are not
+ * detected. Set a `timeout` on any call that deadlock detection does not cover.
  */
 export class DeadlockError extends LockmeshError {
   override readonly name = 'DeadlockError';
@@ -366,9 +368,9 @@ export class InternalError extends LockmeshError {
  * option refers to a file or directory that cannot be used. The `field` property identifies the
  * option to fix, and the message describes the valid values.
  *
- * - If `discover` is a DNS name, it must let this peer find other machines. The name is rejected if
- *   it is this machine's host name, resolves to a loopback address, or maps only to this machine in
- *   `/etc/hosts`.
+ * - If `discover` is a DNS name, this error can mean that the name cannot be used to find other
+ *   machines. The name is rejected if it is this machine's host name, resolves to a loopback
+ *   address, or maps only to this machine in `/etc/hosts`.
  * - If you use fixed voters, this error can also mean that another process is using the same port
  *   or `id`.
  */

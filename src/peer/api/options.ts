@@ -146,9 +146,9 @@ export interface PeerLimits {
    */
   readonly claimsMax?: number | undefined;
   /**
-   * Maximum number of elections that this peer can take part in at the same time. If this peer is a
-   * voter, it also sends each peer updates for at most this many elections. It sends no updates for
-   * any further elections.
+   * Maximum number of elections that this peer can take part in at the same time. On a voter, this
+   * value also limits the number of elections that each connected peer can observe. The voter does
+   * not report leader changes for elections beyond that limit.
    *
    * @default 10_000
    */
@@ -174,9 +174,10 @@ export interface PeerLimits {
    */
   readonly idleResourcesMax?: number | undefined;
   /**
-   * Maximum queue depth at which voters approve requests in advance. To speed up handoffs, a voter
-   * approves a waiting request early if at most this many conflicting requests are ahead of it. A
-   * higher value helps when many waiters give up, but causes more messages to be sent.
+   * Maximum queue depth at which a waiting request gets a conditional vote. A conditional vote
+   * speeds up the handoff, because it takes effect as soon as the requests ahead have finished. A
+   * voter casts one if at most this many conflicting requests are ahead in the queue. A higher
+   * value helps when many waiting calls time out or are aborted, but increases network traffic.
    *
    * @default 8
    */
@@ -206,8 +207,8 @@ export interface PeerLimits {
   /**
    * Maximum number of records that this peer stores for job history and `runOnce` results. Each job
    * uses two records. If you identify a job's occurrences with string IDs instead of times, each
-   * stored ID uses one more record. Each `runOnce` result uses one record, and results can take up
-   * at most half of the limit.
+   * stored ID uses one more record. Each `runOnce` result uses one record, and these results can
+   * take up at most half of the limit.
    *
    * Once the limit is reached, calls with a new job or `runOnce` name fail with `ERR_OVERLOADED`.
    * Jobs whose history is already stored on the voters keep running. However, a job that uses
@@ -304,15 +305,15 @@ export interface PeerOptions {
    *   a server that it has verified against the pod's `ca.crt`, and never uses a proxy.
    * - **Single-host mode**, such as `'~/.billing-locks'`: a local directory shared by the processes
    *   and worker threads on one machine. Use an absolute path, or start with `~/` for the user's
-   *   home directory. If you use `~/`, a process that runs as a different user (under `sudo`, for
-   *   example) gets a different directory and joins a separate mesh. No port or secret is needed,
-   *   because only the directory's owner can write to it. On Linux and macOS, the full path is
-   *   limited to 84 bytes.
+   *   home directory. On Linux and macOS, the full path is limited to 84 bytes. If you use `~/`, a
+   *   process that runs as a different user (under `sudo`, for example) gets a different directory
+   *   and joins a separate mesh. No port or secret is needed, because only the directory's owner
+   *   can write to it.
    *
    *   On Windows, the path must start with `~/` or a local drive. The peer cannot check who has
-   *   write access on Windows, so choose a location inside your home directory. Otherwise, other
-   *   users may be able to block the mesh. Setting a `secret` stops them from joining the mesh, but
-   *   not from blocking it.
+   *   write access on Windows, so choose a location inside your home directory. Other users who can
+   *   write to the directory may be able to block the mesh, even if you set a `secret` to stop them
+   *   from joining it.
    * - **Custom discovery**: a {@link ListAddresses} function. Requires the `listen` option.
    *
    * To prevent split brain, the source must list every running instance. Use a separate source for
@@ -327,9 +328,11 @@ export interface PeerOptions {
    * the `containerPort` and the Role), along with any lockmesh upgrade. Then change `discover` in a
    * separate update.
    *
+   * If you use `discover` and the mesh loses its quorum, calls that are waiting for a lock keep
+   * waiting until their own `timeout` expires.
+   *
    * This option cannot be combined with `id`, `voters`, `quorum`, `replicas`, `stateFile` or
-   * `listen.server`. If you use `discover` and the mesh loses its quorum, calls that are waiting
-   * for a lock keep waiting until their own `timeout` expires. See docs/deploy.md.
+   * `listen.server`. See docs/deploy.md.
    *
    * @default none (the mesh consists of the fixed `voters`, or of this peer alone)
    */
@@ -366,14 +369,14 @@ export interface PeerOptions {
    * can lose its locks, and one of the two peers then closes. To avoid this, give each voter its
    * own port and each member process its own id.
    *
-   * The new peer does not wait for the old process if it listens on its own port and that port is
-   * free. It also skips the wait if it can grant locks alone (as with `replicas: 1`). In both
-   * cases, the other peers refuse its connections while the id is in use, and it closes after being
-   * refused for half a lease period.
+   * A new peer starts without waiting if it listens on its own port and that port is free, or if it
+   * can grant locks alone (as with `replicas: 1`). However, the other peers refuse its connections
+   * while the old process is still using the id. If they keep refusing for half a lease period, the
+   * new peer closes.
    *
    * If the mesh has a single voter, a port conflict is the only way for that voter to detect its
-   * old process. A voter that uses `listen.server` has no port of its own, so you must stop the old
-   * process before you start the new one.
+   * old process. If that voter uses `listen.server`, it has no port of its own, so you must stop
+   * the old process before you start the new one.
    *
    * @default 'local', which is only allowed without `voters`. If you use `discover`, each process
    * generates its own id
@@ -398,9 +401,9 @@ export interface PeerOptions {
    * - A holder keeps its lock through any pause shorter than three quarters of the lease period.
    *   Measure your longest event loop pause before you shorten the lease.
    * - A holder keeps its lock when a minority of the voters fails, as long as network round trips
-   *   take less than a twelfth of the lease period. While those voters are down, however, a pause
-   *   longer than 15% of the lease period can cause the holder to lose its lock. This rule does not
-   *   apply while a change to `lease` is being rolled out.
+   *   take less than a twelfth of the lease period and no change to `lease` is being rolled out.
+   *   While those voters are down, however, a pause longer than 15% of the lease period can cause
+   *   the holder to lose its lock.
    * - Locks can only be granted if network round trips take less than about 40% of the lease
    *   period.
    *
@@ -460,13 +463,13 @@ export interface PeerOptions {
    * *Mesh-wide.* Whether peers that are not listed in `voters` can acquire locks. These non-voting
    * members do not need an address, and you can add or remove them at any time.
    *
-   * The trade-off is that a newly started voter waits for one lease period before it votes. It
+   * If you allow members, a newly started voter waits for one lease period before it votes. It
    * skips this wait only if a quorum of other voters is voting and every peer that holds locks
-   * responds. If the voter crashed while it held or was waiting for locks, its old process is one
-   * of the peers that would need to respond, so the voter cannot skip the wait.
+   * responds. A voter that crashed while it held or was waiting for locks cannot skip the wait,
+   * because its old process can no longer respond.
    *
-   * The wait always applies after a cold start. It also always applies if the mesh has one or two
-   * voters, or uses a unanimous quorum.
+   * Voters never skip the wait after a cold start, in a mesh with one or two voters, or in a mesh
+   * that uses a unanimous quorum.
    *
    * Do not rely on `members: false` for access control. When you change the voters, a peer may be
    * running before it has been added as a voter, or after it has been removed. The mesh
@@ -527,12 +530,12 @@ export interface PeerOptions {
    *
    * If your mesh is larger than the usual three or five voters, using fewer replicas makes each
    * lock cheaper and lets total throughput grow with every voter you add. For example, with nine
-   * voters and three replicas, each voter handles a third of the load, although individual calls
-   * are no faster.
+   * voters and three replicas, each voter handles a third of the load. Using fewer replicas does
+   * not make individual calls faster.
    *
-   * A call that locks several names needs a quorum for each name. Job history is also affected: it
-   * is only stored on the voters responsible for the job's name. If a majority of those voters
-   * crash, an occurrence that has already run can run again.
+   * If you set `replicas`, a call that locks several names needs a quorum for each name. In
+   * addition, a job's history is only stored on the voters responsible for the job's name. If a
+   * majority of those voters crash, an occurrence that has already run can run again.
    *
    * @default all voters
    */
@@ -597,9 +600,9 @@ export interface PeerOptions {
    * either one is down. Keep a majority of the voters close together, because every grant requires
    * a round trip to the nearest majority.
    *
-   * Each voter shares the URL from its own entry with the other peers, so they must be able to
-   * reach it at that URL. The URL is not shared if it contains a password or a query string. The
-   * CLI and the dashboard hide passwords and query strings, but `status()` returns the full URL.
+   * A voter's own entry must be a URL that the other peers can reach, because the voter shares that
+   * URL with them. URLs that contain a password or a query string are never shared. The CLI and the
+   * dashboard hide passwords and query strings, but `status()` returns the full URL.
    *
    * A proxy between peers must forward WebSocket upgrades and must not add an `Origin` header. If
    * the proxy terminates TLS, use `wss://` URLs and a `secret`, and omit `tls`. Peers send a

@@ -61,8 +61,8 @@ export interface AddressStatus {
    */
   readonly result: 'answers' | 'refuses' | 'silent' | 'unasked';
   /**
-   * The id of the peer that responded or, if the result is `silent`, the reason. It is `null` in
-   * all other cases.
+   * The id of the peer that responded. If `result` is `silent`, this field contains the reason
+   * instead. In all other cases, it is `null`.
    */
   readonly detail: string | null;
   /** Machine-readable reason for a `silent` result, such as `timeout` or `secret`, if known. */
@@ -126,7 +126,7 @@ export interface OptionDifference {
   /** The value configured on this peer. */
   readonly here: string;
   /**
-   * The value currently in effect. If `rollout.code` is `mixed-start`, no mesh exists yet, so this
+   * The value currently in effect. If no mesh exists yet (`rollout.code` is `mixed-start`), this
    * field shows the value configured on the first peer in `rollout.waitingFor`.
    */
   readonly there: string;
@@ -141,12 +141,11 @@ export interface OptionDifference {
  * - `absent`: a new voter is not connected.
  * - `recovering`: a new voter has only just started.
  * - `old-version`: a connected peer runs a version of lockmesh that is too old to support
- *   configuration changes. If this peer is still waiting to be admitted to the mesh, it cannot
- *   acquire locks while it reports this code.
+ *   configuration changes. This code can also mean that the peer cannot acquire locks (see below).
  * - `two-steps`: the old and new voter lists have no id in common, or have more than 32 ids in
  *   total. Change the voters in two steps, using an intermediate list.
- * - `pending`: the change is about to start. If an earlier change was abandoned, it can take up to
- *   8 lease periods to start.
+ * - `pending`: the change is about to start. If an earlier change was abandoned, the new change can
+ *   take up to 8 lease periods to start.
  * - `outdated`: this peer's options were in effect earlier, but the mesh has since switched to a
  *   different configuration.
  * - `removed`: a voter that was removed from the mesh is still running, and you can stop it.
@@ -157,7 +156,10 @@ export interface OptionDifference {
  * For the following codes, the peer cannot vote or cannot acquire locks:
  *
  * - `not-admitted`: this peer cannot acquire locks until it becomes a voter, because the mesh does
- *   not allow non-voting members. The peer can only be added while all voters are running.
+ *   not allow non-voting members. The mesh adds the peer automatically, but only while all voters
+ *   are running.
+ * - `old-version`: this peer has not been admitted to the mesh yet, and cannot be admitted while
+ *   another peer runs a version of lockmesh that is too old to support configuration changes.
  * - `mixed-start`: no mesh exists yet, and the voters were started with different options.
  * - `start-quorum`: too few of the voters in this peer's `voters` option are responding.
  * - `lost-voters`: too few of the current voters are responding.
@@ -246,8 +248,8 @@ export interface PeerStatus {
   /** Number of locks that this peer holds. */
   readonly held: number;
   /**
-   * Number of calls that are waiting for a lock. This count includes candidates that are waiting to
-   * win an election, whereas the metric for waiting calls does not.
+   * Number of calls that are waiting for a lock. Unlike the `lockmesh_calls_waiting` metric, this
+   * count includes candidates that are waiting to win an election.
    */
   readonly pending: number;
 }
