@@ -95,27 +95,29 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * while the mesh is overloaded or has no quorum.
    *
    * If the peer loses leadership, the signal passed to `work` aborts. `run` then waits for `work`
-   * to settle, discards its result, and campaigns again. The exception is `work` that blocks the
-   * event loop until it returns. The peer then has no chance to abort the signal, so `run` returns
-   * the result as usual.
+   * to settle, discards its result, and campaigns again. However, if `work` blocks the event loop
+   * until it finishes, the peer has no chance to abort the signal. In that case, `run` returns the
+   * result even though leadership was lost.
    *
    * If the work is still running one second after its signal aborted, the peer emits an
    * `ignored-signal` warning. Until the work settles, this peer does not campaign, and the
-   * election's `resign()` and `close()` methods do not resolve (`peer.close()` still does). If this
-   * peer still holds the lock, no other peer can become the leader either.
+   * election's `resign()` and `close()` methods do not resolve (`peer.close()` still does). As long
+   * as this peer holds the lock, the unfinished work also prevents other peers from becoming the
+   * leader.
    *
-   * If you call `peer.elect` again with the same name, the second election's `run` also waits for
-   * `work` to settle. It can start earlier in two cases:
+   * If you create a second election with the same name on this peer, its work normally does not
+   * start until the first election's `work` has settled. The two can overlap in the following
+   * cases:
    *
-   * - `work` calls `lock.release()` while it still holds the lock.
-   * - `work` itself calls the second `run` after losing leadership.
+   * - The first `work` calls `lock.release()` while it still holds the lock.
+   * - The first `work` loses leadership and then calls `run` on the second election.
    *
    * You do not have to await this method. Closing the election or the peer never causes an
    * unhandled rejection.
    *
-   * @returns the result of `work`, after this peer has given up leadership. After `peer.close()`,
-   * the promise resolves to `undefined` once `work` has settled. The return type does not include
-   * `undefined`, so add it to the type of your variable if you use the result
+   * @returns the result of `work`, after this peer has stepped down. If you call `peer.close()`,
+   * the promise resolves to `undefined` once `work` has settled. The declared return type does not
+   * include `undefined`, so remember to check for it if you use the result
    * @throws any error that `work` throws while this peer is the leader
    * @throws the abort reason if `options.signal` aborts, or an `AbortError` if you close the
    * election. If a fatal error closes the peer, the call rejects with that error. In each case,
@@ -170,8 +172,8 @@ export interface Election extends AsyncDisposable, EventEmitter {
   /**
    * Adds a listener that is called whenever `current` changes, except when the change is caused by
    * closing the election or the peer. If you add the listener immediately after `elect()`, it is
-   * also called for a leader that was already elected. If you add it later, read `current` to get
-   * that leader. Errors thrown by a listener are logged.
+   * also called with the existing leader, if there is one. If you add it later, read `current` to
+   * get the existing leader. Errors thrown by a listener are logged.
    *
    * @example
    * ```ts

@@ -39,7 +39,7 @@ export interface TryAcquireOptions {
    * is cached, calls on this peer for the same names are granted immediately, usually without any
    * network traffic, and still get increasing fencing tokens.
    *
-   * The peer gives up a cached lock as soon as another peer requests one of its names. Use
+   * The peer stops caching the lock as soon as another peer requests one of its names. Use
    * `Infinity` to cache the lock until that happens. This option has no effect when combined with
    * `maxHold` or `steal`.
    *
@@ -91,8 +91,8 @@ export interface AcquireOptions extends TryAcquireOptions {
    *
    * By default, the peer infers the held locks from the call's async context. This inference can be
    * wrong. If a lock callback starts a server or a background task without awaiting it, that code
-   * also appears to hold the lock. To reduce false alarms, a call waits for one lease period before
-   * it fails because of a deadlock that involves inferred locks.
+   * also appears to hold the lock. To reduce false alarms, the peer waits for one lease period
+   * before it reports a deadlock that involves inferred locks.
    *
    * @default the locks and permits held by the enclosing callbacks
    */
@@ -107,8 +107,8 @@ export type AcquireAnyOptions = Omit<AcquireOptions, 'steal'>;
 
 /**
  * An acquired lock, which is held until it is released or lost. If it is lost, `held` becomes
- * `false` before the lock is granted to anyone else. Unless the process is paused, `signal` also
- * aborts before that happens.
+ * `false` before the lock is granted to anyone else. `signal` normally also aborts before then, but
+ * may abort later if the process is paused.
  */
 export interface Lock extends AsyncDisposable {
   /** Time at which the lock was granted, in milliseconds since the Unix epoch (local clock). */
@@ -123,8 +123,8 @@ export interface Lock extends AsyncDisposable {
   /**
    * Time at which the lock expires if no more messages arrive from other peers, in milliseconds
    * since the Unix epoch (local clock). The deadline is extended as messages arrive. It is `0` if
-   * the lock is not held. It is `Infinity` if the lock cannot expire, which is the case if it has
-   * no `maxHold` and this peer's own vote is enough to keep it.
+   * the lock is not held. If this peer's own vote is enough to keep the lock and `maxHold` is not
+   * set, the lock cannot expire and the deadline is `Infinity`.
    */
   readonly deadline: number;
   /**

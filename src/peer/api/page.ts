@@ -11,10 +11,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
  * password with every request to the dashboard, and also to other URLs that share its parent path.
  * Use HTTPS or a tunnel unless you connect over a loopback address.
  *
- * Each client address can try one wrong password per second. Further attempts from that address
- * wait in a queue, even if they have the correct password. The queue holds 32 attempts, and any
- * attempt beyond that receives status 429. Up to 256 addresses get their own queue, and any
- * additional addresses share a single queue. Addresses are never banned.
+ * Failed sign-in attempts are limited to one per second for each client address. Further attempts
+ * from that address wait in a queue, even if they have the correct password. If 32 attempts are
+ * already waiting, new ones receive status 429. The dashboard keeps separate queues for up to 256
+ * addresses, and one shared queue for all other addresses. It never bans an address.
  *
  * Behind a proxy, all visitors have the same address, so a flood of wrong passwords can prevent new
  * browsers from signing in. If that happens, use the CLI or serve a second dashboard on a private

@@ -99,10 +99,10 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Acquires one or more locks, waiting until they are available. Multiple locks are acquired
    * atomically (all or none), so such calls never deadlock with each other.
    *
-   * Conflicting calls on the same peer are granted in the order in which they were made. The
-   * exceptions are calls that use `steal`, and shared requests made from a callback that already
-   * holds the shared lock (see {@link Locks.request}). Across peers, the order is approximately
-   * first come, first served, and no caller is starved.
+   * Conflicting calls on the same peer are granted in the order in which they were made. Across
+   * peers, the order is approximately first come, first served, and no caller is starved. Two kinds
+   * of calls can skip the queue: calls that use `steal`, and shared requests made from a callback
+   * that already holds the shared lock (see {@link Locks.request}).
    *
    * When a lock is contended, a peer can group several of its callers into a *batch* that takes a
    * single place in the queue. As a result, a call in a batch can overtake a call that another peer
@@ -115,8 +115,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @throws {LockTimeoutError} if the lock is not granted within `options.timeout`
    * @throws {NoQuorumError} if too few voters respond. With fixed voters, the call waits for a
    * quorum only until the peer first becomes ready. If you use `discover`, the call keeps waiting
-   * for a quorum, but can still throw this error if you set `steal`. A call with `timeout: 0` does
-   * not keep waiting for a quorum in either case
+   * for a quorum, but can still throw this error if you set `steal`. If you set `timeout: 0`, the
+   * call never keeps waiting for a quorum
    * @throws {OverloadedError} if a resource limit is reached
    * @throws {PeerClosedError} if the peer is closed before or during the call
    * @throws {DeadlockError} if the call is part of a deadlock
@@ -143,8 +143,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * wait for another holder to release the lock.
    *
    * @returns the acquired lock, or `null` if another caller holds or is waiting for any of the
-   * names in a conflicting mode. As an exception, a shared request can succeed despite waiting
-   * callers if you make it from a callback that already holds the shared lock
+   * names in a conflicting mode. However, if you request a shared lock from a callback that already
+   * holds it, the request can succeed even while other callers are waiting
    * @throws {NoQuorumError} if too few voters respond within `prepareTimeout`, in which case the
    * lock may or may not be available. Unlike `acquire`, this method does not keep waiting for a
    * quorum, even at startup or when you use `discover`. To avoid this error at startup, await
@@ -199,8 +199,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * fewer). Each permit is a lock, named `name#0`, `name#1` and so on
    * @param permits number of permits, from 1 to 1,024. If callers pass different numbers, the
    * largest one is the effective limit. For example, a caller that passes 5 can use permits 0 to 4
-   * even if all other callers pass 3. If you lower the limit, the change therefore takes effect
-   * only once all peers use the new number
+   * even if all other callers pass 3. This means that a lower limit only takes effect once all
+   * peers use it
    * @throws `TypeError` if the name or the number of permits is invalid
    * @example
    * ```ts
@@ -277,8 +277,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Before an instance starts the work, it records the occurrence with a quorum of voters. If the
    * instance crashes before the occurrence is recorded, another instance runs it, with a delay of
    * up to about one lease period. Once the occurrence is recorded, it is not retried, even if the
-   * instance fails. You can also miss an occurrence while the mesh has no quorum, because the call
-   * may then reject on every instance.
+   * instance fails. An occurrence can also be missed if the mesh has no quorum, because the call
+   * may reject on every instance.
    *
    * See {@link Fire} for how calls are matched to occurrences, and for the limits on backfills.
    *
@@ -365,26 +365,27 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * the work uses up a single-use refresh token, and the process crashes before it saves the new
    * token. The next run then fails, and you have to reauthorize your application.
    *
-   * Non-enumerable properties of the result cannot be sent to other peers, so the peer emits a
-   * `run-once` warning if the result has any. Only callers that are already waiting on the instance
-   * that ran the work receive these properties. If one of the properties is a method or getter,
-   * those callers share the original object instead of receiving copies.
+   * If the result has non-enumerable properties, the peer emits a `run-once` warning, because it
+   * cannot send them to other peers. These properties are only available to callers that were
+   * already waiting on the instance that ran the work. Those callers normally receive copies of the
+   * result, but they all receive the original object if a non-enumerable property is a method or
+   * getter.
    *
-   * Results are sent to other peers. If a result replaces an earlier one, the peers may keep it in
-   * memory for up to 35 days, to prevent an outdated copy from bringing the earlier result back.
-   * Results never appear in the dashboard, CLI output or traces.
+   * Results are sent to other peers, but never appear in the dashboard, CLI output or traces. When
+   * a new result replaces a cached one, peers may keep the new result in memory for up to 35 days.
+   * This prevents the old result from being restored from a peer that still has a copy of it.
    *
    * @param name key that identifies the result. These keys are separate from lock names, so you can
    * use the same name for both
    * @param work the function to run. It receives a lock that is held while it runs. It must return
    * plain data of at most 64 KiB when encoded as MessagePack. Dates, maps, sets and binary data are
-   * supported, but functions and instances of your own classes are not. An unsupported result
-   * cannot be sent to other peers, so the peer emits a `run-once` warning and the work may run
-   * again. The callers on this instance still receive the result, but share one object instead of
-   * receiving copies
+   * supported, but functions and instances of your own classes are not. If the function returns an
+   * unsupported value, callers on this instance all receive the original value instead of a copy.
+   * The value cannot be sent to other peers, so this peer emits a `run-once` warning and the work
+   * may run again
    * @throws any error thrown by this caller's `work`
    * @throws {LockLostError} immediately if the lock is lost while the work is running
-   * @throws {OverloadedError} if the voters have no room to store a new name
+   * @throws {OverloadedError} if the voters have no room to store a result under a new `name`
    * @throws the same errors as `acquire`, except `LockTimeoutError`
    * @example
    * ```ts
@@ -428,8 +429,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * - The restarted voter's mesh-wide options differ from the ones in effect.
    * - `replicas` is 1.
    *
-   * If you set `id`, `voters` and `listen`, and this peer is the only voter, it waits up to 1.5 s
-   * at startup. If the mesh previously had other voters, this gives them time to connect.
+   * If this peer is the only voter and you set `id`, `voters` and `listen`, it waits up to 1.5 s at
+   * startup, so that any former voters of the mesh have time to connect.
    *
    * @throws {PeerClosedError} if the peer is closed before or during the call
    * @throws {ConfigError} if another running process uses this peer's id
@@ -534,8 +535,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * certificates.
    *
    * @throws {ConfigError} if the certificates are unusable or the peer was created without `tls`.
-   * If the peer listens on its own port, you cannot add or remove `ca`, and trying to do so also
-   * throws this error. After an error, the previous certificates remain in use
+   * Also thrown if you try to add or remove `ca` on a peer that listens on its own port. If the
+   * call fails, the previous certificates remain in use
    * @example
    * ```ts
    * import { readFile } from 'node:fs/promises';
@@ -561,10 +562,11 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Locks that are held by a callback (a `locks.request` or semaphore callback, a job, or a
    * leader's work) are only released after that callback and any nested callbacks have finished. If
    * the callbacks take more than a second to stop, the peer closes without releasing their locks,
-   * which then expire after about one lease period. In a mesh with only one peer, restarting that
-   * peer can free the locks sooner, because a restart erases its votes. The same is true in a
-   * larger mesh if the locks depended on this peer's vote and the other voters cannot block a new
-   * holder.
+   * which then expire after about one lease period.
+   *
+   * A restart erases a peer's votes, so restarting the peer can free these unreleased locks before
+   * they expire. This can happen if it is the only peer in the mesh. It can also happen in a larger
+   * mesh, if the locks depended on this peer's vote and the other voters cannot block a new holder.
    *
    * If you use `discover`, a voter hands off its vote to another instance before it closes. If all
    * instances close at the same time, the vote passes to an instance that is still draining, so
@@ -582,11 +584,11 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * return. If you omit `drain`, the callback's lock is revoked, and the `request` call rejects
    * with {@link PeerClosedError}.
    *
-   * Do not await `close()` inside the callback, because the peer and the callback would wait for
-   * each other. Closing would take the full `drain` period plus one second, the lock would be left
-   * to expire, and the `request` call would reject with {@link PeerClosedError}. With
-   * `drain: Infinity`, that wait would never end, so the peer does not wait for the callback that
-   * called `close()`.
+   * Do not await `close()` inside a lock callback. If you do, the peer and the callback wait for
+   * each other, and closing takes the full `drain` period plus one second. The lock is then left to
+   * expire, and the `request` call rejects with {@link PeerClosedError}. To prevent a permanent
+   * deadlock, `drain: Infinity` waits for every lock holder except the callback that called
+   * `close()`.
    *
    * A closed peer does not keep the process alive. Calling `close()` again returns the same
    * promise.
@@ -612,7 +614,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * If your application does not call `close()`, you can still avoid a bootstrap during a rolling
    * update. Run at least two instances, and make sure that each old instance exits before the next
    * new one starts. On Kubernetes, check that a long `preStop` hook does not keep the old instance
-   * running until then.
+   * running after the next one has started.
    *
    * @returns a promise that resolves when all connections are closed
    * @throws `TypeError` if an option is invalid, in which case the peer stays open

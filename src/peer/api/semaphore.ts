@@ -32,9 +32,10 @@ export type TryPermitOptions = Omit<TryAcquireOptions, 'mode'>;
  * crashes, its requests stay in the queues until they expire, which can block all permits for one
  * lease period.
  *
- * Callers that hold one permit while waiting for another can deadlock. The peer can only warn you
- * if it knows about the first permit. To let it know, request the second permit from inside the
- * first permit's `request` callback, or pass the first permit in the `holding` option.
+ * Callers that hold one permit while waiting for another can deadlock. To get a warning about a
+ * possible deadlock, either request the second permit from inside the first permit's `request`
+ * callback, or pass the first permit in the `holding` option. Otherwise, the peer cannot tell that
+ * the same caller holds the first permit.
  */
 export interface Semaphore {
   /** The name of the semaphore. */
@@ -43,14 +44,15 @@ export interface Semaphore {
   readonly permits: number;
 
   /**
-   * Acquires a permit, waiting until one is available. Calls on the same peer are granted in order,
-   * unless they have different `maxHold` or `linger` values. Different peers take turns.
+   * Acquires a permit, waiting until one is available. Calls on the same peer are granted in order
+   * if they use the same `maxHold` and `linger` values. If several peers are waiting, they take
+   * turns.
    *
    * @returns the acquired permit. Its `token` is higher than that of any earlier holder of the same
    * `slot`
    * @throws the same errors as `peer.acquire`. If the semaphore has several permits, a deadlock is
-   * only detected when the caller holds all of them. Set a `timeout` so that other deadlocks do not
-   * block the call forever
+   * only detected when the caller holds all of them. Set a `timeout` so that an undetected deadlock
+   * does not block the call forever
    * @example
    * ```ts
    * await using permit = await peer.semaphore('gpus', 2).acquire({ timeout: 5_000 });

@@ -38,10 +38,9 @@ export interface SingletonOptions {
    * is still in progress on any instance. The peer emits a `job-skipped` warning, and the
    * occurrence is not run later. A crashed run blocks the job for up to about one lease period.
    *
-   * If `true`, runs can overlap. However, if you call the job without an argument, its runs can
-   * only overlap on the same instance. In that case, a call on a different instance waits for the
-   * current run to finish. If the run does not finish within about one lease period, the waiting
-   * call is skipped.
+   * If `true`, runs can overlap. However, if you call the job without an argument, only runs on the
+   * same instance can overlap. A call on a different instance waits up to about one lease period
+   * for the current run to finish, and is skipped if that run is still in progress.
    *
    * @default true
    */
@@ -99,8 +98,8 @@ export interface RunOnceOptions {
   readonly maxHold?: number | undefined;
   /**
    * Signal that cancels this caller's wait. It has no effect once this caller's own work has
-   * started. Use it to limit the total wait. `maxHold` is not enough for that, because if the work
-   * keeps failing, a caller may have to wait while each earlier caller tries in turn.
+   * started. Use it to limit the total waiting time. `maxHold` only limits a single run, and if the
+   * work keeps failing, this caller may have to wait for one run by each caller ahead of it.
    */
   readonly signal?: AbortSignal | undefined;
 }
@@ -145,9 +144,9 @@ export type UntimedFire = { currentRun(): DateLike | null } | ((...args: never[]
  *
  * **With a scheduled time.** You can make the call at the scheduled time or later. Do not pass
  * `new Date()`, because it returns a different value on each instance. If you use an event's
- * timestamp as its ID, convert it to a string first. lockmesh allows some tolerance when it
- * compares times that are close to the current time, so it could otherwise mistake two events for
- * the same occurrence.
+ * timestamp as its ID, convert it to a string first. Otherwise, two events could be mistaken for
+ * the same occurrence, because lockmesh allows some tolerance when it compares times that are close
+ * to the current time.
  *
  * **Without a scheduled time.** lockmesh matches calls to runs by counting them. For each run on
  * another instance, this instance skips one of its own calls, provided that the call comes within
@@ -161,19 +160,22 @@ export type UntimedFire = { currentRun(): DateLike | null } | ((...args: never[]
  * docs/internals/protocol.md.
  *
  * **Backfills.** You can pass past scheduled times in any order, even while the regular schedule is
- * running. To detect duplicates, the mesh stores the times that have already run. Each job can
- * store up to 768 kB of times, in up to 16 additional records that count toward
- * `limits.recordsMax`.
+ * running. To detect duplicates, the mesh stores the scheduled time of each run. Each job can use
+ * up to 768 kB for this purpose, split across up to 16 additional records. These records count
+ * toward `limits.recordsMax`.
  *
- * Times that are evenly spaced and passed in ascending order take almost no space. Otherwise, a job
- * has room for 80,000 times if they are about an hour apart, and for more if they are closer
- * together. Stored times are deleted after 1.3 days or 1.3 × `remember`, whichever is longer.
+ * Scheduled times take almost no space if they are evenly spaced and you pass them in ascending
+ * order. Otherwise, a job can store 80,000 scheduled times that are about an hour apart, or more if
+ * they are closer together. Stored times are deleted after 1.3 days or 1.3 × `remember`, whichever
+ * is longer.
  *
  * If the job or the voters run out of space, the mesh stops storing individual past times, and only
- * remembers the range that they cover. For a time in that range that is not stored individually,
- * the mesh cannot tell whether the occurrence has already run, so the call rejects with
- * `ERR_OVERLOADED`. A call with a future time also rejects if there is no room to store that time.
- * Calls made on the regular schedule keep working.
+ * remembers the range that they cover. Calls made on the regular schedule keep working, but a call
+ * rejects with `ERR_OVERLOADED` in the following cases:
+ *
+ * - You pass a time that is within that range but is not stored individually. The mesh cannot tell
+ *   whether that occurrence has already run.
+ * - You pass a future time, and there is no room to store it.
  */
 export type Fire = DateLike | number | string | { readonly date: DateLike } | UntimedFire;
 

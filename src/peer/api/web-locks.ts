@@ -21,9 +21,9 @@ export interface LockRequestOptions extends AcquireOptions {
    * You cannot combine this option with `ifAvailable`, `signal`, `timeout: 0` or `mode: 'shared'`.
    * Doing so causes a `NotSupportedError`.
    *
-   * The mesh must have `allowSteal` enabled. Otherwise, the call fails with a `NotSupportedError`.
-   * If you make the call before the peer has learned that the mesh does not allow stealing, it
-   * fails with a `TypeError` instead.
+   * The mesh must have `allowSteal` enabled. Otherwise, the call fails with a `NotSupportedError`,
+   * or with a `TypeError` if you make the call before the peer has received the mesh's `allowSteal`
+   * setting.
    *
    * @default false
    */
@@ -137,9 +137,9 @@ export interface Locks {
    *   example because its `maxHold` expires, the nested reader's lock is lost too.
    * - If the outer lock covers several names, all of them remain held until both the outer lock and
    *   the nested reader's lock are released.
-   * - A nested reader can outlive the outermost lock and start nested readers of its own, but only
-   *   for three more levels after that lock is released. A request that is nested more deeply waits
-   *   in the queue, so that the writer is not starved.
+   * - A nested reader can outlive the outermost lock and start nested readers of its own. To keep
+   *   the writer from being starved, only three more levels of nested readers can skip the queue
+   *   after the outermost lock is released. Requests that are nested more deeply wait in the queue.
    *
    * @returns the callback's return value
    * @throws any error thrown by the callback, or the abort reason if `options.signal` aborts
