@@ -28,7 +28,11 @@ const weekdays = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Frida
 export function expressionOf(when: unknown): CronExpression {
   const pattern = typeof when === 'string' ? when.trim() : '';
   if (/^(CRON_)?TZ=/i.test(pattern)) {
-    refuse(act, 'when must not start with TZ= or CRON_TZ= (use the timezone option instead)', when);
+    refuse(
+      act,
+      'the schedule must not start with TZ= or CRON_TZ= (use the timezone option instead)',
+      when,
+    );
   }
   if (pattern.startsWith('cron('))
     refuse(act, 'an AWS expression must not be wrapped in cron(...)', when);
@@ -36,7 +40,7 @@ export function expressionOf(when: unknown): CronExpression {
     const what =
       "a cron expression with five or six fields, such as '0 3 * * *', or an interval in " +
       'milliseconds';
-    refuse(act, `when must be ${what}`, when);
+    refuse(act, `the schedule must be ${what}`, when);
   }
   const fields = pattern.split(/\s+/);
   return isAws(fields) ? fromAws(fields) : { pattern, sunday: 0 };

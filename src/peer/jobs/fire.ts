@@ -30,11 +30,11 @@ export function fireOf(fire: Fire | undefined, wall: number): JobFire {
   if (typeof value !== 'number' || !Number.isFinite(value)) {
     if (isDateLike(at))
       throw new TypeError(
-        'Cannot run: the fire argument must be a valid date, received Invalid Date',
+        'Cannot run: the "fire" argument must be a valid date, received Invalid Date',
       );
     const expected =
       'a Date, a timestamp in milliseconds, a string, or an object with a date property';
-    return refuse('run', `the fire argument must be ${expected}`, fire);
+    return refuse('run', `the "fire" argument must be ${expected}`, fire);
   }
   if (!Number.isInteger(value) || value < timeMin || value > timeMax)
     return { kind: 'text', value };

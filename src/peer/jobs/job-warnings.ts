@@ -11,12 +11,12 @@ export type Skip = 'overlap' | 'too-old' | 'late';
 
 const skippedBecause: Readonly<Record<Skip, string>> = {
   overlap:
-    'the previous run has not finished. If this keeps happening, speed up the work or schedule ' +
-    'it less often. Use lockmesh jobs to see the run in progress.',
+    'the previous run has not finished. If this keeps happening, make the job faster or schedule ' +
+    'it less often. To see the run in progress, use "npx lockmesh jobs".',
   'too-old':
     'it may already have run. One of the instances uses an older lockmesh version that keeps ' +
     'too little job history to rule out a duplicate. Upgrade all instances. To run this ' +
-    'occurrence anyway, pass a string ID as the fire argument instead of the scheduled time.',
+    'occurrence anyway, pass a string ID to the job instead of the scheduled time.',
   late:
     'the call was delayed, and an instance with an older lockmesh version may have run this ' +
     'occurrence in the meantime. Upgrade all instances.',
@@ -41,7 +41,7 @@ export function noRoomError(job: string, fire: JobFire): OverloadedError {
     'cannot prevent a duplicate run. If the voters have reached limits.recordsMax or ' +
     'limits.recordBytesMax, raise that limit. If the history of this job has reached its ' +
     `maximum size (${(pagesMax * pageBytesMax) / 1_000} kB), split the job into several jobs. ` +
-    'To run this occurrence anyway, pass a string ID as the fire argument instead of the ' +
+    'To run this occurrence anyway, pass a string ID to the job instead of the ' +
     'scheduled time';
   return new OverloadedError(message, { names: [job], by: 'voters' });
 }
@@ -56,11 +56,11 @@ export function futureWarning(job: string, fire: JobFire): PeerWarning {
 
 export function ownClockWarning(job: string): PeerWarning {
   const message =
-    `Instances disagree on the scheduled time of job ${describeNames([job])}. Either each ` +
-    'instance passes its own current time, such as new Date(), or only some instances pass a ' +
-    'time. To avoid duplicates, this peer skips one call for each recent run on another ' +
-    'instance. Use the same kind of fire argument on all instances: the scheduled time, a ' +
-    'string ID for the occurrence, or no argument.';
+    `Instances disagree on the scheduled time of job ${describeNames([job])}. This happens if ` +
+    'each instance passes its own current time, such as new Date(), or if only some instances ' +
+    'pass a time. To avoid duplicates, this peer skips its call when another instance has just ' +
+    'run the job. Pass the same kind of value on every instance: the scheduled time, a string ' +
+    'ID for the occurrence, or nothing.';
   return { type: 'job-time', message, job };
 }
 

@@ -53,7 +53,7 @@ const firedName: NameKind = Object.freeze({
 const withFire: NameKind = Object.freeze({
   ...lockName,
   act: 'run',
-  what: 'the job name and the fire argument together',
+  what: 'the job name and the occurrence ID together',
 });
 
 /** `size` undecided calls are a burst. */

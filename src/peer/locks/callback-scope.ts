@@ -132,14 +132,14 @@ export class CallbackScope {
 
   #locksIn(holding: unknown): readonly Grant[] {
     if (!Array.isArray(holding)) {
-      return refuse('acquire', 'holding must be an array of locks', holding);
+      return refuse('acquire', 'the "holding" option must be an array of locks', holding);
     }
     return holding.map((lock: unknown) => {
       if (lock instanceof HeldLock && lock.grant.owner.context === this.#context) return lock.grant;
       const received =
         lock instanceof HeldLock ? 'a lock from a different peer' : describeValue(lock);
       throw new TypeError(
-        'Cannot acquire: holding must contain only locks acquired by this peer, received ' +
+        'Cannot acquire: the "holding" option must contain only locks acquired by this peer, received ' +
           `${received}`,
       );
     });

@@ -82,8 +82,8 @@ const alternativesMax = 32;
 /** Advice for a call with too many names. Other peers would close the link for such a claim. */
 const inBatches =
   'Either use fewer, coarser-grained locks, or sort the names and acquire them in batches of ' +
-  `up to ${namesMax}. If you use batches, pass the locks that you already hold in the holding ` +
-  'option of each call';
+  `up to ${namesMax}. If you use batches, set the "holding" option of each call to the ` +
+  'locks that you have already acquired';
 
 /** A name that is given as an object. */
 const namedLock: RecordKind = Object.freeze({

@@ -110,7 +110,7 @@ function isCallback<Granted, T>(value: unknown): value is (granted: Granted) => 
 }
 
 export function requireWork(work: unknown, act: string): void {
-  if (typeof work !== 'function') refuse(act, 'the work argument must be a function', work);
+  if (typeof work !== 'function') refuse(act, 'the "work" argument must be a function', work);
 }
 
 export function flagOf(flag: unknown, option: string, act: string): boolean {

@@ -68,7 +68,7 @@ export async function run(name: string, words: readonly string[], flags: RunFlag
 
 function requireUsable(name: string): void {
   if (process.platform === 'win32') {
-    throw new Failure('usage', 'lockmesh run requires Linux or macOS', 'On Windows, use WSL.');
+    throw new Failure('usage', '"lockmesh run" requires Linux or macOS', 'On Windows, use WSL.');
   }
   try {
     nameOf(name);
@@ -85,9 +85,9 @@ function heldWith(name: string, { discover, mesh = 'lockmesh', voters }: PeerOpt
   const mark = createHash('sha256').update(key).digest('hex').slice(0, 16);
   const outer = process.env.LOCK_HELD?.split(',') ?? [];
   if (!outer.includes(mark)) return [...outer, mark].join(',');
-  const what = `An enclosing lockmesh run already holds the lock ${printableName(name)}`;
+  const what = `An enclosing "lockmesh run" already holds the lock ${printableName(name)}`;
   const mend =
-    'Remove the nested lockmesh run and call the command directly. If the enclosing run has ' +
+    'Remove the nested "lockmesh run" and call the command directly. If the enclosing run has ' +
     'already exited, unset the LOCK_HELD environment variable and try again.';
   throw new Failure('usage', what, mend);
 }
@@ -116,7 +116,7 @@ function listenToSignals(onSignal: (signal: NodeJS.Signals) => void): ReadonlyMa
   }
   // A paused peer loses its lock, and delays the other peers.
   process.on('SIGTSTP', () =>
-    printNotice('lockmesh run cannot be suspended. Press Ctrl-C to stop it.'),
+    printNotice('"lockmesh run" cannot be suspended. Press Ctrl-C to stop it.'),
   );
   return received;
 }
