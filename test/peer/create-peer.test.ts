@@ -84,10 +84,10 @@ test('a state file serves one peer of a process, until that peer fails or closes
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const options = { stateFile: join(folder, 'state'), logger: false } as const;
   writeFileSync(options.stateFile, 'damaged');
-  await expect(createPeer(options)).rejects.toThrow('damaged content');
+  await expect(createPeer(options)).rejects.toThrow('a corrupt file');
   rmSync(options.stateFile);
   const first = await createPeer(options);
-  await expect(createPeer(options)).rejects.toThrow('another peer of this process uses it');
+  await expect(createPeer(options)).rejects.toThrow('another peer in this process is using it');
   await first.close();
   const second = await createPeer(options);
   await second.close();

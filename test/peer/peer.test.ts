@@ -114,7 +114,7 @@ describe('acquire()', () => {
       ],
     });
     expect(String(error)).toMatch(
-      /1 of 3 voters is available, 2 are needed\. Check b \(unreachable for 2\.\d s/,
+      /1 of 3 voters is available, but 2 are required\. Check b \(unreachable for 2\.\d s/,
     );
   });
 

@@ -24,11 +24,11 @@ const badNames: readonly Row[] = [
   [[undefined], 'must be a string, received undefined'],
   [[null], 'must be a string, received null'],
   [[42], 'must be a string, received 42'],
-  [[['x', 'y']], 'must be a string, received an array of 2'],
+  [[['x', 'y']], 'must be a string, received an array of length 2'],
   [[{ name: 'x' }], 'must be a string, received an object'],
-  [[''], 'bytes of UTF-8, received 0'],
-  [[long], 'bytes of UTF-8, received 1026'],
-  [['\ud800'], 'must have no lone surrogate'],
+  [[''], 'bytes in UTF-8, received 0'],
+  [[long], 'bytes in UTF-8, received 1026'],
+  [['\ud800'], 'must not contain lone surrogates'],
   [['\uFEFFx'], 'must not begin with a byte order mark'],
 ];
 
@@ -86,30 +86,44 @@ const onOf: Call = (peer, ...args) => {
 const badQueries: readonly Row[] = [
   [[{ scope: 'world' }], `scope must be 'local' or 'mesh', received "world"`],
   ...badNames.slice(1).map(([[name], why]): Row => [[{ name }], why]),
-  [[{ name: '' }], 'Cannot query: a name must have 1 to 1024 bytes of UTF-8, received 0'],
+  [[{ name: '' }], 'Cannot query: a name must be 1 to 1024 bytes in UTF-8, received 0'],
   [[5], 'Cannot query: options must be an object, received 5'],
   [[{ scope: null }], `Cannot query: scope must be 'local' or 'mesh', received null`],
-  [[{ scop: 'mesh' }], 'options may have name, scope, received "scop": perhaps scope was meant'],
+  [
+    [{ scop: 'mesh' }],
+    'options may only contain name, scope, received "scop". Did you mean scope?',
+  ],
 ];
 
 testRejected('query', callOf('query'), badQueries);
 testRejected('locks.query', (peer, options) => peer.locks.query(options as object), badQueries);
 
 testRejected('election.run', runOf, [
-  [[], 'Cannot run: the work must be a function, received undefined'],
+  [[], 'Cannot run: the "work" argument must be a function, received undefined'],
   [[noop, 5], 'Cannot run: options must be an object, received 5'],
-  [[noop, { signals: [] }], 'may have signal, received "signals": perhaps signal was meant'],
+  [[noop, { signals: [] }], 'may only contain signal, received "signals". Did you mean signal?'],
   [[noop, { signal: {} }], 'Cannot run: signal must be an AbortSignal, received an object'],
 ]);
 
 testRejected('a fire', (peer, at) => peer.singleton('x', noop, fire)(at as number), [
-  [[null], 'Cannot run: the fire must be a date, a time in milliseconds, a text, or an object'],
-  [[Number.NaN], 'with a date, received NaN'],
-  [[new Date(Number.NaN)], 'the fire must be a valid date, received Invalid Date'],
-  [[{}], 'with a date, received an object'],
-  [[{ date: 5n }], 'with a date, received an object'],
-  [['\ud800'], 'Cannot run: name and fire must have no lone surrogate, received "x@'],
-  [['y'.repeat(1_023)], 'name and fire must have 1 to 1024 bytes of UTF-8, received 1025'],
+  [
+    [null],
+    'Cannot run: the "fire" argument must be a Date, a timestamp in milliseconds, a string, ' +
+      'or an object',
+  ],
+  [[Number.NaN], 'with a date property, received NaN'],
+  [[new Date(Number.NaN)], 'the "fire" argument must be a valid date, received Invalid Date'],
+  [[{}], 'with a date property, received an object'],
+  [[{ date: 5n }], 'with a date property, received an object'],
+  [
+    ['\ud800'],
+    'Cannot run: the job name and the occurrence ID together must not contain lone surrogates, ' +
+      'received "x@',
+  ],
+  [
+    ['y'.repeat(1_023)],
+    'the job name and the occurrence ID together must be 1 to 1024 bytes in UTF-8, received 1025',
+  ],
 ]);
 
 testRejected(
@@ -118,51 +132,69 @@ testRejected(
   [
     ...withMore(badNames, 5_000),
     [[undefined, 5_000], 'Cannot run: key must be a string, received undefined'],
-    [['y'.repeat(1_020), 5_000], 'key must have 1 to 1019 bytes of UTF-8, received 1020'],
-    [['job'], 'Cannot run: ttlMs must be 0 or more ms, received undefined'],
-    [['job', Number.NaN], 'Cannot run: ttlMs must be 0 or more ms, received NaN'],
-    [['job', '5'], 'Cannot run: ttlMs must be 0 or more ms, received "5"'],
-    [['job', -1], 'Cannot run: ttlMs must be 0 or more ms, received -1'],
+    [['y'.repeat(1_020), 5_000], 'key must be 1 to 1019 bytes in UTF-8, received 1020'],
+    [
+      ['job'],
+      'Cannot run: ttlMs must be a non-negative number of milliseconds, received undefined',
+    ],
+    [
+      ['job', Number.NaN],
+      'Cannot run: ttlMs must be a non-negative number of milliseconds, received NaN',
+    ],
+    [['job', '5'], 'Cannot run: ttlMs must be a non-negative number of milliseconds, received "5"'],
+    [['job', -1], 'Cannot run: ttlMs must be a non-negative number of milliseconds, received -1'],
   ],
 );
 
 testRejected('ready', callOf('ready'), [
   [[5], 'Cannot wait until ready: options must be an object, received 5'],
-  [[{ timeout: 5 }], 'Cannot wait until ready: options may have signal, received "timeout"'],
+  [
+    [{ timeout: 5 }],
+    'Cannot wait until ready: options may only contain signal, received "timeout"',
+  ],
   [[{ signal: {} }], 'Cannot wait until ready: signal must be an AbortSignal, received an object'],
 ]);
 
 testRejected('close', callOf('close'), [
   [[5], 'Cannot close: options must be an object, received 5'],
-  [[{ drian: 5 }], 'options may have drain, received "drian": perhaps drain was meant'],
-  [[{ drain: Number.NaN }], 'Cannot close: drain must be 0 or more ms, received NaN'],
-  [[{ drain: -1 }], 'Cannot close: drain must be 0 or more ms, received -1'],
-  [[{ drain: '5' }], 'Cannot close: drain must be 0 or more ms, received "5"'],
+  [[{ drian: 5 }], 'options may only contain drain, received "drian". Did you mean drain?'],
+  [
+    [{ drain: Number.NaN }],
+    'Cannot close: drain must be a non-negative number of milliseconds, received NaN',
+  ],
+  [
+    [{ drain: -1 }],
+    'Cannot close: drain must be a non-negative number of milliseconds, received -1',
+  ],
+  [
+    [{ drain: '5' }],
+    'Cannot close: drain must be a non-negative number of milliseconds, received "5"',
+  ],
 ]);
 
 testThrown('semaphore', callOf('semaphore'), [
   ...withMore(badNames, 3),
-  [[long, 3], 'Cannot make a semaphore: its name must have 1 to 1021 bytes of UTF-8, rec'],
+  [[long, 3], 'Cannot create a semaphore: the name must be 1 to 1021 bytes in UTF-8, rec'],
   ...[undefined, null, Number.NaN, Number.POSITIVE_INFINITY, -1, 0, 1.5, 1_025].map(
     (permits): Row => {
-      const why = `permits must be a whole number from 1 to 1024, received ${permits}`;
-      return [['x', permits], `Cannot make a semaphore: ${why}`];
+      const why = `permits must be an integer from 1 to 1024, received ${permits}`;
+      return [['x', permits], `Cannot create a semaphore: ${why}`];
     },
   ),
-  [['x', '3'], 'permits must be a whole number from 1 to 1024, received "3"'],
-  [['x'.repeat(1_020), 1_024], 'its name must have 1 to 1019 bytes of UTF-8, received 1020'],
+  [['x', '3'], 'permits must be an integer from 1 to 1024, received "3"'],
+  [['x'.repeat(1_020), 1_024], 'the name must be 1 to 1019 bytes in UTF-8, received 1020'],
 ]);
 
 testThrown('elect', callOf('elect'), [
   ...badNames.map(([args, why]): Row => [args, why]),
-  [[''], 'Cannot elect: a name must have 1 to 1024 bytes'],
+  [[''], 'Cannot elect: a name must be 1 to 1024 bytes'],
   [['x', null], 'Cannot elect: options must be an object, received null'],
-  [['x', { valu: 'y' }], 'options may have value, received "valu": perhaps value was meant'],
+  [['x', { valu: 'y' }], 'options may only contain value, received "valu". Did you mean value?'],
   [['x', { value: 5 }], 'Cannot elect: value must be a string, received 5'],
   [['x', { value: null }], 'Cannot elect: value must be a string, received null'],
   [['x', { value: '\uFEFFx' }], 'Cannot elect: value must not begin with a byte order mark'],
-  [['x', { value: long }], 'value must have at most 1024 bytes of UTF-8, received 1026'],
-  [['x', { value: '\ud800' }], 'Cannot elect: value must have no lone surrogate'],
+  [['x', { value: long }], 'value must be at most 1024 bytes in UTF-8, received 1026'],
+  [['x', { value: '\ud800' }], 'Cannot elect: value must not contain lone surrogates'],
 ]);
 
 testThrown('election.on', onOf, [
@@ -177,18 +209,27 @@ testThrown('election.once', (peer, listener) => peer.elect('x').once('change', l
 testThrown('singleton', callOf('singleton'), [
   ...withMore(badNames, noop, fire),
   ...withMore(badNames, noop, always),
-  [['', noop, fire], 'Cannot make a singleton: a name must have 1 to 992 bytes of UTF-8'],
-  [['x'.repeat(993), noop, fire], '1 to 992 bytes of UTF-8, received 993'],
-  [['', noop, always], 'Cannot make a singleton: a name must have 1 to 1024 bytes of UTF-8'],
-  [['x', 5, always], 'the work must be a function, received 5'],
-  [['x', 5, fire], 'the work must be a function, received 5'],
+  [['', noop, fire], 'Cannot create a singleton: a name must be 1 to 992 bytes in UTF-8'],
+  [['x'.repeat(993), noop, fire], '1 to 992 bytes in UTF-8, received 993'],
+  [['', noop, always], 'Cannot create a singleton: a name must be 1 to 1024 bytes in UTF-8'],
+  [['x', 5, always], 'the "work" argument must be a function, received 5'],
+  [['x', 5, fire], 'the "work" argument must be a function, received 5'],
   [['x', noop], `per must be 'fire' or 'always', received undefined`],
   [['x', noop, { per: 'Fire' }], `per must be 'fire' or 'always', received "Fire"`],
-  [['x', noop, { ...fire, remembr: 5 }], '"remembr": perhaps remember was meant'],
-  [['x', noop, { ...fire, remember: -1 }], 'remember must be 0 or more milliseconds, received'],
-  [['x', noop, { ...fire, remember: Number.NaN }], 'remember must be 0 or more milliseconds'],
+  [['x', noop, { ...fire, remembr: 5 }], '"remembr". Did you mean remember?'],
+  [
+    ['x', noop, { ...fire, remember: -1 }],
+    'remember must be a non-negative number of milliseconds, received',
+  ],
+  [
+    ['x', noop, { ...fire, remember: Number.NaN }],
+    'remember must be a non-negative number of milliseconds',
+  ],
   [['x', noop, { ...fire, remember: null }], 'milliseconds, received null'],
-  [['x', noop, { ...always, remember: 5 }], 'allows no other option, received "remember"'],
+  [
+    ['x', noop, { ...always, remember: 5 }],
+    `no other options are allowed with per: 'always', received "remember"`,
+  ],
 ]);
 
 testThrown('on', callOf('on'), [
@@ -210,69 +251,88 @@ const badRequests: readonly Row[] = [
   [[null], 'a name must be a string, received null'],
   [[{}], 'a name must be a string, received undefined'],
   [[{ name: 5 }], 'a name must be a string, received 5'],
-  [[[]], 'a claim must have 1 to 256 names, received 0'],
+  [[[]], 'a request must contain 1 to 256 names, received 0'],
   [
     [Array.from({ length: 257 }, (_, at) => `n${at}`)],
-    'a claim must have 1 to 256 names, received 257. Use fewer names that each protect more, ' +
-      'or sort the names and acquire up to 256 in each call, and pass the earlier locks as holding',
+    'a request must contain 1 to 256 names, received 257. Either use fewer, coarser-grained ' +
+      'locks, or sort the names and acquire them in batches of up to 256. If you use batches, ' +
+      'set the "holding" option of each call to the locks that you have already acquired',
   ],
-  [[['x', ['y']]], 'a name must be a string, received an array of 1'],
+  [[['x', ['y']]], 'a name must be a string, received an array of length 1'],
   // biome-ignore lint/suspicious/noSparseArray: that it has a hole is what it is for
   [[['x', , 'y']], 'a name must be a string, received undefined'],
-  [[['x', { name: 'x', mode: 'shared' }]], '"x" must be exclusive or shared, received both'],
+  [
+    [['x', { name: 'x', mode: 'shared' }]],
+    '"x" is listed as both exclusive and shared. Use one mode per name',
+  ],
   [[{ name: 'x', mode: 'Shared' }], `mode must be 'exclusive' or 'shared', received "Shared"`],
   [[['x', { name: 'y', mode: null }]], `mode must be 'exclusive' or 'shared', received null`],
-  [[{ nam: 'x' }], 'a request may have mode, name, received "nam": perhaps name was meant'],
-  [[{ name: 'x', modes: 'shared' }], 'received "modes": perhaps mode was meant'],
-  [[{ name: 'x', steal: true }], 'received "steal", which belongs in the options'],
-  [[['y', { name: 'x', timeout: 0 }]], 'received "timeout", which belongs in the options'],
-  [[{ name: 'x', colour: 'red' }], 'a request may have mode, name, received "colour"'],
+  [[{ nam: 'x' }], 'a request may only contain mode, name, received "nam". Did you mean name?'],
+  [[{ name: 'x', modes: 'shared' }], 'received "modes". Did you mean mode?'],
+  [[{ name: 'x', steal: true }], 'received "steal", which belongs in the options argument'],
+  [[['y', { name: 'x', timeout: 0 }]], 'received "timeout", which belongs in the options argument'],
+  [[{ name: 'x', colour: 'red' }], 'a request may only contain mode, name, received "colour"'],
 ];
 
 /** For whatever takes a lock, and says how long it may be had. */
 const badTryOptions: readonly Row[] = [
   [['x', 5], 'options must be an object, received 5'],
   [['x', null], 'options must be an object, received null'],
-  [['x', ['shared']], 'options must be an object, received an array of 1'],
-  [['x', { maxhold: 5 }], 'received "maxhold": perhaps maxHold was meant'],
+  [['x', ['shared']], 'options must be an object, received an array of length 1'],
+  [['x', { maxhold: 5 }], 'received "maxhold". Did you mean maxHold?'],
   [['x', { mode: 'write' }], `mode must be 'exclusive' or 'shared', received "write"`],
   [['x', { mode: null }], `mode must be 'exclusive' or 'shared', received null`],
-  [['x', { linger: -1 }], 'linger must be 0 or more milliseconds, received -1'],
-  [['x', { linger: Number.NaN }], 'linger must be 0 or more milliseconds, received NaN'],
-  [['x', { linger: '5' }], 'Cannot acquire: linger must be 0 or more milliseconds, received "5"'],
-  [['x', { maxHold: 0 }], 'maxHold must be a positive number of ms, received 0'],
-  [['x', { maxHold: '9' }], 'maxHold must be a positive number of ms, received "9"'],
+  [['x', { linger: -1 }], 'linger must be a non-negative number of milliseconds, received -1'],
+  [
+    ['x', { linger: Number.NaN }],
+    'linger must be a non-negative number of milliseconds, received NaN',
+  ],
+  [
+    ['x', { linger: '5' }],
+    'Cannot acquire: linger must be a non-negative number of milliseconds, received "5"',
+  ],
+  [['x', { maxHold: 0 }], 'maxHold must be a positive number of milliseconds, received 0'],
+  [['x', { maxHold: '9' }], 'maxHold must be a positive number of milliseconds, received "9"'],
   [['x', { signal: {} }], 'signal must be an AbortSignal, received an object'],
   [['x', { signal: null }], 'signal must be an AbortSignal, received null'],
 ];
 
 const badTimeouts: readonly Row[] = [-1, Number.NaN, '5', null, 5n].map((timeout) => [
   ['x', { timeout }],
-  `timeout must be 0 or more milliseconds, received ${
+  `timeout must be a non-negative number of milliseconds, received ${
     typeof timeout === 'string' ? `"${timeout}"` : timeout
   }`,
 ]);
 
 const badHoldings: readonly Row[] = [
-  [['x', { holding: 'y' }], 'holding must be an array of locks, received "y"'],
-  [['x', { holding: ['y'] }], 'holding must be locks of this peer, received "y"'],
-  [['x', { holding: [{ held: true }] }], 'holding must be locks of this peer, received an object'],
+  [['x', { holding: 'y' }], 'the "holding" option must be an array of locks, received "y"'],
+  [
+    ['x', { holding: ['y'] }],
+    'the "holding" option must contain only locks acquired by this peer, received "y"',
+  ],
+  [
+    ['x', { holding: [{ held: true }] }],
+    'the "holding" option must contain only locks acquired by this peer, received an object',
+  ],
 ];
 
 const badSteals: readonly Row[] = [
   [['x', { steal: 1 }], 'steal must be true or false, received 1'],
   [['x', { steal: null }], 'steal must be true or false, received null'],
-  [['x', { steal: true }], 'steal needs a mesh with allowSteal: true on all its peers'],
+  [['x', { steal: true }], 'steal requires allowSteal: true on every peer in the mesh'],
 ];
 
 const badAlternatives: readonly Row[] = [
   [['x'], 'the names to choose from must be an array, received "x"'],
   [[{ name: 'x' }], 'the names to choose from must be an array, received an object'],
   [[new Set(['x'])], 'the names to choose from must be an array, received an object'],
-  [[[]], 'there must be 1 to 32 names to choose from, received 0'],
-  [[Array.from({ length: 33 }, (_, at) => `n${at}`)], 'there must be 1 to 32 names to choose from'],
+  [[[]], 'the list must contain 1 to 32 names to choose from, received 0'],
+  [
+    [Array.from({ length: 33 }, (_, at) => `n${at}`)],
+    'the list must contain 1 to 32 names to choose from',
+  ],
   [[['x', 5]], 'a name must be a string, received 5'],
-  [[['x', { name: 'y', maxHold: 5 }]], 'received "maxHold", which belongs in the options'],
+  [[['x', { name: 'y', maxHold: 5 }]], 'received "maxHold", which belongs in the options argument'],
   [[['x'], { steal: true }], 'received "steal"'],
 ];
 
@@ -289,19 +349,22 @@ function ofPermit(rows: readonly Row[]): readonly Row[] {
 
 const noMode: Row = [
   [{ mode: 'shared' }],
-  'a permit is always exclusive, so remove mode, received "shared"',
+  'permits are always exclusive, so mode must be omitted, received "shared"',
 ];
 
 testRejected('acquire', callOf('acquire'), [
   ...[badRequests, badTryOptions, badTimeouts, badHoldings, badSteals].flat(),
-  [['x', { timout: 5 }], 'received "timout": perhaps timeout was meant'],
+  [['x', { timout: 5 }], 'received "timout". Did you mean timeout?'],
   [['x', { ifAvailable: true }], 'received "ifAvailable"'],
 ]);
 
 testRejected('tryAcquire', callOf('tryAcquire'), [
   ...badRequests,
   ...badTryOptions,
-  [['x', { timeout: 0 }], 'options may have linger, maxHold, mode, signal, received "timeout"'],
+  [
+    ['x', { timeout: 0 }],
+    'options may only contain linger, maxHold, mode, signal, received "timeout"',
+  ],
   [['x', { steal: true }], 'received "steal"'],
   [['x', { holding: [] }], 'received "holding"'],
 ]);
@@ -360,18 +423,32 @@ testRejected(
     [['x', { mode: 'write' }, noop], `mode must be 'exclusive' or 'shared', received "write"`],
     [['x', { mode: null }, noop], `mode must be 'exclusive' or 'shared', received null`],
     [['x', { signal: null }, noop], 'signal must be an AbortSignal, received null'],
-    [['x', { timeout: -1 }, noop], 'timeout must be 0 or more milliseconds, received -1'],
-    [['x', { timeout: '5', ifAvailable: true }, noop], 'timeout must be 0 or more milliseconds'],
+    [
+      ['x', { timeout: -1 }, noop],
+      'timeout must be a non-negative number of milliseconds, received -1',
+    ],
+    [
+      ['x', { timeout: '5', ifAvailable: true }, noop],
+      'timeout must be a non-negative number of milliseconds',
+    ],
     ...withMore(badHoldings, noop),
-    [['x', { linger: -1 }, noop], 'linger must be 0 or more milliseconds, received -1'],
-    [['x', { maxHold: 0 }, noop], 'maxHold must be a positive number of ms, received 0'],
+    [
+      ['x', { linger: -1 }, noop],
+      'linger must be a non-negative number of milliseconds, received -1',
+    ],
+    [['x', { maxHold: 0 }, noop], 'maxHold must be a positive number of milliseconds, received 0'],
   ],
 );
 
 test.each([
   ['timeout: 0', 'x', { timeout: 0 }, 'steal must wait for the holder'],
-  ['a shared mode', 'x', { mode: 'shared' }, 'steal takes exclusive locks, received the mode'],
-  ['one that is shared', ['y', { name: 'x', mode: 'shared' }], {}, 'steal takes exclusive locks'],
+  ['a shared mode', 'x', { mode: 'shared' }, "steal requires mode 'exclusive', received 'shared'"],
+  [
+    'one that is shared',
+    ['y', { name: 'x', mode: 'shared' }],
+    {},
+    "steal requires mode 'exclusive'",
+  ],
 ])('acquire() that steals is refused with %s', async (_, request, options, why) => {
   const peer = await openPeer(new World(), { allowSteal: true });
   const asked = callOf('acquire')(peer, request, { ...options, steal: true });
@@ -383,7 +460,8 @@ test('acquire() with locks of another peer is refused, and not with locks that e
   const [peer, other] = [await openPeer(new World()), await openPeer(new World())];
   const holding: Lock[] = [await other.acquire('x')];
   await expect(peer.acquire('y', { holding })).rejects.toThrow(
-    'holding must be locks of this peer, received a lock of another peer',
+    'the "holding" option must contain only locks acquired by this peer, ' +
+      'received a lock from a different peer',
   );
   const ended = await peer.acquire('x');
   await ended.release();

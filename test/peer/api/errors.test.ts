@@ -82,7 +82,7 @@ describe('errorOf()', () => {
     const error = errorOf({ reason: 'timeout', standing: held }, context);
     expect(error.message).toBe(
       'Cannot acquire "x": not granted within 500 ms, held by c for 12 s, ' +
-        '2 more claims hold or wait',
+        '2 more requests are holding or waiting',
     );
     expect(error).toMatchObject({ holders: [{ peer: 'c', since: 1_699_999_987_655 }], ahead: 3 });
   });
@@ -99,16 +99,16 @@ describe('errorOf()', () => {
   test('says which voters cannot be reached when time ran out for want of them', () => {
     const message = messageOf({ reason: 'timeout', standing: standing('yes', 'unlinked') });
     expect(message).toBe(
-      'Cannot acquire "x": not granted within 500 ms. No quorum: 1 of 3 voters is available, 2 ' +
-        'are needed. Check b (unreachable for 30 s, connect ECONNREFUSED b) and c (linked, but ' +
-        'it has not answered)',
+      'Cannot acquire "x": not granted within 500 ms. No quorum: 1 of 3 voters is available, but ' +
+        '2 are required. Check b (unreachable for 30 s, connect ECONNREFUSED b) and c ' +
+        '(connected, but has not responded)',
     );
   });
 
   test('says what each voter answered when there is no quorum', () => {
     const error = errorOf({ reason: 'no-quorum', standing: standing('yes', 'unlinked') }, context);
     expect(error).toBeInstanceOf(errors.NoQuorumError);
-    expect(error.message).toContain('1 of 3 voters is available, 2 are needed. Check ');
+    expect(error.message).toContain('1 of 3 voters is available, but 2 are required. Check ');
     expect(error).toMatchObject({
       quorum: 2,
       voters: [
@@ -128,8 +128,8 @@ describe('errorOf()', () => {
     const failure: Failure = { reason: 'no-quorum', standing: { ...answers, groups } };
     const error = errorOf(failure, { ...context, quorum: 1, isDivided: true });
     expect(error.message).toBe(
-      'Cannot acquire "x": 0 of 2 voters of "y" and "z" are available, 1 is needed. Check b ' +
-        '(unreachable for 30 s, connect ECONNREFUSED b) and c (linked, but it has not answered)',
+      'Cannot acquire "x": 0 of 2 voters for "y" and "z" are available, but 1 is required. Check ' +
+        'b (unreachable for 30 s, connect ECONNREFUSED b) and c (connected, but has not responded)',
     );
     expect(error).toMatchObject({ group: ['b', 'c'], voters: [{ voter: 'b' }, { voter: 'c' }] });
   });
@@ -144,8 +144,8 @@ describe('errorOf()', () => {
     };
     const error = errorOf(early, { ...context, request, voters });
     expect(error.message).toBe(
-      'Cannot acquire "x": a and c vote in 7.5 s, because b (unreachable for 30 s, connect ' +
-        'ECONNREFUSED b) is missing',
+      'Cannot acquire "x": a and c will start voting in 7.5 s because b (unreachable for 30 s, ' +
+        'connect ECONNREFUSED b) is missing',
     );
     expect(isBusy(early, 2)).toBe(false);
     const answers = [{ answer: 'unasked' }, { answer: 'unreachable' }, { answer: 'unasked' }];
@@ -163,7 +163,7 @@ describe('errorOf()', () => {
       { ...context, isDivided: true },
     );
     expect(error.message).toBe(
-      'Cannot acquire "x": 1 of 2 voters of "y" is available, 2 are needed. Check b ' +
+      'Cannot acquire "x": 1 of 2 voters for "y" is available, but 2 are required. Check b ' +
         '(unreachable for 30 s, connect ECONNREFUSED b)',
     );
     expect(error).toMatchObject({ group: ['b', 'c'] });
@@ -174,8 +174,8 @@ describe('errorOf()', () => {
     const waits = { ...standing('unasked', 'unasked', 'unasked'), groups };
     expect(isBusy({ reason: 'timeout', standing: waits }, 2)).toBe(true);
     expect(messageOf({ reason: 'timeout', standing: waits })).toBe(
-      'Cannot acquire "x": not granted within 500 ms, behind an older claim of this peer that ' +
-        'waits for a quorum of voters',
+      'Cannot acquire "x": not granted within 500 ms, queued behind an earlier request from this ' +
+        'peer that is waiting for a quorum',
     );
   });
 
@@ -186,7 +186,7 @@ describe('errorOf()', () => {
     expect(errorOf(silent, { ...context, request })).toBeInstanceOf(errors.NoQuorumError);
     const behind: Failure = { reason: 'timeout', standing: standing('yes', 'behind') };
     expect(isBusy(behind, 2)).toBe(true);
-    expect(messageOf(behind, { request })).toBe('Cannot acquire "x": not granted at once');
+    expect(messageOf(behind, { request })).toBe('Cannot acquire "x": not granted immediately');
   });
 
   test('says whose limit it was', () => {

@@ -60,8 +60,8 @@ test('a lock can be copied, and its other methods say that they need it', async 
   const lock = await (await onePeer()).peer.acquire('x');
   expect(structuredClone(lock)).toMatchObject({ name: 'x', token: lock.token });
   const { downgrade, throwIfLost } = lock;
-  expect(throwIfLost).toThrow('Write () => lock.throwIfLost()');
-  await expect(downgrade()).rejects.toThrow('Write () => lock.downgrade()');
+  expect(throwIfLost).toThrow('use () => lock.throwIfLost()');
+  await expect(downgrade()).rejects.toThrow('use () => lock.downgrade()');
 });
 
 /** As the package deep-freeze does. */

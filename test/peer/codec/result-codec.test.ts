@@ -15,7 +15,7 @@ test.each([
   ['a subclass of Set', new (class extends Set {})([1])],
   ['a map with a field', Object.assign(new Map(), { total: 1 })],
 ])('%s is refused', (_, result) => {
-  expect(() => encodeResult(result)).toThrow('would arrive changed');
+  expect(() => encodeResult(result)).toThrow('would not be preserved by serialization');
 });
 
 test.each([
@@ -29,7 +29,7 @@ test.each([
       throw new Error('was read');
     },
   };
-  expect(() => encodeResult(result)).toThrow('it has over 262144 bytes');
+  expect(() => encodeResult(result)).toThrow('the result is over 262144 bytes');
 });
 
 test('values of another realm, as Node makes them under Jest, arrive as they are', () => {
@@ -40,7 +40,7 @@ test('values of another realm, as Node makes them under Jest, arrive as they are
     rows: [new Map([[new Date(7), new Set([Uint8Array.of(1)])]])],
   });
   const subclass = runInNewContext('new (class Tags extends Set {})([1])');
-  expect(() => encodeResult(subclass)).toThrow('would arrive changed');
+  expect(() => encodeResult(subclass)).toThrow('would not be preserved by serialization');
 });
 
 test('under fake timers, a real date is a result, unless it has a field or a class', () => {
@@ -49,5 +49,6 @@ test('under fake timers, a real date is a result, unless it has a field or a cla
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   expect(Number(decodeResult(encodeResult(date)))).toBe(5);
-  for (const each of special) expect(() => encodeResult(each)).toThrow('would arrive changed');
+  for (const each of special)
+    expect(() => encodeResult(each)).toThrow('would not be preserved by serialization');
 });

@@ -10,14 +10,14 @@ import { optionsFromEnv } from '../../../src/tools/env/index.ts';
 afterEach(() => vi.unstubAllEnvs());
 
 test.each([
-  [undefined, '10.0.0.1:7400', 'set together with discover only'],
-  ['~/locks', '10.0.0.1:7400', 'left out if discover is a folder'],
-  ['peers:7400', '10.0.0.1:7401', 'the port 7400, as in discover'],
+  [undefined, '10.0.0.1:7400', 'used with the discover option'],
+  ['~/locks', '10.0.0.1:7400', 'omitted when discover is a directory'],
+  ['peers:7400', '10.0.0.1:7401', 'the same port as the discover option (7400)'],
   ['peers:7400', '10.0.0.1', 'IP address and port'],
   ['peers:7400', '0.0.0.0:7400', 'IP address and port'],
   ['peers:7400', 'web-1:7400', 'IP address and port'],
   ['peers:7400', 7400, 'IP address and port'],
-  ['peers:7400', 'ws://user:password@10.0.0.1:7400', 'received a url'],
+  ['peers:7400', 'ws://user:password@10.0.0.1:7400', 'received a URL'],
 ])('discover %s refuses advertise %s', (discover, advertise, words) => {
   expect(() => resolveOptions({ discover, advertise, insecure: true })).toThrow(
     expect.objectContaining({ field: 'advertise', message: expect.stringContaining(words) }),

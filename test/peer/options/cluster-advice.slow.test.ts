@@ -9,7 +9,7 @@ const host = '127.0.0.1';
 
 test('a worker without voters warns that it excludes nothing', async () => {
   const warning = await new RealWorker('cluster', {}).next('warn');
-  expect(warning).toContain(`all workers can hold the same lock at once. Use ${line}`);
+  expect(warning).toContain(`all workers can hold the same lock at the same time. Use ${line}`);
 });
 
 test('a worker that is its own mesh on purpose does not warn', async () => {
@@ -22,7 +22,7 @@ test('a worker that is its own mesh on purpose does not warn', async () => {
 test('the error for voters with one url names the line', async () => {
   const voters = { a: `ws://${host}:1`, b: `ws://${host}:1` };
   const error = await new RealWorker('cluster', { id: 'a', voters }).next('error');
-  expect(error).toContain('voters.b must be different from the url of a');
+  expect(error).toContain('voters.b must be different from voters.a');
   expect(error).toContain(line);
 });
 

@@ -49,7 +49,7 @@ test.skipIf(process.platform === 'win32').each(['C:\\locks', '\\\\server\\locks'
 );
 
 const server = { on() {}, address() {} };
-const forms = 'the absolute path of a folder';
+const forms = 'an absolute directory path';
 
 test.each<[object, string, string]>([
   ...[
@@ -68,26 +68,30 @@ test.each<[object, string, string]>([
     (end): [object, string, string] => [
       { discover: `${drive}/run/billing${end}` },
       'discover',
-      'Remove "',
+      'The first stray character is "',
     ],
   ),
-  [{ discover: '10.96.0.12:7400' }, 'discover', 'For fixed addresses, use a function'],
-  [{ ...name, voters: { a: 'ws://a:7400' } }, 'voters', 'the peers choose their voters'],
-  [{ ...name, id: 'a' }, 'id', 'each process gets a new id'],
-  [{ ...name, quorum: 'unanimous' }, 'quorum', 'left out if discover is set'],
-  [{ ...name, replicas: 3 }, 'replicas', 'left out if discover is set'],
-  [{ ...name, stateFile: '/var/lib/state' }, 'stateFile', 'left out if discover is set'],
-  [{ ...name, members: false }, 'members', 'true or left out'],
-  [{ ...name, listen: { port: 7401 } }, 'listen.port', '7400, as in discover'],
+  [{ discover: '10.96.0.12:7400' }, 'discover', 'To use fixed IP addresses, pass a function'],
+  [{ ...name, voters: { a: 'ws://a:7400' } }, 'voters', 'voters are chosen automatically'],
+  [{ ...name, id: 'a' }, 'id', 'each process generates its own id'],
+  [{ ...name, quorum: 'unanimous' }, 'quorum', 'omitted when discover is set'],
+  [{ ...name, replicas: 3 }, 'replicas', 'omitted when discover is set'],
+  [{ ...name, stateFile: '/var/lib/state' }, 'stateFile', 'omitted when discover is set'],
+  [{ ...name, members: false }, 'members', 'true or omitted'],
+  [
+    { ...name, listen: { port: 7401 } },
+    'listen.port',
+    'the same as the port in the discover option (7400)',
+  ],
   [{ ...name, listen: { server } }, 'listen.server', 'each peer needs its own port'],
-  [{ ...name, secret: undefined }, 'secret', 'accepts any client'],
+  [{ ...name, secret: undefined }, 'secret', 'would accept any client'],
   [{ ...name, discoveryDelay: -1 }, 'discoveryDelay', 'from 0 to 3,600,000'],
   [{ ...name, zone: '' }, 'zone', '1 to 256 characters'],
-  [{ ...listed, listen: undefined }, 'listen', 'set if discover is a function'],
+  [{ ...listed, listen: undefined }, 'listen', 'set when discover is a function'],
   [{ ...folder, listen: { port: 7400 } }, 'listen', 'socket files'],
   [{ ...folder, tls: {} }, 'tls', 'socket files'],
-  [{ discoveryDelay: 0 }, 'discoveryDelay', 'together with discover only'],
-  [{ zone: 'a' }, 'zone', 'together with discover only'],
+  [{ discoveryDelay: 0 }, 'discoveryDelay', 'used with the discover option'],
+  [{ zone: 'a' }, 'zone', 'used with the discover option'],
 ])('%j is refused', (options, field, words) => {
   const error = { code: 'ERR_CONFIG', field, message: expect.stringContaining(words) };
   expect(() => resolveOptions(options)).toThrow(expect.objectContaining(error));

@@ -37,14 +37,14 @@ describe.each<[string, (discover: string) => object]>([
 
   test.each(['', 'ann', '~', `${home}\r`])('the home %j is refused', (value) => {
     homedir.mockReturnValue(value);
-    expect(() => sourceOf('~/locks')).toThrow(/Set (HOME|USERPROFILE) to|hidden character/);
+    expect(() => sourceOf('~/locks')).toThrow(/set (HOME|USERPROFILE) to|stray character/);
   });
 
   test('a user without a home is refused', () => {
     homedir.mockImplementation(() => {
       throw new Error('uv_os_homedir returned ENOENT');
     });
-    expect(() => sourceOf('~/locks')).toThrow(/ENOENT.*Set (HOME|USERPROFILE) to/);
+    expect(() => sourceOf('~/locks')).toThrow(/ENOENT.*set (HOME|USERPROFILE) to/);
   });
 
   test.each(['~', '~ann/locks', ...(isWindows ? [] : ['~\\locks'])])('%s is refused', (text) => {
@@ -59,11 +59,11 @@ describe.each<[string, (discover: string) => object]>([
 
 test('an observer refuses an empty home', async () => {
   homedir.mockReturnValue('');
-  await expect(createObserver({ discover: '~/locks' })).rejects.toThrow('the home is ""');
+  await expect(createObserver({ discover: '~/locks' })).rejects.toThrow('the home directory is ""');
 });
 
 test('a variable within a folder of the home is refused', () => {
-  expect(() => optionsFromEnv({}, { LOCKMESH_DISCOVER: '~/$APP' })).toThrow('not expanded');
+  expect(() => optionsFromEnv({}, { LOCKMESH_DISCOVER: '~/$APP' })).toThrow('unexpanded');
 });
 
 test('run ignores the variables of TLS for a folder in the home', () => {

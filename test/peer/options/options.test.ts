@@ -102,11 +102,21 @@ describe('quorum', () => {
 describe('refused', () => {
   test.each<[string, string, unknown, RegExp]>([
     ['options that are none', 'options', 42, /options must be an object, received 42$/],
-    ['an id that is no name', 'id', { id: 'a b' }, /id must be 1 to 64 of .*, received "a b"$/],
+    [
+      'an id that is no name',
+      'id',
+      { id: 'a b' },
+      /id must be 1 to 64 characters from .*, received "a b"$/,
+    ],
     ['an empty id', 'id', { id: '' }, /received ""$/],
-    ['voters without an id', 'id', { voters }, /id must be set together with voters/],
-    ['no voters', 'voters', { ...base, voters: {} }, /1 to 32 urls by id, received 0$/],
-    ['a list of voters', 'voters', { ...base, voters: ['a'] }, /an object of urls by id/],
+    ['voters without an id', 'id', { voters }, /id must be set when you use the voters option/],
+    ['no voters', 'voters', { ...base, voters: {} }, /1 to 32 entries, received 0 entries$/],
+    [
+      'a list of voters',
+      'voters',
+      { ...base, voters: ['a'] },
+      /an object that maps voter ids to URLs/,
+    ],
     ['a url that is none', 'voters.b', { ...base, voters: { ...voters, b: 'x' } }, /"x"$/],
     ['a url of http', 'voters.b', { ...base, voters: { ...voters, b: 'http://b' } }, /ws:/],
     ...[
@@ -116,22 +126,37 @@ describe('refused', () => {
       'ws://a/;b=b:1',
       'ws://a/\nb=ws://b',
     ].map((a): [string, string, unknown, RegExp] => {
-      return [`the list ${a}`, 'voters.a', { id: 'a', voters: { a } }, /the url of one voter/];
+      return [`the list ${a}`, 'voters.a', { id: 'a', voters: { a } }, /a single URL/];
     }),
-    ['a host that is none', 'voters.a', { id: 'a', voters: { a: 'ws://a;b' } }, /a url such as/],
+    ['a host that is none', 'voters.a', { id: 'a', voters: { a: 'ws://a;b' } }, /a URL such as/],
     ['a placeholder', 'secret', { secret: 'undefined' }, /received a placeholder/],
-    ['a host with a port', 'listen.host', { listen: { host: 'a:1', port: 1 } }, /a port/],
-    ['one url twice', 'voters.b', { ...base, voters: { ...voters, b: voters.a } }, /the url of a/],
+    [
+      'a host with a port',
+      'listen.host',
+      { listen: { host: 'a:1', port: 1 } },
+      /without a scheme, port/,
+    ],
+    [
+      'one url twice',
+      'voters.b',
+      { ...base, voters: { ...voters, b: voters.a } },
+      /different from voters\.a/,
+    ],
     ['an outsider', 'id', { ...base, id: 'd' }, /\(a, b, c\), .* add it to voters\. .* members/],
     ['a voter that nobody reaches', 'listen', { id: 'a', voters }, /other peers can reach/],
-    ['half of the voters', 'quorum', { ...base, quorum: 1 }, /with 3 voters, 2 to 3, received 1$/],
+    [
+      'half of the voters',
+      'quorum',
+      { ...base, quorum: 1 },
+      /2 to 3 for a mesh with 3 voters, received 1$/,
+    ],
     ['more than the voters', 'quorum', { ...base, quorum: 4 }, /received 4$/],
     ['a broken quorum', 'quorum', { ...base, quorum: 2.5 }, /received 2.5$/],
     [
       'an even number of replicas',
       'replicas',
       { ...base, replicas: 2 },
-      /odd .* 1 to 3, received 2$/,
+      /positive odd .* no greater than the number of voters \(3\), received 2$/,
     ],
     ['more replicas than voters', 'replicas', { ...base, replicas: 5 }, /received 5$/],
     ['no replicas', 'replicas', { ...base, replicas: 0 }, /received 0$/],
@@ -144,7 +169,7 @@ describe('refused', () => {
       /received 2$/,
     ],
     ['a quorum by another name', 'quorum', { ...base, quorum: 'most' }, /received "most"$/],
-    ['a negative lease', 'lease', { lease: -5 }, /a whole number from 100 to 3,600,000, .* -5$/],
+    ['a negative lease', 'lease', { lease: -5 }, /an integer from 100 to 3,600,000, .* -5$/],
     ['a lease in words', 'lease', { lease: '10s' }, /received "10s"$/],
     ['no number', 'lease', { lease: Number.NaN }, /received NaN$/],
     [
@@ -164,41 +189,46 @@ describe('refused', () => {
     ['a linger in words', 'linger', { linger: '5' }, /received "5"$/],
     ['no linger', 'linger', { linger: -1 }, /from 0 to ∞, received -1$/],
     ['no election', 'limits.electionsMax', { limits: { electionsMax: 0 } }, /from 1 to/],
-    ['half an election', 'limits.electionsMax', { limits: { electionsMax: 1.5 } }, /whole number/],
+    ['half an election', 'limits.electionsMax', { limits: { electionsMax: 1.5 } }, /an integer/],
     ['a scope that there is not', 'queryScope', { queryScope: 'all' }, /'local' or 'mesh'/],
     ['members that are no boolean', 'members', { members: 'yes' }, /true or false, .* "yes"$/],
     ['a nameless mesh', 'mesh', { mesh: '' }, /mesh must be/],
     ['a port too high', 'listen.port', { listen: { port: 65_536 } }, /from 0 to 65,535/],
     ['a listener without a port', 'listen.port', { listen: {} }, /received undefined$/],
-    ['an empty host', 'listen.host', { listen: { host: '', port: 1 } }, /of this machine/],
+    ['an empty host', 'listen.host', { listen: { host: '', port: 1 } }, /this host's/],
     ['a server that is none', 'listen.server', { listen: { server: {} } }, /an HTTP server/],
     ['two places', 'listen', { listen: { server: createServer(), port: 1 } }, /either/],
-    ['a path of a port', 'listen.path', { listen: { port: 1, path: '/' } }, /listen.server only/],
+    [
+      'a path of a port',
+      'listen.path',
+      { listen: { port: 1, path: '/' } },
+      /used with listen.server/,
+    ],
     ...['a', '/a b', '/a?v=1', '/a/../b', '/é'].map((path): [string, string, unknown, RegExp] => {
       const options = { listen: { server: createServer(), path } };
       return [`the path ${path}`, 'listen.path', options, /a URL path/];
     }),
     ['a short secret', 'secret', { secret: 'short' }, /8 to 1024 characters, .* of length 5$/],
-    ['no secrets', 'secret', { secret: [] }, /1 to 4 strings, received 0$/],
-    ['a secret twice', 'secret', { secret: ['12345678', '12345678'] }, /without repeats/],
+    ['no secrets', 'secret', { secret: [] }, /1 to 4 strings, received an array of length 0$/],
+    ['a secret twice', 'secret', { secret: ['12345678', '12345678'] }, /without duplicates/],
     ['a bad secret of two', 'secret[1]', { secret: ['12345678', 9] }, /received 9$/],
-    ['an empty path', 'stateFile', { stateFile: '' }, /the path of a file/],
+    ['an empty path', 'stateFile', { stateFile: '' }, /a file path/],
     ['half a logger', 'logger', { logger: { info() {} } }, /debug, info, warn and error/],
     ['logging switched on', 'logger', { logger: true }, /received true$/],
     ['a limit of nothing', 'limits.claimsMax', { limits: { claimsMax: 0 } }, /from 1 to/],
-    ['tls without a key', 'tls.key', { tls: { cert: pem } }, /in PEM, received undefined$/],
+    ['tls without a key', 'tls.key', { tls: { cert: pem } }, /in PEM format, received undefined$/],
     [
       'tls that is no PEM',
       'tls.cert',
       { tls: { cert: 'x', key: pem } },
-      /received text that is not PEM$/,
+      /received data that is not in PEM format$/,
     ],
-    ['no authorities', 'tls.ca', { tls: { ca: [], cert: pem, key: pem } }, /at least one/],
+    ['no authorities', 'tls.ca', { tls: { ca: [], cert: pem, key: pem } }, /one or more/],
     [
       'a plain url beside tls',
       'voters.a',
       { ...base, tls: { cert: pem, key: pem } },
-      /a wss url, since tls is set/,
+      /a wss:\/\/ URL when tls is set/,
     ],
   ])('%s', (_, field, options, message) => {
     const error = refusalOf(options);
@@ -209,12 +239,12 @@ describe('refused', () => {
   });
 
   test.each([
-    ['leese', /leese is an unknown option, perhaps lease was meant$/],
-    ['Voters', /perhaps voters was meant$/],
-    ['prepareTimeoutMs', /perhaps prepareTimeout was meant$/],
-    ['ttl', /ttl is an unknown option, it should be one of/],
-    ['peers', /peers is an unknown option, it should be one of/],
-    ['zzzzzzzzzzzz', /it should be one of advertise, allowSteal, deadlockProbeAfter, discover, /],
+    ['leese', /leese is an unknown option\. Did you mean lease\?$/],
+    ['Voters', /Did you mean voters\?$/],
+    ['prepareTimeoutMs', /Did you mean prepareTimeout\?$/],
+    ['ttl', /ttl is an unknown option\. Valid options are/],
+    ['peers', /peers is an unknown option\. Valid options are/],
+    ['zzzzzzzzzzzz', /Valid options are advertise, allowSteal, deadlockProbeAfter, discover, /],
   ])('an option by the name of %s, with the name that may be meant', (name, message) => {
     const error = refusalOf({ [name]: 1 });
     expect(error.field).toBe(name);
@@ -224,7 +254,7 @@ describe('refused', () => {
   test('an unknown limit', () => {
     const error = refusalOf({ limits: { claimMax: 5 } });
     expect(error.field).toBe('limits.claimMax');
-    expect(error.message).toMatch(/perhaps claimsMax was meant$/);
+    expect(error.message).toMatch(/Did you mean claimsMax\?$/);
   });
 
   test('a secret is never shown', () => {
@@ -240,7 +270,9 @@ describe('a listener that other machines can reach', () => {
   const wss = Object.fromEntries(Object.keys(voters).map((id) => [id, `wss://${id}:1`]));
 
   test('needs a secret, authorities, or to say that it is insecure', () => {
-    expect(refusalOf(open).message).toMatch(/the listener on all addresses accepts any client/);
+    expect(refusalOf(open).message).toMatch(
+      /the listener on all addresses would accept any client/,
+    );
     expect(resolveOptions({ ...open, secret: 'long enough' }).secrets).toEqual(['long enough']);
     expect(resolveOptions({ ...open, insecure: true }).listen).toEqual({ port: 7400 });
     const tls = { ca: pem, cert: pem, key: pem };

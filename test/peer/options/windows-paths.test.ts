@@ -13,7 +13,7 @@ function folderOn(system: NodeJS.Platform, text: string): string {
 }
 
 test('a space before a backslash ends a name only on Windows', () => {
-  expect(() => folderOn('win32', 'C:\\billing \\locks')).toThrow('a space at the end of a name');
+  expect(() => folderOn('win32', 'C:\\billing \\locks')).toThrow('a space after a directory name');
   expect(() => folderOn('win32', 'C:\\my billing\\locks')).not.toThrow();
   expect(() => folderOn('linux', '/billing \\locks')).not.toThrow();
 });
