@@ -14,5 +14,5 @@ test('a token from Linux replays a run in a folder', async () => {
 
 test('a hang names the place in the scenario, and none in the library', async () => {
   const run = runSim({ nodes: 1, seeds: 1, timeout: 1_000 }, (sim) => sim.sleep(100_000));
-  await expect(run).rejects.toThrow(/since .*systems\.test\.ts:\d+/);
+  await expect(run).rejects.toThrow(/started at .*systems\.test\.ts:\d+/);
 });

@@ -11,8 +11,8 @@ export async function requireDoctor(library: string): Promise<void> {
     await mesh.startReady('a', 'b');
     await mesh.finds();
     const { stdout } = await mesh.doctor();
-    assert.match(stdout, /^\? c cannot report before an upgrade/m);
-    assert.doesNotMatch(stdout, /✓|Nothing to mend/);
+    assert.match(stdout, /^\? c cannot be checked without a lockmesh upgrade/m);
+    assert.doesNotMatch(stdout, /✓|No problems found\./);
     await mesh.restart('c', { library, options: { lease: 5_000 } });
     await mesh.finds(['✕ options c', 'what', /lease.*5000/]);
   } finally {

@@ -17,13 +17,13 @@ export const badInput: MachineCases = {
     // Windows keeps B: for a second floppy disk.
     await refuses('B:\\billing\\locks', /a drive that does not exist\. Choose/);
     fs.writeFileSync(join(folder, 'file'), '');
-    await refuses(join(folder, 'file/locks'), /below a file\. Choose/);
+    await refuses(join(folder, 'file/locks'), /or part of it, is a file\. Choose/);
   },
 
   async 'a network drive, a disk that ignores the flag and a read-only folder are refused'({
     folder,
   }) {
-    const network = /is on a network drive.* Choose a folder on a local disk/;
+    const network = /is on a network drive.* Choose a directory on a local disk/;
     for (const start of ['\\\\', '//', '\\\\?\\UNC\\']) {
       // Even if the check is broken, no call reaches a server.
       mock.method(fs, 'statSync', deny);
@@ -36,9 +36,9 @@ export const badInput: MachineCases = {
     mock.method(fs, 'openSync', (path: string, flags: string | number) => {
       return openSync(path, typeof flags === 'number' ? flags & ~0x1000_0000 : flags);
     });
-    await refuses(folder, /lets others open a held file.* local NTFS disk/);
+    await refuses(folder, /does not support exclusive file access.* local NTFS disk/);
 
-    const denied = /cannot be used by this user.* Choose one such as ~\//;
+    const denied = /is not accessible to this user.* Choose a directory such as ~\//;
     mock.method(fs, 'openSync', deny);
     await refuses(folder, denied);
     mock.method(fs, 'mkdirSync', deny);

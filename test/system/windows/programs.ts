@@ -49,10 +49,10 @@ export const programs: MachineCases = {
     const { id, file } = await holder.ask('state');
     process.env.LOCKMESH_DISCOVER = machine.folder;
     assert.match(await cmd('npx lockmesh status'), new RegExp(id));
-    assert.match(await cmd('npx lockmesh doctor'), /Nothing to mend/);
+    assert.match(await cmd('npx lockmesh doctor'), /No problems found\./);
     assert.match(await cmd('npx lockmesh locks --discover ~/'), /invoice:42/);
     assert.match(await cmd('npx lockmesh jobs'), /nightly/);
-    await assert.rejects(cmd('npx lockmesh run x -- node -v'), /Run it in WSL/);
+    await assert.rejects(cmd('npx lockmesh run x -- node -v'), /On Windows, use WSL/);
     holder.tell('pause');
     // The command must not wait for its dials. Only a process that has waited gets this event.
     process.env.NODE_OPTIONS =
@@ -65,8 +65,8 @@ export const programs: MachineCases = {
 
   async 'the demo is safe, and ends by itself'() {
     const output = await cmd('npx lockmesh demo --once');
-    assert.match(output, /Safe, in/);
-    console.log(`      kill, then pause: ${output.match(/taken over after .*/g)?.join(', ')}`);
+    assert.match(output, /Safe\. Finished in/);
+    console.log(`      kill, then pause: ${output.match(/took over after .*/g)?.join(', ')}`);
   },
 
   async 'the command that the demo prints works in cmd'() {

@@ -138,7 +138,7 @@ async function forgottenRole(cluster: Cluster): Promise<void> {
   const { kubelet, logbook, plane } = cluster;
   const step = async () => {
     await plane.kubectl('set env deployment/billing LOCKMESH_DISCOVER=kubernetes:app=billing:7400');
-    await fourthPodSays(cluster, /HTTP 403.*a Role with the verb list on pods/);
+    await fourthPodSays(cluster, /HTTP 403.*a Role that allows the list verb on pods/);
     await kubelet.until('it takes locks', () => logbook.running()[3]?.grants.length);
     const end = now() + 2.5 * lease; // an unsettled peer is ready after two leases
     await kubelet.until('the time has passed', (pods) => {
@@ -300,7 +300,11 @@ async function mistakes(cluster: Cluster): Promise<void> {
   };
   await explains('bad-selector', 'run=(bad', /HTTP 400.*Correct the selector/);
   kubelet.audiences = ['another-server'];
-  await explains('bad-token', 'run=bad-token', /HTTP 401.*token of this pod.*replace the pod/);
+  await explains(
+    'bad-token',
+    'run=bad-token',
+    /HTTP 401.*This pod's service account token.*replace the pod/,
+  );
   kubelet.audiences = [];
 }
 

@@ -35,8 +35,8 @@ const cases: Readonly<Record<string, (lab: Lab) => Promise<unknown>>> = {
     rmSync(outside, { recursive: true });
     lab.folder('outside');
     await lab.start({ discover, secret }, { mounts }).then(holds);
-    await says(waiter, /was deleted while it was mounted/);
-    await lab.explains(old, /was deleted while it was mounted/, ['--discover', discover]);
+    await says(waiter, /was deleted while it was still mounted/);
+    await lab.explains(old, /was deleted while it was still mounted/, ['--discover', discover]);
     await lab.hasHolders(1);
   },
 
@@ -46,7 +46,7 @@ const cases: Readonly<Record<string, (lab: Lab) => Promise<unknown>>> = {
     old.child.kill('SIGSTOP');
     rmSync(discover, { recursive: true });
     const fresh = await lab.start({ discover, secret }, old);
-    await lab.explains(fresh, /has no file in this folder/, ['--discover', discover]);
+    await lab.explains(fresh, /its socket file is not in that directory/, ['--discover', discover]);
     old.child.kill('SIGCONT');
     await lab.hasHolders(1);
     old.child.kill('SIGKILL');
@@ -59,7 +59,10 @@ const cases: Readonly<Record<string, (lab: Lab) => Promise<unknown>>> = {
     const first = await lab.start({ discover, secret }, { mounts: unit('a') }).then(holds);
     await lab.explains(first, /is private to this service/, ['--discover', discover]);
     const second = await lab.start({ discover, secret }, { ...first, mounts: unit('b') });
-    await lab.explains(second, /has no file in this folder/, ['--discover', discover]);
+    await lab.explains(second, /its socket file is not in that directory/, [
+      '--discover',
+      discover,
+    ]);
     await lab.hasHolders(1);
   },
 
@@ -89,7 +92,7 @@ const cases: Readonly<Record<string, (lab: Lab) => Promise<unknown>>> = {
     await lab.drop(second, 'tcp dport 7400 iif eth0');
     lab.dns.list('fd00::3', second.address);
     await lab.start(byName, { host: second });
-    await lab.explains(old, /only an IPv6 record/, ['--discover', byName.discover]);
+    await lab.explains(old, /only by its IPv6 address/, ['--discover', byName.discover]);
     await lab.hasHolders(1);
   },
 
@@ -103,7 +106,7 @@ const cases: Readonly<Record<string, (lab: Lab) => Promise<unknown>>> = {
     const takers = await Promise.all(hosts.map((host) => lab.start(byName, { host })));
     const holder = await Promise.any(takers.map(holds));
     await lab.hasHolders(1);
-    assert.match(await lab.doctor(holder, ['--discover', byName.discover]), /Nothing to mend/);
+    assert.match(await lab.doctor(holder, ['--discover', byName.discover]), /No problems found\./);
   },
 
   'a hosts file that maps the name to each machine': async (lab) => {
@@ -113,7 +116,7 @@ const cases: Readonly<Record<string, (lab: Lab) => Promise<unknown>>> = {
     const place = { host, mounts: `mount --bind ${file} /etc/hosts` };
     const early = await lab.start(byName, place).then(holds);
     lab.site.write('hosts', `${host.address}\tweb ${name.toUpperCase()} # this site\n`);
-    await lab.explains(early, /maps \S+ to this machine alone/, ['--discover', byName.discover]);
+    await lab.explains(early, /maps \S+ to this host only/, ['--discover', byName.discover]);
     await says(await lab.start(byName, place), /Cannot create peer: \/etc\/hosts maps/);
   },
 
@@ -127,7 +130,7 @@ const cases: Readonly<Record<string, (lab: Lab) => Promise<unknown>>> = {
 
   'a variable for discover that is not set': async (lab) => {
     const taker = await lab.start({ secret, listen: network.listen }).then(holds);
-    await lab.explains(taker, /discover is undefined/, ownPort);
+    await lab.explains(taker, /discover option is undefined/, ownPort);
   },
 
   'a path of Windows': async (lab) => {
@@ -137,7 +140,7 @@ const cases: Readonly<Record<string, (lab: Lab) => Promise<unknown>>> = {
 
   'a full thread pool': async (lab) => {
     await lab.sh(lab.site.hub, 'mkfifo pipe');
-    await says(await lab.start({ ...byName, pipe: 'pipe' }), /thread pool is full/);
+    await says(await lab.start({ ...byName, pipe: 'pipe' }), /thread pool, which is full/);
   },
 };
 
