@@ -88,7 +88,7 @@ async function deploy(service: Service): Promise<void> {
     assert.equal(await sh(`${run} < /dev/null`), 'null', 'The migration has its own locks');
   });
   await service.step('a new image, in a rolling update', calm, () => {
-    return replaceAll(snippet('deploy.md', '### Updates with Compose'));
+    return replaceAll(snippet('single-host.md', '### Updates with Compose'));
   });
   await service.step('a new image, with compose up', cold, () => replaceAll(up));
   const before = await lastRun();

@@ -24,7 +24,7 @@ describe('the examples', () => {
 
   test('three-peers lets one in at a time, and goes on without one peer', async () => {
     expect(await run('three-peers', String(await threeFreePorts()))).toEqual([
-      'a mesh of three, two votes decide',
+      'a mesh of three voters, with a quorum of two',
       'at most 1 peer held the lock at a time',
       'a holds account:1 and account:2',
       'b gets account:1: false; c may read account:2: true',
@@ -57,10 +57,10 @@ describe('the examples', () => {
 
   test('steal tells the worker, and its late write is refused', async () => {
     expect(await run('steal', String(await threeFreePorts()))).toEqual([
-      'the signal of the worker aborts: ERR_LOCK_STOLEN',
+      "the worker's signal aborts: ERR_LOCK_STOLEN",
       'the console holds the lock: true',
       'the console writes: true',
-      'the request of the worker rejected: AbortError',
+      "the worker's request rejects: AbortError",
       'the worker writes late: false',
       'the waiter gets the lock next: true',
     ]);
@@ -105,7 +105,7 @@ describe('the examples', () => {
 
   test('fenced-store refuses the late write', async () => {
     expect(await run('fenced-store')).toEqual([
-      'the signal of first aborts: ERR_LOCK_LOST',
+      'first.signal aborts: ERR_LOCK_LOST',
       'second has the greater token: true',
       'second writes: true',
       'first still holds: false',
@@ -126,7 +126,7 @@ describe('the examples', () => {
     ]);
     expect(fails).toMatch(/^ {2}seed \d+ fails: Error: \d+ deposits, \d+ left$/);
     expect(takes).toMatch(/^ {2}the fault: .*[abc] is paused, for \d+ ms$/);
-    expect(repeat).toMatch(/^ {2}to repeat it: runSim\({ …, replay: 'sim1-[0-9a-z-]+' }, …\)$/);
+    expect(repeat).toMatch(/^ {2}to reproduce it: runSim\({ …, replay: 'sim1-[0-9a-z-]+' }, …\)$/);
   });
 
   test('from-redis makes right what is wrong there', async () => {

@@ -52,7 +52,7 @@ function compile(typescript: string, file: string, compilerOptions: { module: st
   run('tools', process.execPath, `node_modules/${typescript}/bin/tsc`, '-p', config);
 }
 
-/** Bundles as docs/deploy.md says, and runs the bundle where it finds no package. */
+/** Bundles as docs/install.md says, and runs the bundle where it finds no package. */
 function runBundled(file: string): void {
   const banner =
     "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);";
@@ -116,7 +116,7 @@ function useTools(): void {
   if (!existsSync(join(place, 'first-lock'))) useTarball();
   const { version } = JSON.parse(readFileSync(join(place, 'clone/package.json'), 'utf8'));
   const tarball = join(place, 'first-lock', `lockmesh-${version}.tgz`);
-  runCommand('first-lock', 'demo --once', /Safe, in/);
+  runCommand('first-lock', 'demo --once', /Safe\. Finished in/);
   createProject('tools', tools);
   run('tools', 'npm', 'install', tarball);
   run('tools', 'npx', 'jest', 'jest.test.cjs');

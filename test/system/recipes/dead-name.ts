@@ -15,7 +15,7 @@ const mesh = await DoctorMesh.create();
 try {
   mesh.options = { voters: { ...mesh.voters, c: 'ws://c.mesh.test:7400' } };
   await mesh.startReady('a', 'b');
-  const what = /^a and b cannot resolve c\.mesh\.test, in the url of c\.$/;
+  const what = /^a and b cannot resolve the address of c \(c\.mesh\.test\)\.$/;
   await mesh.finds(['✕ dead-name c', 'what', what]);
   // c dials the others, so the links work in spite of the name.
   await mesh.startReady('c');

@@ -30,8 +30,8 @@ async function inAnIncident(page: Page, site: Site): Promise<void> {
     site.start('mailer-1'),
   ]);
   await page.goto(`${await site.serve(a.page({ trustLoopback: true }))}/admin/locks`);
-  await see(page, 'Locks', 'No lock is held');
-  await see(page, 'Losses and warnings', 'No peer reports');
+  await see(page, 'Locks', 'No locks are held');
+  await see(page, 'Lost locks and warnings', 'No lost locks or warnings reported');
   await inspect(page, 'empty');
   const { token } = await importer.acquire('import:catalog');
   // The second candidate has the longest wait, and must not hide the stuck lock.
@@ -53,17 +53,19 @@ async function inAnIncident(page: Page, site: Site): Promise<void> {
     await see(page, 'Locks', `account:7719${peer.id}`);
   }
   await see(page, 'Locks', 'mailer-1 2 of 4 permits');
-  await see(page, 'Voters', /orders-2 votes.*\d ms/);
+  await see(page, 'Voters', /orders-2 voting.*\d ms/);
   await inspect(page, 'healthy');
   assert.doesNotMatch(await (await fetch(`${page.url()}?data`)).text(), /a private value/);
 
   for (const peer of [cron, b, mailer]) {
     hold(peer, 'import:catalog');
-    await see(page, 'Chosen lock', `${peer.id}waits for`);
+    await see(page, 'Selected lock', `${peer.id}waiting for`);
   }
-  await see(page, 'Chosen lock', `import-1 token ${token}holds for`);
+  await see(page, 'Selected lock', `import-1 token ${token}held for`);
   await page.getByRole('button', { name: 'Copy' }).waitFor();
-  await page.getByRole('img', { name: /3 of 3 voters vote.*is held by import-1/ }).waitFor();
+  await page
+    .getByRole('img', { name: /3 of 3 voters are available.*is held by import-1/ })
+    .waitFor();
   await inspect(page, 'stuck');
   assert.equal(await page.title(), '! shop · lockmesh');
   await inspectVariants(page, 'stuck');
@@ -73,14 +75,17 @@ async function inAnIncident(page: Page, site: Site): Promise<void> {
   assert.equal(copied, 'npx lockmesh steal import:catalog');
 
   await a.locks.request('import:catalog', { steal: true }, () => {});
-  await see(page, 'Hand-overs', /import:catalog\S+ → cron-1/);
-  await see(page, 'Losses and warnings', 'import-1 lost import:catalog');
+  await see(page, 'Handoffs', /import:catalog\S+ → cron-1/);
+  await see(page, 'Lost locks and warnings', 'import-1 lost the lock import:catalog');
   // Without a quorum, the lost locks would soon push this line out of the list.
   await c.close();
-  await see(page, 'Losses and warnings', 'orders-3 became unreachable');
+  await see(page, 'Lost locks and warnings', 'orders-3 became unreachable');
   await b.close();
-  await page.getByRole('status').getByRole('heading', { name: 'No lock can be granted' }).waitFor();
-  await see(page, 'Faults', 'orders-3');
+  await page
+    .getByRole('status')
+    .getByRole('heading', { name: 'No locks can be granted' })
+    .waitFor();
+  await see(page, 'Problems', 'orders-3');
   await inspect(page, 'no-quorum');
   assert.equal(await page.title(), '✕ shop · lockmesh');
   await inspectVariants(page, 'no-quorum');
@@ -109,34 +114,34 @@ async function byKeyboard(page: Page, site: Site): Promise<void> {
   await page.goto(url);
   assert.equal((await page.context().cookies())[0]?.name, 'lockmesh-page');
   await b.acquire('first');
-  await see(page, 'Locks', '1 name');
+  await see(page, 'Locks', '1 lock');
   const second = await b.acquire('second/2');
-  await see(page, 'Locks', '2 names');
-  for (const name of ['Pause', 'To free it', 'searchbox', 'button "first"'])
+  await see(page, 'Locks', '2 locks');
+  for (const name of ['Pause', 'How to free this lock', 'searchbox', 'button "first"'])
     await press('Tab', name);
   await press('ArrowDown', 'button "second/2"');
-  await see(page, 'Chosen lock', 'second/2');
+  await see(page, 'Selected lock', 'second/2');
   await press('ArrowUp', 'button "first"');
   await press('/', 'searchbox "Find a lock"');
   await page.keyboard.type('D/2');
-  await see(page, 'Locks', '1 name');
+  await see(page, 'Locks', '1 lock');
   await page.keyboard.press('Escape');
-  await see(page, 'Locks', '2 names');
+  await see(page, 'Locks', '2 locks');
   await press('ArrowDown', 'button "first"');
   await press('ArrowDown', 'button "second/2"');
   await second.release();
-  await see(page, 'Chosen lock', 'second/2This lock is free.');
+  await see(page, 'Selected lock', 'second/2This lock is free.');
   assert.equal(await page.locator(':focus').textContent(), 'first');
   await page.reload();
-  await see(page, 'Chosen lock', 'second/2');
+  await see(page, 'Selected lock', 'second/2');
   const spoken = await page.locator('[role=status], [role=alert], [aria-live]').ariaSnapshot();
-  assert.equal(spoken, '- status:\n  - heading "Locks are granted." [level=1]');
+  assert.equal(spoken, '- status:\n  - heading "Locks are being granted." [level=1]');
   await page.getByRole('button', { name: 'Pause' }).press('Enter');
   await page.getByText('paused at').waitFor();
   await press('Enter', 'Pause');
 
   site.stopServers();
-  await page.getByRole('alert').getByText('The connection to the server is lost.').waitFor();
+  await page.getByRole('alert').getByText('The connection to the server was lost.').waitFor();
   await page.getByText('stopped at').waitFor();
   await inspect(page, 'lost-connection');
   await site.serve(handler, Number(new URL(url).port));
@@ -155,14 +160,14 @@ async function withOddNames(page: Page, site: Site): Promise<void> {
   ] as const) {
     await b.acquire(name);
     await page.getByRole('button', { name: shown }).click();
-    await see(page, 'Chosen lock', `npx lockmesh steal ${word}`);
+    await see(page, 'Selected lock', `npx lockmesh steal ${word}`);
     await a.acquire(name, { steal: true });
     hold(b, name);
-    await see(page, 'Hand-overs', shown);
-    await see(page, 'Losses and warnings', shown);
+    await see(page, 'Handoffs', shown);
+    await see(page, 'Lost locks and warnings', shown);
   }
   site.start('stray', { members: true, secret: 'another secret' }).catch(() => {});
-  await see(page, 'Losses and warnings', /stray.*secret/);
+  await see(page, 'Lost locks and warnings', /stray.*secret/);
   assert.equal(await page.locator('body img, body script').count(), 0);
   assert.doesNotMatch(await page.locator('main').innerHTML(), /[\p{Cc}\p{Cf}]/u);
   await inspectVariants(page, 'odd-names');
@@ -177,21 +182,21 @@ async function withJobs(page: Page, site: Site): Promise<void> {
   const hang = ({ signal }: Lock) => untilAborted(signal);
   const url = await site.serve(a.page({ trustLoopback: true }));
   await page.goto(url);
-  await see(page, 'Locks', 'No lock is held');
+  await see(page, 'Locks', 'No locks are held');
   assert.equal(await page.getByRole('region', { name: 'Jobs' }).count(), 0);
   void [fire(b, 'import:catalog', hang), fire(c, 'reindex', hang)];
   await fire(c, 'mail:<img src=x>\u202e', () => Promise.reject(new Error('a private error')));
   await b.runOnce('token', () => 'a private result', { keep: 60_000 });
-  await see(page, 'Locks', 'lockmesh:running:reindexorders-3 runs a job alone');
+  await see(page, 'Locks', 'lockmesh:running:reindexorders-3 running a job, no overlap');
   await (await a.acquire('lockmesh:running:reindex', { steal: true })).release();
   await Promise.all(Array.from({ length: 297 }, (_, at) => fire(b, `digest:tenant-${at}`)));
-  await see(page, 'Jobs', /300 jobs: 1 failed and 1 with no end.*20 of 300 jobs/);
+  await see(page, 'Jobs', /300 jobs: 1 failed and 1 with no result.*20 of 300 jobs/);
   await see(page, 'Jobs', /mail:<img src=x>\\u202e failed.* agoorders-3/);
   await inspectVariants(page, 'jobs');
   const data = await (await fetch(`${url}?data`)).text();
   assert.ok(data.length < 16_000 && !data.includes('private'));
   await page.getByRole('searchbox', { name: 'Find a job' }).pressSequentially('no/such');
-  await see(page, 'Jobs', 'No known job has "no/such" in its name.');
+  await see(page, 'Jobs', 'No jobs found matching "no/such".');
   await page.keyboard.press('Escape');
   await page.keyboard.type('Catalog');
   await page.reload();
@@ -230,14 +235,14 @@ async function atScale(page: Page, site: Site): Promise<void> {
   const url = await site.serve(a.page({ trustLoopback: true }));
   await page.goto(url);
   await see(page, 'Locks', '13 of 10,000');
-  await see(page, 'Chosen lock', 'invoice:4242');
+  await see(page, 'Selected lock', 'invoice:4242');
   await page.evaluate(`window.longTasks = [];
     new PerformanceObserver((list) => longTasks.push(...list.getEntries().map((t) => t.duration)))
       .observe({ type: 'longtask' })`);
   await page.getByRole('searchbox').pressSequentially('invoice:9999');
-  await see(page, 'Chosen lock', `worker-49 token ${locks[9_999]?.token}`);
+  await see(page, 'Selected lock', `worker-49 token ${locks[9_999]?.token}`);
   await page.goto(`${url}/#lock=invoice:9000`);
-  await see(page, 'Chosen lock', 'worker-45 token');
+  await see(page, 'Selected lock', 'worker-45 token');
   await page.keyboard.press('Escape');
   for (let count = 0; count < 5; count++) await page.waitForResponse(/\?data/);
   const elements = await page.locator('*').count();

@@ -93,9 +93,9 @@ export function withSchedulers(): Promise<void> {
 
 /** A row of the table of schedulers, as a module with a job of its own. */
 function moduleOfRow(title: string, job: string): string {
-  const [start = '', stop] = codeInRow('jobs.md', title);
+  const [start = '', stop] = codeInRow('schedulers.md', title);
   return `import { ${/(?:new )?(\w+)/.exec(start)?.[1]} } from '${title}';
-${snippet('jobs.md', '## Keep your own scheduler').replace("'backup'", `'${job}'`)}
+${snippet('schedulers.md', '## Wrapping a job').replace("'backup'", `'${job}'`)}
 const scheduled = ${start};
 process.once('SIGTERM', () => scheduled${stop});`;
 }
@@ -103,7 +103,7 @@ process.once('SIGTERM', () => scheduled${stop});`;
 function writeProgram(recipes: Recipes): void {
   const blocks = {
     ...described,
-    token: snippet('jobs.md', '## Work that is done once'),
+    token: snippet('jobs.md', '## Sharing a result with `runOnce`'),
   };
   const rows = schedulers
     .filter(({ title }) => !(title in blocks))

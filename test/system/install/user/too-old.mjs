@@ -6,7 +6,7 @@ import { lockCommands, simPlan } from 'lockmesh/sim/fast-check';
 import { register } from 'prom-client';
 
 for (const use of [lockCommands, simPlan]) {
-  assert.throws(() => use(), /needs fast-check 3 or newer, and found 2\.25\.0\. Update/);
+  assert.throws(() => use(), /requires fast-check 3 or newer, but you have 2\.25\.0\. Update/);
 }
 const peer = await createPeer();
 assert.throws(() => registerMetrics(peer, register), /older than 13\.2\. Update prom-client/);

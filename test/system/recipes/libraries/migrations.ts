@@ -86,7 +86,7 @@ export function migrationFiles(): Files {
     "import { work } from './work.js';",
     snippet('frameworks.md', '## Fastify').replace("mesh: 'billing'", 'logger: false'),
     'listens(peer, app.listeningOrigin);',
-    snippet('frameworks.md', '### Migrations at start'),
+    snippet('frameworks.md', '### Database migrations at startup'),
     'if (isMigrated) await serves();',
   ];
   return { 'app.ts': app, 'migrate.ts': main.join('\n') };

@@ -22,7 +22,7 @@ export async function refreshToken(signal: AbortSignal): Promise<string> {
 }`;
 
 export function tokenFiles(): Files {
-  const code = snippet('jobs.md', '## Work that is done once');
+  const code = snippet('jobs.md', '## Sharing a result with `runOnce`');
   const token = `import { refreshToken } from './refresh.js';\n${code}`;
   // For a caller with a short `keep`, the token has expired.
   const expired = token.replace(/keep: [^}]+/, 'keep: 1');
