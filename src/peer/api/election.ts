@@ -75,7 +75,7 @@ export interface Election extends AsyncDisposable, EventEmitter {
   /**
    * The current leader as seen by this peer, or `null` if there is no known leader. News of a new
    * leader reaches this peer after one network hop if that leader is a voter, or after two hops if
-   * it is not. Updates never go back to an earlier leader, so `current.token` never decreases.
+   * it is not. `current` never reverts to an earlier leader, so `current.token` never decreases.
    *
    * The value can be slightly out of date, so use the fencing token for any operation that must not
    * be performed by a former leader.

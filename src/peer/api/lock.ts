@@ -143,8 +143,9 @@ export interface Lock extends AsyncDisposable {
   readonly names: readonly string[];
   /**
    * Signal that aborts if the lock is lost or `peer.close()` revokes it. Its `reason` is a
-   * {@link LockLostError} in the first case, and a {@link PeerClosedError} in the second. Pass the
-   * signal to the work that the lock protects. The signal does not abort when you release the lock.
+   * {@link LockLostError} if the lock was lost, or a {@link PeerClosedError} if it was revoked.
+   * Pass the signal to the code that the lock protects. The signal does not abort when you release
+   * the lock.
    */
   readonly signal: AbortSignal;
   /**

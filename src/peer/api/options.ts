@@ -365,9 +365,10 @@ export interface PeerOptions {
    *   joins the mesh once the old process has exited. If the time runs out, the new peer closes
    *   with `ERR_CONFIG`.
    *
-   * In the second case, both peers are running during the wait. If a connection drops, the old peer
-   * can lose its locks, and one of the two peers then closes. To avoid this, give each voter its
-   * own port and each member process its own id.
+   * A new peer that is a member or uses `listen.server` runs alongside the old peer while it waits.
+   * If a connection to a voter drops during that time, the old peer can lose its locks, and either
+   * peer may be closed. To avoid this, give each member process a unique id, and run each voter on
+   * a dedicated port instead of using `listen.server`.
    *
    * A new peer starts without waiting if it listens on its own port and that port is free, or if it
    * can grant locks alone (as with `replicas: 1`). However, the other peers refuse its connections
@@ -568,10 +569,13 @@ export interface PeerOptions {
    * clocks. The voter writes to the file about twice per second while locks are in use.
    *
    * `createPeer` rejects a file that belongs to a different peer or mesh. However, the file does
-   * not stop a second process from using the same `id`. In a container, mount the file's directory
-   * rather than the file itself. Symbolic links are supported. See docs/fixed-voters.md.
+   * not stop a second process from using the same `id`.
    *
-   * @default none, so tokens depend on the wall clocks after a restart. See docs/guarantees.md
+   * In a container, mount the file's directory rather than the file itself. Symbolic links are
+   * supported. See docs/fixed-voters.md.
+   *
+   * @default none. Without a state file, tokens are derived from the system clock after a restart,
+   * so they can decrease if the clock is wrong. See docs/guarantees.md
    */
   readonly stateFile?: string | undefined;
   /**

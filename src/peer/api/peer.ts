@@ -500,8 +500,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * forbids framing.
    *
    * - The dashboard lists up to 13 locks and 20 jobs at a time, but a search covers all of them.
-   * - A call that has waited longer than one lease period is highlighted in amber, unless it is an
-   *   election candidate.
+   * - A call that has waited longer than one lease period is highlighted in amber. Waiting to
+   *   become the leader of an election does not count.
    * - A `+` after a count means that the count may be too low, because a peer did not report its
    *   data.
    * - The dashboard shows the same problems as the `doctor` command, but skips the checks that open

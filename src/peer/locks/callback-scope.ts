@@ -139,8 +139,8 @@ export class CallbackScope {
       const received =
         lock instanceof HeldLock ? 'a lock from a different peer' : describeValue(lock);
       throw new TypeError(
-        'Cannot acquire: the "holding" option must contain only locks acquired by this peer, received ' +
-          `${received}`,
+        'Cannot acquire: the "holding" option must contain only locks acquired by this peer, ' +
+          `received ${received}`,
       );
     });
   }
