@@ -44,8 +44,8 @@ const messages = [
     contextOf('account:1'),
   ).message,
   noQuorum([
-    { id: 'a', why: 'recovers from a restart', votesInMs: 7_500 },
-    { id: 'b', why: 'recovers from a restart', votesInMs: 7_500 },
+    { id: 'a', why: 'recovering from a restart', votesInMs: 7_500 },
+    { id: 'b', why: 'recovering from a restart', votesInMs: 7_500 },
     { id: 'c', why: `unreachable for 2.5 s, ${refused} 10.0.0.3:7400`, votesInMs: null },
   ]),
 ];

@@ -107,5 +107,5 @@ test('the file for vitest passes, and fails without its fence', async () => {
   const args = [join(root, 'node_modules/vitest/vitest.mjs'), 'run', '--root=.', '-c', config];
   expect((await runNode('prices.test.mjs', code, args)).stdout).toContain('1 passed');
   const careless = runNode('prices.test.mjs', code.replace(/.*\/\/ the fence\n/, ''), args);
-  await expect(careless).rejects.toThrow('Repeat it: LOCKMESH_SIM_REPLAY=');
+  await expect(careless).rejects.toThrow('To reproduce: LOCKMESH_SIM_REPLAY=');
 });

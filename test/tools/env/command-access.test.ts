@@ -40,13 +40,15 @@ test.each<[Record<string, string>, object, string | undefined]>([
 
 test.each([
   [{ discover: 'pay' }, 'Check --discover: the value must be a DNS name with a port'],
-  [{ discover: '10.0.0.1:7400' }, 'For one address, use --url'],
-  [{ discover: locks, url: 'ws://a' }, '--discover and --url exclude each other'],
+  [{ discover: '10.0.0.1:7400' }, 'To connect to a single address, use --url'],
+  [{ discover: locks, url: 'ws://a' }, '--discover and --url cannot be used together'],
 ])('a command refuses the flags %j', (flags, message) => {
   expect(() => readAccess({ timeout: 1, ...flags })).toThrow(message);
 });
 
 test('a command refuses a variable with a damaged name', () => {
   vi.stubEnv('\uFEFFLOCKMESH_URL', 'ws://a');
-  expect(() => readAccess({ timeout: 1 })).toThrow('Check LOCKMESH_URL: the name has a byte-order');
+  expect(() => readAccess({ timeout: 1 })).toThrow(
+    'Check LOCKMESH_URL: the name is preceded by a byte-order',
+  );
 });

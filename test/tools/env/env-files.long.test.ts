@@ -60,19 +60,19 @@ const forms: [string, string, RegExp?][] = [
   ["Helm's large numbers", clean.replace('1000000', '1e+06')],
   ['a byte-order mark', `\uFEFF${clean}`, /byte-order mark/],
   ['a byte-order mark and a comment', `\uFEFF# billing\n${clean}`, /byte-order mark/],
-  ['a line of spaces', `A=1\n  \n${clean}`, /the line before it/],
-  ['a title', `Billing\n${clean}`, /the line before it/],
+  ['a line of spaces', `A=1\n  \n${clean}`, /the previous line/],
+  ['a title', `Billing\n${clean}`, /the previous line/],
   ['indentation', clean.replace(/^L/gm, '  L'), /the name/],
-  ['export', clean.replace(/^L/gm, 'export L'), /other characters/],
-  ['spaces around =', clean.replace('=', ' = '), /other characters/],
-  ['a colon for =', clean.replace('SECRET=', 'SECRET: '), /SECRET=value|accepts any/],
+  ['export', clean.replace(/^L/gm, 'export L'), /extra characters/],
+  ['spaces around =', clean.replace('=', ' = '), /extra characters/],
+  ['a colon for =', clean.replace('SECRET=', 'SECRET: '), /SECRET=value|would accept any/],
   ['a quoted path', clean.replace(/=(.*)/, '="$1"'), /quotes/],
   ['a quoted secret', clean.replace(secret, "'$&'"), /quotes/],
   ['curly quotes', clean.replace(/=(.*)/, '=“$1”'), /quotes/],
   ['a comment after a path', clean.replace('\n', ' # a volume\n'), /comment/],
-  ['a comment after the secret', clean.replace(secret, '$& # new'), /more text/],
-  ['\\n between voters', clean.replaceAll(',', '\\n'), /wrong separator/],
-  ['semicolons between voters', clean.replaceAll(',', ';'), /wrong separator/],
+  ['a comment after the secret', clean.replace(secret, '$& # new'), /other text/],
+  ['\\n between voters', clean.replaceAll(',', '\\n'), /invalid separator/],
+  ['semicolons between voters', clean.replaceAll(',', ';'), /invalid separator/],
   ['a missing value of Helm', clean.replace(secret, '<no value>'), /placeholder/],
   ['a reference', clean.replace('/var/lib', `\${DATA}`), /placeholder/],
   ['CR', clean.replaceAll('\n', '\r'), /another variable/],
@@ -95,6 +95,6 @@ describe.each([
 // Docker refuses such a file by itself.
 test('a file in UTF-16, as Windows PowerShell writes it, is refused', () => {
   const env = loadByNode(Buffer.from(`\uFEFF${clean}`, 'utf16le'));
-  expect(outcomeOf(env)).toMatch(/the file is in UTF-16|VOTERS: the variable is not set/);
+  expect(outcomeOf(env)).toMatch(/the file is encoded as UTF-16|VOTERS: the variable is not set/);
   expect(outcomeOf({ '\uFFFD\uFFFDL': '', LOCKMESH_VOTERS: 'alone' })).toMatch('UTF-16');
 });

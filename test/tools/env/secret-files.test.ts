@@ -85,38 +85,44 @@ const placeholders = ['undefined', '<no value>', '%!s(<nil>)', '[object Object]'
 const references = [`\${LOCKMESH_SECRET}`, '$SECRET_KEY', '$(cat key)', '%SECRET%', '{{ .key }}'];
 
 test.each<[string, string]>([
-  [`${key}\n${advice}\n`, 'line 2 is a comment or a note'],
-  [`${advice}\r\n${key}\r\n`, 'line 1 is a comment or a note'],
-  [`${key} ${advice}`, 'a key with more text'],
-  [advice, 'looks like a note'],
-  [`${key}, made in March`, 'looks like a note'],
-  [`# production\n${key}\n`, 'line 1 is a comment'],
+  [`${key}\n${advice}\n`, 'line 2 looks like a comment, but the list must contain only secrets'],
+  [
+    `${advice}\r\n${key}\r\n`,
+    'line 1 looks like a comment, but the list must contain only secrets',
+  ],
+  [`${key} ${advice}`, 'a key followed by other text'],
+  [advice, 'looks like a comment, but the list must contain only secrets'],
+  [`${key}, made in March`, 'looks like a comment, but the list must contain only secrets'],
+  [`# production\n${key}\n`, 'line 1 looks like a comment'],
   [`old:\n${key}`, 'entry 1 of 2 has fewer than 8'],
   ['# put the secret here\n', 'the secret is a comment'],
   [`${key},#production`, 'entry 2 of 2 looks like a comment'],
-  [`[${key} ${next}]`, 'a list of Helm or YAML'],
-  [`[${key}, ${next}]`, 'a list of Helm or YAML'],
-  [`- ${key}\n`, 'a list of Helm or YAML'],
-  ['sh: 1: lockmesh: not found\n', 'the error of a shell'],
-  ['bash: npx: command not found\n', 'the error of a shell'],
-  ['zsh: command not found: npx\n', 'the error of a shell'],
-  ['cat: /run/secrets/mesh: No such file or directory\n', 'the error of a shell'],
-  [`${key} # production`, 'a key with more text'],
-  [`${key} ${next}`, 'a key with more text'],
-  [`${key};${key}`, 'a key with more text'],
-  [`${key}\\n`, 'a key with more text'],
-  [`${phrase}, too`, 'Commas and line breaks separate secrets'],
+  [`[${key} ${next}]`, 'a Helm or YAML list'],
+  [`[${key}, ${next}]`, 'a Helm or YAML list'],
+  [`- ${key}\n`, 'a Helm or YAML list'],
+  ['sh: 1: lockmesh: not found\n', 'a shell error message'],
+  ['bash: npx: command not found\n', 'a shell error message'],
+  ['zsh: command not found: npx\n', 'a shell error message'],
+  ['cat: /run/secrets/mesh: No such file or directory\n', 'a shell error message'],
+  [`${key} # production`, 'a key followed by other text'],
+  [`${key} ${next}`, 'a key followed by other text'],
+  [`${key};${key}`, 'a key followed by other text'],
+  [`${key}\\n`, 'a key followed by other text'],
+  [`${phrase}, too`, 'Commas and line breaks are separators'],
   [`${key},`, 'ends with a comma'],
   [`"${key}" \r\n`, 'quotes'],
   [`'${key},${next}'`, 'quotes'],
   [`"${key}","${next}"`, 'quotes'],
   [`“${phrase}”`, 'quotes'],
   [`{"secret":"${key}"}`, 'JSON'],
-  [`LOCKMESH_SECRET=${key}`, 'the name of a variable'],
-  [`\x1b[1m${key}\x1b[0m`, 'hidden'],
-  [`${key}\u200b`, 'hidden'],
+  [`LOCKMESH_SECRET=${key}`, 'a variable name'],
+  [`\x1b[1m${key}\x1b[0m`, 'non-printing'],
+  [`${key}\u200b`, 'non-printing'],
   [`${key},undefined`, 'placeholder'],
-  ...notes.map((line): [string, string] => [`${line}\n${key}`, 'is a comment or a note']),
+  ...notes.map((line): [string, string] => [
+    `${line}\n${key}`,
+    'looks like a comment, but the list must contain only secrets',
+  ]),
   ...[...placeholders, ...references].map((text): [string, string] => [text, 'placeholder']),
 ])('refuses %j', (text, cause) => {
   const message = new RegExp(`^Check LOCKMESH_SECRET(_FILE)?: (?!.*${key}).*${cause}`);
@@ -150,8 +156,8 @@ test.each([
   ['Windows PowerShell', Buffer.from(`\uFEFF${key}\r\n`, 'utf16le'), 'UTF-16'],
   ['UTF-16 without a mark', Buffer.from(key, 'utf16le'), 'UTF-16'],
   ['UTF-16 in big endian', Buffer.from(`\uFEFF${key}`, 'utf16le').swap16(), 'UTF-16'],
-  ['Latin-1', Buffer.from('schöne Grüße', 'latin1'), 'another encoding'],
-  ['random bytes', digest('raw'), 'binary'],
+  ['Latin-1', Buffer.from('schöne Grüße', 'latin1'), 'not UTF-8 text'],
+  ['random bytes', digest('raw'), 'not UTF-8 text'],
   ['200,000 spaces', Buffer.from(`a${' '.repeat(200_000)}b`), 'limit of 65,536 bytes'],
 ])('refuses a file of %s', (_, bytes, cause) => {
   expect(() => read({ LOCKMESH_SECRET_FILE: file(bytes) })).toThrow(cause);
@@ -180,7 +186,7 @@ test('the wait for a pipe without a writer ends', (context) => {
   execFileSync('mkfifo', [pipe]);
   const wait = vi.spyOn(Atomics, 'wait').mockReturnValue('timed-out');
   onTestFinished(() => wait.mockRestore());
-  expect(() => read({ LOCKMESH_SECRET_FILE: pipe })).toThrow('did not end in 30 s');
+  expect(() => read({ LOCKMESH_SECRET_FILE: pipe })).toThrow('timed out after 30 s');
 });
 
 test('an authority from Windows is read, and one that Node would ignore is refused', () => {
@@ -194,6 +200,6 @@ test('an authority from Windows is read, and one that Node would ignore is refus
     return read({ ...own, LOCKMESH_TLS_CA_FILE: file(text) });
   };
   expect(withAuthority(`\uFEFF${pem.replaceAll('\n', '\r\n')}`)).not.toThrow();
-  expect(withAuthority(pem.replaceAll('\n', '\\n'))).toThrow('no valid certificate');
-  expect(withAuthority(pem.replace(/^/gm, '  '))).toThrow('no valid certificate');
+  expect(withAuthority(pem.replaceAll('\n', '\\n'))).toThrow('no valid PEM certificate');
+  expect(withAuthority(pem.replace(/^/gm, '  '))).toThrow('no valid PEM certificate');
 });

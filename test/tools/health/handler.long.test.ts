@@ -46,7 +46,7 @@ test.each(Object.entries(servers))('in %s, only /readyz needs a quorum', async (
   expect(await ask('/readyz', 'HEAD')).toBe('200');
   expect(await ask('/readyz', 'POST')).toBe('405 use GET');
   await world.run(Promise.all([b.close(), c.close()]));
-  expect(await ask('/readyz')).toBe('503 1 of 3 voters vote, 2 must');
+  expect(await ask('/readyz')).toBe('503 1 of 3 voters voting, 2 required');
   expect(await ask('/livez')).toBe('200 live');
   expect(await ask('/app')).toBe('200 app');
   expect(await ask('/joined')).toBe('200 unready');
@@ -64,7 +64,7 @@ test('by default, /joined is left to the application', async () => {
 test('invalid options are rejected', async () => {
   const { peer } = await onePeer();
   expect(() => healthHandler(peer, { joined: 'no' as never })).toThrow('joined must be');
-  expect(() => healthHandler(peer, { join: true } as never)).toThrow('perhaps joined');
+  expect(() => healthHandler(peer, { join: true } as never)).toThrow('Did you mean joined');
   expect(() => healthHandler(peer, true as never)).toThrow(TypeError);
 });
 
@@ -89,6 +89,6 @@ test('/livez fails after a fault has closed the peer', async () => {
   const { peer } = await onePeer({}, { watcher: { onStep } });
   const ask = await clientOf(createServer(healthHandler(peer)));
   await expect(peer.acquire('x')).rejects.toMatchObject({ code: 'ERR_INTERNAL' });
-  expect(await ask('/livez')).toBe('503 a fault closed the peer');
-  expect(await ask('/readyz')).toBe('503 a fault closed the peer');
+  expect(await ask('/livez')).toBe('503 the peer closed because of a fatal error');
+  expect(await ask('/readyz')).toBe('503 the peer closed because of a fatal error');
 });

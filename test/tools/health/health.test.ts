@@ -11,13 +11,13 @@ test('a member is ready while a quorum votes', async () => {
   await world.run(a.close());
   expect(m.health()).toEqual({ live: true, ready: true, message: 'ready' });
   await world.run(b.close());
-  expect(m.health()).toEqual(unready('1 of 3 voters vote, 2 must'));
+  expect(m.health()).toEqual(unready('1 of 3 voters voting, 2 required'));
 });
 
 test('with replicas, every name needs its quorum', async () => {
   const { world, a, b, c } = await meshOf(['a', 'b', 'c', 'd', 'e'], { replicas: 3 });
   await world.run(Promise.all([a.close(), b.close()]));
-  expect(c.health()).toEqual(unready('3 of 5 voters vote, 4 must'));
+  expect(c.health()).toEqual(unready('3 of 5 voters voting, 4 required'));
 });
 
 test('a restarted voter is not ready before it votes', async () => {
@@ -28,7 +28,7 @@ test('a restarted voter is not ready before it votes', async () => {
   await world.run(a.close(), 10);
   const again = await openPeer(world, { ...voterOptions('a', ['a', 'b', 'c']), members: true });
   await world.advance(3_000);
-  expect(again.health()).toEqual(unready('this voter does not vote'));
+  expect(again.health()).toEqual(unready('this voter is not voting'));
 });
 
 test('a restarted voter says that it copies records, once it votes', async () => {
@@ -39,7 +39,7 @@ test('a restarted voter says that it copies records, once it votes', async () =>
   const seen: unknown[] = [];
   again.on('voter', (id, state) => id === 'a' && state === 'voting' && seen.push(again.health()));
   await world.run(again.ready(), 3_000);
-  expect(seen).toEqual([unready('this voter copies the records of jobs')]);
+  expect(seen).toEqual([unready('this voter is copying the job history')]);
 });
 
 test('a peer that drains is live, and not ready', async () => {

@@ -13,7 +13,11 @@ test('a peer without a mesh is live and unready, and says why', async () => {
   const peer = await new Service().start({ discoveryDelay: 600_000 });
   const registry = new Registry();
   registerMetrics(peer, registry);
-  expect(peer.health()).toEqual({ live: true, ready: false, message: 'this peer has no mesh yet' });
+  expect(peer.health()).toEqual({
+    live: true,
+    ready: false,
+    message: 'this peer has not joined a mesh yet',
+  });
   const metrics = await registry.metrics();
   expect(metrics).toMatch(/^lockmesh_voters_voting{.*} 0$/m);
   expect(metrics).toMatch(/^lockmesh_voters_needed{.*} 1$/m);

@@ -211,7 +211,7 @@ test('measure a recorded peer as the peer itself', async () => {
   registerMetrics(recorded, registry);
   await world.run(Promise.all([recorded.acquire('x'), peer.acquire('y')]));
   expect(await scrape(registry, 'local')).toMatchObject({ grants_total: 2, locks_held: 2 });
-  expect(() => registerMetrics(peer, registry)).toThrow('has metrics already');
+  expect(() => registerMetrics(peer, registry)).toThrow('is already registered');
   await world.run(peer.close());
 });
 
@@ -245,10 +245,12 @@ test('refuse wrong arguments, and two open peers with the same labels', async ()
   const [{ peer }, { peer: twin }] = [await onePeer(), await onePeer()];
   const registry = new Registry();
   expect(() => registerMetrics({} as never, registry)).toThrow('await createPeer()');
-  expect(() => registerMetrics(peer, undefined as never)).toThrow('a Registry of prom-client or');
+  expect(() => registerMetrics(peer, undefined as never)).toThrow('a Registry from prom-client or');
   registerMetrics(peer, registry);
-  expect(() => registerMetrics(peer, new Registry())).toThrow('has metrics already');
-  expect(() => registerMetrics(twin, registry)).toThrow('another peer local of mesh lockmesh');
+  expect(() => registerMetrics(peer, new Registry())).toThrow('is already registered');
+  expect(() => registerMetrics(twin, registry)).toThrow(
+    'already contains peer local in mesh lockmesh',
+  );
   await peer.close();
   expect(() => registerMetrics(peer, registry)).toThrow('is closed');
   expect(await scrape(registry, 'local')).toMatchObject({ ready: 0 });

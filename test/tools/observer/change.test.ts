@@ -47,7 +47,7 @@ async function changingMesh(options: PeerOptions = {}) {
   const [d, e, f] = await Promise.all([join('d'), join('e'), join('f')]);
   await answered(mesh.world, Promise.all([d.ready(), e.ready(), f.ready()]));
   await answered(mesh.world, mesh.observer.report());
-  expect(lines.join()).not.toContain('Epoch');
+  expect(lines.join()).not.toContain('Configuration epoch');
   lines.length = 0;
   const linesOf = (id: string) => lines.filter((line) => line.startsWith(`${id} `));
   return { ...mesh, d, e, f, all: [...mesh.peers, d, e, f], lines, linesOf };
@@ -65,10 +65,12 @@ test('a healthy change has two events and two lines, and no peer is unready', as
     { epoch: 1, voters: ['d', 'e', 'f'], change: null },
   ]);
   expect(linesOf('b')).toEqual([
-    expect.stringMatching(/^b info Epoch 0: changing the voters to d, e, f\. Waiting for /),
-    'b info Epoch 1: the voters are d, e, f.',
+    expect.stringMatching(
+      /^b info Configuration epoch 0: changing the voters to d, e, f\. Waiting for /,
+    ),
+    'b info Configuration epoch 1: the voters are d, e, f.',
   ]);
-  expect(lines.filter((line) => !line.includes(' info Epoch'))).toEqual([]);
+  expect(lines.filter((line) => !line.includes(' info Configuration epoch'))).toEqual([]);
   expect(onTrouble).not.toHaveBeenCalled();
 });
 
@@ -102,7 +104,7 @@ test('reports, doctor, steal and metrics follow the configuration in force', asy
     expect(json).toMatchObject({ faults: [], unchecked: [] });
     expect(await answered(world, view.locks())).toMatchObject({ total: 1, unanswered: [] });
     const { lines } = await answered(world, status(view));
-    expect(lines[1]).toBe('Epoch 1: the voters are d, e, f.');
+    expect(lines[1]).toBe('Configuration epoch 1: the voters are d, e, f.');
   }
   const metrics = await scrape();
   expect(metrics).not.toMatch(/voter="[abc]"/);
@@ -125,10 +127,12 @@ test('every tool names the silent holder that a change waits for', async () => {
   const changing = propose(a, ['a', 'b', 'd']);
   await world.advance(3_000);
 
-  const text = 'Epoch 0: changing the voters to a, b, d. Waiting for m.';
+  const text = 'Configuration epoch 0: changing the voters to a, b, d. Waiting for m.';
   const change = { voters: ['a', 'b', 'd'], waitingFor: ['m'], blocking: false };
   expect(a.status()).toMatchObject({ epoch: 0, change });
-  expect(linesOf('a')[1]).toContain(`a warn ${text} The change is slow.`);
+  expect(linesOf('a')[1]).toContain(
+    `a warn ${text} The configuration change is taking longer than expected.`,
+  );
   const answer = await answered(world, status(view));
   expect([answer.exitCode, answer.lines[1]]).toEqual([0, text]);
   const checked = await world.run(doctor(view), 300);
@@ -142,7 +146,7 @@ test('every tool names the silent holder that a change waits for', async () => {
 
   await world.run(changing, 8_000);
   expect(finder.next(...(await look()))).toContainEqual(
-    expect.objectContaining({ text: 'Epoch 1: the voters are a, b, d.' }),
+    expect.objectContaining({ text: 'Configuration epoch 1: the voters are a, b, d.' }),
   );
   expect(await answered(world, registry.metrics())).not.toContain('other=');
 });
@@ -155,14 +159,16 @@ test('if the new voter stops, status says that locks wait, until the change ends
   await world.settle();
   await world.run(d.close(), 1_000);
   const { exitCode, lines } = await answered(world, status(observer));
-  const text = expect.stringMatching(/^Locks wait for the new voters/);
+  const text = expect.stringMatching(/^Lock requests are waiting for the new voters/);
   expect([exitCode, lines[0]]).toMatchObject([1, { text }]);
   expect((await answered(world, doctor(observer))).json).toMatchObject({
     faults: [{ code: 'unreachable', peer: 'd', why: expect.stringMatching(/votes from d\.$/) }],
   });
 
   expect(await world.run(changing, 5_000)).toMatchObject({ epoch: 0 });
-  expect(linesOf('a').at(-1)).toMatch(/^a warn Epoch 0: the voters are a, b, c\. .* abandoned/);
+  expect(linesOf('a').at(-1)).toMatch(
+    /^a warn Configuration epoch 0: the voters are a, b, c\. .* abandoned/,
+  );
   expect((await answered(world, doctor(observer))).json).toMatchObject({ faults: [] });
 });
 

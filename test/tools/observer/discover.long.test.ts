@@ -49,12 +49,16 @@ test('a peer without a mesh says what it waits for, and calls no lock free', asy
 });
 
 test.each<[string, object, string]>([
-  ['an empty list', { discover: () => [] }, 'it lists no instance'],
+  ['an empty list', { discover: () => [] }, 'discovery found no instances'],
   ['junk', { discover: () => ['billing'] }, 'returned "billing" at index 0'],
-  ['a hang', { discover: () => new Promise(() => {}), timeout: 1 }, 'no list within 1 ms'],
+  [
+    'a hang',
+    { discover: () => new Promise(() => {}), timeout: 1 },
+    'did not return any addresses within 1 ms',
+  ],
   ['a missing folder', { discover: '/no/such/folder' }, 'does not exist'],
   ['a relative folder', { discover: 'locks' }, 'Cannot create observer: discover must be'],
-  ['a url, too', { discover: '/run/a', url: 'ws://a' }, 'url must be left out'],
+  ['a url, too', { discover: '/run/a', url: 'ws://a' }, 'url must be omitted'],
 ])('it refuses %s', async (_, options, message) => {
   await expect(createObserver(options as DiscoverObserverOptions)).rejects.toThrow(message);
 });

@@ -133,7 +133,7 @@ test('a peer of an older version is too old, and a busy peer is not', async () =
   rewrite(world, 'a', (text) => decline(text).replace('"min":2,"max":3', '"min":2,"max":2'));
   await expect(world.run(observer.jobs())).rejects.toMatchObject({
     code: 'too-old',
-    message: expect.stringContaining('a has a version of lockmesh that lists no jobs. Upgrade'),
+    message: expect.stringContaining('a runs a lockmesh version that cannot list jobs. Upgrade'),
   });
 });
 

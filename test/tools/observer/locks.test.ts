@@ -64,7 +64,7 @@ test('the longest wait counts, also if its call is not first in the queue', asyn
   }
   await world.advance(1_000);
   const report = await world.run(observer.locks());
-  expect(describeLongestWait(report)).toContain('The longest wait is 3.0 s, for x.');
+  expect(describeLongestWait(report)).toContain('The longest wait is 3.0 s (lock x).');
 });
 
 test('the count and the search go beyond 10,000 names', async () => {
@@ -117,7 +117,7 @@ test('a steal claims nothing if the lock is free, or without a quorum', async ()
   expect((await world.run(observer.steal('x'))).outcome).toBe('free');
   world.network.cut('a', 'b', 'c');
   await world.settle();
-  const reason = '1 of 3 voters vote, 2 are needed';
+  const reason = '1 of 3 voters available, 2 required';
   expect(await world.run(observer.steal('x'))).toMatchObject({ outcome: 'failed', reason });
   expect(observePeer(a).own().counts).toMatchObject({ grants: 0, waiting: 0 });
 });
@@ -134,7 +134,7 @@ test('a steal needs allowSteal', async () => {
 test('invalid arguments are refused', async () => {
   const { observer } = await observedMesh(['a']);
   await expect(observer.steal('')).rejects.toThrow('Cannot steal: a name must');
-  await expect(observer.locks({ limit: 1.5 })).rejects.toThrow('limit must be a whole number');
+  await expect(observer.locks({ limit: 1.5 })).rejects.toThrow('limit must be an integer');
   await expect(observer.locks({ search: 'x'.repeat(2_000) })).rejects.toThrow('search must be');
   await expect(observer.report({ probe: 1 as never })).rejects.toThrow('probe must be');
   expect(() => observePeer({} as never)).toThrow('pass the result of await createPeer()');

@@ -145,12 +145,12 @@ test('NODE_TLS_REJECT_UNAUTHORIZED=0 does not disable the check against tls.ca',
 });
 
 test.each([
-  [{ url: [] }, 'url must be at least one url'],
-  [{ url: 'http://127.0.0.1' }, 'url must be a url such as'],
-  [{ url: 'ws://127.0.0.1/\u001b' }, 'url must be a url such as'],
+  [{ url: [] }, 'url must be at least one URL'],
+  [{ url: 'http://127.0.0.1' }, 'url must be a URL such as'],
+  [{ url: 'ws://127.0.0.1/\u001b' }, 'url must be a URL such as'],
   [{ url: 'ws://127.0.0.1', secret: 'short' }, 'secret must be'],
   [{ url: 'ws://127.0.0.1', timeout: 0 }, 'timeout must be'],
-  [{ urls: [] }, 'urls is an unknown option, perhaps url was meant'],
+  [{ urls: [] }, 'urls is an unknown option. Did you mean url?'],
 ])('the options %j are refused', async (options, message) => {
   const creating = createObserver(options as ObserverOptions);
   await expect(creating).rejects.toThrow(`Cannot create observer: ${message}`);
@@ -171,7 +171,7 @@ test('no report and no error shows the password or the query of a url', async ()
       const made = await observer.report({ probe: true });
       expect(made.peers.map(({ address }) => address)).toEqual([`${a}/`, `${b}/`, `${silent}/`]);
       expect(made.peers[1]?.report?.probes).toHaveLength(2);
-      expect(made.peers[0]?.report?.status.voters[2]?.reason).toContain('did not answer');
+      expect(made.peers[0]?.report?.status.voters[2]?.reason).toContain('did not respond');
       return made;
     },
     { timeout },

@@ -48,7 +48,7 @@ test('a run that a full shutdown interrupted has no duration', async () => {
   restore(a, { outcome: 'failed', afterMs: 0, isDurationUnknown: true });
   const { json, lines } = await world.run(showJob(observer, 'bill'));
   expect(json).toMatchObject({ jobs: [{ tookMs: null }] });
-  expect(lines).toContain('The run failed. Look at the log of old.');
+  expect(lines).toContain('The run failed. Check the logs on old.');
 });
 
 test.each([3, 1])('a truncated list finds the new jobs, with %i replicas', async (replicas) => {

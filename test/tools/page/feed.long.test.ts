@@ -34,7 +34,7 @@ test('no lock is called free while a voter is missing', async () => {
   await peers[2].close();
   const { chosen, note } = await feed.snapshot({ search: '', lock: 'x' });
   expect(chosen?.why).toMatch(/^This lock may be free. orders-3/);
-  expect(note).toMatch(/^No lock is known here. orders-3/);
+  expect(note).toMatch(/^No locks found. orders-3/);
 });
 
 test('without a quorum, the page gives no advice to restart the holder', async () => {

@@ -141,12 +141,15 @@ test('refuses writes and other sites, and says when the peer is closed', async (
 });
 
 test.each([
-  [{ password: 'short' }, 'password must have 8 or more characters, received 5'],
+  [{ password: 'short' }, 'password must be at least 8 characters long, received 5'],
   [{ password: 'undefined' }, 'password must not be a placeholder'],
   [{ password: 12345678 }, 'password must be a string, received "number"'],
   [{ trustLoopback: 'false' }, 'trustLoopback must be true or false, received "false"'],
-  [{ trustLoopback: false }, 'a mesh without a secret needs a password'],
-  [{ pasword: 'for the page' }, 'perhaps password was meant'],
+  [
+    { trustLoopback: false },
+    'password is required when trustLoopback is false and the mesh has no secret',
+  ],
+  [{ pasword: 'for the page' }, 'Did you mean password?'],
 ])('rejects the options %j', async (options, message) => {
   const peer = await site.start('orders-1');
   expect(() => peer.page(options as never)).toThrow(message);

@@ -39,10 +39,16 @@ function rewritten(report: MeshReport, rewrite: (key: string, value: unknown) =>
 }
 
 test.each<[string, Parameters<typeof reportBeside>]>([
-  ['The option lease is 5000 on c, and 10000 in force.', ['c', { lease: 5_000 }]],
-  ['The option lease is 5000 on c, and 10000 on a and b.', ['c', { lease: 5_000 }, cannotFollow]],
-  ['The clock of c is 1 h 59 min ahead of a and b', ['c', {}, { wallOffsetMs: 7_200_000 }]],
-  ['Two processes used the id c at ', ['c', {}, { sound: ids }]],
+  [
+    'The lease option is 5000 on c, but 10000 in the active configuration.',
+    ['c', { lease: 5_000 }],
+  ],
+  ['The lease option is 5000 on c, but 10000 on a and b.', ['c', { lease: 5_000 }, cannotFollow]],
+  [
+    'The clock on c is 1 h 59 min ahead of the clock on a and b',
+    ['c', {}, { wallOffsetMs: 7_200_000 }],
+  ],
+  ['Two processes (at c:7400 and c:40007) were using the same ID, c.', ['c', {}, { sound: ids }]],
 ])('"%s" is found without sentences, and in the report of an older peer', async (what, mesh) => {
   const report = await reportBeside(...mesh);
   const faults = findingsOf(report);
@@ -57,7 +63,9 @@ test.each<[string, Parameters<typeof reportBeside>]>([
 
 test('a refused peer that cannot follow a change must be upgraded first', async () => {
   const faults = findingsOf(await reportBeside('c', { lease: 5_000 }, cannotFollow));
-  expect(faults).toMatchObject([{ urgent: true, mend: expect.stringContaining('first upgrade') }]);
+  expect(faults).toMatchObject([
+    { urgent: true, mend: expect.stringContaining('Before you change lease, upgrade') },
+  ]);
 });
 
 test.each([
@@ -70,7 +78,7 @@ test.each([
   const m = await openPeer(world, { ...optionsOf('m'), listen: undefined, ...ofM });
   await world.advance(11_000);
   expect(findingsOf(await answered(world, observePeer(a).report()))).toMatchObject([{ what }]);
-  expect(m.status().voters[0]?.reason).toMatch(/a has (a|no) secret/);
+  expect(m.status().voters[0]?.reason).toMatch(/a uses (a|no) secret/);
 });
 
 test('no other file than foreign-text.ts searches a reason or a message', () => {

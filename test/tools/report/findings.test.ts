@@ -192,8 +192,8 @@ test('with discover, no cure speaks of fixed voters', () => {
   const down = { a: cutFromC('connection-refused'), c: { missing: 'unreachable' } } as const;
   const faults = findingsOf(discovered(voters, { ...down, b: { clockOffsetMs: 9_000 } }));
   expect(faults.map(({ mend }) => mend)).toEqual([
-    expect.stringContaining('replaces c within about 10 s'),
-    'Set both clocks by a time service (NTP).',
+    expect.stringContaining('will replace c within about 10 s'),
+    'Use NTP to synchronize both clocks.',
   ]);
 });
 
@@ -213,7 +213,7 @@ test.each(['silent', 'too-old', 'unasked'] as const)(
       jobs,
       report: async () => reportWith({ c: { missing } }),
     });
-    expect(JSON.stringify(lines)).not.toMatch(/✓|Nothing to mend/);
+    expect(JSON.stringify(lines)).not.toMatch(/✓|No problems found\./);
     expect(lines).toContainEqual(expect.stringMatching(/^\? c /));
     expect(json).toMatchObject({ unchecked: [{ peer: 'c', reason: missing }] });
   },
@@ -224,8 +224,8 @@ test('a fault fails its own check, and no other', async () => {
     jobs,
     report: async () => reportWith({ b: stalled(14_000, 0) }),
   });
-  expect(JSON.stringify(lines)).toContain('✓ The clocks');
-  expect(JSON.stringify(lines)).not.toContain('✓ No event loop');
+  expect(JSON.stringify(lines)).toContain('✓ Clock skew');
+  expect(JSON.stringify(lines)).not.toContain('✓ No peer has paused');
 });
 
 test.each([
@@ -233,7 +233,7 @@ test.each([
   ['second', { b: diskFull, c: diskFull }],
 ])('the next step is the %s fault, which is the cause', async (which, changes) => {
   const { lines } = await doctor({ jobs, report: async () => reportWith(changes) });
-  expect(JSON.stringify(lines)).toContain(`Mend the ${which} fault`);
+  expect(JSON.stringify(lines)).toContain(`Fix the ${which} problem`);
 });
 
 test('the docs have an entry for each fault, the worst first', () => {

@@ -68,7 +68,11 @@ test('a lock that is kept for older peers is explained, and is not in use', asyn
     return { ...row, holders: row.holders.map((it) => ({ ...it, kind: 'remembered' as const })) };
   });
   expect(rows.map((row) => [isActive(row), explainLock(row, report, locks).why])).toEqual([
-    [false, 'local has finished this run. The lock keeps older peers from repeating it.'],
+    [
+      false,
+      'local has finished this run. It keeps the lock so that peers on older ' +
+        'lockmesh versions do not repeat the run.',
+    ],
   ]);
 });
 

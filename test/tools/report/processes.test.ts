@@ -11,7 +11,7 @@ test('each holder is named with its process, unless it is too old to report one'
   await world.run(Promise.all([b, c].map((peer) => peer.acquire('x', { mode: 'shared' }))));
   const [report, locks] = await world.run(Promise.all([observer.report(), observer.locks()]));
   const advice = () => lockRows(locks).map((row) => describeChosen(row, report, locks).steps[1]);
-  const restart = 'If a holder hangs, restart it. Its lock is free within 10 s.';
+  const restart = 'If a holder is stuck, restart it. Its lock will be released within 10 s.';
   const { pid } = process;
   expect(advice()).toEqual([`${restart} b is process ${pid} and c is process ${pid}.`]);
   for (const peer of report.peers) Reflect.deleteProperty(peer.report ?? {}, 'pid');

@@ -61,7 +61,7 @@ test('a job has failed only after its last attempt, and its error stays text', a
   const error = String.raw`disk\x1b[2J\x0afull`;
   const one = await world.run(showJob(view, 'mail'));
   expect(one.exitCode).toBe(1);
-  expect(textOf(one)).toContain(`Error: ${error}\nNo further attempt is expected`);
+  expect(textOf(one)).toContain(`Error: ${error}\nNo retry is expected`);
   expect(textOf(await world.run(listJobs(view, {})))).toMatch(/NEXT\n.*failed \(attempt 2\) +\w/);
   const feed = new JobsFeed(view);
   await world.run(feed.refresh());
@@ -124,7 +124,7 @@ test('long runs are neither stuck nor a deadlock, but a call behind them waits',
     void errorOf(a.acquire(name));
     await world.advance(1_000);
   }
-  expect(describeLongestWait(await world.run(view.locks()))).toContain('is 2.0 s, for one');
+  expect(describeLongestWait(await world.run(view.locks()))).toContain('is 2.0 s (lock one)');
 });
 
 test('the answer of an older voter counts, and hides no field of a schedule', async () => {
@@ -145,12 +145,14 @@ test('doctor and the dashboard report failed and overdue jobs, with exit code 0'
   const stopped = b.schedule('backup', hour, () => {}, atOnce);
   b.schedule('healthy', hour, () => {}, atOnce);
   await world.advance(100);
-  expect(textOf(await world.run(doctor(view)))).toMatch(/^Nothing to mend/);
+  expect(textOf(await world.run(doctor(view)))).toMatch(/^No problems found\./);
   b.schedule('mail', hour, fail);
   await world.run(stopped.stop(), 170_000);
   const answer = await world.run(doctor(view));
   const alarm = '1 job is overdue and 1 job has failed.';
-  expect(textOf(answer)).toContain(`Found no fault in the mesh. 4 of 4 peers answered. ${alarm}`);
+  expect(textOf(answer)).toContain(
+    `No problems found in the mesh. 4 of 4 peers responded. ${alarm}`,
+  );
   expect(textOf(answer)).toContain('! Job backup is overdue.');
   expect(textOf(answer)).toMatch(/! Job mail has failed\..*\n {2}Error: disk\\x1b/);
   expect(answer).toMatchObject({
@@ -168,7 +170,7 @@ test('doctor says so if it cannot read the jobs', async () => {
     doctor({ ...view, jobs: () => Promise.reject(new Error('busy')) }),
   );
   expect(answer).toMatchObject({ exitCode: 0, json: { jobs: null } });
-  expect(textOf(answer)).toMatch(/^Found no fault so far.*\? Jobs were not checked\. busy/s);
+  expect(textOf(answer)).toMatch(/^No problems found so far.*\? Jobs were not checked\. busy/s);
 });
 
 test('a job that only a member has is listed with its next run before its first run', async () => {
@@ -178,7 +180,7 @@ test('a job that only a member has is listed with its next run before its first 
   const list = textOf(await world.run(listJobs(view, {})));
   expect(list).toMatch(new RegExp(`^1 job\\..*\nmail [ -]+ no run yet +${time}\n`, 's'));
   const one = await world.run(showJob(view, 'mail'));
-  expect(textOf(one)).toContain(`The next due time is ${time}.`);
+  expect(textOf(one)).toContain(`The next run is due at ${time}.`);
   expect(one.exitCode).toBe(1);
   const feed = new JobsFeed(view);
   await world.run(feed.refresh());

@@ -20,7 +20,7 @@ test('the candidates of an election are called candidates', async () => {
   const said = lockRows(locks).map((row) => {
     return [lockCells(row, locks.at)[3], explainLock(row, report, locks).who];
   });
-  expect(said).toEqual([['1 candidate', expect.stringMatching(/ 1 candidate waits\.$/)]]);
+  expect(said).toEqual([['1 candidate', expect.stringMatching(/ 1 candidate is waiting\.$/)]]);
 });
 
 test('in the first lease, status says that the voters wait', async () => {
@@ -31,7 +31,9 @@ test('in the first lease, status says that the voters wait', async () => {
   const [a] = await Promise.all([open('a'), open('b'), open('c')]);
   await world.advance(1_000);
   const { exitCode, lines } = await answered(world, status(observePeer(a)));
-  const text = expect.stringMatching(/a, b and c wait after a start, normally for up to 10 s.$/);
+  const text = expect.stringMatching(
+    /a, b and c are recovering after startup, which normally takes up to 10 s.$/,
+  );
   expect([exitCode, lines[0]]).toMatchObject([1, { text }]);
-  expect(JSON.stringify(lines)).not.toContain('Ask one of them');
+  expect(JSON.stringify(lines)).not.toContain('query one of them');
 });
