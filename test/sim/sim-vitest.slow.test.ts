@@ -36,9 +36,11 @@ describe('simTest()', () => {
     await expect(sim).toConvergeWithin(20_000);
     expect(sim).toHaveWitnessed('begun');
     expect(sim).not.toHaveWitnessed('ended');
-    expect(() => expect(sim).toHaveWitnessed('ended')).toThrow('"ended" is expected; witnessed: ');
+    expect(() => expect(sim).toHaveWitnessed('ended')).toThrow(
+      'Expected the goal "ended" to be reached. Goals reached: ',
+    );
     sim.node('a').crash();
-    await expect(expect(sim).toConvergeWithin(0)).rejects.toThrow('The mesh does not converge');
+    await expect(expect(sim).toConvergeWithin(0)).rejects.toThrow('The mesh did not converge');
   });
 
   simTest.skip('can be skipped', {}, () => {
@@ -48,10 +50,11 @@ describe('simTest()', () => {
   test('of a careless service fails, and prints the line that repeats it', async () => {
     const { code, output } = await run(example, { POSTER: 'careless' });
     expect(code).toBe(1);
-    const line = /Repeat it: LOCKMESH_SIM_REPLAY=(\S+) npx vitest run poster\.test\.ts -t '(.+)'/;
+    const line =
+      /To reproduce: LOCKMESH_SIM_REPLAY=(\S+) npx vitest run poster\.test\.ts -t '(.+)'/;
     const [, token = '', name = ''] = line.exec(output) ?? [];
     expect(name).toBe('no leader posts once another has been elected');
-    const first = /Seed \d+ fails after .+/.exec(output)?.[0];
+    const first = /Seed \d+ failed after .+/.exec(output)?.[0];
     expect(first).toBeDefined();
 
     const again = await run([...example, '-t', name], {

@@ -5,10 +5,10 @@ import { type DrawOptions, drawPlan } from '../../../src/sim/deprecated/draw-pla
 
 test.each<[unknown, RegExp]>([
   [null, /the options must be an object, received null/],
-  [{ voter: 3 }, /the options must be among .*voters, received "voter"/],
-  [{ voters: 0 }, /voters must be a whole number from 1 to \d+, received 0/],
+  [{ voter: 3 }, /the option name must be one of .*voters, received "voter"/],
+  [{ voters: 0 }, /voters must be an integer from 1 to \d+, received 0/],
   [{ strategy: 'toString' }, /strategy must be one of .*, received "toString"/],
-  [{ faults: ['acquire'] }, /faults must be a list of kinds of faults/],
+  [{ faults: ['acquire'] }, /faults must be a list of fault kinds/],
 ])('the options %j are refused', (options, message) => {
   const draw = () => drawPlan(1, options as DrawOptions);
   expect(draw).toThrow(TypeError);

@@ -31,8 +31,8 @@ describe('the error', () => {
     expect(error.name).toBe('RealWorldError');
     expect(error.callSite).toMatch(new RegExp(`^test/sim/guards/guards\\.test\\.ts:${line}:\\d+$`));
     expect(error.message).toBe(
-      'Cannot call Math.random in a simulation: use random() of the program, or sim.random, ' +
-        `called at ${error.callSite}`,
+      'Cannot call Math.random in a simulation: use sim.random, or the random() function passed ' +
+        `to your program (called at ${error.callSite})`,
     );
   });
 
@@ -56,7 +56,7 @@ describe('the error', () => {
     });
     expect(error).toBeInstanceOf(RealWorldError);
     expect(error).toMatchObject({ callSite: null });
-    expect(String(error)).toContain('called by Node itself');
+    expect(String(error)).toContain('the call came from Node itself');
   });
 
   test('stands in the record though the caller swallowed it', () => {
@@ -151,7 +151,8 @@ describe('a run', () => {
 
   test('without guards would guard nothing, and is refused', () => {
     undo();
-    const message = 'Cannot run guarded: no guards are installed';
+    const message =
+      'Cannot start the simulation: the guards that block real timers and I/O are not installed';
     expect(() => runGuarded(() => 7)).toThrow(message);
   });
 });
@@ -179,7 +180,9 @@ describe('the undo', () => {
     undo();
     expect(outcomeOf(() => runGuarded(() => Math.random()))).toBe('refused');
     undoSecond();
-    expect(() => runGuarded(() => 7)).toThrow('no guards');
+    expect(() => runGuarded(() => 7)).toThrow(
+      'the guards that block real timers and I/O are not installed',
+    );
   });
 
   test('leaves the fakes of a test in their place', () => {

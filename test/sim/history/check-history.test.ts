@@ -90,11 +90,23 @@ test('the model fits the history unless it is given, and is not strict by defaul
 });
 
 test.each([
-  ['fenced', 'as fenced: operation 1 was granted without a token', grant('a', 0)],
-  ['fenced', 'takes 2 permits, which needs the model semaphore:N', grant('a', 0, { permits: 2 })],
-  ['semaphore:1', 'takes 2 permits, more than the semaphore has', grant('a', 0, { permits: 2 })],
-  ['semaphore:2', 'operation 1 is shared', downgrade('a', 0)],
-  ['exclusive', 'operation 1 is shared', share('a', 0)],
+  [
+    'fenced',
+    'against the fenced model: operation 1 has no fencing token, which this model requires for every grant',
+    grant('a', 0),
+  ],
+  [
+    'fenced',
+    'takes 2 permits, which requires the semaphore:N model',
+    grant('a', 0, { permits: 2 }),
+  ],
+  [
+    'semaphore:1',
+    'takes 2 permits, which is more than the semaphore has',
+    grant('a', 0, { permits: 2 }),
+  ],
+  ['semaphore:2', 'operation 1 uses a shared lock', downgrade('a', 0)],
+  ['exclusive', 'operation 1 uses a shared lock', share('a', 0)],
   ['exclusive', 'operation 1: return must be at least 5', grant('a', 5, { return: 3 })],
   ['semaphore:0', 'model must be exclusive, fenced', grant('a', 0)],
 ] as const)('the model %s throws: %s', (model, message, operation) => {
@@ -102,8 +114,8 @@ test.each([
 });
 
 test.each([
-  ['no client holds any of its names', [...released, busy('b', 6)], [2]],
-  ['a shares "x" with token 5 by operation 1', [...downgraded, grant('b', 6)], [0, 1, 2]],
+  ['no client holds the lock', [...released, busy('b', 6)], [2]],
+  ['a shares "x" with token 5 (operation 1)', [...downgraded, grant('b', 6)], [0, 1, 2]],
 ])('an illegal verdict says that %s', (text, history, because) => {
   const reason = expect.stringContaining(text);
   expect(checkHistory(history, { strict: true })).toMatchObject({ unplaced: 2, because, reason });
@@ -121,10 +133,10 @@ test('an illegal verdict shows only the operations that matter', () => {
   expect(checkHistory([...turns, ...last])).toMatchObject({
     holders: [{ client: 'a', names: ['x'], operation: 100 }],
     message: `\
-Illegal as fenced: operation 103 cannot be placed
+The history violates the fenced model: no valid order of operations includes operation 103
   103: b acquire "x" (304 to 305): ok, token 61
-  since a holds "x" with token 60 by operation 101, and that lock is still held
-No order of these 2 is possible:
+  because a holds "x" with token 60 (operation 101), and that lock is still held
+Operations that show the problem (2):
   101: a acquire "x" (300 to 301): ok, token 60
   103: b acquire "x" (304 to 305): ok, token 61`,
   });
@@ -133,12 +145,13 @@ No order of these 2 is possible:
 test('the verdict is unknown if the budget is spent', () => {
   const history = [...'abcdefgh'].flatMap((id) => [grant(id, 0, open), release(id, 0)]);
   expect(checkHistory(history).verdict).toBe('ok');
-  const reason = expect.stringMatching(/^the search used up its budget/);
+  const reason = expect.stringMatching(/^the search reached its limit/);
   expect(checkHistory(history, { budget: 200 })).toMatchObject({ verdict: 'unknown', reason });
 });
 
 test('a grant with a stale token is not named as its own obstacle', () => {
-  const reason = 'its token must be greater than that of a holds "x" with token 5 by operation 1';
+  const reason =
+    'a holds "x" with token 5 (operation 1), and a later grant must have a higher token';
   const history = [...released, grant('b', 6, { ...both, token: 4 })];
   expect(checkHistory(history)).toMatchObject({ reason });
 });

@@ -23,7 +23,7 @@ describe('parseHistory()', () => {
   test('leaves out empty lines, and counts them', () => {
     const text = `\n${formatHistory(history.slice(0, 1))}\n\r\n{"client":1}\n`;
     expect(() => parseHistory(text)).toThrow(
-      'Cannot read history: line 5: client must be text, received 1',
+      'Cannot read history: line 5: client must be a string, received 1',
     );
   });
 
@@ -33,24 +33,24 @@ describe('parseHistory()', () => {
       { op: 'steal' },
       'op must be one of acquire, try, downgrade, release, lost, look, received "steal"',
     ],
-    [{ names: [] }, 'names must be a list of one name or more, each a text or an object with'],
-    [{ names: ['x', { name: 'x' }] }, 'names must be different from each other'],
+    [{ names: [] }, 'names must be a non-empty array of strings or { name, mode } objects'],
+    [{ names: ['x', { name: 'x' }] }, 'names must be unique'],
     [{ names: [{ name: 'x', mode: 'both' }] }, 'mode must be exclusive or shared, received "both"'],
     [{ mode: 'both' }, 'mode must be exclusive or shared, received "both"'],
     [{ call: '1' }, 'call must be a number, received "1"'],
-    [{ return: 0 }, 'return must be at least 1, the call, received 0'],
-    [{ return: 'soon' }, 'return must be a number, or null, received "soon"'],
-    [{ return: null }, 'result must be unknown if return is null, received "ok"'],
-    [{ result: 'held' }, 'result must be one of ok, busy, timeout, failed, unknown for try'],
-    [{ op: 'release', token: 3 }, 'token must be absent unless the lock was granted, received 3'],
-    [{ token: 'x' }, 'token must be a whole number, at most 2^53 - 1, received "x"'],
-    [{ token: 1.5 }, 'token must be a whole number, at most 2^53 - 1, received 1.5'],
+    [{ return: 0 }, 'return must be at least 1 (the time of the call), received 0'],
+    [{ return: 'soon' }, 'return must be a number or null, received "soon"'],
+    [{ return: null }, 'result must be unknown when return is null, received "ok"'],
+    [{ result: 'held' }, 'result must be one of ok, busy, timeout, failed, unknown when op is try'],
+    [{ op: 'release', token: 3 }, 'token must be omitted unless the lock was granted, received 3'],
+    [{ token: 'x' }, 'token must be an integer no greater than 2^53 - 1, received "x"'],
+    [{ token: 1.5 }, 'token must be an integer no greater than 2^53 - 1, received 1.5'],
     [
       { token: 2 ** 53 },
-      'token must be a whole number, at most 2^53 - 1, received 9007199254740992',
+      'token must be an integer no greater than 2^53 - 1, received 9007199254740992',
     ],
-    [{ permits: 0 }, 'permits must be a whole number from 1, received 0'],
-    [{ hold: 1 }, 'hold must be text, received 1'],
+    [{ permits: 0 }, 'permits must be an integer of at least 1, received 0'],
+    [{ hold: 1 }, 'hold must be a string, received 1'],
   ];
 
   test.each(faults)('refuses %j', (fields, message) => {
@@ -117,9 +117,9 @@ describe('toJepsen()', () => {
 
   test('refuses what no model of Jepsen knows', () => {
     for (const [odd, what] of [
-      [{ mode: 'shared' }, 'is shared'],
-      [{ names: ['x', 'y'] }, 'has several names'],
-      [{ permits: 2 }, 'takes several permits'],
+      [{ mode: 'shared' }, 'uses shared mode'],
+      [{ names: ['x', 'y'] }, 'locks several names'],
+      [{ permits: 2 }, 'uses a semaphore with several permits'],
     ] as const) {
       expect(() => toJepsen(firstWith(odd))).toThrow(
         `Cannot export history: operation 1 ${what}, which the Jepsen models do not support`,

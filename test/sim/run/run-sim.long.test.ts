@@ -127,7 +127,9 @@ describe('runSim()', () => {
       await sim.sleep(runs === 1 ? 1_000 : 1_001);
     });
     expect(failure.source).toBe('twice');
-    expect(failure.message).toMatch(/Two runs of one seed differ at event \d+: .+; then .+/);
+    expect(failure.message).toMatch(
+      /Two runs of the same seed differ at event \d+\. First run: .+\. Second run: .+/,
+    );
   });
 
   test('runs seeds until one fails, and tells which', async () => {
@@ -160,7 +162,7 @@ describe('a failure', () => {
 
   test('has a token, with which it comes again', async () => {
     const first = await failureOf({ ...faulty, seeds: 50 }, scenario);
-    expect(first.message).toContain(`Repeat it: runSim({ …, replay: '${first.token}' }, …)`);
+    expect(first.message).toContain(`To reproduce: runSim({ …, replay: '${first.token}' }, …)`);
     const second = await failureOf({ ...faulty, seeds: 50, replay: first.token }, scenario);
     expect(second.message).toBe(first.message);
     expect(second.at).toBe(first.at);

@@ -20,19 +20,23 @@ describe('runSim() refuses', () => {
   const plan = smallPlan();
 
   test.each([
-    ['an unknown option', { node: 3 }, 'options may have checks, cold, discovery, faults'],
-    ['no nodes', { nodes: 0 }, 'nodes must be a whole number from 1 to 256, received 0'],
-    ['half a node', { nodes: 1.5 }, 'nodes must be a whole number from 1 to 256, received 1.5'],
-    ['a bad id', { nodes: ['A 1'] }, 'beginning with a letter, received "A 1"'],
-    ['an id twice', { nodes: ['a', 'a'] }, 'node ids must differ, received "a"'],
+    [
+      'an unknown option',
+      { node: 3 },
+      'each option name must be one of checks, cold, discovery, faults',
+    ],
+    ['no nodes', { nodes: 0 }, 'nodes must be an integer from 1 to 256, received 0'],
+    ['half a node', { nodes: 1.5 }, 'nodes must be an integer from 1 to 256, received 1.5'],
+    ['a bad id', { nodes: ['A 1'] }, 'start with a letter, received "A 1"'],
+    ['an id twice', { nodes: ['a', 'a'] }, 'node ids must be unique, received "a"'],
     [
       'an id that is taken',
       { nodes: ['outside'] },
-      'a node id must not be a reserved name, received "outside"',
+      'a node id must not be the reserved name \'outside\', received "outside"',
     ],
     ['an unknown node option', { nodes: [{ id: 'a', disc: true }] }, 'received "disc"'],
     ['options that are none', undefined, 'options must be an object, received undefined'],
-    ['a list as options', [3], 'options must be an object, received an array of 1'],
+    ['a list as options', [3], 'options must be an object, received an array of length 1'],
     [
       'a node that is none',
       { nodes: ['a', undefined] },
@@ -45,20 +49,20 @@ describe('runSim() refuses', () => {
       { nodes: [{ id: 'a', votes: false }] },
       'at least one node must vote',
     ],
-    [
-      'an impossible rate',
-      { nodes: [{ id: 'a', clock: { drift: 1e9 } }] },
-      'drift of the clock of a',
-    ],
+    ['an impossible rate', { nodes: [{ id: 'a', clock: { drift: 1e9 } }] }, "drift of a's clock"],
     ['a negative time', { timeout: -1 }, 'timeout must be a number of milliseconds from 0 to'],
-    ['an unknown network', { network: 'moon' }, 'network must be loopback, local, region, world'],
+    [
+      'an unknown network',
+      { network: 'moon' },
+      'network must be a preset (loopback, local, region, world',
+    ],
     ['a bad distribution', { network: { kind: 'constant', us: -1 } }, 'received an object'],
     [
       'no seeds',
       { seeds: [] },
-      'seeds must be a number or a non-empty list, received an array of 0',
+      'seeds must be a number or a non-empty list, received an array of length 0',
     ],
-    ['a negative seed', { seeds: [-1] }, 'a seed must be a whole number from 0 to'],
+    ['a negative seed', { seeds: [-1] }, 'a seed must be an integer from 0 to'],
     ['a word as a flag', { cold: 'yes' }, 'cold must be true or false, received "yes"'],
     [
       'an odd check',
@@ -69,20 +73,28 @@ describe('runSim() refuses', () => {
     [
       'an option of its own',
       { peer: { listen: { port: 1 } } },
-      'the simulation sets, received "listen"',
+      'the simulator manages, received "listen"',
     ],
     ['a plan of another version', { faults: { ...plan, version: 99 } }, 'version must be 2'],
-    ['a plan for more nodes', { faults: plan, nodes: 2 }, 'a plan for at most 2 nodes, received 3'],
+    [
+      'a plan for more nodes',
+      { faults: plan, nodes: 2 },
+      'the plan in the faults option must use at most 2 nodes, received 3',
+    ],
     [
       'faults that only disks can have, without any',
       { faults: swarm({ kinds: ['disk', 'strobe'] }) },
-      'the chosen kinds of faults need a disk on every voter, as in ' +
-        'nodes: [{ id: \'a\', disk: true }], received "disk and strobe"',
+      'the selected fault kinds (disk, strobe) require a disk on every voter. ' +
+        "Set disk: true on each voter, as in nodes: [{ id: 'a', disk: true }]",
     ],
     ['faults that are none', { faults: 'many' }, 'plan must be an object, received "many"'],
     ['a token that is none', { replay: 'seed 7' }, 'the token must come from a failure report'],
-    ['a token of 0.1.0 (4c293409)', { replay: 'sim1-v3-00000000-1' }, 'another version'],
-    ['a token of another version', { replay: 'sim1-00000000-1' }, 'another version of lockmesh'],
+    ['a token of 0.1.0 (4c293409)', { replay: 'sim1-v3-00000000-1' }, 'a different version'],
+    [
+      'a token of another version',
+      { replay: 'sim1-00000000-1' },
+      'a different version of lockmesh',
+    ],
     [
       'a token of other options',
       { replay: `sim1-v${coreVersion}-00000000-1` },
@@ -105,9 +117,9 @@ describe('runSim() refuses', () => {
 
 describe('swarm() refuses', () => {
   test.each([
-    [{ kinds: ['crush'] }, 'a kind must be one of crash, disk, '],
+    [{ kinds: ['crush'] }, 'each fault kind must be one of crash, disk, '],
     [{ for: -1 }, 'for must be a number of milliseconds'],
-    [{ since: 1 }, 'options may have for, guests, kinds, received "since"'],
+    [{ since: 1 }, 'each option name must be one of for, guests, kinds, received "since"'],
   ])('%j', (options, message) => {
     expect(() => Reflect.apply(swarm, undefined, [options])).toThrow(message);
   });
@@ -115,18 +127,22 @@ describe('swarm() refuses', () => {
 
 describe('a scenario is refused', () => {
   const calls: readonly (readonly [string, (sim: Sim) => unknown, string])[] = [
-    ['an unknown node', (sim) => sim.node('z'), 'a node must be one of a, b, c, or 0 to 2'],
-    ['a negative sleep', (sim) => sim.sleep(-1), 'Cannot sleep: the time must be a number of'],
-    ['a negative pause', (sim) => sim.node('a').pause(-1), 'Cannot pause a: the time must be'],
+    [
+      'an unknown node',
+      (sim) => sim.node('z'),
+      'a node must be one of a, b, c, or an index from 0 to 2',
+    ],
+    ['a negative sleep', (sim) => sim.sleep(-1), 'Cannot sleep: the duration must be a number of'],
+    ['a negative pause', (sim) => sim.node('a').pause(-1), 'Cannot pause a: the duration must be'],
     ['an endless jump', (sim) => sim.node('a').clock.jump(1e15), 'Cannot set the clock of a'],
-    ['a clock at a stop', (sim) => sim.node('a').clock.drift(-1e6), 'the drift must be a whole'],
+    ['a clock at a stop', (sim) => sim.node('a').clock.drift(-1e6), 'the drift must be an integer'],
     [
       'a program that is none',
       (sim) => Reflect.apply(sim.node('a').run, sim.node('a'), [7]),
       'a fun',
     ],
     ['a faster link', (sim) => sim.link('a', 'b').slow(0.5), 'the factor must be a number from 1'],
-    ['half a drop', (sim) => sim.link('a', 'b').drop().times(0.5), 'times must be a whole number'],
+    ['half a drop', (sim) => sim.link('a', 'b').drop().times(0.5), 'times must be an integer'],
     [
       'a wrong chance',
       (sim) => sim.random.chance(2),
@@ -157,8 +173,8 @@ describe('a scenario is refused', () => {
       (sim) => Reflect.apply(sim.sometimes, sim, [5]),
       'Cannot declare a goal: its name must be a string, received 5',
     ],
-    ['nothing to pick', (sim) => sim.random.pick([]), 'the list must have an item'],
-    ['a wrong range', (sim) => sim.random.between(2, 1), 'the greater bound must be'],
+    ['nothing to pick', (sim) => sim.random.pick([]), 'the list must not be empty'],
+    ['a wrong range', (sim) => sim.random.between(2, 1), 'the upper bound must be'],
   ];
 
   test.each(calls)('%s', async (_, call, message) => {

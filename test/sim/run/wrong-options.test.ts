@@ -21,15 +21,17 @@ const calls = {
 };
 
 test.each(Object.entries(calls))('%s refuses an unknown option', async (_, call) => {
-  await expect(async () => call({ stict: true } as never)).rejects.toThrow(/may have .*stict/);
+  await expect(async () => call({ stict: true } as never)).rejects.toThrow(
+    /each option name must be one of .*stict/,
+  );
 });
 
 test.each([
   ['checkHistory', { strict: 'false' }, 'strict must be true or false'],
   ['checkHistory', { searchesAll: 1 }, 'searchesAll must be true or false'],
   ['checkHistory', { budget: Number.NaN }, 'budget must be a number'],
-  ['checkTrace', { clockSkew: '5' }, 'clockSkew must be 0 or more ms'],
-  ['checkTrace', { without: 'tokens' }, 'without must be a list'],
+  ['checkTrace', { clockSkew: '5' }, 'clockSkew must be a non-negative number of milliseconds'],
+  ['checkTrace', { without: 'tokens' }, 'the without option must be an array'],
   ['checkTrace', { without: ['exclusive'] }, 'must be one of exclusion, told-first'],
   ['partition', { breaks: 'no' }, 'breaks must be true or false'],
   ['toJepsen', { model: 'mutx' }, 'model must be one of mutex, cas-register'],

@@ -109,24 +109,33 @@ describe('discovery', () => {
 describe('invalid input', () => {
   test.each<[unknown, string]>([
     [{ discovery: true }, 'options must be an object, received true'],
-    [{ discovery: { ttl: 5 } }, 'options may have cache, cachePerZone, lag'],
+    [{ discovery: { ttl: 5 } }, 'each option name must be one of cache, cachePerZone, lag'],
     [{ discovery: { cache: -1 } }, 'cache must be a number of milliseconds'],
-    [{ discovery: { records: 0 } }, 'records must be a whole number from 1 to 256'],
+    [{ discovery: { records: 0 } }, 'records must be an integer from 1 to 256'],
     [{ discovery: { reuse: true } }, 'reuse must be a number from 0 to 1'],
     [{ discovery: { source: 'consul' } }, 'source must be one of dns, cluster-ip, folder'],
-    [{ discovery: { source: 'folder', cache: 5 } }, 'a folder takes no other option'],
-    [{ discovery: { source: 'kubernetes', cache: 5 } }, 'takes only lag, reuse and zones'],
-    [{ discovery: {}, nodes: [{ id: 'a', votes: false }] }, 'must omit votes and disk'],
-    [{ discovery: {}, nodes: 0, peer: { quorum: 2 } }, 'left out if discover is set'],
-    [{ discovery: {}, nodes: 0, faults: swarm() }, 'nodes must be at least 1'],
-    [{ discovery: {}, faults: swarm({ guests: true }) }, 'swarm() must have no guests'],
-    [{ peer: { discover: 'peers:7400' } }, 'Set the option discovery: {} instead'],
+    [{ discovery: { source: 'folder', cache: 5 } }, "source 'folder' accepts no other options"],
+    [
+      { discovery: { source: 'kubernetes', cache: 5 } },
+      'accepts only the lag, reuse and zones options',
+    ],
+    [
+      { discovery: {}, nodes: [{ id: 'a', votes: false }] },
+      'sets the votes or disk option. These options cannot be used with discovery',
+    ],
+    [{ discovery: {}, nodes: 0, peer: { quorum: 2 } }, 'omitted when discover is set'],
+    [{ discovery: {}, nodes: 0, faults: swarm() }, 'the nodes option must be at least 1'],
+    [
+      { discovery: {}, faults: swarm({ guests: true }) },
+      'the guests option of swarm() cannot be used with discovery',
+    ],
+    [{ peer: { discover: 'peers:7400' } }, 'use the discovery option instead of peer.discover'],
   ])('in the options %j is refused', async (options, message) => {
     await expect(runSim(options as SimOptions, () => {})).rejects.toThrow(message);
   });
 
   test.each<[string, (sim: Sim) => unknown]>([
-    ['a whole number from 0 to 256, received 1.5', (sim) => sim.deployment.scale(1.5)],
+    ['an integer from 0 to 256, received 1.5', (sim) => sim.deployment.scale(1.5)],
     ['boot must be a number of milliseconds', (sim) => sim.deployment.add({ boot: -1 })],
     ['lease must be', (sim) => sim.deployment.roll({ peer: { lease: -1 } })],
     ['a node must be one of a', (sim) => sim.deployment.remove('z')],
@@ -141,7 +150,7 @@ describe('invalid input', () => {
 
   test('includes a deployment without discovery', async () => {
     const run = runSim({ nodes: 1 }, (sim) => sim.deployment.scale(2));
-    await expect(run).rejects.toThrow('must have the option discovery');
+    await expect(run).rejects.toThrow('the discovery option must be set');
   });
 });
 
@@ -166,6 +175,6 @@ describe('checkAtRest() two leases after a roll', () => {
       peerParts.get(sim.node('e').peer)?.runtime.setTimer(1_000, () => {});
       sim.checkAtRest();
     });
-    await expect(run).rejects.toThrow(/e has \d+ timers set/);
+    await expect(run).rejects.toThrow(/e still has \d+ active timers/);
   });
 });

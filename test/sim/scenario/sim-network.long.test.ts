@@ -111,11 +111,11 @@ describe('sim.partition()', () => {
   });
 
   test.each([
-    [[['a', 'z']], 'a node must be one of a, b, c, or 0 to 2, received "z"'],
-    [[['a'], ['a']], 'a node must be in only one group, received "a"'],
+    [[['a', 'z']], 'a node must be one of a, b, c, or an index from 0 to 2, received "z"'],
+    [[['a'], ['a']], 'a node cannot be in more than one group, received "a"'],
     ['thirds', 'the shape must be one of bridge, halves, '],
-    [7, 'give a shape, or groups of nodes, received 7'],
-    ['swizzle', 'the shape swizzle needs the option `for`'],
+    [7, 'expected a shape or groups of nodes, received 7'],
+    ['swizzle', 'the swizzle shape requires a duration in the `for` option'],
   ])('refuses %j', async (how, message) => {
     await runSim({}, (sim) => {
       expect(() => Reflect.apply(sim.partition, sim, [how])).toThrow(message);

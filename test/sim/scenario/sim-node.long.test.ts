@@ -22,7 +22,7 @@ describe('crash()', () => {
       const before = node.peer;
       node.crash();
       expect(node.isUp).toBe(false);
-      expect(() => node.peer).toThrow('Cannot use the peer of a: the node is down');
+      expect(() => node.peer).toThrow('Cannot use the peer on node a: the node is down');
       await sim.sleep(5_000);
       expect(lines).toEqual(['begins']);
       expect(await node.restart()).not.toBe(before);
@@ -64,7 +64,9 @@ describe('crash()', () => {
       await lock.release();
       expect(node.sizes).toMatchObject({ rounds: 0, entries: 0, sessions: 3 });
       node.crash();
-      expect(() => node.sizes).toThrow('Cannot read the sizes of a: the node is down');
+      expect(() => node.sizes).toThrow(
+        'Cannot read the sizes property of node a: the node is down',
+      );
     });
   });
 

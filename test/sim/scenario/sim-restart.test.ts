@@ -54,8 +54,8 @@ test('nodes restart with other voters and other ports', async () => {
 
 test.each<[SimChangedOptions, string]>([
   [{ voters: [] }, 'voters must be a non-empty list of ids'],
-  [{ voters: ['a', 'x'] }, 'a voter must be one of a, b, c, with or without a port'],
-  [{ voters: ['a:70000'] }, 'a voter must be one of a, b, c, with or without a port'],
+  [{ voters: ['a', 'x'] }, 'each voter must be one of a, b, c, with or without a port'],
+  [{ voters: ['a:70000'] }, 'each voter must be one of a, b, c, with or without a port'],
   [{ voters: ['a', 'a:7500'] }, 'voters must list each node only once'],
   [{ voters: ['b', 'c'], members: false }, 'id must be one of the voters'],
 ])('restart() refuses %j, and leaves the node up', async (changed, message) => {
@@ -67,12 +67,14 @@ test.each<[SimChangedOptions, string]>([
 
 test('a spare node has no vote of its own, and no place with discovery', async () => {
   const voting = runSim({ nodes: ['a', { id: 'b', spare: true, votes: true }] }, () => {});
-  await expect(voting).rejects.toThrow('a spare node must omit votes');
+  await expect(voting).rejects.toThrow('is a spare, so it cannot start as a voter');
   await expect(runSim({ nodes, discovery: {} }, () => {})).rejects.toThrow('deployment.add()');
   await runSim({ nodes: 1, discovery: {} }, async (sim) => {
     await expect(sim.node('a').remove()).rejects.toThrow('use sim.deployment.remove()');
     const changed = sim.node('a').restart({ peer: { voters: ['a'] } });
-    await expect(changed).rejects.toThrow('peer must omit the options that the simulation sets');
+    await expect(changed).rejects.toThrow(
+      'the peer option must not include settings that the simulator manages',
+    );
   });
 });
 

@@ -71,7 +71,7 @@ describe('sim.at()', () => {
     await runSim({}, async (sim) => {
       const error = await sim.at('claim lost', { timeout: 50 }).catch((reason) => reason);
       expect(error).toMatchObject({ code: 'ERR_SIM_TIMEOUT' });
-      expect(error.message).toBe('Timed out after 50 ms: the scenario waits at "claim lost"');
+      expect(error.message).toBe('Timed out after 50 ms while waiting for "claim lost"');
     });
   });
 
@@ -114,7 +114,7 @@ describe('sim.until()', () => {
     await runSim({}, async (sim) => {
       const waiting = sim.until(() => sim.now < 0, { timeout: 1_000 });
       await expect(waiting).rejects.toThrow(
-        'Timed out after 1,000 ms: the scenario waits until sim.now < 0',
+        'Timed out after 1,000 ms while waiting until sim.now < 0',
       );
     });
   });
@@ -137,15 +137,15 @@ describe('a scenario that hangs', () => {
     });
     expect(failure).toMatchObject({ source: 'hang', cause: { code: 'ERR_SIM_HANG' } });
     const file = String.raw`test/sim/scenario/sim-waiting\.long\.test\.ts`;
-    const here = String.raw`since [\d.]+ ms \(${file}:\d+:\d+\)`;
+    const here = String.raw`\(started at virtual time [\d.]+ ms, called from ${file}:\d+:\d+\)`;
     const expected = [
-      `the scenario waits at "claim failed" of b, passing 2, ${here}`,
-      `the scenario waits until the lock is lost, ${here}`,
-      `b asks for "x", ${here}`,
-      `c sleeps for 100000 ms, ${here}`,
+      `the scenario is waiting for "claim failed" on b \\(occurrence 2\\) ${here}`,
+      `the scenario is waiting until the lock is lost ${here}`,
+      `b is waiting to acquire "x" ${here}`,
+      `c is sleeping for 100000 ms ${here}`,
     ];
     for (const line of expected) expect(failure.message).toMatch(new RegExp(line));
-    expect(failure.message).toContain('did not end within 60,000 ms');
+    expect(failure.message).toContain('did not finish within 60,000 ms');
     expect(failure.message).toContain('a is ready');
   });
 
@@ -157,7 +157,9 @@ describe('a scenario that hangs', () => {
       sim.node('a').crash();
       await never;
     });
-    expect(failure.message).toMatch(/a asks for "x", since .+, and its process is dead/);
+    expect(failure.message).toMatch(
+      /a is waiting to acquire "x" \(started at .+\), but its process has exited/,
+    );
     expect(failure.message).toContain('a is down');
   });
 
@@ -166,7 +168,9 @@ describe('a scenario that hangs', () => {
       await sim.node('a').stop();
       await new Promise(() => {});
     });
-    expect(failure.message).toContain('Nothing is left to happen, and the scenario has not ended');
+    expect(failure.message).toContain(
+      'The scenario has not finished, but no events are left to run',
+    );
     expect(failure.message).toContain('no simulated call is pending');
   });
 
@@ -186,15 +190,17 @@ describe('a scenario that hangs', () => {
       await sim.sleep(1_000);
     });
     expect(failure).toMatchObject({ source: 'hang', cause: { code: 'ERR_SIM_HANG' } });
-    expect(failure.message).toContain('a received more than 20000 calls while no time passed');
+    expect(failure.message).toContain(
+      'more than 20000 API calls without virtual time advancing. The last call was made on node a',
+    );
     expect(failure.message).toMatch(
-      /last at test\/sim\/scenario\/sim-waiting\.long\.test\.ts:\d+:\d+\. Sleep before/,
+      /last call was made on node a, at test\/sim\/scenario\/sim-waiting\.long\.test\.ts:\d+:\d+\. If this is a retry loop, sleep between/,
     );
   });
 
   test('ends before it begins when peers refuse each other', async () => {
     const peer = ({ id }: { id: string }) => ({ mesh: id });
     const failure = await failureOf({ peer, timeout: 10_000 }, () => {});
-    expect(failure.message).toContain('the scenario has not begun: a peer is not ready');
+    expect(failure.message).toContain('the scenario is waiting for all peers to be ready');
   });
 });

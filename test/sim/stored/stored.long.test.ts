@@ -145,7 +145,7 @@ describe.each(releases)('what $commit stored', ({ commit, format, grants, more =
       if (format === 3 && report.compared > 0) return;
       expect({ ...report, notReplayed: report.notReplayed.toSorted() }).toEqual({
         ...{ findings: [], compared: 0, grants, notReplayed: processes },
-        unjudged: [expect.stringContaining('judged by their recorded outputs')],
+        unjudged: [expect.stringContaining('only their recorded outputs were checked')],
       });
     });
 
@@ -205,5 +205,5 @@ test('a replay token of wire 2 is refused with the reason, and nothing runs', as
   const options = { peer: { lease: 1_000 }, faults: sim.swarm({ for: 3_000 }) };
   const replay = 'sim1-c1fd45cc-1-0';
   const running = sim.runSim({ ...options, replay }, () => expect.fail('the scenario ran'));
-  await expect(running).rejects.toThrow('the token is from another version of lockmesh');
+  await expect(running).rejects.toThrow('the token is from a different version of lockmesh');
 });

@@ -22,7 +22,7 @@ test('the check of a trace says whether the replay reproduces an internal error'
   await expect(run).rejects.toThrow('a bug in the core');
 
   const crash = () => checkTrace(trace).findings.find(({ check }) => check === 'crash')?.message;
-  expect(crash()).toContain('a had an internal error, which the replay reproduces');
+  expect(crash()).toContain('a had an internal error (reproduced in the replay)');
   bug.mockRestore();
-  expect(crash()).toContain('a had an internal error, which the replay does not reproduce');
+  expect(crash()).toContain('a had an internal error (not reproduced in the replay)');
 });

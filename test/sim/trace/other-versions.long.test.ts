@@ -54,7 +54,7 @@ describe('the stored trace of protocol 2', () => {
       compared: 0,
       grants: 30,
       notReplayed: ['a', 'c', 'b', 'b#2'],
-      unjudged: [expect.stringContaining('judged by their recorded outputs')],
+      unjudged: [expect.stringContaining('only their recorded outputs were checked')],
     });
   });
 });

@@ -44,14 +44,18 @@ test('whole files leave nothing unjudged', () => {
 test('a peer without a file is named', () => {
   const { findings, unjudged } = sim.checkTrace(recorded(({ peer }) => peer !== 'c'));
   expect(findings).toEqual([]);
-  expect(unjudged).toEqual([expect.stringMatching(/^c: it sent the frame of .* has no records$/)]);
+  expect(unjudged).toEqual([
+    expect.stringMatching(
+      /^peer c, because its trace is missing\. Event .* shows that this peer was running\. To check it, include its trace file$/,
+    ),
+  ]);
 });
 
 test('a file that ends while its peer holds a lock is named, and shows no second holder', () => {
   const { sequence } = stepOf('a', 'release');
   const report = sim.checkTrace(recorded((each) => each.peer !== 'a' || each.sequence < sequence));
   expect(report.findings).toEqual([]);
-  expect(report.unjudged).toEqual([expect.stringContaining(`a after a:${sequence - 1}`)]);
+  expect(report.unjudged).toEqual([expect.stringContaining(`a after event a:${sequence - 1}`)]);
 });
 
 test('a release that was dropped shows no second holder', () => {
@@ -93,12 +97,12 @@ describe('the page', () => {
   const labelOf = (html: string) => /class="verdict \w+">([^<]*)/.exec(html)?.[1];
   const checked = (trace: sim.Trace) => sim.traceToHtml(trace, { report: sim.checkTrace(trace) });
 
-  test('says "No violation" only of a whole trace that was checked', () => {
-    expect(labelOf(checked(recorded()))).toBe('No violation');
+  test('says "No violations" only of a whole trace that was checked', () => {
+    expect(labelOf(checked(recorded()))).toBe('No violations');
     expect(labelOf(sim.traceToHtml(recorded()))).toBe('Not checked');
     const partial = checked(recorded(({ peer }) => peer !== 'c'));
     expect(labelOf(partial)).toBe('Not fully checked');
-    expect(partial).toContain('Not judged: c: it sent');
+    expect(partial).toContain('Not checked: peer c, because its trace is missing');
   });
 
   test('shows a finding at the time of its event', () => {

@@ -38,11 +38,11 @@ describe.each([
   });
 
   test.each<[string, (text: string) => string]>([
-    ['The text is UTF-16', (clean) => String(Buffer.from(`\uFEFF${clean}`, 'utf16le'))],
-    ['The line is cut', (clean) => `${clean.slice(0, -20)}\n`],
-    ['one object on each line', (clean) => clean.replace('{', '{\n')],
-    ['Remove the comma', (clean) => clean.replace('\n', ',\n')],
-    ['too many brackets', () => `{"a":${'['.repeat(200_000)}}\n`],
+    ['The file is encoded as UTF-16', (clean) => String(Buffer.from(`\uFEFF${clean}`, 'utf16le'))],
+    ['The line is truncated', (clean) => `${clean.slice(0, -20)}\n`],
+    ['each JSON object on a single line', (clean) => clean.replace('{', '{\n')],
+    ['Remove the trailing comma', (clean) => clean.replace('\n', ',\n')],
+    ['too many arrays or objects', () => `{"a":${'['.repeat(200_000)}}\n`],
     ['nested too deeply', () => `${'['.repeat(40_000)}${']'.repeat(40_000)}\n`],
   ])('is refused with the cause: %s', (cause, save) => {
     expect(() => read(save(text()))).toThrow(cause);

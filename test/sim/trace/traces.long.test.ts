@@ -169,7 +169,9 @@ describe('what is no trace', () => {
       '"type":"vote","round":1,',
       '"type":"vote","round":-1,',
     );
-    expect(() => readTrace(text)).toThrow(/line \d+: frame must be one \(vote: round should be/);
+    expect(() => readTrace(text)).toThrow(
+      /line \d+: frame must be a valid frame \(vote: round should be/,
+    );
   });
 
   test('may be the last line, which its process could not finish', () => {
@@ -187,7 +189,7 @@ describe('a trace that was changed', () => {
     const changed = trace.map((event) => (event === granted ? { ...event, outputs: [] } : event));
     const { findings } = checkTrace(changed);
     expect(findings[0]).toMatchObject({ check: 'replay', event: granted?.id });
-    expect(findings[0]?.message).toMatch(/in the replay with granted claim=\d+ token=/);
+    expect(findings[0]?.message).toMatch(/Replayed: granted claim=\d+ token=/);
   });
 
   test.each([
@@ -206,19 +208,27 @@ describe('a trace that was changed', () => {
     const text = formatTrace(trace);
     const again = readTrace(text + formatTrace(trace.filter(({ id }) => id === 'a#2:1')));
     expect(checkTrace(again).findings).toMatchObject([
-      { check: 'replay', message: 'a#3 has the incarnation of another' },
+      {
+        check: 'replay',
+        message:
+          'a#3 has the same peer id and incarnation as another process, but each start of a peer must have its own incarnation number',
+      },
     ]);
   });
 
   test('is judged as far as nothing is missing', () => {
     const without = trace.filter(({ id }) => id !== 'b:40');
     const { findings, unjudged } = checkTrace(without);
-    expect(unjudged).toEqual(['b from b:41 on: 40 to 40 are missing']);
+    expect(unjudged).toEqual([
+      'process b from event b:41 onward, because events 40 to 40 are missing',
+    ]);
     expect(findings).toEqual([]);
   });
 
   test('is not judged where its beginning is not known', () => {
     const { unjudged } = checkTrace(trace.filter(({ id }) => id !== 'c:1'));
-    expect(unjudged).toEqual(['c: its trace begins with c:2, not its start']);
+    expect(unjudged).toEqual([
+      'process c, because its trace has no start event (it begins at event c:2)',
+    ]);
   });
 });
