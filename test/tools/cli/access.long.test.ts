@@ -24,19 +24,19 @@ test.each([
   ['status --password=hunter2', "Unknown option '--password'"],
   ['status extra', 'Too many arguments'],
   ['steal', "argument 'name'"],
-  ['status', 'Set LOCKMESH_URL'],
-  ['doctor', 'missing. Set LOCKMESH_DISCOVER'],
+  ['status', 'set LOCKMESH_URL'],
+  ['doctor', 'specified. Set LOCKMESH_DISCOVER'],
   ['status --url nonsense', 'ws://'],
   ['status --url ftp://me:hunter2@', 'ws://'],
   ['status --url ws://127.0.0.1:1,', 'Check --url: the list ends with a comma'],
-  ['status --url ws://127.0.0.1:1/;ws://127.0.0.1:2/', 'several with commas'],
+  ['status --url ws://127.0.0.1:1/;ws://127.0.0.1:2/', 'comma-separated list of URLs'],
   ['status --url ws://127.0.0.1:1 --secret undefined', 'placeholder'],
   ['status --secret-file /dev/zero', 'Check --secret-file: the file is larger than the limit'],
   ['status --tls-key-file /dev/zero', 'limit of 4,194,304 bytes'],
   ['status --timeout 0', 'from 1 to 600000 ms'],
   ['status --timeout 11m', 'from 1 to 600000 ms'],
-  ['status --timeout 5.000', 'Give a time'],
-  ['demo --port 70000', 'whole number'],
+  ['status --timeout 5.000', 'Expected a duration'],
+  ['demo --port 70000', 'integer'],
 ])('the invalid call %j exits with 2', async (args, text) => {
   expectFailure(await run(args.split(' ')), 2, text);
 });
@@ -127,7 +127,7 @@ test('a mesh without client certificates needs only its authority', async () => 
   const env = { LOCKMESH_URL: peer.url ?? '', LOCKMESH_SECRET: secret };
   expectFailure(await run(['status', '--tls-ca-file', cert], env), 2, 'NODE_EXTRA_CA_CERTS');
   const { stdout } = await run(['status'], { ...env, NODE_EXTRA_CA_CERTS: cert });
-  expect(stdout).toMatch(/^Locks are granted by one voter alone/);
+  expect(stdout).toMatch(/^Locks are being granted by a single voter/);
 });
 
 test('a scheme may be in capitals', async () => {
@@ -160,7 +160,7 @@ test('a secret may come through a pipe, which must end', async () => {
   expectFailure(await status('true'), 2, 'the file is empty');
   expectFailure(await status('yes 2>/dev/null'), 2, 'limit of 65,536 bytes');
   expectFailure(await status('(echo "$LOCKMESH_SECRET"; echo Keep it private.)'), 2, 'entry');
-  expectFailure(await status('"$NODE" dist/package/cli.cjs keygen 2>&1'), 3, 'another secret');
+  expectFailure(await status('"$NODE" dist/package/cli.cjs keygen 2>&1'), 3, 'a different secret');
 });
 
 test('--secret is not split at commas', async () => {

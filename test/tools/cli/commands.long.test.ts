@@ -10,12 +10,16 @@ test('status says whether locks are granted, as voters stop', async () => {
   const { b, c, env } = await startMesh();
   expect(await run(['status'], env)).toEqual({
     code: 0,
-    stdout: expect.stringMatching(/^Locks are granted\. 3 of 3 voters vote, and 2 are needed\./),
+    stdout: expect.stringMatching(
+      /^Locks are being granted\. 3 of 3 voters are available, and 2 are required\./,
+    ),
     stderr: '',
   });
   await c.close();
   const degraded = await run(['status'], env);
-  expect(degraded.stdout).toMatch(/^Locks are granted, with no voter to spare\./);
+  expect(degraded.stdout).toMatch(
+    /^Locks are being granted, but the mesh cannot tolerate a voter failure\./,
+  );
   expect(degraded.stdout).toMatch(/^c +unreachable/m);
   expect(degraded.code).toBe(0);
   await b.close();
@@ -31,7 +35,7 @@ test('locks names the holder and the waiter, and steal hands the lock over', asy
   waitFor(c, 'stuck');
   expect((await run(['locks'], env)).stdout).toMatch(/^stuck +b .* 1, up to .*\ncalm +b /m);
   const { stdout } = await run(['locks', 'stuck'], env);
-  expect(stdout).toMatch(/^b has held stuck for .*, since \d\d:\d\d:\d\d\. 1 call waits\./);
+  expect(stdout).toMatch(/^b has held stuck for .*, since \d\d:\d\d:\d\d\. 1 call is waiting\./);
   expect(stdout).toContain(`${lock.token}`);
   expect(stdout).toMatch(/npx lockmesh steal stuck\n$/);
 

@@ -14,14 +14,14 @@ test('each command finds the mesh in a folder', async () => {
   await untilSettled([holder, other]);
   await holder.acquire('invoice');
   const status = await run(['status', '--discover', discover]);
-  expect(status.stdout).toContain('Three or more instances get three voters');
-  expect(status.stdout).toContain(`${discover} lists 2 addresses. The mesh was founded`);
+  expect(status.stdout).toContain('With three or more instances, the mesh uses three voters');
+  expect(status.stdout).toContain(`${discover} lists 2 addresses. The mesh was bootstrapped`);
   expect(status.stdout).toMatch(new RegExp(`\\.sock +answers +${other.id}`));
   expect(status.code).toBe(0);
   const env = { LOCKMESH_DISCOVER: discover };
   expect((await run(['locks'], env)).stdout).toMatch(new RegExp(`invoice +${holder.id}`));
-  expect((await run(['doctor'], env)).stdout).toContain('Nothing to mend. 2 of 2 peers');
-  expect((await run(['steal', 'invoice', '--yes'], env)).stdout).toContain('Took invoice');
+  expect((await run(['doctor'], env)).stdout).toContain('No problems found. 2 of 2 peers');
+  expect((await run(['steal', 'invoice', '--yes'], env)).stdout).toContain('Stole invoice');
 });
 
 test('commands say what a peer without a mesh waits for', async () => {
@@ -30,7 +30,7 @@ test('commands say what a peer without a mesh waits for', async () => {
   const env = { LOCKMESH_DISCOVER: discover, LOCKMESH_SECRET: secret };
   for (const args of [['status'], ['locks'], ['locks', 'x'], ['doctor']]) {
     const { code, stdout } = await run(args, env);
-    expect(stdout).toMatch(/no mesh yet\.\s+Forming a mesh: waiting/);
+    expect(stdout).toMatch(/not joined a mesh yet\.\s+Forming a mesh: (waiting|giving)/);
     expect(stdout).not.toMatch(/is free|0 of 0|--url|member/);
     expect(code).toBe(1);
   }
@@ -43,7 +43,7 @@ test('an empty folder is no answer', async () => {
   const discover = temporaryFolder();
   expect(await run(['status', '--discover', discover])).toMatchObject({
     code: 3,
-    stderr: expect.stringContaining(`Cannot ask ${discover}: it lists no instance`),
+    stderr: expect.stringContaining(`Cannot query ${discover}: discovery found no instances`),
   });
   const { code, stdout } = await run(['doctor', '--json', '--discover', discover]);
   expect(JSON.parse(stdout)).toMatchObject({ from: null, faults: [{ code: 'no-list' }] });
@@ -55,7 +55,7 @@ test('watch goes on through a rolling update, and through a new founding', async
   const old = await Promise.all([1, 2, 3].map(() => startPeer(options)));
   await untilSettled(old);
   const watch = start(['watch', '--discover', options.discover]);
-  await watch.until('Locks are granted');
+  await watch.until('Locks are being granted');
   const next = [];
   for (const peer of old) {
     const started = await startPeer(options);
@@ -67,9 +67,9 @@ test('watch goes on through a rolling update, and through a new founding', async
   await watch.until(/after the update +\S+ holds the lock/);
   expect(watch.stderr).toBe('');
   await Promise.all(next.map((peer) => peer.close()));
-  await watch.until('No answer');
+  await watch.until('The mesh is not responding');
   await startPeer(options);
-  await watch.until('The mesh was founded at');
+  await watch.until('The mesh was bootstrapped at');
 });
 
 test('trace checks and draws two meshes, one after the other', async () => {
@@ -94,6 +94,6 @@ test('trace checks and draws two meshes, one after the other', async () => {
   const { code, stdout } = await run(['trace', ...files, '--check', '--html', html]);
   expect({ code, stdout }).toMatchObject({ code: 0, stdout: expect.stringContaining('8 grants') });
   const page = readFileSync(html, 'utf8');
-  expect(page.match(/founds a mesh/g)).toHaveLength(2);
+  expect(page.match(/bootstraps a mesh/g)).toHaveLength(2);
   expect(page).toMatch(/starts without a mesh.*joins a mesh/s);
 });

@@ -28,7 +28,7 @@ test('jobs says when and where each job last ran, and how it ended', async () =>
   const { a, b, c, env } = await startMesh({ allowSteal: true });
   expect(await run(['jobs'], env)).toMatchObject({
     code: 0,
-    stdout: expect.stringMatching(/^No run of a job is known/),
+    stdout: expect.stringMatching(/^No job runs have been recorded/),
   });
   const odd = '\x1b[2J\n\u202e ';
   const shown = '\\x1b[2J\\x0a\\u202e\\x20';
@@ -52,20 +52,22 @@ test('jobs says when and where each job last ran, and how it ended', async () =>
     ask('locks'),
     ask('locks', 'lockmesh:running:import'),
   ]);
-  expect(list.stdout).toMatch(/^4 jobs: 1 failed and 1 with no end\.\n/);
+  expect(list.stdout).toMatch(/^4 jobs: 1 failed and 1 with no result\.\n/);
   expect(list.stdout).toContain(`\n${shown}  ${shown}  `);
-  expect(list.stdout).toMatch(/^cut +7 .* ago +c +- +no end$/m);
+  expect(list.stdout).toMatch(/^cut +7 .* ago +c +- +no result$/m);
   expect(list.stdout).toMatch(/^cron:backup +Feb 03 2020 12:00:00 .* ago +c +\d+ ms +completed$/m);
   expect(list.stdout).toMatch(/^import +- .* ago +b .* running$/m);
-  expect(list.stdout).toContain('No end: the process crashed or closed, or the run lost its lock.');
+  expect(list.stdout).toContain(
+    '"No result" means that the process crashed or shut down, or the run lost its lock.',
+  );
   expect(JSON.parse(json.stdout).jobs[0]).toMatchObject({ name: odd, outcome: 'failed' });
   expect(failed.stdout).toMatch(/ on b\.\nThe run failed after /);
   expect(task.stdout).toMatch(/^cron:backup last started /);
-  expect(unknown.stdout).toMatch(/^No run of token is known/);
+  expect(unknown.stdout).toMatch(/^No runs have been recorded for job token/);
   expect([list.code, failed.code, task.code, unknown.code]).toEqual([0, 1, 0, 1]);
-  expect(locks.stdout).toMatch(/^lockmesh:running:import +b \(runs a job alone\)/m);
+  expect(locks.stdout).toMatch(/^lockmesh:running:import +b \(running a job, no overlap\)/m);
   expect(locks.stdout).toMatch(/^lockmesh:once:refresh +b \(runOnce\)/m);
-  expect(lock.stdout).toContain('A job with overlap: false holds this lock while it works');
+  expect(lock.stdout).toContain('A job with overlap: false holds this lock while it runs');
   for (const { stdout } of [list, json, failed, unknown, locks]) {
     expect(stdout).toMatch(/^[ -~\n]+$/);
     expect(stdout).not.toContain('private');
@@ -81,8 +83,8 @@ test('jobs lists 20 of 5,000 jobs, or all', async () => {
   const ask = async (...args: string[]) => (await run([...args, '--timeout=40s'], env)).stdout;
   const stdout = await ask('jobs');
   expect(stdout.match(/^tenant:/gm)).toHaveLength(20);
-  expect(stdout).toContain('4,980 jobs are not listed. Use --all or --search TEXT.');
-  expect(stdout).not.toContain('did not answer');
+  expect(stdout).toContain('4,980 more jobs are not shown. Use --all or --search TEXT.');
+  expect(stdout).not.toContain('did not respond');
   expect((await ask('jobs', '--all')).match(/^tenant:.* succeeded$/gm)).toHaveLength(5_000);
   expect(await ask('jobs', '--search', ':499')).toMatch(/^11 jobs\./);
 });

@@ -15,7 +15,7 @@ test('no command prints the hidden characters of a name', async () => {
   expect(JSON.parse(json).locks).toMatchObject([{ name, holders: [{ peer: 'b' }] }]);
   expect(json).toMatch(/^[ -~]+\n$/);
   const watch = start(['watch'], env);
-  await watch.until('Locks are granted');
+  await watch.until('Locks are being granted');
   const shown = '\\x1b[2J\\x0a\\x9b\\u202e<b>$(echo)';
   for (const args of [['status'], ['locks'], ['locks', name], ['steal', name, '--yes']]) {
     const { stdout, stderr } = await run(args, env);
@@ -32,9 +32,9 @@ test('a lock is called free only if all voters have answered', async () => {
   expect(await run(['locks', 'x'], env)).toMatchObject(answer(0, /^x is free/));
   await c.close();
   expect(await run(['locks', 'x'], env)).toMatchObject(answer(1, /^x may be free/));
-  expect(await run(['locks'], env)).toMatchObject(answer(0, /c did not answer/));
+  expect(await run(['locks'], env)).toMatchObject(answer(0, /c did not respond/));
   await b.close();
-  expect(await run(['locks'], env)).toMatchObject(answer(1, /^No lock can be granted/));
+  expect(await run(['locks'], env)).toMatchObject(answer(1, /^No locks can be granted/));
 });
 
 test('locks tells leaders, readers, permits and cached locks apart', async () => {
@@ -49,13 +49,13 @@ test('locks tells leaders, readers, permits and cached locks apart', async () =>
     });
   });
   void b.elect('scheduler').run(untilAborted);
-  expect((await run(['status'], env)).stdout).toMatch(/and 0 calls wait\.\n$/);
+  expect((await run(['status'], env)).stdout).toMatch(/and 0 calls are waiting\.\n$/);
   const { stdout } = await run(['locks'], env);
   expect(stdout).toMatch(/^catalog +a and b \(shared\)/m);
   expect(stdout).toMatch(/^smtp +a and b \(2 of 3 permits\)/m);
   expect(stdout).toMatch(/^scheduler +c \(leader\)/m);
   expect((await run(['locks', 'smtp'], env)).stdout).toMatch(/^a and b /);
-  expect((await run(['locks', 'kept'], env)).stdout).toMatch(/c has released .* caches/);
+  expect((await run(['locks', 'kept'], env)).stdout).toMatch(/c has cached .* after releasing/);
 });
 
 test('a large semaphore is one thing for locks, status and steal', async () => {
@@ -69,7 +69,7 @@ test('a large semaphore is one thing for locks, status and steal', async () => {
       .catch(() => {});
   const { stdout } = await run(['locks', '--all'], env);
   expect(stdout).toMatch(/^smtp +b \(1,024 of 1,024 permits\) .* 30, up to .*\nother .*\n\n/m);
-  expect((await run(['status'], env)).stdout).toMatch(/The longest wait is .*, for smtp\./);
+  expect((await run(['status'], env)).stdout).toMatch(/The longest wait is .* \(lock smtp\)\./);
   const json = JSON.parse((await run(['locks', 'smtp', '--json'], env)).stdout);
   expect(json.semaphores).toMatchObject([{ name: 'smtp', holderCount: 1_024, waiterCount: 30 }]);
   expect(json.locks[0]).toMatchObject({ name: expect.stringMatching(/^smtp#/), holderCount: 1 });
@@ -83,7 +83,7 @@ test('locks points at two peers that wait for each other', async () => {
   waitFor(c, 'x');
   await eventually(async () => {
     const { stdout } = await run(['locks', 'x'], env);
-    expect(stdout).toContain('This may be a deadlock: b waits for y, which c holds.');
+    expect(stdout).toContain('This may be a deadlock: b is waiting for y, which c holds.');
   });
 });
 
@@ -94,7 +94,7 @@ test('locks lists 20 of many locks, or all', async () => {
   expect(stdout).toMatch(/^5,000 locks are held/);
   expect(stdout.match(/^order:/gm)).toHaveLength(20);
   expect((await run(['locks', '--all'], env)).stdout.match(/^order:/gm)).toHaveLength(5_000);
-  expect((await run(['locks', '--search', ':499'], env)).stdout).toMatch(/^11 names contain/);
+  expect((await run(['locks', '--search', ':499'], env)).stdout).toMatch(/^11 lock names contain/);
 });
 
 test.each(['locks', 'watch'])('%s ends quietly if its pipe is closed', async (name) => {
@@ -106,11 +106,11 @@ test.each(['locks', 'watch'])('%s ends quietly if its pipe is closed', async (na
 test('steal takes nothing without a terminal or --yes, or without allowSteal', async () => {
   const { b, env } = await startMesh();
   const lock = await b.acquire('x');
-  const restart = `Restart the holder. Its lock is free within 10 s. b is process ${process.pid}.`;
+  const restart = `Restart the holder. Its lock will be released within 10 s. b is process ${process.pid}.`;
   const failure = (code: number, text: string) => ({ code, stderr: expect.stringContaining(text) });
   expect(await run(['steal', 'x'], env)).toMatchObject(failure(2, '--yes'));
   expect(await run(['steal', 'x', '--yes'], env)).toMatchObject(
-    failure(1, `allowSteal. ${restart}`),
+    failure(1, `allowSteal option is not enabled on this mesh. ${restart}`),
   );
   expect(lock.held).toBe(true);
 });
@@ -118,7 +118,7 @@ test('steal takes nothing without a terminal or --yes, or without allowSteal', a
 test('steal leaves a free lock alone, and needs a quorum', async () => {
   const { a, b, c, env } = await startMesh({ allowSteal: true });
   const free = await run(['steal', 'x', '--yes'], env);
-  expect(free).toMatchObject({ code: 0, stdout: 'x is free. There is nothing to take.\n' });
+  expect(free).toMatchObject({ code: 0, stdout: 'x is free. There is nothing to steal.\n' });
   await a.acquire('x');
   await Promise.all([b.close(), c.close()]);
   expect(await run(['steal', 'x', '--yes'], env)).toMatchObject({ code: 1, stdout: '' });
@@ -128,13 +128,13 @@ test('watch prints a loss once', async () => {
   const { b, env } = await startMesh({ allowSteal: true });
   await b.acquire('x');
   const watch = start(['watch'], env);
-  await watch.until('Locks are granted');
+  await watch.until('Locks are being granted');
   await run(['steal', 'x', '--yes'], env);
   await watch.until('b lost the lock (stolen)');
   const later = await b.acquire('later');
   await watch.until(/later +b holds/);
   await later.release();
-  await watch.until(/later +free, after b/);
+  await watch.until(/later +free, last held by b/);
   expect(watch.stdout.match(/b lost the lock/g)).toHaveLength(1);
 });
 
@@ -142,7 +142,7 @@ test('watch prints each change once, and outlives the voter that it asks', async
   const mesh = await startMesh();
   const lock = await mesh.b.acquire('x');
   const [text, json] = [start(['watch'], mesh.env), start(['watch', '--json'], mesh.env)];
-  await Promise.all([text.until('Locks are granted'), json.until('\n')]);
+  await Promise.all([text.until('Locks are being granted'), json.until('\n')]);
   waitFor(mesh.c, 'x');
   await lock.release();
   await text.until(/^\d\d:\d\d:\d\d {2}x +c holds/m);
@@ -154,9 +154,9 @@ test('watch prints each change once, and outlives the voter that it asks', async
     expect(changes).toContainEqual(expect.objectContaining({ name: 'x' }));
   });
   await mesh.a.close();
-  await text.until('tries again');
+  await text.until('Retrying');
   await mesh.start('a');
-  await text.until('answers again');
+  await text.until('is responding again');
   await mesh.b.close();
   await text.until(/ b +.*unreachable/);
   text.child.kill('SIGINT');
@@ -186,9 +186,9 @@ test('locks says that the lock of a crashed holder expires', async () => {
   const explains = (text: string) => {
     return eventually(async () => expect((await run(['locks', 'x'], env)).stdout).toContain(text));
   };
-  await explains('m renews the lock');
+  await explains('m keeps renewing the lock');
   holder.child.kill('SIGKILL');
-  await explains('m does not answer. If it has stopped, the lock expires within 10 s.');
+  await explains('m is not responding. If it has stopped, the lock expires within 10 s.');
 });
 
 test('a name that is copied with its escapes is not called free', async () => {

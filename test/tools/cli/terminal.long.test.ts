@@ -29,7 +29,7 @@ test.each([
   const { b, env } = await startMesh({ allowSteal: true });
   const lock = await b.acquire('stuck');
   const steal = startOnTerminal('steal stuck', env);
-  await steal.until('Type the name');
+  await steal.until('Type the lock name');
   steal.type(keys);
   expect((await steal.ended).code).toBe(code);
   expect(lock.held).toBe(code === 1);
@@ -39,7 +39,7 @@ test('steal spares a holder that got the lock while the operator typed', async (
   const { b, c, env } = await startMesh({ allowSteal: true });
   const first = await b.acquire('stuck');
   const steal = startOnTerminal('steal stuck', env);
-  await steal.until('Type the name');
+  await steal.until('Type the lock name');
   await first.release();
   const second = await c.acquire('stuck');
   steal.type('stuck\r');
@@ -59,7 +59,7 @@ test.each(['q', '\x03'])('watch follows its keys, and %j restores the terminal',
     await eventually(() => expect(screen()).toMatch(wanted));
     expect(screen().split('\n').length).toBeLessThanOrEqual(24);
   }
-  await press('', /Locks are granted.*> stuck/s);
+  await press('', /Locks are being granted.*> stuck/s);
   await press('\x1b[B', /> calm\\x1b\[5m/);
   await press('\x1b[A\r', /b has held stuck.*To free/s);
   await press('\x1b', /> stuck/);
@@ -68,7 +68,7 @@ test.each(['q', '\x03'])('watch follows its keys, and %j restores the terminal',
   await press('\x1b[B'.repeat(60), /> queue:/);
   await press('/queue:33x\x7f\r', /^(?!.*queue:34).*> queue:33/s);
   await a.close();
-  await press('', /Stopped at \d\d:/);
+  await press('', /Last updated \d\d:/);
   watch.type(quit);
   expect((await watch.ended).code).toBe(0);
   expect(watch.stdout).toContain('\x1b[?25h\x1b[?1049l');

@@ -59,37 +59,41 @@ beforeAll(async () => {
 afterAll(() => fs.rmSync(cwd, { recursive: true }));
 
 test.each([
-  ['trace --check --skew 5', 0, '1 grants checked: nothing is wrong'],
+  ['trace --check --skew 5', 0, '1 grants checked: no problems found'],
   ['trace --without tokens', 0, 'tokens, because of --without'],
-  ['trace --html drawn', 0, 'Not checked'],
-  ['tail', 3, 'no verdict, because records are missing'],
-  ['cut', 0, 'Left out: cut: line 11 is cut'],
+  ['trace --html drawn', 0, 'The trace was not checked'],
+  ['tail', 3, 'inconclusive because records are missing'],
+  ['cut', 0, 'Skipped: cut: line 11 is truncated'],
   ['failed', 1, 'rest: mine'],
   ['failed empty --json', 1, '"check":"rest"'],
-  ['first', 0, '18 grants checked: no finding in what was judged'],
+  ['first', 0, '18 grants checked: no problems found in the checked parts'],
   ['packed', 2, 'packed: the file is compressed'],
   ['latin1', 2, 'is not UTF-8'],
-  ['real --to 2020-01-01T00:00Z', 2, 'no records in this period. They reach from 20'],
-  ['real --from 14:05', 2, 'Give a date and a time'],
-  ['real --from 2026-02-30T00:00', 2, 'Give a date and a time'],
+  [
+    'real --to 2020-01-01T00:00Z',
+    2,
+    'no records in the selected time range. They cover the period from 20',
+  ],
+  ['real --from 14:05', 2, 'Expected a timestamp'],
+  ['real --from 2026-02-30T00:00', 2, 'Expected a timestamp'],
   ['real --from 2026-01-02T00:00 --to 2026-01-01T00:00', 2, 'must not be later'],
-  ['--html --check real', 2, 'Give the name of the file'],
+  ['--html --check real', 2, 'Expected the name of an output file'],
   ['changed --check --json', 1, '{"findings":[{"check":"replay"'],
-  ['- b --model semaphore:2', 0, 'Ok as semaphore:2: 2 operations'],
+  ['- b --model semaphore:2', 0, 'OK for model semaphore:2: 2 operations'],
   ['a b --json', 1, '{"verdict":"illegal"'],
-  ['a b --budget 0', 3, 'the search used up its budget'],
+  ['a b --budget 0', 3, 'the search reached its limit'],
   ['malformed', 2, 'malformed: Cannot read history: line 2'],
   ['changed', 1, 'replay: '],
-  ['other', 0, 'not replayed, and were judged by their recorded outputs'],
+  ['other', 0, 'not be replayed, so only their recorded outputs were checked'],
   ['other --json', 0, '"notReplayed":["a","b","c"]'],
   ['missing', 2, 'no such file'],
   ['empty', 2, 'no records'],
-  ['a --html page', 2, '--html needs a trace. See:'],
-  ['trace --skew soon', 2, 'Give a time'],
-  ['trace --skew 1.5s', 0, 'nothing is wrong'],
-  ['real ./real', 2, './real is given twice'],
-  ['a a', 2, 'a is given twice'],
-  ['real --html -', 2, 'Give the name of the file'],
+  ['a --html page', 2, '--html only applies to traces. See:'],
+  ['trace --skew soon', 2, 'Expected a duration'],
+  ['trace --skew 1.5s', 0, 'no problems found'],
+  ['real ./real', 2, './real is listed twice'],
+  ['a a', 2, 'a is listed twice'],
+  ['real --html -', 2, 'Expected the name of an output file'],
 ])('%s exits with %i', (args, status, text) => {
   expect(run(args)).toEqual(answer(status, text));
 });
@@ -114,7 +118,7 @@ test('an output file that all could read becomes private', () => {
 });
 
 test.each([
-  ['trace', 'No violation'],
+  ['trace', 'No violations'],
   ['changed', 'A check failed'],
   ['trace --without exclusion', 'Not fully checked'],
 ])('the page of %s says "%s"', (args, label) => {
@@ -139,7 +143,7 @@ describe.each(['html', 'out', 'shiviz', 'mermaid'])('--%s', (flag) => {
 test.each([
   ['--html trace real', 'is a recording'],
   ['--out trace real', 'is a recording'],
-  ['real --out twice --html twice', 'which --out writes'],
+  ['real --out twice --html twice', 'which is also the output of --out'],
 ])('%s is refused', (args, why) => {
   expect(run(args)).toEqual(answer(2, why));
 });
@@ -170,7 +174,9 @@ describe('large input', () => {
   test('a file of the default limit is refused by its size', () => {
     write('full', '');
     fs.truncateSync(join(cwd, 'full'), 1_000_000_000);
-    expect(run('full')).toEqual(answer(2, 'Cannot read full: the input has more than 9 MB'));
+    expect(run('full')).toEqual(
+      answer(2, 'Cannot read full: the input is too large for the heap (limit: 9 MB)'),
+    );
   });
 
   test('a trace within the limit is checked and drawn, and a larger one in periods', async () => {
@@ -178,7 +184,7 @@ describe('large input', () => {
     expect(within.length).toBeGreaterThan(8_500_000);
     write('within', within);
     const checked = run('within --check --html large.html --out large.out');
-    expect(checked).toEqual(answer(0, '17000 grants checked: nothing is wrong'));
+    expect(checked).toEqual(answer(0, '17000 grants checked: no problems found'));
     expect(read('large.out').match(/\n/g)?.length).toBe(within.match(/\n/g)?.length);
 
     const longAgo = within.replace(/"wall":\d+/g, '"wall":1');
@@ -186,6 +192,8 @@ describe('large input', () => {
     expect(run('beyond')).toEqual(refusal);
     expect(run('beyond --from 2025-01-01T00:00')).toEqual(answer(0, '3 grants checked'));
     const last = /"wall":(\d+)/.exec(within.split('\n').at(-1_000) ?? '')?.[1];
-    expect(run(`within --from ${last}`)).toEqual(answer(3, 'judged by their recorded outputs'));
+    expect(run(`within --from ${last}`)).toEqual(
+      answer(3, 'only their recorded outputs were checked'),
+    );
   });
 });

@@ -32,8 +32,10 @@ test('--once ends by itself, and keeps the log of the peers out of its JSON', {
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line));
-  expect(events.at(-1).text).toBe('no overlap, no token went back; late writes refused: 1');
-  expect(stderr).toContain('log of a: ');
+  expect(events.at(-1).text).toBe(
+    'no overlapping holders, tokens always increased; stale writes rejected: 1',
+  );
+  expect(stderr).toContain('log from a: ');
   const texts = events.map(({ text }) => text).join('\n');
   expect(texts).toMatch(/the voter is a.*SIGKILL.*the voters are e, f and g.*the voter is g/s);
   expect(code).toBe(0);
@@ -43,8 +45,8 @@ test('--once ends by itself, and keeps the log of the peers out of its JSON', {
 test('serves the page and answers commands until Ctrl-C', { timeout: 180_000 }, async () => {
   const demo = startOnTerminal('demo', variables);
   await demo.until('A rolling update');
-  await demo.until('Safe, in');
-  await demo.until(/Ctrl-C ends the demo[\s\S]*taken over after/);
+  await demo.until('Safe. Finished in');
+  await demo.until(/Press Ctrl-C to exit[\s\S]*took over after/);
   const page = await fetch(/http:\/\/127\.0\.0\.1:\d+/.exec(demo.stdout)?.[0] ?? '');
   expect(page.status).toBe(200);
   expect(await page.text()).toMatch(/<title>/);
@@ -70,7 +72,7 @@ test('fails with the reason if a worker cannot create its peer', async () => {
   onTestFinished(() => rmSync(dirname(TMPDIR), { recursive: true }));
   mkdirSync(TMPDIR);
   const { code, stderr } = await run(['demo', '--once'], { ...variables, TMPDIR });
-  expect(stderr).toMatch(/a space at the end.*The demo failed: a worker ended/s);
+  expect(stderr).toMatch(/a space after a directory name.*The demo failed: a worker exited/s);
   expect(code).toBe(3);
 });
 

@@ -18,7 +18,7 @@ test('reports two workers inside, even if one was paused in an earlier visit', (
   register.answer(a, { type: 'leave', token: 1, held: true });
   register.answer(a, { type: 'enter', token: 2 });
   register.answer(b, { type: 'enter', token: 3 });
-  expect(troubles).toEqual(['b entered while a was inside']);
+  expect(troubles).toEqual(['b acquired the lock while a still held it']);
   expect(register.troubleCount).toBe(1);
 });
 
@@ -27,12 +27,12 @@ test('lets a worker follow a killed holder, but only with a greater token', () =
   register.vanish(a);
   expect(register.answer(b, { type: 'enter', token: 1 })).toBe(false);
   expect(register.answer(b, { type: 'enter', token: 2 })).toBe(true);
-  expect(troubles).toEqual(['b brought token 1 after 1']);
+  expect(troubles).toEqual(['b used token 1 after token 1']);
 });
 
 test.each([
   [false, []],
-  [true, ['a was passed and took itself for the holder']],
+  [true, ['a lost the lock but still reported it as held']],
 ])('fences a paused holder, and if it wakes with held %s, reports %j', (held, expected) => {
   const { register, troubles, a, b } = entered();
   register.pause(a);

@@ -96,16 +96,22 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('on a shared server with %s', (ma
 
 test('doctor and both logs name the voter whose certificate is refused', async () => {
   const { a, c, faults } = await threeVoters({ tls: good }, { tls: forServers });
-  const what = 'The client certificate of c is refused by a and b.';
+  const what = 'The client certificate of c was rejected by a and b.';
   await expect.poll(faults, { timeout }).toMatchObject([{ code: 'certificate', peer: 'c', what }]);
-  expect(a.log()).toMatch(/Refused 127\.0\.0\.1:\d+: its client certificate .* INVALID_PURPOSE/);
-  await expect.poll(c.log, { timeout }).toMatch(/Was refused by .* client certificate \(tls\)/);
+  expect(a.log()).toMatch(
+    /Refused a connection from 127\.0\.0\.1:\d+: the client certificate .* \(INVALID_PURPOSE/,
+  );
+  await expect
+    .poll(c.log, { timeout })
+    .toMatch(/This peer was refused by .* client certificate \(tls\)/);
 });
 
 test('a peer logs a client without a certificate', async () => {
   const { url, log } = await start({ tls: good });
   await causeWithoutCertificate(url);
-  await expect.poll(log, { timeout }).toMatch(/Refused 127\.0\.0\.1:\d+: it has no client cert/);
+  await expect
+    .poll(log, { timeout })
+    .toMatch(/Refused a connection from 127\.0\.0\.1:\d+: the client sent no cert/);
 });
 
 test('a command names the flags for a refused certificate, even beside a dead url', async () => {
@@ -121,14 +127,14 @@ test('a command names the flags for a refused certificate, even beside a dead ur
 });
 
 test.each([
-  [secret, undefined, 'a has a secret, and none was given here.', 'Set LOCKMESH_SECRET'],
-  [undefined, secret, 'a has no secret, but one was given here.', 'leave out LOCKMESH_SECRET'],
-  [secret, `${secret}!`, 'a has another secret.', 'Set LOCKMESH_SECRET'],
+  [secret, undefined, 'a uses a secret, but none is set on this side.', 'Set LOCKMESH_SECRET'],
+  [undefined, secret, 'a uses no secret, but one is set on this side.', 'remove LOCKMESH_SECRET'],
+  [secret, `${secret}!`, 'a uses a different secret.', 'Set LOCKMESH_SECRET'],
 ])('a command says which side lacks the secret: %s, %s', async (ofPeer, own, what, mend) => {
   const { url } = await start({ secret: ofPeer });
   const flags = { url, timeout, ...(own && { secret: own }) };
   await expect(withObserver(flags, async () => {})).rejects.toMatchObject({
-    message: `Cannot ask ${url}: ${what}`,
+    message: `Cannot query ${url}: ${what}`,
     mend: expect.stringContaining(mend),
   });
 });
@@ -140,5 +146,7 @@ test.each([
   const mesh = await threeVoters(usual, ofC);
   const fault = expect.objectContaining({ code: 'secret', peer: 'c', what });
   await expect.poll(mesh.faults, { timeout }).toContainEqual(fault);
-  await expect.poll(mesh[bare].log, { timeout }).toContain('has a secret, and none was given here');
+  await expect
+    .poll(mesh[bare].log, { timeout })
+    .toContain('uses a secret, but none is set on this side');
 });

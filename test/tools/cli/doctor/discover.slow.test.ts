@@ -28,7 +28,9 @@ function finds(discover: PeerOptions['discover'], wanted: string[], words: strin
     const { codes, exitCode, text } = await examine(discover);
     expect(codes, text).toEqual(wanted);
     expect(exitCode).toBe(wanted.length === 0 ? 0 : 1);
-    expect(text).not.toMatch(/state ?file|stop all peers|in voters|its voters|its own id/i);
+    expect(text).not.toMatch(
+      /state ?file|stop all peers|in (the )?voters|the voters option|its voters|its own id|id option/i,
+    );
     expect(text).toMatch(words);
   });
 }
@@ -39,7 +41,7 @@ describe('a healthy mesh', { timeout: 120_000 }, () => {
     await service.startSettled(count, count > 3 ? { lease: 10_000 } : {});
     const { codes, text } = await examine(service.discover, { secret, timeout: 40_000 });
     expect(codes, text).toEqual([]);
-    expect(text).toMatch(new RegExp(`^Nothing to mend. ${count} of ${count} peers? answered`));
+    expect(text).toMatch(new RegExp(`^No problems found. ${count} of ${count} peers? responded`));
     expect(text).not.toMatch(/^\?|state ?file|its voters/im);
   });
 
@@ -54,7 +56,7 @@ describe('a healthy mesh', { timeout: 120_000 }, () => {
     const [first, ...others] = await service.startSettled(4);
     await first?.close();
     await untilSettled(others);
-    const words = '? Nothing listens here, as while an instance starts or ends';
+    const words = '? Nothing is listening at these addresses (normal during startup or shutdown)';
     await finds(service.discover, [], words);
   });
 });
@@ -64,21 +66,25 @@ describe('without a mesh, doctor reports', () => {
     const service = new Service();
     await service.start({ discoveryDelay: 60_000 });
     await service.start({ discoveryDelay: 60_000 });
-    const words = /2 of 2 peers answered.*\(discoveryDelay\).*Wait, and run this/s;
+    const words = /2 of 2 peers responded.*\(see the discoveryDelay option\).*Wait, then run this/s;
     await finds(service.discover, ['✕ no-quorum'], words);
   });
 
   test('a list without the instance', async () => {
     const service = new Service();
     await service.start({ discover: () => [] });
-    await finds(service.discover, ['✕ no-quorum', '✕ not-listed'], 'List every instance');
+    await finds(
+      service.discover,
+      ['✕ no-quorum', '✕ not-listed'],
+      'Make the discovery function return the address and listen.port of every instance',
+    );
   });
 
   test('a silent address', async () => {
     const service = new Service();
     const port = await service.addSilent();
     await service.start();
-    const words = `No peer answers at 127.0.0.1:${port}`;
+    const words = `No peer responds at 127.0.0.1:${port}`;
     await finds(service.discover, ['✕ no-quorum', '✕ silent-address'], words);
   });
 
@@ -109,7 +115,7 @@ describe('without a mesh, doctor reports', () => {
     await startPeer({ id: 'old', voters: { old: `ws://${service.list[0]}` }, listen, secret });
     const peer = await service.start();
     await eventually(() => expect(peer.status().discovery?.waiting?.code).toBe('silent-address'));
-    const words = `old at ${service.list[0]} has fixed voters`;
+    const words = `old at ${service.list[0]} uses fixed voters`;
     await finds(service.discover, ['✕ no-quorum', '✕ fixed-voters'], words);
   });
 });
@@ -119,13 +125,15 @@ describe('beside a running mesh, doctor reports', () => {
     const service = new Service();
     await service.startSettled(2);
     const { id } = await service.start({ secret: 'a wrong secret' });
-    await finds(service.discover, ['✕ secret'], `${id} at ${service.list[2]} has`);
+    await finds(service.discover, ['✕ secret'], `${id} at ${service.list[2]} does not use`);
     const beside = await examine(service.discover, { secret, timeout: 40_000 });
-    expect(beside.text).toMatch(/2 of 3 peers answered.* and \S+ grant locks without it/s);
+    expect(beside.text).toMatch(
+      /2 of 3 peers responded.* and \S+ are granting locks without that peer/s,
+    );
     const { text } = await examine(service.discover, { secret: 'a wrong secret', timeout: 40_000 });
-    expect(text).toMatch('1 of 3 peers answered');
+    expect(text).toMatch('1 of 3 peers responded');
     expect(text).toMatch(
-      `${id} accepts this command, but grants no locks, and may be the wrong one`,
+      `${id} accepts connections from this command but cannot grant locks, possibly because of a configuration error`,
     );
     expect(text).not.toMatch(/restart|other side/i);
     const asking = examine(service.discover, { secret: 'a third secret', timeout: 40_000 });
@@ -165,10 +173,10 @@ describe('beside a running mesh, doctor reports', () => {
     const [one, other] = [new Service(), new Service()];
     const peers = [...(await one.startSettled(1)), ...(await other.startSettled(1))];
     const all = [...one.list, ...other.list];
-    await finds(() => all, ['✕ two-meshes'], '2 meshes grant locks');
+    await finds(() => all, ['✕ two-meshes'], '2 meshes are granting locks');
     one.list = all;
     other.list = all;
     await untilSettled(peers);
-    await finds(() => all, ['! two-meshes'], 'Two meshes ran at once');
+    await finds(() => all, ['! two-meshes'], 'Split brain: two meshes were running');
   });
 });

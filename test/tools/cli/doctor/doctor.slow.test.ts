@@ -27,7 +27,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     }
     await mesh.finds();
     const { stdout } = await mesh.doctor();
-    expect(stdout).toMatch(/^Nothing to mend\. 4 of 4 peers answered\.\n\n(✓ .*\n)+$/);
+    expect(stdout).toMatch(/^No problems found\. 4 of 4 peers responded\.\n\n(✓ .*\n)+$/);
   });
 
   test('finds stopped voters, and puts a missing quorum first', async ({ mesh }) => {
@@ -36,12 +36,12 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await mesh.finds([
       '✕ unreachable c',
       'what',
-      `nothing listens on 127.0.0.1:${mesh.portOf('c')}`,
+      `nothing is listening on 127.0.0.1:${mesh.portOf('c')}`,
     ]);
     const [fault] = await mesh.finds(['✕ unreachable c', 'why', 'a and b cannot get votes']);
     const { stdout } = await mesh.doctor();
     expect(stdout).toContain(`\n  ${fault?.why}\n  ${fault?.mend}\n`);
-    expect(stdout).toContain('? c did not answer');
+    expect(stdout).toContain('? c did not respond');
     expect(stdout).not.toContain('✓');
     await mesh.crash('b');
     await mesh.finds('✕ no-quorum', '✕ unreachable b', '✕ unreachable c');
@@ -52,14 +52,14 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
   test('finds a port that is closed one way', async ({ mesh }) => {
     await mesh.startReady('a', 'b');
     await mesh.start('c', { options: { listen: { host: '127.0.0.1', port: mesh.sparePort } } });
-    await mesh.finds(['! one-way c', 'what', `a and b cannot connect to c`]);
+    await mesh.finds(['! one-way c', 'what', `a and b cannot open a new connection to c`]);
     await mesh.restart('c');
     await mesh.finds();
   });
 
   test.for([
-    ['secret', { secret: 'another secret' }, 'has another secret'],
-    ['options', { mesh: 'other' }, 'mesh is other on c, and lockmesh on a and b'],
+    ['secret', { secret: 'another secret' }, 'has a different secret'],
+    ['options', { mesh: 'other' }, 'mesh option is other on c, but lockmesh on a and b'],
   ] as const)('finds a voter with other %s: %j', async ([code, options, what], { mesh }) => {
     await mesh.startReady('a', 'b');
     await mesh.start('c', { options });
@@ -74,7 +74,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await mesh.finds([
       '! options c',
       'what',
-      RegExp(`^The option lease is 5000 on c, and ${leaseMs} in force.$`),
+      RegExp(`^The lease option is 5000 on c, but ${leaseMs} in the active configuration.$`),
     ]);
     await mesh.restart('c');
     await mesh.finds();
@@ -84,7 +84,11 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await mesh.startReady('a', 'b');
     const voters = { ...mesh.voters, d: `ws://127.0.0.1:${mesh.sparePort}` };
     await mesh.start('c', { options: { voters } });
-    await mesh.finds(['! options c', 'what', 'voters is [a b c d] on c, and [a b c] in force']);
+    await mesh.finds([
+      '! options c',
+      'what',
+      'voters option is [a b c d] on c, but [a b c] in the active configuration',
+    ]);
     await mesh.finds(['! options c', 'mend', /c is process \d+/]);
     await mesh.restart('c');
     await mesh.finds();
@@ -113,7 +117,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await mesh.startReady('a', 'b', 'c');
     await mesh.start('cron', { options: { secret: 'another secret' } });
     await mesh.finds(['✕ secret cron', 'why', '127.0.0.1']);
-    expect((await mesh.doctor()).stdout).toContain('3 of 4 peers answered');
+    expect((await mesh.doctor()).stdout).toContain('3 of 4 peers responded');
     await mesh.restart('cron');
     await mesh.finds();
   });
@@ -158,7 +162,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     onTestFinished(() => void server.close());
     await once(server.listen(mesh.portOf('c'), '127.0.0.1'), 'listening');
     await mesh.startReady('a', 'b');
-    await mesh.finds(['✕ wrong-address c', 'what', 'a web server answers with HTTP 200']);
+    await mesh.finds(['✕ wrong-address c', 'what', 'a web server responds with HTTP 200']);
     server.close();
     await mesh.start('c');
     await mesh.finds();

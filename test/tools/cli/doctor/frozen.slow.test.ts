@@ -40,7 +40,7 @@ test('a frozen instance of three shows on each peer, until it resumes', async ()
 
   child.kill('SIGSTOP');
   await untilSettled(peers);
-  const votes = '1 listed instance takes no part.';
+  const votes = '1 listed instance is not participating.';
   for (const view of views) expect(await pageOf(view)).toMatchObject({ health: 'warning', votes });
   for (const view of views) {
     await eventually(async () => {
@@ -50,13 +50,13 @@ test('a frozen instance of three shows on each peer, until it resumes', async ()
     });
     const { exitCode, lines } = await status(view);
     expect([exitCode, lines[0]]).toMatchObject([0, { text: expect.stringContaining(votes) }]);
-    expect(JSON.stringify((await doctor(view)).lines)).toContain('2 of 3 peers answered');
+    expect(JSON.stringify((await doctor(view)).lines)).toContain('2 of 3 peers responded');
   }
   const { stdout } = await run(['doctor', '--discover', discover]);
-  expect(stdout).toContain('2 of 3 peers answered');
+  expect(stdout).toContain('2 of 3 peers responded');
   expect(stdout).toContain(`pid ${child.pid}`);
-  expect(stdout.match(/No peer answers/g)).toHaveLength(1);
-  expect(stdout).not.toMatch(/✓ (Secrets|No peer noticed a pause)/);
+  expect(stdout.match(/No peer responds/g)).toHaveLength(1);
+  expect(stdout).not.toMatch(/✓ (Secrets|No peer has paused)/);
 
   child.kill('SIGCONT');
   await untilHealthy();

@@ -33,7 +33,7 @@ test('the lock stays held while the command cleans up after SIGTERM', async () =
 test('the lock stays held while a child outlives the command, and signals reach it', async () => {
   const { peer, env } = await startService();
   const job = startJob('sleep 60 & exit 4', env);
-  await job.until('until its child processes end');
+  await job.until('Waiting for its child processes to exit before releasing the lock');
   expect(await peer.tryAcquire('job')).toBeNull();
   job.child.kill('SIGTERM');
   expect((await job.ended).code).toBe(4);
@@ -52,7 +52,9 @@ test('a message to a full stderr does not cost the lock', async () => {
   job.child.stderr.resume();
   const { stdout, stderr } = await job.ended;
   expect(stdout).toBe('ends\n');
-  expect(stderr.replaceAll('\0', '')).toMatch(/until its child processes end\.\n$/);
+  expect(stderr.replaceAll('\0', '')).toMatch(
+    /Waiting for its child processes to exit before releasing the lock\.\n$/,
+  );
 });
 
 test('a run that has started no guard yet keeps its shared pipes blocking', async () => {
@@ -84,7 +86,7 @@ test('on a terminal, the command reads keys, gets Ctrl-C once, and outlasts Ctrl
   await job.until('terminal');
   for (const [keys, answer] of [
     ['\x03', 'interrupt'],
-    ['\x1a', 'cannot pause'],
+    ['\x1a', 'cannot be suspended'],
     ['keys\r', 'got keys'],
   ] as const) {
     job.type(keys);
@@ -141,7 +143,7 @@ test('a stolen lock ends the command and its children before the next grant', as
   expect(pids.filter(isRunning)).toEqual([]);
   expect(await job.ended).toMatchObject({
     code: 76,
-    stderr: expect.stringMatching(/^Ended.*stol/),
+    stderr: expect.stringMatching(/^The command was terminated.*stol/),
   });
 });
 
@@ -255,7 +257,7 @@ test('the command outlasts a lease and one voter, and is ended without a quorum'
   expect(await job.ended).toEqual({
     code: 76,
     stdout: 'runs\nlasts\nterm\n',
-    stderr: expect.stringContaining('The lease of job was not renewed in time'),
+    stderr: expect.stringContaining('The lease on job was not renewed in time'),
   });
 });
 

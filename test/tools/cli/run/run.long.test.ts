@@ -98,7 +98,8 @@ test('beside a reader, only a call with --shared runs', async () => {
   expect(await startJob('echo ran', env, ['--timeout', '5s']).ended).toEqual({
     code: 75,
     stdout: '',
-    stderr: 'The command did not run, because job is held. See: npx lockmesh locks job\n',
+    stderr:
+      'The command did not run because the lock job is already held. See: npx lockmesh locks job\n',
   });
 });
 
@@ -108,7 +109,7 @@ test('a nested call takes another lock, and is refused the same one', async () =
   expect(await startJob(line, env).ended).toEqual({
     code: 2,
     stdout: '',
-    stderr: expect.stringContaining('around this one holds job already'),
+    stderr: expect.stringContaining('enclosing "lockmesh run" already holds the lock job'),
   });
 });
 
@@ -120,7 +121,7 @@ test('a nested call is refused the same lock through a link to a new folder', as
   expect(await run([...call(link), ...inner])).toEqual({
     code: 2,
     stdout: '',
-    stderr: expect.stringContaining('around this one holds job already'),
+    stderr: expect.stringContaining('enclosing "lockmesh run" already holds the lock job'),
   });
 });
 
@@ -129,7 +130,7 @@ test('a nested call is refused the same lock if only one call writes ~/', async 
   const call = (path: string) => ['run', 'job', '--discover', `${path}/new`, '--timeout=20s', '--'];
   const inner = [process.execPath, 'dist/package/cli.cjs', ...call(home), 'echo', 'ran'];
   const { stderr } = await run([...call('~'), ...inner], { HOME: home });
-  expect(stderr).toContain('around this one holds job already');
+  expect(stderr).toContain('enclosing "lockmesh run" already holds the lock job');
 });
 
 test('with the variables of a fixed voter, it is a member without its id and files', async () => {
@@ -177,7 +178,7 @@ test('without --timeout, it waits two minutes for a mesh, and longer for a holde
   const wanted = { name: 'job', signal: new AbortController().signal };
   const [waiting, lonely] = [takeLock(member, wanted), takeLock(stranger, wanted)];
   vi.advanceTimersByTime(120_000);
-  const why = /1 of 2 addresses refuse/;
+  const why = /1 of 2 addresses refused/;
   await expect(lonely).rejects.toThrow(why);
   expect(stderr.mock.calls).toEqual([[expect.stringMatching(why)]]);
   await lock.release();
@@ -185,8 +186,8 @@ test('without --timeout, it waits two minutes for a mesh, and longer for a holde
 });
 
 test.each([
-  [1, ['--secret', 'another secret of some length'], /staging.*Compare the secret/s],
-  [2, ['--mesh', 'shop'], /belongs to mesh lockmesh.*Compare the options mesh/],
+  [1, ['--secret', 'another secret of some length'], /staging.*compare the secret/s],
+  [2, ['--mesh', 'shop'], /belongs to mesh lockmesh.*Compare the mesh and discover options/],
 ])('%i calls with %j end, because they would block a founding', async (count, flags, why) => {
   const env = inFolder();
   await (await startPeer({ discover: env.LOCKMESH_DISCOVER })).ready();
@@ -236,15 +237,15 @@ test('its peer gets a vote only at a listed address', async () => {
 });
 
 test.each([
-  ['job echo --help', 'The -- is missing'],
-  ['-- echo', 'The name of the lock is missing'],
-  ['job echo -- ran', 'Only one name'],
-  ['job --', 'The command is missing'],
-  ['job --timeout soon -- echo', 'Give a time'],
+  ['job echo --help', 'Missing -- before the command'],
+  ['-- echo', 'Missing lock name'],
+  ['job echo -- ran', 'Only one lock name'],
+  ['job --', 'Missing command'],
+  ['job --timeout soon -- echo', 'Expected a duration'],
   ['job --timeout 1s --if-available -- echo', 'cannot be used with'],
   ['job --voters a=ws://127.0.0.1:1 --discover /locks -- echo', 'cannot be used with'],
-  ['job -- echo', 'The mesh is missing'],
-  ['job --voters alone -- echo', 'The mesh is missing'],
+  ['job -- echo', 'No mesh specified'],
+  ['job --voters alone -- echo', 'No mesh specified'],
   ['job --discover locks -- echo', 'Check --discover'],
 ])('run %s is invalid', async (line, why) => {
   const result = await run(['run', ...line.split(' ')]);
@@ -252,11 +253,11 @@ test.each([
 });
 
 test.each([
-  ['run job --timeout 600 -- echo', /^--timeout 600 means 600 ms. Write 600s .*\nThe mesh is/],
-  ['run job --lease 300 --timeout 5ms -- echo', /^--lease 300 means 300 ms.*\nThe mesh is/],
+  ['run job --timeout 600 -- echo', /^--timeout 600 means 600 ms. Use 600s .*\nNo mesh specified/],
+  ['run job --lease 300 --timeout 5ms -- echo', /^--lease 300 means 300 ms.*\nNo mesh specified/],
   ['trace --skew 2', /^--skew 2 means 2 ms/],
-  ['status --timeout 5', /^--timeout 5 means 5 ms.*\nThe mesh is/],
-  ['run job --timeout 1000 -- echo --timeout 5', /^The mesh is/],
+  ['status --timeout 5', /^--timeout 5 means 5 ms.*\nNo mesh specified/],
+  ['run job --timeout 1000 -- echo --timeout 5', /^No mesh specified/],
 ])('only a small time without a unit gets a warning: %s', async (line, stderr) => {
   expect((await run(line.split(' '))).stderr).toMatch(stderr);
 });
