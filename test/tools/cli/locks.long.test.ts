@@ -159,6 +159,13 @@ test('watch prints each change once, and outlives the voter that it asks', async
   await text.until('is responding again');
   await mesh.b.close();
   await text.until(/ b +.*unreachable/);
+  // Without c, b recovers for a whole lease. JSON keeps the states, and the text shows their labels.
+  await mesh.c.close();
+  await mesh.start('b');
+  await Promise.all([
+    text.until(/ b +recovering\b.* b +voting\n/s),
+    json.until(/"peer":"b","text":"recovers\b.*"peer":"b","text":"votes"/s),
+  ]);
   text.child.kill('SIGINT');
   expect((await text.ended).code).toBe(0);
   expect(text.stdout.match(/c holds/g)).toHaveLength(1);
