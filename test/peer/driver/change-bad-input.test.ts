@@ -27,16 +27,18 @@ function ids(count: number): string[] {
 
 test('an invalid target is refused at once', async () => {
   const { world, a, m, expectUnchanged } = await heldMesh();
-  expect(() => propose(a, [])).toThrow('voters must be 1 to 32 urls by id, received 0');
-  expect(() => propose(a, ids(33))).toThrow('voters must be 1 to 32 urls by id, received 33');
-  expect(() => propose(a, 'abc', { lease: 5 })).toThrow('lease must be a whole number from 100');
+  expect(() => propose(a, [])).toThrow('voters must be an object with 1 to 32 entries, received 0');
+  expect(() => propose(a, ids(33))).toThrow(
+    'voters must be an object with 1 to 32 entries, received 33',
+  );
+  expect(() => propose(a, 'abc', { lease: 5 })).toThrow('lease must be an integer from 100');
   const { mesh, proposals } = partsOf(a);
   const moveC = (url: string) =>
     proposals.propose({ ...mesh.state.configuration, addresses: [urlOf('a'), urlOf('b'), url] });
   const refusals = [
-    [moveC('ws://B:7400'), 'voters.c must be different from the url of b, received "ws://B:7400"'],
-    [moveC('ws://c:d'), 'voters.c must be a url such as ws://10.0.0.1:7400, received "ws://c:d"'],
-    [propose(m, 'ab'), 'this peer is no voter. Let a voter propose the change'],
+    [moveC('ws://B:7400'), 'voters.c must be different from the URL of b, received "ws://B:7400"'],
+    [moveC('ws://c:d'), 'voters.c must be a URL such as ws://10.0.0.1:7400, received "ws://c:d"'],
+    [propose(m, 'ab'), 'this peer is not a voter. Propose the change from a voter'],
   ] as const;
   const errors = await world.run(Promise.all(refusals.map(([call]) => errorOf(call))));
   expect(errors).toMatchObject(
@@ -49,7 +51,9 @@ test('old and new voters that are more than 32 only together are refused', async
   const { world, a, m, join } = await changingMesh();
   const lock = await world.run(m.acquire('x'));
   await Promise.all(ids(30).map((id) => join(id)));
-  await expect(world.run(propose(a, ids(30)), 1)).rejects.toThrow('more than 32. Change them in');
+  await expect(world.run(propose(a, ids(30)), 1)).rejects.toThrow(
+    'more than 32 voters combined. Change the voters in',
+  );
   expect([partsOf(a).mesh.state.ballot, lock.held]).toEqual([0, true]);
 });
 

@@ -24,7 +24,7 @@ test('a linked peer of version 2 prevents a change, and keeps its lock (rule 12.
   const old = await openOld(world, 'o', voterOptions('o', [...'abc']));
   const lock = await world.run(old.acquire('x'), 10);
   const error = await world.run(errorOf(propose(a, 'ab')), 2 * leaseMs);
-  expect(String(error)).toContain('lockmesh is too old on o. Upgrade it first');
+  expect(String(error)).toContain('the lockmesh version on o is too old. Upgrade lockmesh first');
   expect([lock.held, partsOf(a).mesh.state.ballot]).toEqual([true, 0]);
   await world.run(old.close());
   expect(await world.run(propose(a, 'ab'), 1)).toMatchObject({ epoch: 1 });

@@ -22,7 +22,7 @@ test('a peer whose state file cannot be written says so, and votes once it can',
   rmSync(place, { recursive: true });
   writeFileSync(place, '');
   const error: unknown = await peer.acquire('x', { timeout: 300 }).catch((why: unknown) => why);
-  const why = `Cannot write state file ${stateFile}: a part of its path is a file`;
+  const why = `Cannot write state file ${stateFile}: part of the path is a file`;
   expect(error).toMatchObject({ message: expect.stringContaining(`Check local (${why}`) });
   expect(peer.status()).toMatchObject({
     state: 'unready',

@@ -66,12 +66,12 @@ describe('with the disks of all voters full', () => {
     fill(3);
     const late = errorOf(a.acquire('x', { timeout: 500 }));
     await world.advance(600);
-    const others = 'it recovers from a restart or cannot write its state file';
+    const others = 'recovering from a restart, or unable to write its state file';
     expect(await late).toMatchObject({
       code: 'ERR_LOCK_TIMEOUT',
       message:
         'Cannot acquire "x": not granted within 500 ms. No quorum: 0 of 3 voters are available, ' +
-        `2 are needed. Check a (the disk is full), b (${others}) and c (${others})`,
+        `but 2 are required. Check a (the disk is full), b (${others}) and c (${others})`,
     });
   });
 
@@ -81,7 +81,7 @@ describe('with the disks of all voters full', () => {
     fill(3);
     expect(await world.run(errorOf(a.tryAcquire('x')), 10_000)).toMatchObject({
       code: 'ERR_NO_QUORUM',
-      message: expect.stringContaining('2 are needed. Check a (the disk is full), b ('),
+      message: expect.stringContaining('2 are required. Check a (the disk is full), b ('),
     });
   });
 

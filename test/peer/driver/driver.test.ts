@@ -286,10 +286,10 @@ describe('with a state file', () => {
     await expect(other).rejects.toMatchObject({ code: 'ERR_CONFIG', field: 'stateFile' });
     disk.bytes = Uint8Array.of(0xc1);
     const damaged = openPeer(new World(), {}, { storage: disk });
-    await expect(damaged).rejects.toThrow(/damaged content/);
+    await expect(damaged).rejects.toThrow(/a corrupt file/);
     disk.bytes = new Uint8Array();
     const empty = openPeer(new World(), {}, { storage: disk });
-    await expect(empty).rejects.toThrow(/received an empty file\. .* mount its folder/);
+    await expect(empty).rejects.toThrow(/received an empty file\. .* mount its directory/);
   });
 
   test('that cannot be written at the start, a peer does not start', async () => {

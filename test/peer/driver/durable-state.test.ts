@@ -75,8 +75,8 @@ describe('a state file', () => {
       field: 'stateFile',
       message:
         `Cannot create peer: stateFile must be the state file of peer ${id} of mesh ${mesh}, ` +
-        'received that of peer a of mesh orders. Give each peer its own file. If you renamed the ' +
-        'peer or the mesh, delete the file',
+        'received the state file of peer a of mesh orders. Give each peer its own file. If you ' +
+        'renamed the peer or the mesh, delete the file',
     });
   });
 

@@ -58,9 +58,7 @@ test.each([
   await world.advance(1_000);
   world.wallAtZero += 3_600_000;
   expect(lossOf(lock)).toMatchObject({
-    message: expect.stringMatching(
-      /^Lost "x": the wall clock of this machine jumped ahead by 3600 s/,
-    ),
+    message: expect.stringMatching(/^Lost "x": this host's wall clock jumped forward by 3600 s/),
   });
 });
 
@@ -77,7 +75,9 @@ test.each([
     world.network.cut('a', 'b', 'c');
     await world.advance(10_000);
     expect(lock.signal.reason).toMatchObject({
-      message: expect.stringMatching(/^Lost "x": too few voters answered for one lease\./),
+      message: expect.stringMatching(
+        /^Lost "x": the lease expired because too few voters responded\./,
+      ),
     });
   },
 );

@@ -35,7 +35,7 @@ test.each(Object.entries(tries))('%s does not call a free lock taken', async (_,
     await world.settle();
   }
   for (const answer of await world.run(Promise.all(answers), 2_100)) {
-    const message = expect.stringContaining(': c votes in ');
+    const message = expect.stringContaining(': c will start voting in ');
     expect(answer).toMatchObject({ code: 'ERR_NO_QUORUM', message });
   }
 });
@@ -54,7 +54,7 @@ test.each<[string, (peer: Peer, timeout: number) => Promise<unknown>]>([
   await world.settle();
   expect(await world.run(errorOf(acquire(b, 500)), 500)).toMatchObject({
     code: 'ERR_LOCK_TIMEOUT',
-    message: expect.stringContaining('No quorum: c votes in '),
+    message: expect.stringContaining('No quorum: c will start voting in '),
   });
   expect(await world.run(first, 10_000)).toMatchObject({ held: true });
 });

@@ -73,7 +73,7 @@ describe('a wall clock that is two hours ahead for a moment', () => {
     const [warning] = all[0]?.warnings ?? [];
     expect(warning?.type).toBe('clock-ahead');
     expect(warning?.message).toMatch(
-      /^Closed the link to c: the clock for its tokens is 7\d{6} ms ahead of the wall clock of/,
+      /^Closed the connection to c because its fencing token clock is 7\d{6} ms ahead of this host's wall clock/,
     );
   });
 
@@ -84,7 +84,7 @@ describe('a wall clock that is two hours ahead for a moment', () => {
     await world.advance(4 * leaseMs);
     expect(stateOf(a, 'c')).toBe('voting');
     expect(await lockOnce(world, c)).toBeGreaterThan(before);
-    expect(all[2]?.warnings.at(-1)?.message).toMatch(/^Restarted this peer within its process/);
+    expect(all[2]?.warnings.at(-1)?.message).toMatch(/^This peer restarted in-process/);
   });
 
   test('lets it vote again after a restart, too: its state file does not keep it out', async () => {

@@ -290,7 +290,7 @@ describe('downgrade() of the lock of a leader', () => {
       return [signal.aborted, lock.mode, lock.held];
     });
     await world.settle();
-    const message = 'Cannot downgrade "chief": the lock of a leader is always exclusive';
+    const message = `Cannot downgrade "chief": a leader's lock is always exclusive`;
     expect(why).toMatchObject({ name: 'InvalidStateError', message });
     const reading = peers[1]?.acquire({ name: 'chief', mode: 'shared' });
     expect(await isSettled(world, reading ?? Promise.resolve())).toBe(false);

@@ -138,11 +138,11 @@ describe('elect()', () => {
     const first = peer.elect('x', { value: 'ü'.repeat(512) });
     peer.elect('x');
     expect(() => peer.elect('y')).toThrow(
-      'Cannot elect "y": this peer has reached limits.electionsMax',
+      'Cannot create election "y": this peer has reached limits.electionsMax',
     );
     expect(await world.run(first.run(() => first.current?.value))).toBe('ü'.repeat(512));
     await world.run(peer.close());
-    expect(() => peer.elect('x')).toThrow('Cannot elect "x": the peer was closed');
+    expect(() => peer.elect('x')).toThrow('Cannot create election "x": the peer was closed');
   });
 });
 

@@ -57,7 +57,7 @@ describe('a singleton that runs always', () => {
     expect(Math.max(...pauses)).toBeLessThanOrEqual(10_001);
     expect(warnings[0]).toMatchObject({
       type: 'singleton',
-      message: 'Singleton "poller" failed, and will run again soon: no disk',
+      message: 'Singleton "poller" failed and will be restarted shortly: no disk',
       cause: { message: 'no disk' },
     });
     expect(warnings).toHaveLength(Math.floor(starts.length / 2));
@@ -125,7 +125,7 @@ describe('work of one name on one peer', () => {
       await world.settle();
       await world.run(Promise.all(stops.map((stop) => stop())));
     }
-    const message = expect.stringContaining(`The ${kind} "queue" waits`);
+    const message = expect.stringContaining(`The ${kind} "queue" is waiting`);
     expect(warnings).toEqual([{ type: 'same-name', message }]);
   });
 

@@ -30,7 +30,7 @@ test('a voter that restarts while another is missing warns, and goes on', async 
   await job.fire([a], due);
   await job.world.run(c.close());
   const next = await job.restart(b, lease + 100);
-  expect(job.warningsOf('records')).toEqual([expect.stringContaining('from c for one lease')]);
+  expect(job.warningsOf('records')).toEqual([expect.stringContaining('from c within one lease')]);
   expect([await job.fire([next], due), await job.fire([next], due + 1_000)]).toEqual([0, 1]);
 });
 
@@ -158,5 +158,5 @@ test('a quorum that restarts together warns, although no voter is missing', asyn
     next.on('warning', (warning) => job.warnings.push(warning));
   }
   await job.world.advance(2_000);
-  expect(job.warningsOf('records')).toContainEqual(expect.stringContaining('restart of b, c'));
+  expect(job.warningsOf('records')).toContainEqual(expect.stringContaining('when b, c restarted'));
 });

@@ -37,7 +37,7 @@ describe('a fire with a due time', () => {
     for (let at = 70; at > 0; at--) expect(await job.fire([a], timeAt(at))).toBe(1);
     const error = await world.run(errorOf(job.call(b, timeAt(70))));
     expect(error).toMatchObject({ code: 'ERR_OVERLOADED', names: ['job'] });
-    expect(String(error)).toContain('could run twice');
+    expect(String(error)).toContain('cannot prevent a duplicate run');
     expect([await job.fire([b, a], timeAt(71)), await job.fire([b, a], due)]).toEqual([1, 1]);
   });
 
@@ -55,7 +55,7 @@ describe('a fire with a due time', () => {
     const { a, b, job } = await threeWithJob();
     for (let at = 1; at <= 70; at++) expect(await job.fire([a, b], 2 * due + at ** 3)).toBe(1);
     expect(job.warningsOf('job-time')[0]).toMatch(
-      / of job "job", which is over an hour in the future/,
+      / of job "job", which is more than an hour in the future/,
     );
     expect(await job.fire([b, a], due)).toBe(1);
     expect(await job.fire([b, a], due + 1_000)).toBe(1);
@@ -113,7 +113,7 @@ describe('a fire with a due time', () => {
       await job.world.advance(ofB - ofA);
       expect(ran + (await job.fire([b], new Date(job.wall)))).toBe(1);
     }
-    expect(job.warningsOf('job-time')).toEqual([expect.stringContaining('as new Date() gives')]);
+    expect(job.warningsOf('job-time')).toEqual([expect.stringContaining('such as new Date()')]);
   });
 });
 
@@ -339,7 +339,7 @@ describe('overlap: false', () => {
     const first = job.call(a, fireAt(0));
     await job.fire(peers.slice(1), fireAt(0));
     expect(await job.fire(peers.toReversed(), fireAt(1))).toBe(0);
-    expect(job.warningsOf('job-skipped')).toEqual([expect.stringContaining('has not ended')]);
+    expect(job.warningsOf('job-skipped')).toEqual([expect.stringContaining('has not finished')]);
     finish();
     await world.run(first);
     expect(await job.fire(peers.toReversed(), fireAt(2))).toBe(1);
@@ -399,7 +399,9 @@ test('a job warns once if its work starts more than a lease after the call', asy
   const calls = [job.call(a, due - 1_000), job.call(a, due)];
   await world.advance(1.5 * lease);
   await world.run(Promise.all([lock.release(), ...calls]));
-  expect(job.warningsOf('job-late')).toEqual([expect.stringContaining('15000 ms after its call')]);
+  expect(job.warningsOf('job-late')).toEqual([
+    expect.stringContaining('15000 ms after it was triggered'),
+  ]);
 });
 
 describe('many jobs that are due together', () => {

@@ -56,7 +56,7 @@ test('an endless drain does not wait for the bounded run that has called it', as
 
 test('a maxHold of 0 is refused', async () => {
   const { a } = await meshOfThree();
-  const why = 'maxHold must be a positive number of ms, received 0';
+  const why = 'maxHold must be a positive number of milliseconds, received 0';
   expect(() => a.singleton('x', () => {}, { per: 'fire', maxHold: 0 })).toThrow(why);
   await expect(a.runOnce('x', () => {}, { maxHold: 0 })).rejects.toThrow(why);
 });

@@ -25,7 +25,7 @@ test('each unanswered read fails after its own three leases, and frees its lock'
 
   const error = await world.run(first, 2);
   expect(error).toBeInstanceOf(NoQuorumError);
-  expect(error.message).toContain('too few voters answered for 30000 ms');
+  expect(error.message).toContain('too few voters responded within 30000 ms');
   expect(await isSettled(world, second)).toBe(false);
   expect(await world.run(second, lease)).toBeInstanceOf(NoQuorumError);
   expect(work).not.toHaveBeenCalled();
@@ -44,6 +44,6 @@ test('runOnce asks for an upgrade if most voters keep no records', async () => {
   const work = vi.fn();
   const call = world.run(a.runOnce('x', work));
   await expect(call).rejects.toThrow(NoQuorumError);
-  await expect(call).rejects.toThrow('keeps no results. Upgrade them first');
+  await expect(call).rejects.toThrow('does not store results. Upgrade those voters first');
   expect(work).not.toHaveBeenCalled();
 });

@@ -54,9 +54,9 @@ test.each([
 });
 
 test.each([
-  ['x'.repeat(70_000), /it has 7000\d bytes, and the limit is 65536/],
-  [{ refresh: () => {} }, /result.refresh would arrive changed/],
-  [new (class Token {})(), /: result would arrive changed/],
+  ['x'.repeat(70_000), /the result is 7000\d bytes, but the limit is 65536/],
+  [{ refresh: () => {} }, /result.refresh would not be preserved/],
+  [new (class Token {})(), /: result would not be preserved/],
 ])(
   'a result that cannot be shared reaches its caller, with a warning (%#)',
   async (result, why) => {
@@ -182,10 +182,13 @@ test('all callers of a peer without a quorum fail together', async () => {
 });
 
 test.each([
-  [['', never], 'a name must have 1 to 1024 bytes'],
-  [['x', 'work'], 'the work must be a function, received "work"'],
-  [['x', never, { keep: -1 }], 'keep must be 0 or more milliseconds, received -1'],
-  [['x', never, { ttl: 5 }], 'options may have holding, keep, maxHold, signal, received "ttl"'],
+  [['', never], 'a name must be 1 to 1024 bytes'],
+  [['x', 'work'], 'the "work" argument must be a function, received "work"'],
+  [['x', never, { keep: -1 }], 'keep must be a non-negative number of milliseconds, received -1'],
+  [
+    ['x', never, { ttl: 5 }],
+    'options may only contain holding, keep, maxHold, signal, received "ttl"',
+  ],
 ])('invalid arguments are refused (%#)', async (args, why) => {
   const { peer } = await onePeer();
   const call = peer.runOnce(...(args as Parameters<typeof peer.runOnce>));

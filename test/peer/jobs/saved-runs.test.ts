@@ -67,8 +67,8 @@ test('the warnings announce the extra attempt of catchUp', async () => {
   await start({ work: hang });
   const { warnings } = await start({ work: fail });
   expect(warnings().map(({ message }) => message)).toEqual([
-    expect.stringMatching(/^Attempt 1 of 2 .* Another attempt follows/),
-    expect.stringMatching(/^Attempt 2 of 2 .* No attempt is left\./),
+    expect.stringMatching(/^Job .* attempt 1 of 2: .* It will be retried/),
+    expect.stringMatching(/^Job .* attempt 2 of 2: .* No retries are left\./),
   ]);
 });
 

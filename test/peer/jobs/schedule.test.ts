@@ -25,7 +25,9 @@ describe('a due time', () => {
     open();
     await mesh.world.advance(4_000);
     expect(starts).toEqual(['5#1 at 5', '20#1 at 22', '25#1 at 25']);
-    const message = expect.stringMatching(/from \S+00:00:10.* with \S+00:00:20/);
+    const message = expect.stringMatching(
+      /starting with the run scheduled for \S+00:00:10.* with the run scheduled for \S+00:00:20/,
+    );
     expect(warnings()).toEqual([
       { type: 'job-skipped', message, job: 'job', due: new Date(zero + 10_000) },
     ]);
@@ -73,7 +75,9 @@ describe('a failed attempt', () => {
     await mesh.world.advance(590_000);
     expect(starts).toEqual([300, 301, 305, 321, 381, 441].map((at, n) => `300#${n + 1} at ${at}`));
     expect(warnings()).toMatchObject(Array(6).fill({ type: 'job-failed', cause: error }));
-    expect(warnings().at(-1)?.message).toMatch(/^Attempt 6 of 6 .* is away\. No attempt is left/);
+    expect(warnings().at(-1)?.message).toMatch(
+      /^Job .* attempt 6 of 6: .* is away\. No retries are left/,
+    );
   });
 
   test.each<[string, unknown]>([
@@ -83,13 +87,13 @@ describe('a failed attempt', () => {
     ['busy', 'busy'],
     ['fetch failed: The database is away', new Error('fetch failed', { cause: error })],
     ['Sorry: busy', new Error('Sorry: busy', { cause: 'busy' })],
-    ['the work threw undefined', undefined],
-    ['the work threw an object', Object.create(null)],
+    ['the job threw undefined', undefined],
+    ['the job threw an object', Object.create(null)],
   ])('is described as: %s', async (text, cause) => {
     const mesh = await onePeer();
     const { warnings } = scheduleOn(mesh, 5_000, { work: () => Promise.reject(cause) });
     await mesh.world.advance(7_000);
-    const message = expect.stringContaining(`has failed: ${text}. No attempt`);
+    const message = expect.stringContaining(`failed on attempt 1 of 1: ${text}. No retries`);
     const fields = { job: 'job', due: new Date(zero + 5_000), attempt: 1 };
     expect(warnings()).toEqual([{ type: 'job-failed', message, cause, ...fields }]);
   });
@@ -339,20 +343,20 @@ test.each<[unknown, object, string]>([
   ['0 3 * *', {}, 'five or six fields'],
   ['0 0 3 * * * 2030', {}, 'five or six fields'],
   ['2099-01-01T00:00:00', {}, 'five or six fields'],
-  ['60000', {}, 'or a number of ms, received "60000"'],
+  ['60000', {}, 'or an interval in milliseconds, received "60000"'],
   ['0 25 * * *', {}, 'hour'],
-  ['0 0 30 2 *', {}, 'never due'],
+  ['0 0 30 2 *', {}, 'never matches a date'],
   [60, {}, 'from 100'],
   [zero, {}, 'to 10^12'],
-  [hour, { timezone: 'UTC' }, 'only a cron text'],
+  [hour, { timezone: 'UTC' }, 'only be used with a cron expression'],
   ['0 3 * * *', { timezone: 'Berlin' }, "such as 'Europe/Berlin'"],
-  [hour, { timeZone: 'UTC' }, 'perhaps timezone'],
+  [hour, { timeZone: 'UTC' }, 'Did you mean timezone?'],
   [hour, { retries: 0.5 }, 'retries must'],
   [hour, { retryDelay: '5s' }, 'retryDelay must'],
   [hour, { retryDelay: Infinity }, 'retryDelay must'],
   [hour, { maxHold: 0 }, 'Cannot schedule: maxHold'],
   [hour, { catchUp: true }, 'catchUp must'],
-  [hour, {}, 'has a schedule of that name'],
+  [hour, {}, 'has a schedule with that name'],
 ])('%j with %j is refused: %s', async (when, options, words) => {
   const { peer } = await onePeer();
   peer.schedule('job', hour, fail);

@@ -160,17 +160,17 @@ test.each(['0 20 4 ? * 1', '20 4 ? * 1', '0 20 4 5,12 * ?', '20 4 5,12 * ?'])(
 );
 
 test.each([
-  ['0 9 * * ? 2030', 'the year must be *'],
-  ['0 9 ? * 2 2026-2030', 'the year must be *'],
-  ['0 9 * * ? */2', 'the year must be *'],
-  ['0 9 ? * * MON', 'the year must be *'],
-  ['0 9 ? * ? *', 'only one field may be ?'],
-  ['0 0 9 ? ? *', 'only one field may be ?'],
+  ['0 9 * * ? 2030', 'the year must be "*"'],
+  ['0 9 ? * 2 2026-2030', 'the year must be "*"'],
+  ['0 9 * * ? */2', 'the year must be "*"'],
+  ['0 9 ? * * MON', 'the year must be "*"'],
+  ['0 9 ? * ? *', 'only one field may be "?"'],
+  ['0 0 9 ? ? *', 'only one field may be "?"'],
   ['0 9 ? * 0 *', 'dayOfWeek: 0'],
   ['0 9 ? * 8 *', 'dayOfWeek: 8'],
   ['0 25-2 * * ? *', 'larger'],
   ['60/5 * * * *', 'minute: 60'],
-  ['cron(0 9 * * ? *)', 'without cron( )'],
+  ['cron(0 9 * * ? *)', 'must not be wrapped in cron(...)'],
   ['TZ=Europe/Berlin 0 9 * * *', 'the timezone option'],
   [' CRON_TZ=UTC 0 0 9 * * *', 'the timezone option'],
   ['CRON_TZ=UTC @daily', 'the timezone option'],
@@ -194,7 +194,7 @@ describe('a numeric weekday beside ?', () => {
     const message = ambiguityOf(when);
     expect(message).toContain(`reads ${reading},`);
     expect(message).toContain(`as ${names} to keep`);
-    expect(message?.match(/as (\S+) for the Quartz/)?.[1]).toBe(quartzNames);
+    expect(message?.match(/as (\S+) to match Quartz/)?.[1]).toBe(quartzNames);
     const rewritten = when.replace(/\S+$/, names);
     expect(ambiguityOf(rewritten)).toBeNull();
     const times = dueTimes(when, undefined, thursday, 8);

@@ -35,8 +35,9 @@ describe('acquire() with holding', () => {
         { peer: 'a', holds: ['x'], wants: ['y'] },
       ],
       message:
-        'Cannot acquire "x": deadlock, b holds "y" and waits for "x"; a holds "x" and waits for ' +
-        '"y". Acquire all of these locks in one call, or always in the same order.',
+        'Cannot acquire "x": deadlock detected (b holds "y" and is waiting for "x"; a holds ' +
+        '"x" and is waiting for "y"). Acquire all of these locks in one call, or always acquire ' +
+        'them in the same order.',
     });
     await world.advance(10_000);
     expect(await isSettled(world, older)).toBe(false);

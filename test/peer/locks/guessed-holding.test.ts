@@ -113,7 +113,7 @@ describe('calls within callbacks that wait for each other', () => {
     expect(await isSettled(world, either)).toBe(false);
     const error = await world.run(either, 200);
     expect(error).toBeInstanceOf(DeadlockError);
-    expect(error).toMatchObject({ message: expect.stringContaining('set holding: []') });
+    expect(error).toMatchObject({ message: expect.stringContaining('pass { holding: [] }') });
     await world.advance(leaseMs);
     expect(await isSettled(world, Promise.all([one.outcome, other.outcome]))).toBe(false);
     one.end();

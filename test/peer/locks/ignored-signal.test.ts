@@ -40,8 +40,12 @@ describe.each(['election', 'singleton'] as const)('the work of the %s', (kind) =
     world.network.cut('a', 'b', 'c');
     await world.advance(2_500);
     expect(lines.filter((line) => line.includes('"x"'))).toEqual([
-      expect.stringMatching(`^This peer no longer leads the ${kind} "x". .*too few voters`),
-      expect.stringMatching(`^The work of the ${kind} "x" .* 1 s .*too few voters.*not campaign`),
+      expect.stringMatching(
+        `^This peer is no longer the leader for the ${kind} "x". .*too few voters`,
+      ),
+      expect.stringMatching(
+        `^The work function of the ${kind} "x" .* 1 s .*too few voters.*cannot become the leader`,
+      ),
     ]);
   });
 
@@ -55,7 +59,7 @@ describe.each(['election', 'singleton'] as const)('the work of the %s', (kind) =
     await world.advance(999);
     expect(ignored()).toEqual([]);
     await world.advance(1);
-    expect(ignored()).toEqual([expect.stringContaining('no other peer can lead')]);
+    expect(ignored()).toEqual([expect.stringContaining('no other peer can become the leader')]);
     await world.advance(600_000);
     expect([ignored().length, await isSettled(world, stopped)]).toEqual([2, false]);
     open();
@@ -114,11 +118,11 @@ test('work that blocks resign() is reported with the reason and the cure', async
   void election.resign();
   await world.advance(1_000);
   expect(ignored()).toEqual([
-    'The work of the election "x" still runs 1 s after its signal aborted (Resigned from "x"). ' +
-      'Until the work settles, this peer does not campaign again, and calls that stop the work ' +
-      'wait. This peer keeps the lock, so no other peer can lead. Make the work return when its ' +
-      'signal aborts: pass the signal to each call that waits. To recover now, restart this ' +
-      'process.',
+    'The work function of the election "x" is still running 1 s after its signal was aborted ' +
+      '(Resigned from "x"). Until the function returns, this peer cannot become the leader ' +
+      'again, and calls that stop the work will not resolve. This peer still holds the lock, ' +
+      'so no other peer can become the leader. Pass the signal to every call that the function ' +
+      'awaits, so that it returns when aborted. To recover now, restart this process.',
   ]);
 });
 

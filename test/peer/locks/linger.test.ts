@@ -51,7 +51,7 @@ describe('a lock that lingers', () => {
       {
         reason: {
           code: 'ERR_LOCK_TIMEOUT',
-          message: `${why(40)}, 1 more claim holds or waits`,
+          message: `${why(40)}, 1 more request is holding or waiting`,
           ahead: 2,
         },
       },

@@ -120,7 +120,7 @@ describe('a call that may wait for its own caller', () => {
     void other();
     await world.advance(900);
     expect(warnings.map(({ type }) => type)).toEqual(['reentrant', 'reentrant']);
-    expect(warnings[0]?.message).toMatch(/The call is at save \(.*requested at edit \(/);
+    expect(warnings[0]?.message).toMatch(/The call was made at save \(.*requested at edit \(/);
   });
 
   test('does not warn if the callback ends without waiting for it', async () => {
@@ -141,7 +141,8 @@ describe('a call that may wait for its own caller', () => {
     await world.settle();
     allHold.open();
     await world.advance(900);
-    for (const [warning] of warnings) expect(warning?.message).toMatch(/permit of "pool".*"pool#/);
+    for (const [warning] of warnings)
+      expect(warning?.message).toMatch(/permit from "pool".*"pool#/);
   });
 
   test('fails if its caller holds all permits', async () => {

@@ -194,7 +194,9 @@ describe('under a backlog', () => {
       code: 'ERR_LOCK_TIMEOUT',
       timeout: 500,
       ahead: 2,
-      message: expect.stringMatching(/^Cannot acquire a permit of "pool": not granted within 500/),
+      message: expect.stringMatching(
+        /^Cannot acquire a permit from "pool": not granted within 500/,
+      ),
     });
     abort.abort('enough');
     expect(await world.run(aborted)).toBe('enough');

@@ -31,7 +31,7 @@ describe('acquire() with steal', () => {
       reason: 'stolen',
       names: ['x'],
       token: held.token,
-      message: 'Lost "x": another claim has stolen it. Stop the protected work',
+      message: 'Lost "x": the lock was stolen by another caller. Stop the protected work',
     });
     expect(() => held.throwIfLost()).toThrow(LockStolenError);
   });

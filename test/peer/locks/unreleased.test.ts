@@ -48,7 +48,9 @@ test('a collected lock causes a warning with its name, and stays held', async ()
   expect(warnings).toEqual([
     {
       type: 'unreleased',
-      message: expect.stringMatching(/^No code can release "x" any more, .* records where locks/),
+      message: expect.stringMatching(
+        /^The lock on "x" can no longer be released .* record where locks/,
+      ),
     },
   ]);
   const next = peer.acquire('x');

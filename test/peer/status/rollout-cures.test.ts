@@ -20,8 +20,8 @@ describe('old-voters', () => {
     const mesh = await Operator.of('abc');
     await mesh.roll('d', 'abd');
     const cure =
-      'To change the mesh, restart a and b with them, one at a time. Stop c after the change. ' +
-      'To give up the change, stop d.';
+      'To apply the change, restart a and b with the new options, one at a time. Stop c after ' +
+      'the change. To cancel the change, stop d.';
     expectWait(mesh, 'd', ['old-voters', 'abc', cure]);
     await mesh.roll('ab', 'abd');
     expect(await mesh.outcome()).toMatchObject({ voters: 'abd' });
@@ -31,9 +31,9 @@ describe('old-voters', () => {
     const mesh = await Operator.of('abc');
     await mesh.roll('d', 'cde');
     const cure =
-      'To change the mesh, make sure that e runs with them. Then restart c, a and b with them, ' +
-      'one at a time. Set members: true on a and b. Stop a and b after the change. To give up ' +
-      'the change, stop d.';
+      'To apply the change, make sure that e is running with the new options. Then restart c, a ' +
+      'and b with the new options, one at a time. Set members: true on a and b. Stop a and b ' +
+      'after the change. To cancel the change, stop d.';
     expectWait(mesh, 'd', ['old-voters', 'abc', cure]);
     await mesh.roll('ecab', 'cde');
     expect(await mesh.outcome()).toMatchObject({ voters: 'cde' });
@@ -51,7 +51,7 @@ describe('old-voters', () => {
       ...{ code: 'old-voters', blocking: false, differences: [], peers: ['a', 'd'] },
       ...{ inForce: [...'abc'], voters: [...'abd'], waitingFor: [...'bc'] },
     });
-    expect(mend).toContain('restart a with the options in force, then stop d.');
+    expect(mend).toContain('restart a with the active options, then stop d.');
   });
 });
 
@@ -59,8 +59,9 @@ test('new-voters starts the added voters, and restarts those that run', async ()
   const mesh = await Operator.of('abc');
   await mesh.roll('ab', 'abcde');
   const cure =
-    '2 of 5 new voters have these options, 3 are needed. To change the mesh, start d and e with ' +
-    'them. Then restart c with them. To give up the change, restart a with the options in force.';
+    '2 of 5 new voters have the new options, but 3 are required. To apply the change, start d ' +
+    'and e with the new options. Then restart c with the new options. To cancel the change, ' +
+    'restart a with the active options.';
   expectWait(mesh, 'a', ['new-voters', 'cde', cure]);
   await mesh.roll('dec', 'abcde');
   expect(await mesh.outcome()).toMatchObject({ voters: 'abcde' });
@@ -71,7 +72,7 @@ test('recovering ends by itself', async () => {
   await mesh.roll('ab', 'abd');
   await mesh.start('d', 'abd');
   await mesh.world.advance(100);
-  expectWait(mesh, 'a', ['recovering', 'd', 'longer than two leases, read the log of d.']);
+  expectWait(mesh, 'a', ['recovering', 'd', 'longer than two lease periods, check the logs on d.']);
   expect(await mesh.outcome()).toMatchObject({ voters: 'abd' });
 });
 
@@ -82,7 +83,7 @@ test('pending stays while a voter cannot write its state file', async () => {
   disk.fault = new Error('ENOSPC');
   await mesh.roll('b', 'abc', { lease: 1_000 });
   await mesh.world.advance(3 * leaseMs);
-  const cure = 'check the state files, and that all voters reach the new voters.';
+  const cure = 'check that the voters can write their state files and can reach the new voters.';
   expectWait(mesh, 'a', ['pending', '', cure]);
   disk.fault = undefined;
   expect(await mesh.outcome()).toMatchObject({ leaseMs: 1_000 });
@@ -93,7 +94,9 @@ test('old-version ends with the upgrade of that peer', async () => {
   const options = { ...voterOptions('o', [...'abc']), lease: leaseMs };
   mesh.peers.set('o', await openOld(mesh.world, 'o', options));
   await mesh.roll('ab', 'abc', { members: true, lease: 1_000 });
-  const cure = 'Upgrade lockmesh on o first, with the options in force.';
+  const cure =
+    'Upgrade lockmesh on o first. During the upgrade, keep using the options that are ' +
+    'currently active.';
   expectWait(mesh, 'a', ['old-version', 'o', cure]);
   await mesh.roll('o', 'abc');
   expect(await mesh.outcome()).toMatchObject({ leaseMs: 1_000 });
@@ -103,7 +106,9 @@ test('two-steps is the answer to more than 32 voters in both lists', async () =>
   const mesh = await Operator.of('abc', { members: true });
   const added = Array.from({ length: 30 }, (_, at) => `v${at}`);
   await mesh.roll('m', 'abc', voterOptions('m', ['a', 'b', ...added]));
-  const cure = 'by way of a list in between. First restart m with the options in force.';
+  const cure =
+    'First, restart m with the active options. Then change the voters in two steps, using an ' +
+    'intermediate list.';
   expectWait(mesh, 'm', ['two-steps', '', cure]);
   await mesh.roll('m', 'abc');
   expect(mesh.peer('m').status().rollout).toBeNull();
@@ -115,7 +120,7 @@ describe('not-admitted', () => {
     await mesh.stop('b');
     await mesh.start('d', 'abd');
     await mesh.world.advance(leaseMs);
-    expectWait(mesh, 'd', ['not-admitted', 'b', 'only if all voters run. Start b.']);
+    expectWait(mesh, 'd', ['not-admitted', 'b', 'only when all voters are running. Start b.']);
     await mesh.start('b', 'abc');
     await mesh.untilReady('d');
   });
@@ -126,7 +131,8 @@ describe('not-admitted', () => {
     await mesh.start('d', 'ad');
     await mesh.world.advance(leaseMs);
     const cure =
-      'Start c. Or restart a and b with the new list, one at a time. Set members: true on b.';
+      'Start c. Alternatively, restart a and b with the new voter list, one at a time. ' +
+      'Set members: true on b.';
     expectWait(mesh, 'd', ['not-admitted', 'c', cure]);
     await mesh.roll('ab', 'ad');
     expect(await mesh.outcome()).toMatchObject({ voters: 'ad' });
@@ -146,7 +152,7 @@ describe('running-voters', () => {
 
   test('restarts a voter that stays', async () => {
     const mesh = await withoutQuorum('abf');
-    const cure = 'If they are gone, restart b with these options.';
+    const cure = 'If they are permanently gone, restart b with these options.';
     expectWait(mesh, 'a', ['running-voters', 'b', cure]);
     await mesh.roll('b', 'abf');
     expect(await mesh.outcome()).toMatchObject({ voters: 'abf' });
@@ -154,7 +160,7 @@ describe('running-voters', () => {
 
   test('stops a voter that leaves', async () => {
     const mesh = await withoutQuorum('af');
-    expectWait(mesh, 'a', ['running-voters', 'b', 'If they are gone, stop b.']);
+    expectWait(mesh, 'a', ['running-voters', 'b', 'If they are permanently gone, stop b.']);
     await mesh.stop('b');
     expect(await mesh.outcome()).toMatchObject({ voters: 'af' });
   });

@@ -57,9 +57,10 @@ describe('a normal rollout', () => {
     await mesh.roll('d', 'abd', options);
     await mesh.world.advance(leaseMs);
     const added =
-      'The option voters is [a b d] on d, and [a b c] in force. d is a member. 0 of 3 voters ' +
-      'have these options, 2 are needed. To change the mesh, restart a and b with them, one ' +
-      'at a time. Stop c after the change. To give up the change, stop d.';
+      'The voters option is [a b d] on d, but [a b c] in the active configuration. d is a ' +
+      'member. 0 of 3 voters have the new options, but 2 are required. To apply the change, ' +
+      'restart a and b with the new options, one at a time. Stop c after the change. To cancel ' +
+      'the change, stop d.';
     expect(mesh.peer('d').status().rollout).toEqual({
       ...{ code: 'old-voters', blocking: false, message: added },
       ...{ voters: ['a', 'b', 'd'], waitingFor: ['a', 'b', 'c'] },
@@ -72,13 +73,15 @@ describe('a normal rollout', () => {
 
     await mesh.roll('a', 'abd', options);
     expect(await faultsAt(mesh, 'b')).toEqual([
-      expect.stringMatching(/on a and d, .* 1 of 3 voters has .* restart b with them\. Stop c/),
+      expect.stringMatching(
+        /on a and d, .* 1 of 3 voters has .* restart b with the new options\. Stop c/,
+      ),
     ]);
     expect(infos.join()).not.toContain('You can stop');
 
     await mesh.roll('b', 'abd', options);
     await mesh.outcome();
-    expect(infos).toContain('b: Epoch 2: the voters are a, b, d. You can stop c.');
+    expect(infos).toContain('b: Configuration epoch 2: the voters are a, b, d. You can stop c.');
     expect(infos.join()).not.toContain('You can stop d');
     expect(await faultsAt(mesh, 'a')).toEqual([
       expect.stringMatching(/^! c is no .* stop c\. c is process \d+\.$/),
@@ -97,7 +100,7 @@ describe('a normal rollout', () => {
     await mesh.roll('ab', 'abc', { ...options, lease: 1_000 });
     await mesh.outcome();
     for (const id of 'abc') {
-      const line = `${id}: Epoch 1: the voters are a, b, c. The option lease is 1000 now.`;
+      const line = `${id}: Configuration epoch 1: the voters are a, b, c. The lease option is now 1000.`;
       expect(infos).toContain(line);
     }
     expect(mesh.peer('c').status()).toMatchObject({ lease: 1_000, rollout: { code: 'outdated' } });
@@ -119,7 +122,9 @@ describe('a rollout that cannot end', () => {
     const mesh = await meshOf('abc');
     await mesh.roll('ab', 'abd');
     expect(await faultsAt(mesh, 'c')).toEqual([
-      expect.stringMatching(/^! .* on a and b, .* It waits for d\. Start d, or check the urls/),
+      expect.stringMatching(
+        /^! .* on a and b, .* Waiting for d\. Start d, or check the voter URLs/,
+      ),
     ]);
   });
 
@@ -128,10 +133,12 @@ describe('a rollout that cannot end', () => {
     const mesh = await meshOf('a', { lease: 600_000 });
     await mesh.roll('b', 'ab', { ...options, lease: 600_000 });
     await mesh.world.advance(590_000);
-    expect(warnings).not.toContainEqual(expect.stringContaining('has waited'));
+    expect(warnings).not.toContainEqual(expect.stringContaining('has been waiting'));
     await mesh.world.advance(60_000);
-    expect(warnings.filter((line) => line.includes('has waited'))).toEqual([
-      expect.stringMatching(/0 of 1 voter has .* restart a with them.* waited for 600 s\.$/),
+    expect(warnings.filter((line) => line.includes('has been waiting'))).toEqual([
+      expect.stringMatching(
+        /0 of 1 voter has .* restart a with the new options.* been waiting for 600 s\.$/,
+      ),
     ]);
   });
 
@@ -139,9 +146,15 @@ describe('a rollout that cannot end', () => {
     const mesh = await meshOf('abc');
     for (const [at, id] of [...'abc'].entries()) await mesh.roll(id, 'abc', { lease: 1_000 + at });
     expect(await faultsAt(mesh, 'a')).toEqual([
-      expect.stringMatching(/^! .* 1000 on a, and 2000 in force\. .* restart b and c with/),
-      expect.stringMatching(/^! .* 1001 on b, and 2000 in force\. .* restart a and c with/),
-      expect.stringMatching(/^! .* 1002 on c, and 2000 in force\. .* restart a and b with/),
+      expect.stringMatching(
+        /^! .* 1000 on a, but 2000 in the active configuration\. .* restart b and c with/,
+      ),
+      expect.stringMatching(
+        /^! .* 1001 on b, but 2000 in the active configuration\. .* restart a and c with/,
+      ),
+      expect.stringMatching(
+        /^! .* 1002 on c, but 2000 in the active configuration\. .* restart a and b with/,
+      ),
     ]);
   });
 
@@ -150,8 +163,12 @@ describe('a rollout that cannot end', () => {
     const mesh = await meshOf('abc', options);
     await mesh.start('a', 'def', options);
     await mesh.world.advance(leaseMs);
-    expect(warnings).toContainEqual(expect.stringMatching(/^a: Refused b .* take two steps/));
-    expect(await faultsAt(mesh, 'b')).toEqual([expect.stringContaining('take two steps')]);
+    expect(warnings).toContainEqual(
+      expect.stringMatching(/^a: Refused a connection from b .* replace the voters in two steps/),
+    );
+    expect(await faultsAt(mesh, 'b')).toEqual([
+      expect.stringContaining('replace the voters in two steps'),
+    ]);
   });
 
   test('warns of a second mesh that lists a voter of this one', async () => {
@@ -162,7 +179,9 @@ describe('a rollout that cannot end', () => {
     await mesh.untilReady('d');
     mesh.world.network.mend('a', 'd', 'e');
     await mesh.world.advance(3 * leaseMs);
-    expect(warnings).toContainEqual(expect.stringMatching(/^a: Closed the link to d: .* another/));
+    expect(warnings).toContainEqual(
+      expect.stringMatching(/^a: Closed the connection to d because .* different mesh/),
+    );
   });
 
   test('names a removed voter that has restarted as a member', async () => {
@@ -185,16 +204,16 @@ describe('a peer that cannot work', () => {
     }
     await mesh.world.advance(100);
     expect(await whyNotReady(mesh, 'a')).toBe(
-      'Peer a is not ready: the option lease is 2000 on a, and 2001 on b. No mesh can form, ' +
-        'because the options of a differ from those of b and c. Restart the voters with the ' +
+      'Peer a is not ready: the lease option is 2000 on a, but 2001 on b. The mesh cannot form ' +
+        'because the options on a do not match those on b and c. Restart the voters with the ' +
         'same options',
     );
     expect(mesh.peer('a').health().message).toBe(
-      '0 of 3 voters vote, 2 must: the peers have different mesh options',
+      '0 of 3 voters voting, 2 required: the peers have different mesh-wide options',
     );
     expect(await faultsAt(mesh, 'a')).toEqual([
-      expect.stringContaining('a cannot get any lock'),
-      expect.stringMatching(/^✕ The option lease .* same options\. a is process /),
+      expect.stringContaining('a cannot acquire any locks'),
+      expect.stringMatching(/^✕ The lease option .* same options\. a is process /),
     ]);
   });
 
@@ -203,7 +222,7 @@ describe('a peer that cannot work', () => {
     const mesh = await meshOf('abc');
     await mesh.stop('c');
     await mesh.start('d', 'abd', options);
-    const cure = 'Start c. Or restart a and b with the new list, one at a time';
+    const cure = 'Start c. Alternatively, restart a and b with the new voter list, one at a time';
     const call = mesh.peer('d').acquire('x', { timeout: 3_000 }).catch(String);
     expect(await mesh.world.run(call, 3_000)).toContain(cure);
     expect(await whyNotReady(mesh, 'd')).toContain(cure);
@@ -219,7 +238,7 @@ describe('a peer that cannot work', () => {
     const mesh = await meshOf('abc');
     await mesh.start('a', 'ade', options);
     await mesh.world.advance(33_000);
-    const cure = 'Start d and e, or restart a with the options in force';
+    const cure = 'Start d and e, or restart a with the active options';
     expect(await whyNotReady(mesh, 'a')).toContain(cure);
     expect(warnings).toEqual([expect.stringContaining(cure)]);
   });
@@ -232,7 +251,9 @@ describe('a peer that cannot work', () => {
     await mesh.world.advance(2 * leaseMs);
     await mesh.start('d', 'ade');
     await mesh.world.advance(100);
-    expect(await whyNotReady(mesh, 'a')).toMatch(/Start b and c\. .* run a, d and e with the same/);
+    expect(await whyNotReady(mesh, 'a')).toMatch(
+      /Start b and c\. .* start a, d and e with identical/,
+    );
     await mesh.untilReady('a');
   });
 

@@ -96,7 +96,7 @@ describe('a function', () => {
     for (const trace of [broken, async () => broken()]) {
       const warnings = await lockOnce({ trace });
       expect(warnings.map(({ type }) => type)).toContain('trace');
-      expect(warnings[0]?.message).toBe('The trace of this peer is not complete: no room');
+      expect(warnings[0]?.message).toBe("This peer's trace is incomplete: no room");
     }
   });
 });
@@ -149,7 +149,7 @@ describe('a stream', () => {
     });
     const warnings = await lockOnce({ trace: failing });
     expect(warnings.map(({ message }) => message)).toEqual([
-      'The trace of this peer is not complete: broken pipe',
+      "This peer's trace is incomplete: broken pipe",
     ]);
   });
 });
@@ -157,6 +157,6 @@ describe('a stream', () => {
 test('anything else is refused', async () => {
   const creating = createPeer({ trace: 7 as never, logger: false });
   await expect(creating).rejects.toThrow(
-    'Cannot create peer: trace must be the path of a file, a stream or a function, received 7',
+    'Cannot create peer: trace must be a file path, a stream or a function, received 7',
   );
 });
