@@ -159,7 +159,11 @@ test('a secret may come through a pipe, which must end', async () => {
   expect((await status('(sleep 1; echo "$LOCKMESH_SECRET")')).code).toBe(0);
   expectFailure(await status('true'), 2, 'the file is empty');
   expectFailure(await status('yes 2>/dev/null'), 2, 'limit of 65,536 bytes');
-  expectFailure(await status('(echo "$LOCKMESH_SECRET"; echo Keep it private.)'), 2, 'entry');
+  expectFailure(
+    await status('(echo "$LOCKMESH_SECRET"; echo Keep it private.)'),
+    2,
+    'line 2 looks like a comment',
+  );
   expectFailure(await status('"$NODE" dist/package/cli.cjs keygen 2>&1'), 3, 'a different secret');
 });
 
