@@ -27,9 +27,9 @@ export function votersFromEnv(env: Environment, options: RawOptions): RawOptions
   // If the variables got lost, each instance would be a mesh of one, and grant every lock.
   const message =
     'Set LOCKMESH_DISCOVER so that the instances can find each other. Use a DNS name such as ' +
-    'billing-peers:7400, or a directory such as ~/.billing-locks. To use fixed voters instead, ' +
-    `set LOCKMESH_VOTERS to a list such as ${example}. For a single-process mesh, set ` +
-    'LOCKMESH_VOTERS=alone';
+    'billing-peers:7400, or a directory such as ~/.billing-locks. Did you mean to use fixed ' +
+    'voters? Check LOCKMESH_VOTERS: the variable is not set. Set it to a list such as ' +
+    `${example}, or to "alone" for a single-process mesh`;
   throw new ConfigError(message, { field: 'LOCKMESH_VOTERS' });
 }
 
