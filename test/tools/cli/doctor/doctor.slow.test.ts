@@ -154,7 +154,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
   test('finds a clock so far ahead that the voters close the link', async ({ mesh }) => {
     await mesh.startReady('a', 'b');
     await mesh.start('c', { clockAheadMs: 7_230_000 });
-    await mesh.finds(['✕ clock c', 'what', /ahead of a and b.*maxClockAhead/]);
+    await mesh.finds(['✕ clock c', 'what', /ahead of the clock on a and b.*maxClockAhead/]);
   });
 
   test('finds a web server at the url of a voter', async ({ mesh, onTestFinished }) => {
