@@ -30,7 +30,7 @@ describe('two live processes with one id', () => {
     for (const voter of [one, other]) {
       expect(voter?.refusals).toMatchObject([{ code: 'duplicate', byUs: true, peer: 'a' }]);
       const detail = voter?.refusals[0]?.detail;
-      expect(detail).toMatch(/^two processes use the id a\. Peer [bc] hears them at a:\d+ /);
+      expect(detail).toMatch(/^two processes use the id a\. Peer [bc] sees them at a:\d+ /);
       expect(detail).toMatch(/ and elsewhere:\d+\. Give each process its own id$/);
     }
     const undisturbed = first?.events.filter((event) => !event.startsWith('message'));
@@ -115,7 +115,7 @@ describe('peers that differ', () => {
     expect(later[0]?.suppressed).toBeGreaterThan(2);
     expect(statusOf(one, 'b')).toMatchObject({
       lastError:
-        'this peer refused it (secret): The proof of b does not match: ' +
+        'this peer refused it (secret): b failed authentication: ' +
         'the secret must be the same on both peers',
     });
   });
@@ -148,7 +148,7 @@ describe('peers that differ', () => {
     await world.advance(1_000);
     expect(one.refusals.map(({ code }) => code)).toEqual(['wrong-peer', 'wrong-peer']);
     expect(one.refusals.find(({ byUs }) => byUs)?.detail).toBe(
-      'The dialling peer also has the id a. Check the ids and the urls',
+      'The connecting peer also has the id a. Check the ids and URLs',
     );
   });
 });

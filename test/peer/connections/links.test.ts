@@ -119,7 +119,7 @@ describe('Links', () => {
     await world.advance(20_000);
     expect(statusOf(one, 'b')).toMatchObject({
       attempts: 3,
-      lastError: 'ws://b:7400 did not answer within 5000 ms',
+      lastError: 'ws://b:7400 did not respond within 5000 ms',
     });
     expect(one.events).toEqual([]);
     world.network.mend(one.machine, other.machine);

@@ -35,7 +35,7 @@ test('the peer says what it waits for, and uses the state file only afterwards',
 test('a peer that fails to start frees its port', async () => {
   const { options, stateFile } = await setUp();
   writeFileSync(stateFile, 'damaged');
-  await expect(createPeer({ ...options, stateFile })).rejects.toThrow('damaged content');
+  await expect(createPeer({ ...options, stateFile })).rejects.toThrow('a corrupt file');
   await using peer = await createPeer(options);
   await peer.ready();
   expect(peer.status().state).toBe('ready');

@@ -26,7 +26,7 @@ test('a restart with fixed voters keeps the port, so no waiting process can take
     wall: () => runtime.wall() + aheadMs,
   });
   c.on('warning', ({ message }) => {
-    if (message.startsWith('Restarted')) events.push(`restarts at ${c.url}`);
+    if (message.startsWith('This peer restarted')) events.push(`restarts at ${c.url}`);
   });
   await world.advance(2_000);
   aheadMs = 0;

@@ -21,7 +21,10 @@ test('a member waits for as long as the recipes let the old process live', async
   const logger = { debug() {}, info() {}, warn: vi.fn(), error() {} };
   const waiting = (await openPeer(world, { ...member, logger })).acquire('x');
   await world.settle();
-  expect(logger.warn).toHaveBeenCalledWith(expect.anything(), expect.stringMatching(/^Waiting/));
+  expect(logger.warn).toHaveBeenCalledWith(
+    expect.anything(),
+    expect.stringMatching(/^Another process is using the ID m\. Waiting/),
+  );
   await world.advance(33_000);
   await world.run(old.close());
   expect((await world.run(waiting, 3_000)).held).toBe(true);

@@ -195,6 +195,8 @@ test('no mesh forms beside a listed peer with fixed voters, which keeps its lock
   service.listed.add('old');
   const a = await service.start('a');
   await world.advance(2 * foundingMs);
-  expect(a.status().discovery?.waiting?.message).toMatch(/old runs without the option discover/);
+  expect(a.status().discovery?.waiting?.message).toMatch(
+    /old is running without the discover option/,
+  );
   expect(lock.held).toBe(true);
 });

@@ -14,15 +14,15 @@ const refusing = { code: 'refusing-addresses', refusing: 4, listed: 5 } as const
 const unlisted = { code: 'not-listed' } as const;
 
 test.each([
-  ['timeout', /firewall.*Only if its machine is off/, /delete|sidecar/],
+  ['timeout', /firewall.*only if its host is powered off/, /delete|sidecar/],
   ['no-route', /firewall/, /delete|sidecar/],
-  ['closed', /sidecar/, /is off/],
-  ['other-service', /proxy/, /is off/],
-  ['secret', /secret.*Either side/, /silent|remove|restart/i],
-  ['mesh', /mesh and discover.*Either side/, /silent|remove|restart/i],
-  ['tls', /option tls/, /remove/],
-  ['version', /Upgrade/, /remove/],
-  [undefined, /Check the log/, /remove/],
+  ['closed', /sidecar/, /is (powered )?off/],
+  ['other-service', /proxy/, /is (powered )?off/],
+  ['secret', /secret.*Either side/, /unresponsive|remove|restart/i],
+  ['mesh', /mesh and discover.*Either side/, /unresponsive|remove|restart/i],
+  ['tls', /tls option/, /remove/i],
+  ['version', /Upgrade/, /remove/i],
+  [undefined, /Check the log/, /remove/i],
 ])('a silent address with the cause %s', (cause, advice, harm) => {
   const text = describeWait({ ...silent, cause }, setting);
   expect(text).toMatch(/b:1 .*\(why\)/);
@@ -31,16 +31,20 @@ test.each([
 });
 
 test.each<[Wait, Partial<Setting>, RegExp]>([
-  [{ ...refusing, addresses: ['b:1', 'c:1', 'd:1'] }, {}, /d:1 and 1 more\..*job.*firewall/],
-  [refusing, {}, /refuse the connection\. If/],
-  [{ ...silent, address: 'a:1' }, {}, /a:1 \(this peer\) is silent/],
-  [unlisted, {}, /headless.*set advertise/],
+  [{ ...refusing, addresses: ['b:1', 'c:1', 'd:1'] }, {}, /d:1 and 1 more\..*firewall.*job/],
+  [refusing, {}, /refused the connection\. If/],
+  [{ ...silent, address: 'a:1' }, {}, /a:1 \(this peer\) has been unresponsive/],
+  [unlisted, {}, /headless.*set the advertise option/],
   [unlisted, { list: ['[fd00::1]:1'] }, /only IPv6.*listen\.host/],
   [unlisted, { addresses: ['[fd00::1]:1'] }, /only IPv4.*listen\.host/],
   [unlisted, { advertise: 'a:1' }, /\(a:1\)\. Set advertise/],
-  [{ ...unlisted, twin: { id: 'b', address: 'a:1' } }, {}, /\(b\) answers at a:1.*own address/],
+  [
+    { ...unlisted, twin: { id: 'b', address: 'a:1' } },
+    {},
+    /\(a:1\) is also advertised by, or routed to, another peer \(b\).*own address/,
+  ],
   [{ ...unlisted, obstacle: 'why' }, { addresses: [], hasQuorum: true }, /cannot vote: why/],
-  [{ code: 'discovery-delay', leftMs: 1 }, {}, /the list has b:1, but not this peer/],
+  [{ code: 'discovery-delay', leftMs: 1 }, {}, /discovery lists b:1 but not this peer/],
 ])('%j with %j', (wait, more, words) => {
   expect(describeWait(wait, { ...setting, ...more })).toMatch(words);
 });
@@ -51,7 +55,7 @@ test('the first warning names an address that has not answered yet', async () =>
   service.world.network.silence('a', 'b');
   await service.start('a');
   await service.world.advance(foundingMs);
-  expect(service.warnings[0]?.message).toMatch('no peer answers at b:7400');
+  expect(service.warnings[0]?.message).toMatch('no peer has responded at b:7400');
 });
 
 test('the log has a new cause of the same wait', async () => {

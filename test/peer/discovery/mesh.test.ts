@@ -13,7 +13,9 @@ describe('a cold start', () => {
     const lock = b.acquire('x');
     await world.advance(delay - 100);
     expect(b.status().discovery?.waiting?.code).toBe('discovery-delay');
-    expect(service.warnings[0]?.message).toMatch(/^No lock can be granted: forming a mesh: wait/);
+    expect(service.warnings[0]?.message).toMatch(
+      /^No locks can be granted: forming a mesh: giving discovery/,
+    );
     await world.advance(lease);
     expect(a.status().discovery?.waiting?.code).toBe('old-locks');
     expect(await isSettled(world, lock)).toBe(false);
@@ -81,7 +83,7 @@ describe('no mesh forms', () => {
     await service.world.advance(3 * foundingMs);
     expect(service.warningTypes).toEqual(['no-quorum', 'silent-address']);
     await expect(service.world.run(a.tryAcquire('x'), lease)).rejects.toThrow(
-      /cannot form a mesh: b:7400 is silent for \d+ s/,
+      /cannot form a mesh: b:7400 has been unresponsive for \d+ s/,
     );
   });
 
@@ -90,7 +92,7 @@ describe('no mesh forms', () => {
     service.listed.add('b');
     const a = await service.start('a');
     await service.world.advance(2 * foundingMs);
-    expect(a.status().discovery?.waiting?.message).toMatch(/1 of 2 addresses refuse/);
+    expect(a.status().discovery?.waiting?.message).toMatch(/1 of 2 addresses refused/);
     await service.start('b');
     await service.world.run(a.ready(), foundingMs);
   });
@@ -101,15 +103,15 @@ describe('no mesh forms', () => {
     service.listed.clear();
     await service.world.advance(2 * foundingMs);
     expect(a.status().discovery?.waiting?.message).toMatch(
-      /no address, but not this peer \(a:7400/,
+      /no addresses, but not this peer \(a:7400/,
     );
   });
 
   test.each([
-    ['secret', { secret: 'another secret' }, /a1 has another secret/],
-    ['source', { discover: 'others:7400' }, /a1 belongs to mesh lockmesh of peers:7400/],
-    ['first label', { discover: 'peers-old:7400' }, /a1 belongs to mesh lockmesh of peers:7400/],
-    ['mesh name', { mesh: 'other' }, /and this peer to mesh other/],
+    ['secret', { secret: 'another secret' }, /a1 uses a different secret/],
+    ['source', { discover: 'others:7400' }, /a1 is in mesh lockmesh of peers:7400/],
+    ['first label', { discover: 'peers-old:7400' }, /a1 is in mesh lockmesh of peers:7400/],
+    ['mesh name', { mesh: 'other' }, /but this peer is in mesh other/],
   ])('beside a peer with another %s', async (_what, options, why) => {
     const service = new Service();
     await service.form('a');
@@ -283,7 +285,7 @@ describe('a third peer', () => {
     const lock = await world.run(c.acquire('x'));
     expect(c.health()).toMatchObject({
       ready: false,
-      message: 'the mesh still chooses its voters',
+      message: 'the mesh is still choosing its voters',
     });
     await world.run(c.ready(), lease + 1_000);
     service.crash('a');

@@ -18,7 +18,7 @@ import {
 
 test.each<[string, () => unknown, string]>([
   ['throws', () => Promise.reject(new Error('HTTP 403')), 'failed (HTTP 403). Check'],
-  ['hangs', () => new Promise(() => {}), 'did not answer within 5 s. Check'],
+  ['hangs', () => new Promise(() => {}), 'did not return a result within 5 s. Check'],
   ['returns junk', () => ['billing:7400'], 'returned "billing:7400" at index 0. Return'],
 ])('a peer whose function %s waits, and joins once it works', async (_what, broken, words) => {
   const [first = 0, second = 0] = await freePorts(2);
@@ -45,7 +45,7 @@ test('a peer whose name later resolves to loopback does not found', async () => 
   const [port = 0] = await freePorts(1);
   const started = await start(onPort(port, `peers.test:${port}`));
   answer = ['127.0.0.1'];
-  await expectNoMesh(started, 'no-list', 'peers.test resolves to loopback');
+  await expectNoMesh(started, 'no-list', 'peers.test resolves to a loopback address');
 });
 
 test('a peer that the list omits does not found', async () => {
@@ -72,7 +72,7 @@ test('a peer does not found beside a listed peer with fixed voters, until that e
   const fixed = await start({ id: 'a', voters, members: true, lease, listen, secret });
   const ports = [first, second];
   const started = await start(onPort(second, listOf(ports)));
-  await expectNoMesh(started, 'silent-address', 'a runs without the option discover');
+  await expectNoMesh(started, 'silent-address', 'a is running without the discover option');
   await fixed.peer.close();
   ports.shift();
   await expectOneMesh([started]);
@@ -84,7 +84,11 @@ test('a peer whose port is in use founds nothing, until it has the port', async 
   onTestFinished(() => void other.close());
   await once(other, 'listening');
   const started = await start(onPort(port, listOf([port])));
-  await expectNoMesh(started, 'port-in-use', 'Cannot form a mesh: the port of this peer is in use');
+  await expectNoMesh(
+    started,
+    'port-in-use',
+    "Cannot form a mesh: this peer's port is already in use",
+  );
   other.close();
   await expectOneMesh([started]);
 });

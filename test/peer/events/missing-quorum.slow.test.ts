@@ -39,7 +39,7 @@ describe('the first of three peers', () => {
     await world.advance(3_000);
     expect(log.lines).toHaveLength(1);
     expect(log.lines[0]).toMatch(
-      /^No lock can be granted: 1 of 3 voters is available, 2 are needed\. Check b \(.*\) and c \(/,
+      /^No locks can be granted: 1 of 3 voters is available, but 2 are required\. Check b \(.*\) and c \(/,
     );
     expect(log.lines[0]).toMatch(/b \(unreachable for 2\.5 s, .*ECONNREFUSED/);
     expect(log.lines[0]).toContain('podManagementPolicy: Parallel');
@@ -63,7 +63,8 @@ describe('the first of three peers', () => {
     controller.abort();
     const error = await ready;
     expect(error).toBe(controller.signal.reason);
-    const why = /1 of 3 voters is available, 2 are needed\. Check b \(unreachable .* and c \(.*\)$/;
+    const why =
+      /1 of 3 voters is available, but 2 are required\. Check b \(unreachable .* and c \(.*\)$/;
     expect(error).toMatchObject({ cause: { message: expect.stringMatching(why) } });
     expect(await acquired).toMatchObject({ message: expect.stringMatching(why) });
   });
@@ -74,8 +75,10 @@ test('with two of three peers, the log says when they vote, and then that they d
   await openPeer(world, voterOptions('b', ids));
   await world.advance(20_000);
   expect(log.lines).toEqual([
-    expect.stringMatching(/^No lock can be granted: a and b vote in 7.5 s, because c \(.*missing/),
-    'Locks can be granted now, after 10 s without a quorum of voters.',
+    expect.stringMatching(
+      /^No locks can be granted: a and b will start voting in 7.5 s because c \(.*missing/,
+    ),
+    'Locks can now be granted. There was no quorum for 10 s.',
   ]);
 });
 
@@ -88,7 +91,8 @@ describe('with members: true, a voter that starts', () => {
     const log = new LogLines();
     const a = await openPeer(world, { ...options, logger: log });
     const member = await openPeer(world, { id: 'm', voters, members: true });
-    const why = /a votes in \d\S* s, because unknown members may still .* set a shorter lease, or/;
+    const why =
+      /a will start voting in \d\S* s because non-voting members may still .* reduce the lease option or/;
     const controller = new AbortController();
     const ready = errorOf(a.ready({ signal: controller.signal }));
     const calls = [a, member].map((peer) => {
@@ -109,7 +113,7 @@ describe('with members: true, a voter that starts', () => {
     await world.advance(3_000);
     expect(log.lines).toEqual([
       expect.stringMatching(
-        /: a and b vote in 7.5 s, because unknown members .* Check c \(unreach/,
+        /: a and b will start voting in 7.5 s because non-voting members .* Check c \(unreach/,
       ),
     ]);
   });
@@ -125,7 +129,7 @@ test('with replicas, the log says that some locks can still be granted', async (
   await Promise.all([open('a', { logger: log }), open('b'), open('c')]);
   await world.advance(2 * minuteMs);
   expect(log.lines).toHaveLength(2);
-  expect(log.lines[1]).toMatch(/^Some locks cannot be granted: 3 of 5 voters are available, 4/);
+  expect(log.lines[1]).toMatch(/^Some locks cannot be granted: 3 of 5 voters are available, but 4/);
 });
 
 test('a member with other mesh options reports that they are not in force', async () => {
@@ -136,11 +140,11 @@ test('a member with other mesh options reports that they are not in force', asyn
   const member = { id: 'm', voters, members: true, lease: 8_000 };
   const m = await openPeer(world, { ...member, logger: log });
   await world.run(m.ready(), 11_000);
-  expect(m.status().rollout?.message).toMatch(/^The option lease is 8000 on m, and 10000 in force/);
-  await world.advance(600_000);
-  expect(log.lines.at(-1)).toMatch(
-    /option lease is 8000 on m.*restart m with the options in force/,
+  expect(m.status().rollout?.message).toMatch(
+    /^The lease option is 8000 on m, but 10000 in the active configuration/,
   );
+  await world.advance(600_000);
+  expect(log.lines.at(-1)).toMatch(/lease option is 8000 on m.*restart m with the active options/);
 });
 
 test('a reason that the caller has made is left as it is', async () => {
@@ -167,7 +171,7 @@ describe('without a quorum', () => {
     expect(failed).toBe(250);
     expect(log.lines.length).toBeGreaterThan(4);
     expect(log.lines.length).toBeLessThan(10);
-    for (const line of log.lines) expect(line).toMatch(/^No lock can be granted: 1 of 3 voters/);
+    for (const line of log.lines) expect(line).toMatch(/^No locks can be granted: 1 of 3 voters/);
   });
 
   test('for a moment, nothing is logged', async () => {

@@ -148,7 +148,10 @@ describe('a handshake', () => {
     const { dialler, listener } = meet({}, { id: peerId('c') });
     expect(dialler).toMatchObject({
       byUs: true,
-      objection: { code: 'wrong-peer', detail: 'Dialled b, and c answered: check its url' },
+      objection: {
+        code: 'wrong-peer',
+        detail: 'Tried to connect to b, but c responded: check the URL',
+      },
     });
     expect(listener).toMatchObject({ byUs: false, objection: { code: 'wrong-peer' } });
   });
@@ -156,7 +159,7 @@ describe('a handshake', () => {
   test('fails when a peer has dialled itself', () => {
     const { dialler, listener } = meet({}, { id: a });
     expect(listener).toMatchObject({ byUs: true, objection: { code: 'wrong-peer' } });
-    const detail = expect.stringContaining('has the id of this peer');
+    const detail = expect.stringContaining('has the same id as this peer');
     expect(dialler).toMatchObject({ byUs: false, objection: { code: 'wrong-peer', detail } });
   });
 

@@ -96,16 +96,21 @@ test.concurrent('a changed, repeated or reordered frame closes and reopens the l
     };
     await vi.waitFor(() => expect(states).toEqual(['unreachable', 'voting']), { timeout: 30_000 });
   }
-  expect(warnings[0]?.message).toContain('A sealed message was changed, repeated or dropped');
+  expect(warnings[0]?.message).toContain('An encrypted message was modified, replayed or dropped');
 });
 
 test.concurrent.each([
-  ['names a link without a seal', {}, [['a', 'm']], '? These links are not sealed: a ↔ m.'],
-  ['passes a sealed link', { secret }, [], '✓ Each link is sealed, or uses TLS or loopback.'],
+  [
+    'names a link without a seal',
+    {},
+    [['a', 'm']],
+    '? These connections are not encrypted: a ↔ m.',
+  ],
+  ['passes a sealed link', { secret }, [], '✓ Every connection is encrypted or uses loopback.'],
 ])('doctor %s', async (_, access, exposed, line) => {
   const { voter } = await meshThrough(exposedHost, access);
   const { exitCode, json, lines } = await doctor(observePeer(voter));
   expect({ exitCode, json }).toMatchObject({ exitCode: 0, json: { exposed } });
   const texts = lines.map((each) => (typeof each === 'string' ? each : each.text));
-  expect(texts.filter((text) => text.includes('sealed'))).toEqual([line]);
+  expect(texts.filter((text) => text.includes('encrypted'))).toEqual([line]);
 });

@@ -37,7 +37,9 @@ async function answered(): Promise<void> {
 test('the second one says that the two exclude nothing, and the first one does not', async () => {
   expect(await warningsOf()).toEqual([]);
   expect(await warningsOf()).toEqual([
-    expect.stringMatching(/^no-voters: Another peer of this process .* Create one peer, and use/),
+    expect.stringMatching(
+      /^no-voters: Both this peer and another peer in this process .* Create one peer and share/,
+    ),
   ]);
 });
 
@@ -75,6 +77,8 @@ test('one in each worker thread warns, too', async () => {
   const heard: unknown[] = [];
   second.on('message', (message) => heard.push(message));
   await vi.waitFor(() => expect(heard).toHaveLength(2), { timeout: 20_000 });
-  expect(heard[1]).toMatch(/^A peer in another thread .* Use createPeer\({ discover: '~\//);
+  expect(heard[1]).toMatch(
+    /^Both this peer and a peer in another thread .* Use createPeer\({ discover: '~\//,
+  );
   await Promise.all([first.terminate(), second.terminate()]);
 });

@@ -137,8 +137,8 @@ describe('StateFile', () => {
     await first.load();
     const second = new StateFile(join(folder, 'link'));
     const why =
-      `Cannot read state file ${join(folder, 'link')}: another peer of this process uses it. ` +
-      'Give each peer its own file, or await close() of the other peer first';
+      `Cannot read state file ${join(folder, 'link')}: another peer in this process is using it. ` +
+      'Give each peer its own file, or await close() on the other peer first';
     await expect(second.load()).rejects.toThrow(why);
     // What is refused frees nothing.
     second.close();
@@ -213,7 +213,7 @@ describe('StateFile', () => {
     writeFileSync(join(folder, 'file'), '');
     const file = new StateFile(path);
     await expect(file.save(new Uint8Array([1]))).rejects.toThrow(
-      `Cannot write state file ${path}: a part of its path is a file, and should be a folder`,
+      `Cannot write state file ${path}: part of the path is a file, not a directory`,
     );
     rmSync(join(folder, 'file'));
     await file.save(new Uint8Array([1]));
@@ -228,8 +228,8 @@ describe('StateFile', () => {
     await expect(new StateFile(path).save(new Uint8Array([1]))).rejects.toThrow(
       process.platform === 'win32'
         ? 'virus scanner'
-        : `Cannot write state file ${path}: it cannot be replaced. ` +
-            'If it is mounted by itself, mount its folder instead',
+        : `Cannot write state file ${path}: the file cannot be replaced. ` +
+            'If it is a mount point, mount its directory instead',
     );
     expect(readdirSync(folder)).toEqual([]);
   });
@@ -237,7 +237,7 @@ describe('StateFile', () => {
   test('names the path when it cannot be read', async () => {
     mkdirSync(path);
     await expect(new StateFile(path).load()).rejects.toThrow(
-      `Cannot read state file ${path}: it is a folder, and should be a file`,
+      `Cannot read state file ${path}: the path is a directory, not a file`,
     );
   });
 });

@@ -89,7 +89,7 @@ test('a peer warns of a client that it refuses', async () => {
   const { admits, peer } = await serve(asks);
   const warnings = warningsOf(peer);
   await admits(customer);
-  const message = expect.stringContaining('come from an authority in tls.ca');
+  const message = expect.stringContaining('be issued by a CA in tls.ca');
   expect(warnings).toMatchObject([{ type: 'refused', message }]);
 });
 

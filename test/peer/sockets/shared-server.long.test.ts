@@ -63,14 +63,14 @@ describe('a shared HTTP server', () => {
     expect(accepted).toHaveLength(1);
     expect(await (await fetch(`http://${host}/locks`)).text()).toBe('GET /locks ');
     await listener.close();
-    expect(await dial('/locks')).toMatch(/^another service answers there with HTTP 200/);
+    expect(await dial('/locks')).toMatch(/^a different service responded with HTTP 200/);
   });
 
   test('that answers 404 makes the dialling peer ask to check the path', async () => {
     server
       .removeAllListeners('request')
       .on('request', (_, response) => response.writeHead(404).end());
-    expect(await dial('/lock')).toBe('another service answers there with HTTP 404; check the path');
+    expect(await dial('/lock')).toBe('a different service responded with HTTP 404; check the path');
   });
 
   test.each(['before', 'after'])('takes a WebSocketServer %s the peer', async (when) => {
@@ -92,11 +92,13 @@ describe('a shared HTTP server', () => {
   test('has a path for each of several peers, and none for two', async () => {
     await Promise.all([share('/one'), share('/two')]);
     expect([await dial('/one'), await dial('/two')]).toEqual(['open', 'open']);
-    expect(await dial('/three')).toMatch(/^another service answers there with HTTP 200/);
+    expect(await dial('/three')).toMatch(/^a different service responded with HTTP 200/);
     expect(await failureOf(share('/one'))).toMatchObject({
       code: 'ERR_CONFIG',
       field: 'listen.path',
-      message: expect.stringContaining('another peer has the path /one of this HTTP server'),
+      message: expect.stringContaining(
+        'another peer already uses the path /one on this HTTP server',
+      ),
     });
   });
 
@@ -137,7 +139,7 @@ describe('a shared HTTP server', () => {
     cleanups.add(() => peer.close());
     const error = await failureOf(peer.ready({ signal: AbortSignal.timeout(20) }));
     const cause = error instanceof DOMException ? error.cause : undefined;
-    expect(String(cause)).toContain('the HTTP server in listen.server does not listen yet');
+    expect(String(cause)).toContain('the HTTP server in listen.server is not listening yet');
   });
 
   test('refuses web pages, which browsers let connect to any machine', async () => {

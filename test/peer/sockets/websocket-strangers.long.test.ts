@@ -205,11 +205,11 @@ describe('WebSocketTransport with TLS', () => {
   });
 
   test.each([
-    ['drops ca', tls, { ...tls, ca: undefined }, /has no ca, but .* started with one/],
-    ['adds ca', { ...tls, ca: undefined }, tls, /has a ca, but .* started without one/],
-    ['has no certificate', tls, { ca: tls.ca }, /cert and key are needed, received no cert/],
-    ['has an empty key', tls, { ...tls, key: '' }, /cert and key are needed, received no key/],
-    ['is missing', tls, undefined, /received no cert/],
+    ['drops ca', tls, { ...tls, ca: undefined }, /ca is required because .* started with tls\.ca/],
+    ['adds ca', { ...tls, ca: undefined }, tls, /ca was passed, but .* started without a CA/],
+    ['has no certificate', tls, { ca: tls.ca }, /cert and key are required, but cert is missing/],
+    ['has an empty key', tls, { ...tls, key: '' }, /cert and key are required, but key is missing/],
+    ['is missing', tls, undefined, /but cert is missing/],
   ])('refuses a renewal that %s, and still links', async (_, first, renewal, message) => {
     const listening = new WebSocketTransport({ listen: loopback, tls: first });
     const { listener } = await cleanups.listen(listening);

@@ -40,8 +40,8 @@ describe('WebSocketTransport', () => {
       code: 'ERR_CONFIG',
       field: 'listen.port',
       message:
-        `Cannot listen on 127.0.0.1:${port}: the port is still in use after 0.2 s; ` +
-        'stop the other program or choose another port (0 picks a free one)',
+        `Cannot listen on 127.0.0.1:${port}: the port is still in use after 0.2 s. ` +
+        'Either stop the program that is using it or choose a different port (0 picks a free port)',
     });
   });
 
@@ -66,7 +66,7 @@ describe('WebSocketTransport', () => {
       field: 'listen.host',
       message:
         'Cannot listen on 192.0.2.1:0: ' +
-        'no interface of this machine has the address 192.0.2.1; choose one that it has',
+        "no network interface on this host has the address 192.0.2.1; use one of this host's addresses",
     });
   });
 
@@ -92,7 +92,7 @@ describe('WebSocketTransport', () => {
     connection.attach(events);
     expect(events.events).toEqual([]);
     await events.until('close');
-    expect(events.reason).toContain(`Cannot dial ${url}`);
+    expect(events.reason).toContain(`Cannot connect to ${url}`);
   });
 
   test('destroys a dial that is under way', async () => {

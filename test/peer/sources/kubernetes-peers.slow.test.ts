@@ -20,12 +20,12 @@ const at = (host: string) => ({ discover, discoveryDelay: 0, lease, listen: { ho
 const own = { name: hostname(), port };
 
 test.each<[string, string, Reply]>([
-  ['no-list', 'a Role with the verb list', json({}, 403)],
+  ['no-list', 'a Role that allows the list verb', json({}, 403)],
   ['not-listed', 'does not match this pod', pods(pod(undefined))],
   ['not-listed', 'add containerPort', pods(pod(a, { port: 80 }))],
   ['not-listed', 'has no podIP yet', pods(pod(undefined, own))],
-  ['not-listed', 'that this container runs', pods(pod(a, { ...own, state: 'waiting' }))],
-  ['not-listed', 'Leave out listen.host', pods(pod(b, own))],
+  ['not-listed', "this peer's container as running", pods(pod(a, { ...own, state: 'waiting' }))],
+  ['not-listed', 'Remove the listen.host', pods(pod(b, own))],
 ])('a peer waits with %s, and says "%s", until that is mended', async (code, words, reply) => {
   const api = await mockApi(reply);
   const started = await start(at(a));
@@ -48,7 +48,11 @@ test('an API that takes 9 s is named, and one that takes 6 s gives a mesh', asyn
   let ms = 9_000;
   await mockApi((to) => setTimeout(pods(pod(a, own)), ms, to));
   const started = await start(at(a));
-  await expectNoMesh(started, 'not-listed', 'a founding needs one every 8 s');
+  await expectNoMesh(
+    started,
+    'not-listed',
+    'To bootstrap a mesh, a peer needs a new pod list at least every 8 s',
+  );
   ms = 6_000;
   await started.peer.ready();
 });
@@ -84,7 +88,7 @@ test('a voter and doctor name the pod of a dead node, while the mesh works', asy
   onTestFinished(() => void mute.close());
   const metadata = { name: 'lost', deletionTimestamp: '2020-01-01T00:00:00Z' };
   api.reply = pods(pod(a, { port }), pod(b, { port, metadata, spec: { nodeName: 'dead' } }));
-  const words = /pod lost on the node dead.*taint node dead .*out-of-service/;
+  const words = /pod lost on node dead.*taint node dead .*out-of-service/;
   await soon(() => expect(JSON.stringify(voter.warnings)).toMatch(words));
   expect((await run(['doctor', '--json', '--discover', discover], api.env)).stdout).toMatch(words);
 });
@@ -98,7 +102,7 @@ test('a pod of a release without the port takes locks, stays unready, and says w
   await peer.acquire('x');
   await sleep(4 * lease);
   expect(peer.health().ready).toBe(false);
-  expect(JSON.stringify(warnings)).toContain('no pod of the Deployment billing could vote');
+  expect(JSON.stringify(warnings)).toContain('Deployment billing without any pod that can vote');
 });
 
 test('a job and run join quietly, and crashing pods block neither peers nor doctor', async () => {

@@ -100,7 +100,7 @@ test.each([
 test('a wrong port of the API is named with its value', async () => {
   await mockApi(pods());
   vi.stubEnv('KUBERNETES_SERVICE_PORT', 'abc');
-  expect(list).toThrow(/KUBERNETES_SERVICE_PORT has no port: "abc"\. Set it to/);
+  expect(list).toThrow(/KUBERNETES_SERVICE_PORT is not a valid port: "abc"\. Set it to/);
 });
 
 const listed = { list: [address] };
@@ -188,18 +188,18 @@ test('an unlisted member is warned only if no pod is listed', async () => {
   const api = await mockApi(pods(pod('127.0.0.3')));
   expect((await list(true)).doubt).toBeUndefined();
   api.reply = pods();
-  expect((await list(true)).doubt).toMatch(/No pod is listed.*correct the selector/);
+  expect((await list(true)).doubt).toMatch(/Discovery lists no pods.*correct the selector/);
 });
 
 const empty = { kind: 'PodList', metadata: {}, items: [] };
-const partial = /no complete list of pods\. Check/;
+const partial = /did not return a complete list of pods\. Check/;
 const cutOff: Reply = (to) => to.write(JSON.stringify(empty), () => to.destroy());
 
 test.each<[string, Reply, RegExp]>([
   ['an invalid selector', json({ message: 'a\nb' }, 400), /400 \(a.+b\)\. Correct the selector/],
   ['an expired token', json({ message: `bad ${token}` }, 401), /401.*expired.*replace the pod/],
-  ['a deleted pod', json({}, 401), /deleted by force, end its process/],
-  ['a missing Role', json({}, 403), /403.*Role with the verb list on pods.*namespace shop/],
+  ['a deleted pod', json({}, 401), /force-deleted, terminate its process/],
+  ['a missing Role', json({}, 403), /403.*Role that allows the list verb on pods.*namespace shop/],
   ['throttling', (to) => to.writeHead(429).end('later'), /429.*FlowSchema/],
   ['a list with another status', json(empty, 206), /HTTP 206/],
   ['a redirect', (to) => to.writeHead(302, { location: '/' }).end(), /HTTP 302/],

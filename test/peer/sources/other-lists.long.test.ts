@@ -44,7 +44,7 @@ test.each([
   ['10.0.0.2 10.0.0.2', 'localhost', { obstacle: words('(10.0.0.2:7400) more than once') }],
   ['127.0.0.1 127.0.0.1', '127.0.0.1', { obstacle: words('more than once') }],
   ['172.17.0.1', 'localhost', { obstacle: words('set listen.host to 172.17.0.1') }],
-  ['169.254.172.2', 'localhost', { obstacle: words('on the interface eth1') }],
+  ['169.254.172.2', 'localhost', { obstacle: words('(interface eth1)') }],
   ['10.0.0.9', 'localhost', { obstacle: words('set listen.host to 10.0.0.9') }],
   ['10.0.0.9', '10.0.0.9', {}],
   ['127.0.0.1', 'localhost', { doubt: words('set listen.host to 127.0.0.1') }],
@@ -74,7 +74,7 @@ test('IPv6 records beside an IPv4 record are extra addresses', async () => {
   expect(await answerOf('peers.test:7400')).toEqual({
     list: ['10.0.0.3:7400'],
     extra: ['[fd00::2]:7400'],
-    obstacle: words('only an IPv6 record for this peer'),
+    obstacle: words('lists this peer only by its IPv6 address'),
   });
 });
 
@@ -86,7 +86,7 @@ test.each([
 ])('the hosts file %j with the answer %j is an obstacle: %s', async (hosts, ips, isObstacle) => {
   answerLookUps(() => ips);
   const { obstacle } = await answerOf('peers.test:7400', { hosts });
-  expect(obstacle).toEqual(isObstacle ? words('maps peers.test to this machine') : undefined);
+  expect(obstacle).toEqual(isObstacle ? words('maps peers.test to this host') : undefined);
 });
 
 test.each([
@@ -109,7 +109,9 @@ test.runIf(os.platform() === 'linux')('a listener without its file is an obstacl
   onTestFinished((await paused.transport.listen(() => {})).close);
   rmSync(path, { recursive: true });
   onTestFinished((await founder.transport.listen(() => {})).close);
-  expect((await founder.discovery.list()).obstacle).toContain('has no file in this folder');
+  expect((await founder.discovery.list()).obstacle).toContain(
+    'its socket file is not in that directory',
+  );
   await paused.discovery.list();
   expect((await founder.discovery.list()).obstacle).toBeUndefined();
 });
@@ -131,7 +133,7 @@ test('peers that cannot restore their files lose their locks, and later return',
   for (const file of readdirSync(discover)) rmSync(join(discover, file));
   await soon(() => expect(all.map(foundedAt)).toEqual([null, null]));
   expect(locks.map(({ signal }) => signal.reason?.reason)).toEqual(['restarted', 'restarted']);
-  const message = words('cannot restore its socket file');
+  const message = words('cannot recreate its socket file');
   expect(all[0]?.warnings).toContainEqual({ type: 'restarted', message });
   chmodSync(discover, 0o700);
   await expectOneMesh(all);

@@ -64,7 +64,9 @@ test('an existing folder keeps its mode', async () => {
 test('a source that only lists creates no folder', async () => {
   const path = join(temporaryFolder(), 'missing');
   const { discovery } = openSource({ kind: 'folder', path });
-  await expect(discovery.list()).rejects.toThrow(`the folder ${path} does not exist. Check`);
+  await expect(discovery.list()).rejects.toThrow(
+    `the discovery directory ${path} does not exist. Check`,
+  );
   expect(existsSync(path)).toBe(false);
 });
 
@@ -103,7 +105,7 @@ test('the list says why the file cannot return, until it can', async () => {
   const { discovery, file, name } = await listenIn(folder);
   chmodSync(folder, 0o777);
   rmSync(file);
-  await expect(discovery.list()).rejects.toThrow('can be written by other users');
+  await expect(discovery.list()).rejects.toThrow('is writable by other users');
   chmodSync(folder, 0o700);
   expect((await discovery.list()).list).toEqual([name]);
 });
@@ -180,9 +182,15 @@ describe('createPeer rejects', () => {
   }
 
   test.each([
-    [0o500, /is read-only or unreadable \(mode 500\)\. Run chmod 700/],
-    [0o770, /can be written by other users \(mode 770\)\. Run chmod 700/],
-    [0o1777, /can be written by other users \(mode 777\)\. Choose a new folder/],
+    [
+      0o500,
+      /is read-only or unreadable \(mode 500\)\. If only lockmesh uses the directory, run chmod 700/,
+    ],
+    [
+      0o770,
+      /is writable by other users \(mode 770\)\. If only lockmesh uses the directory, run chmod 700/,
+    ],
+    [0o1777, /is writable by other users \(mode 777\)\. Use a dedicated directory/],
   ])('a folder with the mode %d, and leaves it unchanged', async (mode, message) => {
     const folder = temporaryFolder();
     chmodSync(folder, mode);
@@ -193,41 +201,52 @@ describe('createPeer rejects', () => {
   test.each(['', '/below'])('the path of a file, followed by %j', async (rest) => {
     const file = join(temporaryFolder(), 'file');
     writeFileSync(file, '');
-    await expectRefusal(file + rest, /is a file, or is below a file\. Choose/);
+    await expectRefusal(
+      file + rest,
+      /is not a directory: the path, or part of it, is a file\. Choose/,
+    );
   });
 
   test.runIf(process.geteuid?.() === 0)("another user's folder", async () => {
     const folder = temporaryFolder();
     chownSync(folder, 65_534, 65_534);
-    await expectRefusal(folder, /belongs to user 65534, and this process runs as user 0\. Run/);
+    await expectRefusal(
+      folder,
+      /is owned by user 65534, but this process runs as user 0\. The directory .* Run all/,
+    );
     await expectRefusal(folder, /under sudo.*chown/);
     writeFileSync(join(folder, 'of another program'), '');
-    await expectRefusal(folder, /user 0\. Choose a new folder[^.]*\.$/);
+    await expectRefusal(folder, /user 0\. Use a dedicated directory[^.]*\.$/);
   });
 
   test('a folder whose socket paths have over 100 bytes', async () => {
     const longest = `${temporaryFolder()}/`.padEnd(84, 'x');
     await listenIn(longest);
     const folder = `${longest.slice(0, -1)}é`;
-    await expectRefusal(folder, /has a path of 85 bytes, and socket files allow 84\. Choose/);
+    await expectRefusal(
+      folder,
+      /has a path that is too long for socket files \(85 bytes, limit 84\)\. Choose/,
+    );
     expect(existsSync(folder)).toBe(false);
   });
 
   test.runIf(process.platform === 'linux')('a folder that cannot be created', async () => {
-    await expectRefusal('/proc/missing/locks', /cannot be created there\. Choose another folder/);
+    await expectRefusal('/proc/missing/locks', /cannot be created\. Choose a different directory/);
   });
 
   test.runIf(process.platform === 'linux')('a folder on NFS', async () => {
     const folder = temporaryFolder();
     mountAs(0x6969);
-    await expectRefusal(folder, /is on a network file system \(NFS\).* Choose a local folder/);
+    await expectRefusal(folder, /is on a network file system \(NFS\).* Choose a local directory/);
   });
 });
 
 test('a bind mount of Docker Desktop works, and gives a warning', async () => {
   mountAs(0x6a656a63);
   const { discovery } = await listenIn(temporaryFolder());
-  expect((await discovery.list()).doubt).toMatch(/Docker Desktop.* not reach the host.* volume/);
+  expect((await discovery.list()).doubt).toMatch(
+    /Docker Desktop.* not share socket files with the host.* volume/,
+  );
 });
 
 /** Gives each folder this type of file system. */

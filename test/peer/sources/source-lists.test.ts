@@ -49,8 +49,8 @@ describe('a DNS name', () => {
 
   test.each<[DnsAnswer, RegExp]>([
     ['ENOTFOUND', /^peers.test does not resolve \(ENOTFOUND\)\. Check the name/],
-    ['EAI_AGAIN', /^the look-up of peers.test failed \(EAI_AGAIN\)\. Check the DNS server/],
-    [null, /^the look-up of peers.test took over 5 s\. Check the DNS server/],
+    ['EAI_AGAIN', /^the DNS lookup for peers.test failed \(EAI_AGAIN\)\. Check the DNS server/],
+    [null, /^the DNS lookup for peers.test took more than 5 s\. Check the DNS server/],
   ])('with the answer %j passes at the start, and has no list', async (answer, message) => {
     skipWaits();
     answerLookUps(() => answer);
@@ -63,7 +63,7 @@ describe('a DNS name', () => {
 
   test.each(['127.0.1.1', '::1'])('is refused if one of its records is %s', async (ip) => {
     answerLookUps(() => ['10.0.0.1', ip]);
-    const message = expect.stringContaining(`resolves to loopback (${ip})`);
+    const message = expect.stringContaining(`resolves to a loopback address (${ip})`);
     await expect(list('peers.test:7400')).rejects.toMatchObject({ message });
     const created = createPeer({ discover: 'peers.test:7400', insecure: true });
     await expect(created).rejects.toMatchObject({ code: 'ERR_CONFIG', field: 'discover', message });
@@ -72,7 +72,7 @@ describe('a DNS name', () => {
   test.each(['', '.'])('is refused if it is the host name, followed by %j', async (end) => {
     answerLookUps(() => 'ENOTFOUND');
     const created = createPeer({ discover: `${hostname()}${end}:7400`, insecure: true });
-    await expect(created).rejects.toThrow('which is the host name of this machine');
+    await expect(created).rejects.toThrow("which is this machine's own host name");
   });
 });
 
@@ -89,7 +89,7 @@ describe('a function', () => {
     [new Set(['10.0.0.1:7400']), 'an object'],
     [['10.0.0.1:7400', { ip: '10.0.0.2' }], 'an object at index 1'],
     [new Array(1), 'undefined at index 0'],
-    [['ws://user:password@10.0.0.1:7400'], 'a url at index 0'],
+    [['ws://user:password@10.0.0.1:7400'], 'a URL at index 0'],
     ...[
       ...['10.0.0.1', '10.0.0.1:0', '10.0.0.1:65536', '10.0.0.256:1', '010.0.0.1:1', '0.0.0.0:1'],
       ...['billing:7400', 'localhost:7400', 'fd00::1:7400', '[::]:1', '[fe80::1%eth0]:1', ''],
@@ -103,7 +103,7 @@ describe('a function', () => {
   test('may list 10,000 addresses, and no more', async () => {
     const many = Array.from({ length: 10_001 }, (_, at) => `10.0.0.1:${at + 1}`);
     expect(await list(() => many.slice(1))).toHaveLength(10_000);
-    await expect(list(() => many)).rejects.toThrow('10001 addresses, and the limit is 10000');
+    await expect(list(() => many)).rejects.toThrow('10001 addresses, but the limit is 10000');
   });
 
   test('that throws, rejects or hangs has no list', async () => {
@@ -113,6 +113,8 @@ describe('a function', () => {
     };
     await expect(list(fail)).rejects.toThrow('the discover function failed (HTTP 403). Check');
     await expect(list(() => Promise.reject('no'))).rejects.toThrow('failed (no). Check');
-    await expect(list(() => new Promise(() => {}))).rejects.toThrow('did not answer within 5 s');
+    await expect(list(() => new Promise(() => {}))).rejects.toThrow(
+      'did not return a result within 5 s',
+    );
   });
 });
