@@ -113,7 +113,7 @@ export class DriverSupervisor {
     // Such a voter needs no link to grant locks, so it must close before its recovery ends.
     if (mesh.quorum === 1 && mesh.voters.includes(id)) return undefined;
     const message =
-      `Another process is using the ID ${id}. Waiting up to ${oldProcessMsMax / 1_000} s for ` +
+      `Another process is using the id ${id}. Waiting up to ${oldProcessMsMax / 1_000} s for ` +
       'it to exit. This is normal during a restart. If the other process is a separate ' +
       'instance, set a unique id option on each instance.';
     return new Succession(runtime.monotonic(), mesh.leaseMs, {

@@ -23,7 +23,7 @@ test('a member waits for as long as the recipes let the old process live', async
   await world.settle();
   expect(logger.warn).toHaveBeenCalledWith(
     expect.anything(),
-    expect.stringMatching(/^Another process is using the ID m\. Waiting/),
+    expect.stringMatching(/^Another process is using the id m\. Waiting/),
   );
   await world.advance(33_000);
   await world.run(old.close());
