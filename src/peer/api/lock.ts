@@ -35,8 +35,8 @@ export type Alternatives = readonly (string | NamedLock)[];
 /** Options for calls that do not wait for a lock to become available. */
 export interface TryAcquireOptions {
   /**
-   * Time for which this peer can cache the lock after its release, in milliseconds. While the lock
-   * is cached, calls on this peer for the same names are granted immediately, usually without any
+   * How long this peer can cache the lock after it is released, in milliseconds. While the lock is
+   * cached, calls on this peer for the same names are granted immediately, usually without any
    * network traffic, and still get increasing fencing tokens.
    *
    * The peer stops caching the lock as soon as another peer requests one of its names. Use
@@ -47,8 +47,8 @@ export interface TryAcquireOptions {
    */
   readonly linger?: number | undefined;
   /**
-   * Maximum time for which the lock can be held, in milliseconds. After that, the lock is lost as
-   * if its lease had expired.
+   * How long the lock can be held, in milliseconds. After that, the lock is lost as if its lease
+   * had expired.
    *
    * @default no limit
    */

@@ -392,10 +392,10 @@ export interface PeerOptions {
    */
   readonly insecure?: boolean | undefined;
   /**
-   * *Mesh-wide.* Time for which an unresponsive peer keeps its locks, in milliseconds (100 to
-   * 3,600,000). When a holder crashes, the next waiter gets the lock about one lease period later.
-   * A shorter lease speeds up this failover, while a longer lease tolerates longer event loop
-   * pauses and network interruptions. The lease period must be more than twice `prepareTimeout`.
+   * *Mesh-wide.* How long an unresponsive peer keeps its locks, in milliseconds (100 to 3,600,000).
+   * When a holder crashes, the next waiter gets the lock about one lease period later. A shorter
+   * lease speeds up this failover, while a longer lease tolerates longer event loop pauses and
+   * network interruptions. The lease period must be more than twice `prepareTimeout`.
    *
    * The following rules apply if `lease` is at least 1 s and you use the default `maxClockDrift`:
    *
@@ -412,8 +412,8 @@ export interface PeerOptions {
    */
   readonly lease?: number | undefined;
   /**
-   * Time for which this peer caches a lock after its release, in milliseconds. Applies to calls
-   * that do not set {@link TryAcquireOptions.linger}.
+   * How long this peer caches a lock after it is released, in milliseconds. Applies to calls that
+   * do not set {@link TryAcquireOptions.linger}.
    *
    * @default 0 (no caching)
    */

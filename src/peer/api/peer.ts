@@ -435,7 +435,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @throws {PeerClosedError} if the peer is closed before or during the call
    * @throws {ConfigError} if another running process uses this peer's id
    * @throws the abort reason if `options.signal` aborts. If that reason is a `DOMException`, such
-   * as the one from `AbortSignal.timeout()`, its `cause` explains which voters are missing and why
+   * as the one from `AbortSignal.timeout()`, its `cause` property explains which voters are missing
+   * and why
    * @throws `TypeError` if an option is invalid
    * @example
    * ```ts

@@ -18,9 +18,9 @@ export interface SingletonOptions {
    */
   readonly maxHold?: number | undefined;
   /**
-   * Time for which the mesh remembers a run in order to skip duplicate calls, in milliseconds. If
-   * you pass a scheduled time that is in the past, the run is remembered for at least a day,
-   * regardless of this option.
+   * How long the mesh remembers a run, in milliseconds. Duplicate calls are skipped while the run
+   * is remembered. If you pass a scheduled time that is in the past, the run is remembered for at
+   * least a day, regardless of this option.
    *
    * If you identify occurrences by strings, set `remember` higher than the longest delay that you
    * expect between a call and its duplicate. If you trigger the job with `setInterval`, set
@@ -64,16 +64,16 @@ export interface RunOnceOptions {
   /** Locks that the caller holds while it waits, used for deadlock detection as in `acquire`. */
   readonly holding?: readonly Omit<Lock, 'downgrade'>[] | undefined;
   /**
-   * Time for which the result is cached after the work finishes, in milliseconds. Later calls must
-   * also set `keep` to receive the cached result. If a later call sets a different `keep` than the
-   * call that produced the result, the lower value applies. When caching an access token, use a
-   * value shorter than the token's lifetime.
+   * How long the result is cached after the work finishes, in milliseconds. Later calls must also
+   * set `keep` to receive the cached result. If the original call and a later call set different
+   * `keep` values, the lower value applies. When caching an access token, use a value shorter than
+   * the token's lifetime.
    *
    * - A call only receives a cached result that is less than `keep` milliseconds old when the call
    *   is made, even after a process pause. However, the age is not measured exactly, so leave a
    *   safety margin when you choose `keep`. On a local network, allow 0.1 s. To cover clock drift,
    *   also allow 2% of `keep` and 2% of the time that the call spends waiting.
-   * - Time during which a machine is suspended may not count toward the age of a result.
+   * - The time that a machine spends suspended may not count toward the age of a result.
    * - To refresh a result early, for example because a token was revoked, make a call with a short
    *   `keep`. The new run replaces both the cached result and its `keep` value. The new result
    *   reaches all instances within a second, provided that the voters respond in time.

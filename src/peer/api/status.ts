@@ -126,8 +126,9 @@ export interface OptionDifference {
   /** The value configured on this peer. */
   readonly here: string;
   /**
-   * The value currently in effect. If no mesh exists yet (`rollout.code` is `mixed-start`), this
-   * field shows the value configured on the first peer in `rollout.waitingFor`.
+   * The value currently in effect. If no mesh exists yet (that is, `rollout.code` is
+   * `mixed-start`), this field shows the value configured on the first peer in
+   * `rollout.waitingFor`.
    */
   readonly there: string;
 }

@@ -25,30 +25,44 @@ export type FaultCode =
   | ('stale-incarnation' | 'crowded' | 'clock-ahead' | 'connecting' | 'closed');
 
 /**
- * Additional details for a {@link FaultCode}. `here` refers to the side that reports the failure,
- * and `there` to the other side.
+ * Additional details about a connection failure. Which fields are set depends on the failure's
+ * {@link FaultCode}. In these fields, `here` refers to the side that reports the failure, and
+ * `there` refers to the other side.
  */
 export interface FaultFacts {
   /** Short, human-readable description of the failure. The wording may change between releases. */
   readonly detail: string;
-  /** For `mesh`: the first option that differs. */
+  /**
+   * If the code is `mesh`, this field contains the name of the first option that differs between
+   * the two sides, and each side's value for that option.
+   */
   readonly option?: { readonly name: string; readonly here: string; readonly there: string };
-  /** For `version`: the highest protocol version of each side. */
+  /**
+   * If the code is `version`, this field contains the highest protocol version that each side
+   * supports.
+   */
   readonly versions?: { readonly here: number; readonly there: number };
-  /** For `duplicate`: the duplicated ID and the addresses of both processes. */
+  /**
+   * If the code is `duplicate`, this field contains the ID that both processes use, and their
+   * addresses.
+   */
   readonly duplicate?: { readonly id: string; readonly addresses: readonly string[] };
   /**
-   * For `clock-ahead`: how far ahead the other clock is, in milliseconds. Negative if it is behind.
+   * If the code is `clock-ahead`, this field shows how far ahead the other side's clock is, in
+   * milliseconds. A negative value means that the other side's clock is behind.
    */
   readonly aheadMs?: number;
-  /** For `other-service`: the HTTP status code that the web server returned. */
+  /**
+   * If the code is `other-service`, this field contains the HTTP status code that the web server
+   * returned.
+   */
   readonly httpStatus?: number;
   /**
-   * For `tls`: why the listening side refused the connection. The client certificate was either
-   * missing or rejected.
+   * If the code is `tls`, this field shows whether the listening side refused the connection
+   * because the client certificate was missing or because it was rejected.
    */
   readonly clientCertificate?: 'missing' | 'refused';
-  /** For `secret`: the side that has no secret at all. */
+  /** If the code is `secret` and one side has no secret at all, this field identifies that side. */
   readonly withoutSecret?: 'here' | 'there';
 }
 

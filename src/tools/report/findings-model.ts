@@ -75,8 +75,8 @@ export const findingKinds = [
    */
   'fixed-voters',
   /**
-   * The discovery source fails on a peer, or returns no addresses to `doctor`. See
-   * docs/api/warnings.md#no-list.
+   * A peer failed to query the discovery source, or the source returned no addresses to `doctor`.
+   * See docs/api/warnings.md#no-list.
    */
   'no-list',
   /**
@@ -92,8 +92,8 @@ export const findingKinds = [
    */
   'isolated',
   /**
-   * A listed address neither responds nor refuses the connection, so a new mesh cannot form. See
-   * docs/api/warnings.md#silent-address.
+   * Discovery lists an address that neither responds nor refuses the connection, so a new mesh
+   * cannot form. See docs/api/warnings.md#silent-address.
    *
    * If a mesh is already running, the finding is marked `!`. It can appear temporarily after a
    * scale-down, because a DNS cache can keep returning the address of a removed instance for as
@@ -101,8 +101,8 @@ export const findingKinds = [
    */
   'silent-address',
   /**
-   * Too many of the listed addresses refuse connections. A new mesh can form only if more addresses
-   * respond than refuse. See docs/api/warnings.md#refusing-addresses.
+   * Too many of the addresses that discovery lists are refusing connections. A new mesh can form
+   * only if more addresses respond than refuse. See docs/api/warnings.md#refusing-addresses.
    *
    * If a mesh is already running, the finding is marked `!`. If only a few addresses refuse
    * connections and a new mesh could still form, `doctor` lists them in a note marked `?` and does
@@ -111,18 +111,18 @@ export const findingKinds = [
    */
   'refusing-addresses',
   /**
-   * A peer that uses `discover` cannot listen on its port, so it cannot vote. Free the port, or use
-   * single-host mode.
+   * A peer's port is already in use, so the peer cannot accept connections or vote. This finding
+   * only appears if you use `discover`. Free the port, or use single-host mode.
    */
   'port-in-use',
   /**
-   * A voter cannot write its `stateFile` and has stopped casting new votes. Check the path, the
+   * A voter failed to write its `stateFile` and has stopped casting new votes. Check the path, the
    * permissions and the free disk space. An idle voter does not write to the file, so `doctor`
    * cannot detect the problem until the voter next tries to write.
    */
   'state-file',
   /**
-   * The TLS handshake fails, or a voter rejects a peer's client certificate. Compare the `tls`
+   * A TLS handshake failed, or a voter rejected a peer's client certificate. Compare the `tls`
    * option on both sides. Only the side that refused the connection can report the reason. See
    * docs/api/warnings.md#refused.
    */
