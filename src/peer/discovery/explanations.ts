@@ -36,8 +36,8 @@ export function describeWait(wait: Wait, setting: Setting): string {
       );
     case 'joining':
       return (
-        `Joining the mesh of ${wait.detail}: this peer has not reached the voters yet. If this ` +
-        'persists, check the network between this peer and the voters'
+        `Joining an existing mesh through peer ${wait.detail}: this peer has not reached the ` +
+        'voters yet. If this persists, check the network between this peer and the voters'
       );
     case 'discovery-delay':
       return (
@@ -110,7 +110,7 @@ function describeUnlisted({ addresses, advertise, list, source }: Setting): stri
   if (addresses.length === 0) {
     return (
       `${lists} process. An unlisted process can only join a running mesh, so start the ` +
-      'listed instances'
+      'instances that discovery lists'
     );
   }
   const what = `${lists} peer (${fewOf(addresses.toSorted(loopbackLast))})`;
@@ -125,15 +125,17 @@ function describeUnlisted({ addresses, advertise, list, source }: Setting): stri
     }
     return `${what}. This pod has no podIP yet. If this persists, check the pod's postStart hooks`;
   }
-  if (advertise !== undefined) return `${what}. Set advertise to this instance's listed address`;
+  if (advertise !== undefined) {
+    return `${what}. Set advertise to an address that discovery lists and that reaches this peer`;
+  }
   const isV6 = (address: string): boolean => address.startsWith('[');
   if (list.length === 0 || list.some((it) => addresses.some((own) => isV6(own) === isV6(it)))) {
     return `${what}. ${listingCures[source.kind]}`;
   }
   return (
     `${what}. Discovery lists only IPv${list.some(isV6) ? 6 : 4} addresses, but this peer is not ` +
-    'listening on an address of that family. Either remove listen.host or set it to this ' +
-    "instance's listed address"
+    'listening on an address of that family. Either remove listen.host or set it to an address ' +
+    "that discovery lists for this peer's host"
   );
 }
 

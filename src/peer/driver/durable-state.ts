@@ -270,7 +270,8 @@ function hashOf(text: string): string {
 function refuseContent(received: string): never {
   const expected = 'a new file or a valid state file for this lockmesh version';
   const mend =
-    'Check the path. If the state file is corrupt, make sure that the clocks on all hosts are ' +
-    'correct, and then delete it';
+    'Check the path. If the path is correct, verify the clocks on all hosts, and then delete ' +
+    'the file. The clocks must be correct because a voter that has lost its state file derives ' +
+    'fencing tokens from its system clock';
   return refuseOption('stateFile', expected, `${received}. ${mend}`);
 }

@@ -65,7 +65,7 @@ export class Elections {
     const given = Object.entries(options).filter(([, value]) => value !== undefined);
     const unknown = given.map(([option]) => option).find((option) => option !== 'per');
     if (unknown !== undefined)
-      refuse(act, "no other options are allowed with per: 'always'", unknown);
+      refuse(act, "all other options must be omitted with per: 'always'", unknown);
     const claim = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
     const standing = new StandingSingleton(this.#context, claim, work);
     this.#standing.add(standing);

@@ -131,18 +131,18 @@ export interface NestedCall {
 }
 
 export function nestedWarning({ wanted, held, inner, outer, isOwn }: NestedCall): PeerWarning {
+  const names = describeNames(held);
   const problem = isOwn
-    ? 'is waiting inside a callback that already holds this lock. The call will fail after ' +
+    ? `is waiting inside a callback that already holds ${names}. The call will fail after ` +
       "one lease period if the callback awaits it. Use the callback's lock object instead " +
-      'of acquiring the lock again.'
-    : `is waiting while its caller holds ${describeNames(held)}. Other calls are waiting for ` +
-      'the held lock, so this could cause a deadlock. Release the held lock first, or set a ' +
-      'timeout.';
+      `of acquiring ${wanted} again.`
+    : `is waiting while its caller holds ${names}. Other callers are waiting for ${names}, so ` +
+      `this could cause a deadlock. Release ${names} first, or set a timeout.`;
   const message =
-    `A call to acquire ${wanted} ${problem} If the code that holds the lock does not await the ` +
-    'call, pass { holding: [] } to the call so that it is not treated as nested. The call was ' +
-    `made at ${inner ?? 'an unknown location'}. The held lock was requested at ` +
-    `${outer ?? 'an unknown location'}.`;
+    `A call to acquire ${wanted} ${problem} If the code that holds ${names} does not await this ` +
+    'call, add { holding: [] } to the options so that the call is not treated as nested. The ' +
+    `call was made at ${inner ?? 'an unknown location'}, and the lock on ${names} was ` +
+    `requested at ${outer ?? 'an unknown location'}.`;
   return { type: 'reentrant', message };
 }
 

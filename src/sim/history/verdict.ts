@@ -71,10 +71,10 @@ export function explain(
   const reason = printable(reasonFor(history, stuck));
   const shown = because.slice(0, shownMax);
   const message = [
-    `The history violates the ${model} model: no valid order of operations includes ` +
-      `operation ${move.index + 1}`,
+    `The history violates the ${model} model: operation ${move.index + 1} is invalid in every ` +
+      'possible ordering',
     `  ${describeOperation(history, move.index)}`,
-    `  because ${reason}`,
+    `  Reason: ${reason}`,
     `Operations that show the problem (${because.length}):`,
     ...shown.map((index) => `  ${describeOperation(history, index)}`),
     ...(because.length > shown.length ? [`  and ${because.length - shown.length} more`] : []),

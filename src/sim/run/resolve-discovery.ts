@@ -16,11 +16,12 @@ export function discoveryOf(options: SimDiscoveryOptions): DiscoverySetting {
   const source = wordOf(act, options.source ?? 'dns', sources);
   const isFolder = source === 'folder';
   const misplaced = ofNames.find((name) => isFolder && options[name] !== undefined);
-  if (misplaced !== undefined) refuse(act, "source 'folder' accepts no other options", misplaced);
+  if (misplaced !== undefined)
+    refuse(act, "with source 'folder', all other options must be omitted", misplaced);
   const isExact = isFolder || source === 'kubernetes';
   const unused = ofDns.find((name) => isExact && options[name] !== undefined);
   if (unused !== undefined)
-    refuse(act, "source 'kubernetes' accepts only the lag, reuse and zones options", unused);
+    refuse(act, "with source 'kubernetes', any other option must be lag, reuse or zones", unused);
   const { cache = isExact ? 0 : 30_000, cachePerZone = false, lag = 2_000, reuse = 0 } = options;
   if (typeof cachePerZone !== 'boolean') {
     refuse(act, 'cachePerZone must be true or false', cachePerZone);

@@ -254,7 +254,7 @@ function requireFaultsOfInstances(faults: Swarm | Plan | null, nodes: readonly u
     refuse(act, 'faults must be created with swarm() if you use discovery', faults);
   }
   if (faults.guests) {
-    refuse(act, 'the guests option of swarm() cannot be used with discovery', faults.guests);
+    refuse(act, 'the guests option of swarm() must be false if you use discovery', faults.guests);
   }
   if (nodes.length > 0) return;
   refuse(act, 'the nodes option must be at least 1 if you use swarm()', 0);
@@ -277,7 +277,7 @@ export function peerOptionsOf(act: string, own: SimPeerOptions = {}): SimPeerOpt
     'voters',
   ];
   if ('discover' in own) {
-    refuse(act, 'use the discovery option instead of peer.discover', own.discover);
+    refuse(act, 'peer.discover must be omitted (use the discovery option instead)', own.discover);
   }
   const taken = Object.keys(own).find((name) => set.includes(name));
   const why = 'the peer option must not include settings that the simulator manages';

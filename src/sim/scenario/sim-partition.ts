@@ -96,7 +96,9 @@ function requireShape(shape: Shape, forMs: number): void {
     of: names.filter((name): name is Shape => name in shapes),
   });
   if (shape === 'swizzle' && forMs === 0) {
-    refuse('partition', 'the swizzle shape requires a duration in the `for` option', undefined);
+    throw new TypeError(
+      'Cannot partition: the swizzle shape requires a duration in the `for` option',
+    );
   }
 }
 

@@ -234,7 +234,7 @@ Exit codes: the command's own exit code, 128 + a signal number, or one of these:
   126  the command could not be started
   127  the command was not found
 
-Joining the mesh of a service:
+Joining a service's existing mesh:
   - Use the same environment variables as the service, or the equivalent flags.
     run ignores the id, stateFile, trace, linger and advertise settings.
   - If you use --discover and omit a mesh-wide option, such as the lease, run

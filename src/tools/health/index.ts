@@ -76,7 +76,7 @@ export function healthHandler(peer: Peer, options?: HealthOptions): HealthHandle
   if (typeof peer?.health !== 'function') {
     const wanted = 'the result of await createPeer()';
     throw new TypeError(
-      `Cannot create health handler: pass ${wanted}, received ${describeValue(peer)}`,
+      `Cannot create health handler: the peer must be ${wanted}, received ${describeValue(peer)}`,
     );
   }
   const act = 'create health handler';

@@ -60,12 +60,12 @@ const sampleEveryMs = 100;
 export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
   const context = peerParts.get(peer);
   if (context === undefined) {
-    refuse(`pass the result of await createPeer(), received ${describeValue(peer)}`);
+    refuse(`the peer must be the result of await createPeer(), received ${describeValue(peer)}`);
   }
   const client = clientFor(registry);
   if (!isRegistry(registry)) {
     const wanted = 'a Registry from prom-client or @prometheus-io/client';
-    refuse(`pass ${wanted}, received ${describeValue(registry)}`);
+    refuse(`the registry must be ${wanted}, received ${describeValue(registry)}`);
   }
   // package.json allows every version, to block no install. `zero` is the newest call in use.
   if (!('zero' in client.Histogram.prototype)) {

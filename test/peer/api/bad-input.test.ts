@@ -228,7 +228,7 @@ testThrown('singleton', callOf('singleton'), [
   [['x', noop, { ...fire, remember: null }], 'milliseconds, received null'],
   [
     ['x', noop, { ...always, remember: 5 }],
-    `no other options are allowed with per: 'always', received "remember"`,
+    `all other options must be omitted with per: 'always', received "remember"`,
   ],
 ]);
 

@@ -348,7 +348,7 @@ test.each<[unknown, object, string]>([
   ['0 0 30 2 *', {}, 'never matches a date'],
   [60, {}, 'from 100'],
   [zero, {}, 'to 10^12'],
-  [hour, { timezone: 'UTC' }, 'only be used with a cron expression'],
+  [hour, { timezone: 'UTC' }, 'must be omitted unless you use a cron expression'],
   ['0 3 * * *', { timezone: 'Berlin' }, "such as 'Europe/Berlin'"],
   [hour, { timeZone: 'UTC' }, 'Did you mean timezone?'],
   [hour, { retries: 0.5 }, 'retries must'],

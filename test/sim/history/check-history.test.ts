@@ -133,9 +133,9 @@ test('an illegal verdict shows only the operations that matter', () => {
   expect(checkHistory([...turns, ...last])).toMatchObject({
     holders: [{ client: 'a', names: ['x'], operation: 100 }],
     message: `\
-The history violates the fenced model: no valid order of operations includes operation 103
+The history violates the fenced model: operation 103 is invalid in every possible ordering
   103: b acquire "x" (304 to 305): ok, token 61
-  because a holds "x" with token 60 (operation 101), and that lock is still held
+  Reason: a holds "x" with token 60 (operation 101), and that lock is still held
 Operations that show the problem (2):
   101: a acquire "x" (300 to 301): ok, token 60
   103: b acquire "x" (304 to 305): ok, token 61`,

@@ -114,10 +114,13 @@ describe('invalid input', () => {
     [{ discovery: { records: 0 } }, 'records must be an integer from 1 to 256'],
     [{ discovery: { reuse: true } }, 'reuse must be a number from 0 to 1'],
     [{ discovery: { source: 'consul' } }, 'source must be one of dns, cluster-ip, folder'],
-    [{ discovery: { source: 'folder', cache: 5 } }, "source 'folder' accepts no other options"],
+    [
+      { discovery: { source: 'folder', cache: 5 } },
+      "with source 'folder', all other options must be omitted",
+    ],
     [
       { discovery: { source: 'kubernetes', cache: 5 } },
-      'accepts only the lag, reuse and zones options',
+      'any other option must be lag, reuse or zones',
     ],
     [
       { discovery: {}, nodes: [{ id: 'a', votes: false }] },
@@ -127,9 +130,12 @@ describe('invalid input', () => {
     [{ discovery: {}, nodes: 0, faults: swarm() }, 'the nodes option must be at least 1'],
     [
       { discovery: {}, faults: swarm({ guests: true }) },
-      'the guests option of swarm() cannot be used with discovery',
+      'the guests option of swarm() must be false if you use discovery',
     ],
-    [{ peer: { discover: 'peers:7400' } }, 'use the discovery option instead of peer.discover'],
+    [
+      { peer: { discover: 'peers:7400' } },
+      'peer.discover must be omitted (use the discovery option instead)',
+    ],
   ])('in the options %j is refused', async (options, message) => {
     await expect(runSim(options as SimOptions, () => {})).rejects.toThrow(message);
   });
