@@ -42,7 +42,7 @@ export function parseSecrets(text: string, variable: string): readonly string[] 
 function checkLines(text: string, secrets: readonly string[], variable: string): void {
   const note = text.split('\n').findIndex((line) => isNote(line.trim()));
   if (note >= 0) {
-    const why = `line ${note + 1} looks like a comment, but the list must contain only secrets`;
+    const why = `line ${note + 1} looks like a comment, but every entry would count as a secret`;
     refuseVariable(
       variable,
       `${why}. If it is a comment, remove it. If it is a passphrase, put all the secrets on ` +
@@ -112,5 +112,5 @@ function faultInList(secret: string, list: string): string | undefined {
   if (!/[\w+/=-]{32}/.test(list) && !/[.!?]$|(^|\s)#/.test(secret)) return undefined;
   const mend =
     'If it is a comment, remove it. If it really is a secret, remove the spaces after the commas';
-  return `looks like a comment, but the list must contain only secrets. ${mend}`;
+  return `looks like a comment, but every entry would count as a secret. ${mend}`;
 }
