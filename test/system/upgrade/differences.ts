@@ -70,7 +70,7 @@ export const differences: readonly Difference[] = [
     tests: ['trace --check --skew 5 --without tokens'],
     kind: 'a corrected wrong result',
     reason: 'The command said that nothing is wrong, although it had left out a check.',
-    edits: [['1 grants checked: nothing is wrong', '1 grants checked: no finding in what was']],
+    edits: [['no problems found\\n', 'no problems found in the checked parts']],
   },
   {
     commits: ['40e1636'],

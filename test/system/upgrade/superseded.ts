@@ -32,38 +32,6 @@ export const superseded: readonly Difference[] = [
     edits: [['stands still, for', 'is paused, for']],
   },
   {
-    ...firstWording,
-    file: 'test/sim/sim-network.test.ts',
-    tests: ['refuses [["a"],["a"]]', 'refuses "swizzle"'],
-    edits: [
-      ['be in one group', 'be in only one group'],
-      ['swizzle must have a time in', 'swizzle needs the option'],
-    ],
-  },
-  {
-    ...firstWording,
-    file: 'test/sim/sim-node.test.ts',
-    tests: ['leaves nothing to be looked into'],
-    edits: [['Cannot look into', 'Cannot read the sizes of']],
-  },
-  {
-    ...firstWording,
-    file: 'test/sim/sim-waiting.test.ts',
-    tests: [
-      'gives up after its timeout',
-      'says what it waited for',
-      'ends at once when nothing',
-      'ends where a program',
-    ],
-    edits: [
-      ['For 50 ms in vain', 'Timed out after 50 ms'],
-      ['For 1,000 ms in vain', 'Timed out after 1,000 ms'],
-      ['nobody waits for anything that is simulated', 'no simulated call is pending'],
-      ['is asked more than 20000 times while no time passes', 'received more than 20000 calls'],
-      [': a program/', '. Sleep before/'],
-    ],
-  },
-  {
     ...secondWording,
     file: 'test/cli/access.long.test.ts',
     tests: ['the invalid call "status --timeout 0"'],
