@@ -34,7 +34,7 @@ export class Answers extends Checker {
       if (claim.asked.patience === 'steal' && other.asked.patience !== 'steal') continue;
       if (beganLater(other, claim)) continue;
       this.violate(
-        `lock granted out of order: ${describeClaim(claim)}, overtook an older request that is ` +
+        `lock granted out of order: ${describeClaim(claim)}, overtook an older claim that is ` +
           `still waiting (${describeClaim(other)})`,
       );
     }

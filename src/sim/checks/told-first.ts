@@ -81,7 +81,7 @@ export class ToldFirst extends Checker {
       if (hamperedUs >= steppedUs || !host.machine.isPrompt) continue;
       this.violate(
         `${describeClaim(claim)}, replaced ${describeClaim(rival)}. The previous holder was ` +
-          'not notified beforehand that it had lost the lock, although its process was running. ' +
+          'not notified in time that it had lost the lock, even though its process was running. ' +
           'That process was last active at ' +
           `${msOf(steppedUs)} ms (${describeClocks(host)})`,
       );

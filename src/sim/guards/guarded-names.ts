@@ -107,7 +107,7 @@ function network(): readonly GuardedName[] {
 }
 
 function otherThreads(): readonly GuardedName[] {
-  const instead = 'call it before or after the simulation';
+  const instead = 'make this call before or after the simulation';
   const { ChildProcess } = childProcess;
   const channels = ['MessageChannel', 'BroadcastChannel'];
   return [
@@ -127,7 +127,7 @@ function otherThreads(): readonly GuardedName[] {
 }
 
 function files(): readonly GuardedName[] {
-  const instead = 'use the synchronous version, or call it before the simulation starts';
+  const instead = 'use the synchronous version, or make this call before the simulation starts';
   return [
     ...named(fsPromises, { prefix: 'fs.promises.', instead }, functionsOf(fsPromises, /^[a-z]/)),
     ...named(fs, { prefix: 'fs.', instead }, [
@@ -143,7 +143,7 @@ function files(): readonly GuardedName[] {
 
 /** The other functions that Node runs in its thread pool. */
 function pool(): readonly GuardedName[] {
-  const instead = 'use the synchronous version, or call it before the simulation starts';
+  const instead = 'use the synchronous version, or make this call before the simulation starts';
   const { subtle } = crypto.webcrypto;
   const subtleNames = functionsOf(Object.getPrototypeOf(subtle), /^(?!constructor)/);
   return [

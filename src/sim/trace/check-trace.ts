@@ -290,7 +290,7 @@ class Replay {
       running.state = state;
       this.#find('replay', message);
       this.#unjudged.push(
-        `whether the replay of process ${process} matches the recording after event ${id}`,
+        `the replay of process ${process} after event ${id}, where it diverged from the recording`,
       );
     };
     try {

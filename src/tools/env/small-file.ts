@@ -38,7 +38,8 @@ export function readSmallFile(env: Environment, variable: string, bytesMax: numb
 }
 
 function refuseUtf16(variable: string): never {
-  const why = 'the file is encoded as UTF-16 (the default for > in Windows PowerShell)';
+  const why =
+    'the file is encoded as UTF-16 (the default when you redirect output in Windows PowerShell)';
   return refuseVariable(variable, `${why}. Save it as UTF-8`);
 }
 
@@ -58,7 +59,7 @@ function readStart(path: string, length: number, variable: string): Buffer {
       if (count) continue;
       if (waitedMs >= waitMsMax) {
         const why = `timed out after ${waitMsMax / 1_000} s while reading from a pipe or device`;
-        refuseVariable(variable, `${why}. Check that the program writing to it closes it`);
+        refuseVariable(variable, `${why}. Make sure the writer closes its end when it is done`);
       }
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs);
       waitedMs += pauseMs;

@@ -57,7 +57,7 @@ export function readVariable(env: Environment, variable: string): string | undef
     refuseVariable(variable, 'the value contains a comment. Move the comment to its own line');
   }
   if (isPlaceholder(text) || /\$[{(]|\{\{|<no value>|<nil>/.test(text)) {
-    const mend = 'Check the template or script that sets it';
+    const mend = 'Check the template or script that sets this variable';
     refuseVariable(
       variable,
       `the value contains an unexpanded placeholder, such as $NAME or <no value>. ${mend}`,
@@ -122,14 +122,14 @@ export function parsePath(text: string, variable: string): string {
   }
   if (/[\p{Cc}\p{Cf}\uFFFD]/u.test(text)) {
     const mend =
-      'Retype the path in UTF-8. Use forward slashes instead of backslashes, because \\n ' +
-      'inside double quotes becomes a line break';
+      'Retype the path and save it as UTF-8. If it contains backslashes, use forward slashes ' +
+      'instead, because \\n inside double quotes can become a line break';
     refuseVariable(variable, `the path contains a line break or non-printing character. ${mend}`);
   }
   if (parseSwitch(text) !== text || /^(null|none|stdout|stderr|-)$/i.test(text)) {
     const mend =
       'If you do not need a file, unset the variable. ' +
-      `If this really is the file name, use ./${text}`;
+      `To use a file named "${text}", set the variable to ./${text}`;
     refuseVariable(variable, `the value must be a file path, received "${text}". ${mend}`);
   }
   return text;

@@ -51,7 +51,7 @@ const readings: Readonly<Record<string, Reading>> = {
   },
   /** The value is 0 if no calls are waiting. */
   longest_wait_seconds: {
-    help: 'Age of the oldest waiting call.',
+    help: 'How long the oldest waiting call has been waiting for a lock.',
     read: ({ meter }) => meter.longestWaitMs / 1_000,
   },
   /** `/readyz` responds with 200 in this state. */
@@ -68,7 +68,7 @@ const readings: Readonly<Record<string, Reading>> = {
     read: ofVoters((voters) => voters.filter(({ state }) => state === 'voting').length),
   },
   voters_needed: {
-    help: 'Number of voters required for every lock to have a quorum.',
+    help: 'Number of voters that must be voting to ensure a quorum for every lock.',
     read: ({ mesh }) => votersForAll(mesh.options),
   },
   /** When a voter is removed or replaced, its series disappears. */
@@ -163,7 +163,7 @@ const readings: Readonly<Record<string, Reading>> = {
    * docs/api/lockmesh.observer.md#type-jobreport.
    */
   job_last_run_info: {
-    help: 'Always 1. The labels show the peer and outcome of the last run of a job.',
+    help: 'Outcome of the last run of a job and the peer that ran it, as labels. Always 1.',
     labels: ['job_name', 'ran_on', 'outcome'],
     read: ofJobs(({ name, peer, outcome }) => [[printableName(name), 1, peer, outcome]]),
   },
@@ -173,7 +173,7 @@ const readings: Readonly<Record<string, Reading>> = {
     ...secondsByJob('next'),
   },
   job_last_attempt: {
-    help: 'Latest attempt number of a schedule() job, starting at 1 for each occurrence.',
+    help: 'Latest attempt number of a schedule() job. Each occurrence starts at attempt 1.',
     ...byJob(({ attempt }) => attempt),
   },
   /**
@@ -182,7 +182,7 @@ const readings: Readonly<Record<string, Reading>> = {
    */
   job_failed: {
     help:
-      '1 if the last attempt of a schedule() job failed or reported no result, and no retry is ' +
+      '1 if the last attempt of a schedule() job failed (or reported no result) and no retry is ' +
       'expected.',
     ...byJob((job) => (job.next === undefined ? undefined : Number(hasFailed(job)))),
   },

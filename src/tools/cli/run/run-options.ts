@@ -89,8 +89,8 @@ function memberOptions(own: PeerOptions, env: Environment): PeerOptions {
   // A mesh of one process would exclude no other process.
   if (!isOfSet && /^alone$/i.test(env.LOCKMESH_VOTERS?.trim() ?? 'alone')) {
     const mend =
-      'Set --discover or --voters to the value that the peers use. ' +
-      'On a single host, you can use any directory that you own: --discover ~/.locks';
+      'Set --discover or --voters to the same value that your other peers use. ' +
+      'On a single host, you can use any directory that you own, for example: --discover ~/.locks';
     throw new Failure('usage', 'No mesh specified', mend);
   }
   const port = isOfSet ? (env.LOCKMESH_STATEFULSET_PORT ?? env.LOCKMESH_LISTEN_PORT) : undefined;
