@@ -24,7 +24,7 @@ export function discoveryOf(options: SimDiscoveryOptions): DiscoverySetting {
     refuse(act, "with source 'kubernetes', any other option must be lag, reuse or zones", unused);
   const { cache = isExact ? 0 : 30_000, cachePerZone = false, lag = 2_000, reuse = 0 } = options;
   if (typeof cachePerZone !== 'boolean') {
-    refuse(act, 'cachePerZone must be true or false', cachePerZone);
+    refuse(act, 'the cachePerZone option must be true or false', cachePerZone);
   }
   const countOf = (what: string, value: unknown): number => {
     return numberOf(act, value, { what, least: 1, most: hostsMax, whole: true });

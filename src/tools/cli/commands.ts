@@ -97,7 +97,7 @@ function refuseListFlags({ all, search }: LocksFlags): void {
   throw new Failure(
     'usage',
     '--all and --search cannot be used with a name',
-    'Remove either the flag or the name.',
+    'Remove these flags to inspect one lock or job, or remove the name to get a list.',
   );
 }
 
@@ -108,7 +108,7 @@ function addMeshCommand(program: Command, usage: string, description: string): C
   return addAccess(command)
     .option(
       '--timeout <time>',
-      'timeout for each connection and response, such as 500ms or 10s',
+      'how long to wait for each connection or response, such as 500ms or 10s',
       warnBelow(100, '--timeout', time(1, 600_000)),
       5_000,
     )
@@ -122,7 +122,10 @@ function addAccess(command: Command): Command {
       'discovery source used by the peers: NAME:PORT, kubernetes:SELECTOR:PORT or a directory ' +
         '(LOCKMESH_DISCOVER)',
     )
-    .option('--secret <secret>', 'mesh secret (visible to other users; prefer LOCKMESH_SECRET)')
+    .option(
+      '--secret <secret>',
+      'mesh secret (prefer LOCKMESH_SECRET, since other users can see flags in the process list)',
+    )
     .option('--secret-file <file>', 'file containing the secret (LOCKMESH_SECRET_FILE)')
     .option('--tls-ca-file <file>', 'CA certificate to trust (LOCKMESH_TLS_CA_FILE)')
     .option('--tls-cert-file <file>', 'client certificate (LOCKMESH_TLS_CERT_FILE)')
@@ -136,7 +139,7 @@ function addRun(program: Command, args: readonly string[]): void {
     .usage('[options] <name> -- <command> [args...]')
     .argument('[words...]')
     .addHelpText('after', help.run)
-    .option('--shared', 'share the lock with other shared holders')
+    .option('--shared', 'acquire the lock in shared mode')
     .option(
       '--timeout <time>',
       'maximum time to wait for the lock, such as 500ms or 10s (default: no limit)',
@@ -198,11 +201,13 @@ function addDemo(program: Command): void {
     .addHelpText('after', help.demo)
     .option(
       '--port <port>',
-      'dashboard port (default: 7480, or a free port)',
+      'dashboard port (default: 7480, or a free port if 7480 is in use)',
       wholeNumber(1, 65_535),
     )
     .addOption(
-      new Option('--once', 'run at full speed without the dashboard, then exit').conflicts('port'),
+      new Option('--once', 'run the demo once at full speed, without the dashboard').conflicts(
+        'port',
+      ),
     )
     .option('--verbose', 'show log output from the peers')
     .action(async (flags) => (await import('./demo/demo.ts')).demo(flags));
@@ -214,19 +219,19 @@ function addDemo(program: Command): void {
 }
 
 function addTrace(program: Command): void {
-  addCommand(program, 'trace', 'check or visualize traces, or check histories')
+  addCommand(program, 'trace', 'check or visualize traces, or check a history of lock operations')
     .addHelpText('after', help.trace)
     .argument('<files...>', 'one file per peer, or - for stdin')
     .optionsGroup('Trace options:')
     .option('--html <file>', 'write the trace as an HTML page', fileName)
     .option(
       '--out <file>',
-      'write all events as one ordered trace, with vector clocks and causes',
+      'merge all events into one ordered trace, adding a vector clock and causes to each event',
       fileName,
     )
     .option('--shiviz <file>', 'deprecated: write a log for ShiViz', fileName)
     .option('--mermaid <file>', 'write a Mermaid sequence diagram', fileName)
-    .option('--check', 'check the guarantees, even when writing a file')
+    .option('--check', 'check the guarantees (the default, unless you are writing a file)')
     .option('--from <time>', 'skip records before this time, such as 2026-01-31T14:05:00Z', moment)
     .option('--to <time>', 'skip records after this time', moment)
     .option(
@@ -237,7 +242,10 @@ function addTrace(program: Command): void {
     .option('--without <list>', 'guarantees to skip: exclusion,tokens')
     .optionsGroup('History options:')
     .option('--model <model>', 'exclusive, fenced, shared, shared-fenced, semaphore:N or tokens')
-    .option('--strict', 'report busy results and timeouts that had no conflicting holder')
+    .option(
+      '--strict',
+      'report requests that returned busy or timed out even though no conflicting lock was held',
+    )
     .option(
       '--budget <count>',
       'maximum number of search states to explore (default: 2000000)',

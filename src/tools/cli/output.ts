@@ -74,7 +74,7 @@ export function exitWhenOutputFails(): void {
   process.stderr.on('error', () => {}); // there is no other place to report this
   process.stdout.on('error', ({ code }: NodeJS.ErrnoException) => {
     if (code === 'EPIPE') process.exit();
-    print([`Cannot write the output: ${code}. Check where stdout is redirected.`], process.stderr);
+    print([`Cannot write the output: ${code}. Check that stdout is writable.`], process.stderr);
     process.exit(3);
   });
 }

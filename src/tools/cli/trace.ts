@@ -104,7 +104,9 @@ function judgeHistory(
   });
   if (json.verdict === 'illegal') return { exitCode: 1, lines: json.message.split('\n'), json };
   if (json.verdict === 'unknown') return { exitCode: 3, lines: [`Unknown: ${json.reason}`], json };
-  const lines = [`OK for model ${json.model}: ${json.operations} operations have a valid order`];
+  const lines = [
+    `OK for model ${json.model}: found a valid order for ${json.operations} operations`,
+  ];
   return { exitCode: 0, lines, json };
 }
 
@@ -112,7 +114,7 @@ function showTrace(input: ReadTrace, paths: readonly string[], flags: TraceFlags
   const { events, notes } = input;
   const without = (flags.without?.match(/[^,]+/g) ?? []).map((name) => {
     if (name === 'exclusion' || name === 'tokens') return name;
-    throw new Error(`--without accepts only exclusion and tokens, received ${name}`);
+    throw new Error(`--without accepts only "exclusion" and "tokens", received ${name}`);
   });
   const files = filesOf(flags);
   const isChecked = flags.check || files.length === 0;

@@ -163,7 +163,7 @@ export class Survey {
 
   #error(
     why: string,
-    advice = 'Use the same discover value as the running instances',
+    advice = 'Use the same discovery source as the running instances',
     fault: FaultCode | null = 'unresolved',
   ): ObserverError {
     const { name } = this.#setup.source;

@@ -130,7 +130,9 @@ function exitCodeOf(outcome: Outcome, file: string, lock: Lock): number {
       const what = `Cannot start ${printableName(file)}: ${outcome.code}`;
       if (outcome.code !== 'ENOENT')
         throw new Failure('not-executable', what, 'Check that the file is executable.');
-      const mend = "Check the name and PATH. To run a shell command line, use: -- sh -c 'LINE'";
+      const mend =
+        'Check the name of the command and your PATH. ' +
+        "To run a shell command, use: -- sh -c 'COMMAND'";
       throw new Failure('not-found', what, mend);
     }
     case 'cut-short': {
@@ -143,7 +145,7 @@ function exitCodeOf(outcome: Outcome, file: string, lock: Lock): number {
     case 'unguarded':
       throw new Failure(
         'lost',
-        'The command was terminated because its guard process exited',
+        'The command was terminated because the lockmesh process that supervised it exited',
         check,
       );
     default:
