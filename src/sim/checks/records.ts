@@ -81,7 +81,7 @@ export class Records extends Checker {
     const register = request && this.#registers.get(request.name);
     if (!claim || !request || !register) {
       return this.violate(
-        `${describeCore(core)} reported the result of a record read or write for ` +
+        `${describeCore(core)} reported the result of reading or writing a record for ` +
           `claim ${id}, but that claim has no such request pending`,
       );
     }
@@ -150,8 +150,8 @@ export class Records extends Checker {
     const { name, promised, token } = question;
     if (token < promised) {
       this.violate(
-        `${sends}, accepting token ${token} for ${name}, ` +
-          `although the sender had promised to reject tokens below ${promised}`,
+        `${sends} that accepts token ${token} for ${name}, ` +
+          `breaking its promise to reject tokens below ${promised}`,
       );
     }
     const promises = this.#promises.get(core) ?? new Map<string, Question>();

@@ -17,7 +17,7 @@ export class Takeover extends Checker {
       if (processes.get(peer)?.isAlive === false) return;
       this.violate(
         `${describeCore(core)} ${action} of peer ${peer} as if that peer had exited, ` +
-          'but it is still running',
+          `but ${peer} is still running`,
       );
     };
     model.taken.push((core, input) => {

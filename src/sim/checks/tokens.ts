@@ -44,7 +44,7 @@ export class Tokens extends Checker {
       if (before !== null && (isCarried ? token < before.token : token <= before.token)) {
         const now = describeClaim(claim);
         this.violate(
-          `fencing tokens for ${name} did not increase: ${now}, came after ` +
+          `fencing tokens for ${name} did not increase. Later grant: ${now}. Earlier grant: ` +
             describeGrant(name, before),
         );
       }

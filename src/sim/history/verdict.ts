@@ -92,7 +92,7 @@ function reasonFor(history: readonly HistoryOperation[], { move, obstacle }: Stu
     case 'taken':
       return `${who}, and that lock is still held`;
     case 'held already':
-      return `${who}, and this operation reuses that lock's hold id before the lock is released`;
+      return `${who}, and this operation reuses the same hold id while the lock is still held`;
     case 'token':
       return `${who}, and a later grant must have a higher token`;
     case 'still held':
@@ -100,7 +100,7 @@ function reasonFor(history: readonly HistoryOperation[], { move, obstacle }: Stu
     case 'free':
       return who === ''
         ? 'the request was denied although no client holds the lock'
-        : `${who}, which does not justify denying the request`;
+        : `${who}, which does not explain why the request was denied`;
     case 'not held':
       return move.kind === 'end'
         ? 'the operation gives up a lock that was never granted, or was already released or lost'

@@ -66,13 +66,13 @@ function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
     if (verdictOf(report).grants !== 'all')
       return 'Too few voters are available. See: npx lockmesh status';
     return (
-      'Either the next waiter is about to get this lock, or it also needs another lock ' +
-      'and is still waiting for that one.'
+      'The next waiter is either about to acquire this lock, or is still waiting for ' +
+      'another lock that it requested at the same time.'
     );
   }
   const { kind, peer } = holder;
   if (kind === 'cached') {
-    return `${peer} has cached the lock after releasing it. The next caller gets it immediately.`;
+    return `${peer} kept the lock cached after releasing it. The next caller will not have to wait.`;
   }
   if (kind === 'remembered') {
     return (
@@ -97,7 +97,7 @@ function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
 
 function whyItStays(row: LockRow): string {
   if (row.holders[0]?.kind === 'leader') {
-    return `${nameHolders(row)} is the leader, and keeps the lock until it resigns or stops.`;
+    return `${nameHolders(row)} is the leader. It keeps the lock until it resigns or stops.`;
   }
   const renews = holderIds(row).length === 1 ? 'keeps renewing' : 'keep renewing';
   if (row.permits) return `${nameHolders(row)} ${renews} the permits, so they do not expire.`;

@@ -90,7 +90,7 @@ async function run(stage: Stage, server: Server | null): Promise<boolean> {
   title(
     `lockmesh: instances share one lock as they join and leave. The lease is ${lease / 1_000} s`,
   );
-  say('register', `process ${process.pid}; a shared store that rejects stale fencing tokens`);
+  say('register', `A shared store that rejects stale fencing tokens (process ${process.pid})`);
   say('demo', `Each instance calls createPeer({ discover: ${inspect(folder)} })`);
   chapter('1  One instance starts and bootstraps a mesh');
   await stage.start();

@@ -57,7 +57,7 @@ export function resize(canvas: HTMLCanvasElement, width: number, height: number)
   if (canvas.height !== pixelsHigh) canvas.height = pixelsHigh;
   canvas.style.height = `${height}px`;
   const context = canvas.getContext('2d');
-  if (context === null) throw new Error('This browser cannot draw on a canvas');
+  if (context === null) throw new Error('This browser does not support 2D canvas rendering');
   context.setTransform(ratio, 0, 0, ratio, 0, 0);
   return context;
 }

@@ -82,7 +82,7 @@ function showDetails(): void {
   const panel = byId('details');
   panel.replaceChildren();
   if (view.selected < 0) {
-    panel.append(element('p', 'Click an event to select it, or use the arrow keys.', 'empty'));
+    panel.append(element('p', 'Select an event by clicking it or using the arrow keys.', 'empty'));
     return;
   }
   const event = eventAt(view.selected);
