@@ -52,8 +52,8 @@ export class Deadlocks extends Checker {
       for (const { asked } of this.#holding) {
         if (core.core.holds(asked.claim)) continue;
         this.violate(
-          `claim ${asked.claim} silently lost its lock when its holder's request for ` +
-            'another lock failed with a deadlock error',
+          `claim ${asked.claim} silently lost its lock. This happened when the holder ` +
+            'requested another lock and that request failed with a deadlock error',
         );
       }
       this.#holding = none;
@@ -99,8 +99,8 @@ export class Deadlocks extends Checker {
       const target = inBetween ? next : this.#find(hop, hop.via, next.claim);
       if (target === undefined)
         return (
-          `peer ${hop.peer} was not holding the lock from request ${hop.via} ` +
-          `while request ${hop.round} was waiting`
+          `peer ${hop.peer} was not holding the lock for its request ${hop.via} ` +
+          `while its request ${hop.round} was waiting`
         );
       during = both(during, waitOf(next));
       const known = this.#known(hop.voter, searches, during);
@@ -108,8 +108,8 @@ export class Deadlocks extends Checker {
       during = both(during, inBetween ? { ...kept, from: 0 } : kept);
       if (isEmpty(during))
         return (
-          `${hop.peer}'s request ${hop.via} and the other requests in the cycle ` +
-          'were never all blocking each other at the same time'
+          `request ${hop.via} on peer ${hop.peer} and the other requests in the cycle ` +
+          'never all blocked each other at the same time'
         );
       waiter = next;
     }

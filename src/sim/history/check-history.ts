@@ -75,8 +75,9 @@ export function checkHistory(
     }
     if (result.found === 'budget') {
       reason ??=
-        `the search reached its limit at operation ${result.move.index + 1}, because too many ` +
-        'operations overlap or never returned. To search further, increase the budget option.';
+        `the search reached its limit at operation ${result.move.index + 1}, because the ` +
+        'history has too many overlapping or unfinished operations. To search further, ' +
+        'increase the budget option.';
     }
   }
   if (reason !== undefined) return { verdict: 'unknown', ...summary, reason };

@@ -59,7 +59,7 @@ export class HistoryRecorder {
    */
   constructor(options: HistoryRecorderOptions) {
     if (typeof options?.now !== 'function') {
-      const what = `now must be a function, received ${showValue(options?.now)}`;
+      const what = `options.now must be a function, received ${showValue(options?.now)}`;
       const mend = 'Pass { now: () => Number(process.hrtime.bigint()) }';
       throw new HistoryError(`Cannot record history: ${what}. ${mend}`);
     }

@@ -339,7 +339,7 @@ export function readEvent(value: unknown): RecordedEvent {
   }
   return read.reject(
     'options',
-    'consistent with the peer and incarnation fields on the same line',
+    "an object whose id and incarnation match this event's peer and incarnation fields",
     options,
   );
 }
@@ -357,7 +357,9 @@ function readOptions(value: unknown): NodeOptions {
   try {
     resolveOptions(peerOptionsOf(options));
   } catch (error) {
-    throw new read.InvalidValue(`options must be valid peer options: ${(error as Error).message}`);
+    throw new read.InvalidValue(
+      `options must be a valid peer configuration: ${(error as Error).message}`,
+    );
   }
   return options;
 }

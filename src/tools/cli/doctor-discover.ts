@@ -62,6 +62,6 @@ function votes({ status }: PeerReport): boolean {
 }
 
 function noListFinding({ what, advice }: ObserverError): Finding {
-  const why = 'If discovery also fails on the instances, they cannot form a mesh.';
+  const why = 'If your instances get the same discovery error, they cannot form a mesh.';
   return { code: 'no-list', peer: null, urgent: true, what: `${what}.`, why, mend: `${advice}.` };
 }

@@ -30,7 +30,7 @@ function adviceFor(cause: DialError | undefined): string | undefined {
 
 /** What a peer with `tls.ca` needs from a client. */
 export const clientCertificate: string =
-  'a valid certificate that allows client authentication and is issued by a CA the peers trust';
+  'a valid client authentication certificate issued by a CA that the peers trust';
 
 const codeByFault: Partial<Record<FaultCode, ObserverErrorCode>> = {
   secret: 'secret',
@@ -127,7 +127,7 @@ export class Session {
       if ((await this.#dial.greet()).role !== 'reporter') {
         return this.error(
           'too-old',
-          `${this.peer} runs a lockmesh version without observer support`,
+          `${this.peer} runs a lockmesh version that does not support observers`,
         );
       }
       await this.#dial.prove();

@@ -130,8 +130,11 @@ export function reportsOf({ results }: Listing): readonly PeerReport[] {
 const strangers = {
   secret: ['secret', 'does not use the same secret as this command'],
   certificate: ['certificate', 'failed the TLS handshake'],
-  version: ['version', 'has no protocol version in common with this command'],
-  'fixed-voters': ['fixed-voters', 'uses fixed voters, or a lockmesh version without discovery'],
+  version: ['version', 'uses a protocol version that is incompatible with this command'],
+  'fixed-voters': [
+    'fixed-voters',
+    'either uses fixed voters or runs a lockmesh version that does not support discovery',
+  ],
   'other-mesh': ['options', 'belongs to a different service'],
 } as const;
 
@@ -206,8 +209,8 @@ function describeAccepting(listing: Listing, isDown: boolean): string {
   const ids = new Set(reportsOf(listing).map(({ status }) => status.id));
   if (ids.size === 0)
     return (
-      'Because no peer accepted the connection, you may be running this command with the ' +
-      'wrong options.'
+      'None of the peers accepted the connection. Check whether you are running this command ' +
+      'with the wrong options.'
     );
   const who = formatPeers([...ids]);
   const [accept, is] = ids.size === 1 ? ['accepts', 'is'] : ['accept', 'are'];
