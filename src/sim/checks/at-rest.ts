@@ -98,8 +98,8 @@ export class AtRest extends Checker {
     const who = `${notIdle} ${describeCore(core)}`;
     if (link.incarnation !== other.core.incarnation) {
       this.violate(
-        `${who} still has a connection to ${describeCore(other)} ` +
-          'from before that peer restarted',
+        `${who} still has a stale connection to ${describeCore(other)}, ` +
+          'left over from before that peer restarted',
       );
     } else if (link.recovers) {
       this.violate(`${who} still considers ${describeCore(other)} to be recovering`);

@@ -25,7 +25,7 @@ export class LostIsFinal extends Checker {
   #object(claim: Claim, was: string): void {
     const { core, validForMs } = claim;
     this.violate(
-      `node ${core.host.name} kept running without reporting the loss of a lock that ${was}. ` +
+      `node ${core.host.name} did not report a lock as lost, even though the lock ${was}. ` +
         `Affected lock: ${describeClaim(claim)}. Remaining validity: ${validForMs} ms ` +
         `(${describeClocks(core.host)})`,
     );

@@ -123,7 +123,7 @@ function nameOf(token: string, { fingerprint }: ResolvedSim): SimRunName {
   if (name.fingerprint === fingerprint) return name;
   const names = 'nodes, peer, network, faults, cold and discovery';
   const why = 'the token is from a run with different options';
-  const mend = `Use the same ${names} options as that run`;
+  const mend = `These options must match the original run: ${names}`;
   const wanted = `Expected a token that contains ${fingerprint}`;
   return refuse('replay', `${why}. ${mend}. ${wanted}`, token);
 }

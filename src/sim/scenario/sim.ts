@@ -95,7 +95,7 @@ export class Sim {
    * @throws `TypeError` if the simulation does not use the `discovery` option
    */
   get deployment(): SimDeployment {
-    const wanted = 'the discovery option must be set to a value such as {}';
+    const wanted = 'the discovery option must be set (use {} for the defaults)';
     return this.#deployment ?? refuse('use sim.deployment', wanted, undefined);
   }
 
@@ -161,7 +161,7 @@ export class Sim {
       return which === outside ? outside : this.#find(act, which).id;
     });
     if (start === undefined || end === undefined || start === end) {
-      return refuse(act, 'from and to must be different nodes', start);
+      return refuse(act, 'the from and to arguments must be different nodes', start);
     }
     const name = `${start}→${end}`;
     const link =
@@ -438,7 +438,7 @@ export class Sim {
     const known = new Set<number>();
     for (const which of order) {
       const { index } = this.#find('partition', which);
-      if (known.has(index)) refuse('partition', 'order must list each node only once', which);
+      if (known.has(index)) refuse('partition', 'the order must list each node only once', which);
       known.add(index);
     }
     return [...known];

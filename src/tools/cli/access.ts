@@ -108,8 +108,8 @@ function readUrls(env: Environment, tls: TlsOptions | undefined): readonly strin
   const urls = list === undefined ? voterUrlsFromEnv(env, tls) : parseList(list, 'LOCKMESH_URL');
   if (urls.length === 0) {
     const mend =
-      'Set LOCKMESH_DISCOVER or --discover to the value that the peers use. For fixed voters, ' +
-      `set LOCKMESH_URL or --url to a URL such as ${example}. ` +
+      'Set LOCKMESH_DISCOVER or --discover to the discovery source that your peers use. ' +
+      `For fixed voters, set LOCKMESH_URL or --url to a URL such as ${example}. ` +
       'To try a demo, run: npx lockmesh demo';
     throw new Failure('usage', 'No mesh specified', mend);
   }

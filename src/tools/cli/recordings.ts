@@ -155,8 +155,8 @@ class Budget {
     throw new Failure(
       'usage',
       `Cannot read ${names.join(', ')}: the input is too large for the heap (limit: ${size})`,
-      'To raise the limit, set NODE_OPTIONS to --max-old-space-size=MB, allowing ' +
-        `${heapPerByte} MB of heap per MB of input. For a trace, you can also select a shorter ` +
+      'To raise the limit, set NODE_OPTIONS to --max-old-space-size=MB. Each megabyte of input ' +
+        `needs about ${heapPerByte} MB of heap. For a trace, you can also select a shorter ` +
         'time range with --from and --to.',
     );
   }

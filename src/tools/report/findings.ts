@@ -100,12 +100,13 @@ function findNoQuorum(report: MeshReport): Finding[] {
   const what = `${report.from} cannot acquire ${locks}: ${cause}.`;
   const discovery = askedStatus(report)?.discovery;
   if (discovery) {
-    const why = discovery.waiting?.message ?? 'Calls will wait, and held locks can be lost.';
+    const why =
+      discovery.waiting?.message ?? 'Lock requests will wait, and held locks can be lost.';
     const mend =
       'Fix any other reported problems. The peers will then join or form a mesh automatically.';
     return [{ code: 'no-quorum', peer: null, urgent: true, what, why, mend }];
   }
-  const why = 'Calls will wait or fail, and held locks can be lost.';
+  const why = 'Lock requests will wait or fail, and held locks can be lost.';
   const mend =
     sound.length >= needed
       ? 'Fix any other reported problems. If a voter has just started, it can take up to ' +
@@ -130,7 +131,9 @@ function findIsolation({ id, report: own }: ReportingPeer, report: MeshReport): 
   return own.events.flatMap((event) => {
     if (event.type !== 'warning' || !['isolated', 'no-voters'].includes(event.warning)) return [];
     const what = `Other instances may not be able to discover ${id}.`;
-    const why = 'They would form a separate mesh (split brain), which this command cannot detect.';
+    const why =
+      'If they cannot find it, they could form a separate mesh (split brain). ' +
+      'This command would not detect that mesh.';
     const mend = withProcesses(event.message, [id], report);
     return { code: 'isolated', peer: id, urgent: false, what, why, mend };
   });
@@ -141,7 +144,9 @@ function findFailedWrite({ id, report: { stateFile } }: ReportingPeer): Finding[
   const reason = stateFile.detail ?? readWriteError(stateFile.fault, stateFile.path);
   const what = `${id} cannot write its state file ${stateFile.path}: ${reason}.`;
   const why = `${id} is connected, but cannot cast new votes.`;
-  const mend = `Check the path, its permissions and the free disk space. ${id} will keep retrying.`;
+  const mend =
+    'Check that the path is writable and that the disk is not full. ' +
+    `${id} will keep trying to write the file.`;
   return [{ code: 'state-file', peer: id, urgent: true, what, why, mend }];
 }
 
@@ -160,7 +165,7 @@ function findStall({ id, report: own }: ReportingPeer, { at, mesh }: MeshReport)
   const why =
     lost > 0
       ? `${id} lost ${formatCount(lost, 'lock')} as a result. The lease period is ${lease}.`
-      : `A peer loses its locks if a pause lasts almost as long as the lease period (${lease}).`;
+      : `A peer loses its locks if it stalls for almost as long as the lease period (${lease}).`;
   const mend = 'Move long computations to a worker thread, or set a longer lease on all peers.';
   return [{ code: 'stall', peer: id, urgent: false, what, why, mend }];
 }
@@ -195,7 +200,7 @@ function findTwoVoters(report: MeshReport): Finding[] {
   const what = 'This mesh has two voters.';
   const why = 'If either voter stops, locks cannot be granted.';
   const mend =
-    'Use a rolling update to add a third voter to the voters option. ' +
-    'The new voter can run on a small host.';
+    'Use a rolling update to add a third voter, and list it in the voters option on all peers. ' +
+    'A small host is enough for the new voter.';
   return [{ code: 'two-voters', peer: null, urgent: false, what, why, mend }];
 }

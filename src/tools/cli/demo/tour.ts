@@ -32,7 +32,7 @@ function writesWanted(stage: Stage): number {
 }
 
 async function scaleUp(stage: Stage): Promise<void> {
-  chapter('2  Three more instances start, and all four take turns');
+  chapter('2  Three more instances start, and all four take turns holding the lock');
   await Promise.all([stage.start(), stage.start(), stage.start()]);
   stage.show(4);
   await Promise.all([stage.untilVoters(3), stage.untilWritten(writesWanted(stage))]);
@@ -80,7 +80,7 @@ async function pauseHolder(stage: Stage, name: string): Promise<boolean> {
   const isWell = !held && !lateWriteTaken && reason === 'ERR_LOCK_LOST';
   say(
     name,
-    `wakes up after ${duration(wokeAt - resumedAt)}, and lock.held is ${shown(!held, held)}`,
+    `wakes up ${duration(wokeAt - resumedAt)} later, and lock.held is ${shown(!held, held)}`,
   );
   say(name, `lock.signal is aborted with ${reason} after ${duration(abortedAt - resumedAt)}`);
   const fate = lateWriteTaken ? 'accepted' : 'rejected';
@@ -131,7 +131,8 @@ function judge(stage: Stage, wokeWell: boolean): boolean {
   const enough = visitors.every(({ wrote }) => wrote >= writesWanted(stage));
   const refused = visitors.reduce((sum, visitor) => sum + visitor.refused, 0);
   say('register', `full access log: ${logFile}`);
-  if (!enough) say('register', bad(`a process wrote fewer than ${writesWanted(stage)} times`));
+  if (!enough)
+    say('register', bad(`an instance made too few writes (minimum: ${writesWanted(stage)})`));
   const { lossCount } = stage;
   say(
     'demo',
