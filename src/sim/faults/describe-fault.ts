@@ -91,7 +91,7 @@ function describeCut(fault: Cut, name: Name): string {
     case 'refuse':
       return `connections between ${name(fault.a)} and ${name(fault.b)} are refused`;
     case 'lag': {
-      const much = `${fault.factor} times slower and are delayed by another ${fault.extraMs} ms`;
+      const much = `${fault.factor} times slower, with an extra delay of ${fault.extraMs} ms`;
       return `messages from ${name(fault.from)} to ${name(fault.to)} are ${much}`;
     }
     case 'hostile': {

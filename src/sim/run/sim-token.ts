@@ -39,7 +39,8 @@ export function parseToken(token: unknown): SimRunName {
   if (match === null) return refuse(act, shape, token);
   const [, version = '2', fingerprint = '', seed = '', bits] = match;
   if (Number(version) !== tokenVersion) {
-    const why = 'the token is from a different version of lockmesh, so the run would differ';
+    const why =
+      'the token is from a different version of lockmesh, so it cannot reproduce the original run';
     const mend = 'Either install that version, or rerun the simulation to get a new token';
     const wanted = `Expected a token that starts with sim1-v${tokenVersion}`;
     return refuse(act, `${why}. ${mend}. ${wanted}`, token);

@@ -428,7 +428,8 @@ export class SimDeployment {
 
   #hostOf({ id, index }: SimNode): Host {
     return (
-      this.#runState.hosts[index] ?? refuse('find the node', 'the node must belong to this run', id)
+      this.#runState.hosts[index] ??
+      refuse('find the node', 'the node must belong to the current simulation run', id)
     );
   }
 }

@@ -171,7 +171,7 @@ export class Discovery {
   /** Gives a process an answer, a moment later. `null` is a failure. */
   #deliver<Answer>(actor: Actor, answer: Answer | null): Promise<Answer> {
     const isApi = this.#setting.source === 'kubernetes';
-    const why = isApi ? 'the API server does not answer' : 'getaddrinfo EAI_AGAIN';
+    const why = isApi ? 'the API server is not responding' : 'getaddrinfo EAI_AGAIN';
     return new Promise((resolve, reject) => {
       const run = (): void => (answer === null ? reject(new Error(why)) : resolve(answer));
       this.#world.kernel.after(answerUs, { kind: 'timer', actor, detail: 'list', run });

@@ -111,7 +111,7 @@ async function refuseEscaped(view: MeshView, name: string): Promise<void> {
   if (meant === undefined) return;
   const mend =
     process.platform === 'win32'
-      ? 'To inspect the lock, select it in: npx lockmesh watch'
+      ? 'To inspect the lock, run npx lockmesh watch and select the lock from the list.'
       : `Quote it like this: ${commandFor('locks', meant.name)}`;
   throw new Failure('usage', `The lock name ${name} contains non-printing characters`, mend);
 }

@@ -20,7 +20,10 @@ export function votersFromEnv(env: Environment, options: RawOptions): RawOptions
   const ofSet = variableOfSet(env);
   if (ofSet !== undefined) {
     if (list === undefined) return readStatefulSet(env, options);
-    return refuseVariable('LOCKMESH_VOTERS', `${ofSet} is also set. Unset one of them`);
+    return refuseVariable(
+      'LOCKMESH_VOTERS',
+      `${ofSet} is also set, and the two variables cannot be combined. Unset one of them`,
+    );
   }
   if (list !== undefined) return { voters: parseVoters(list) };
   if (options.voters !== undefined) return {};

@@ -50,16 +50,17 @@ const describers: Record<LinkFindingKind, (found: Case) => Description> = {
 /** Peers with `discover` have no ids and urls to correct, and replace a lost voter. */
 const mendsWithDiscover: Partial<Record<LinkFindingKind, (found: Case) => string>> = {
   options: ({ targets }) =>
-    `Give ${targets} the same mesh and discover options as the other peers.`,
+    `Set the mesh and discover options on ${targets} to the same values as on the other peers.`,
   refused: ({ targets }) =>
-    `Check the log of ${targets}. Also check whether any peer has reached limits.membersMax.`,
+    `Check the log of ${targets} for errors, and check whether any peer has reached ` +
+    'limits.membersMax.',
   unreachable: replaced,
   'wrong-address': replaced,
 };
 
 function replaced({ report, targets }: Case): string {
   const within = `within about ${formatDuration(report.mesh.lease)}`;
-  const check = 'If the process is still running, check the network.';
+  const check = 'If the affected process is still running, check its network connection.';
   return `If the mesh still has a quorum, it will replace ${targets} ${within}. ${check}`;
 }
 
@@ -116,7 +117,8 @@ function describeUnreachable({ report, first, symptoms, witnesses }: Case): Desc
       code === 'connection-refused'
         ? `Start ${target}. If it is already running, check that its listen option matches its ` +
           'URL in the voters option.'
-        : `Check that ${target} is running, and look for a blocked event loop or a firewall.`,
+        : `Check that ${target} is running. If it is, the cause may be a blocked event loop or ` +
+          'a firewall.',
   };
 }
 
@@ -156,8 +158,8 @@ function describeWrongAddress({ first, witnesses }: Case): Description {
   const other = isOtherPeer ? `peer ${answeredAs} responds instead` : clauseOf(first);
   const answer = status === undefined ? other : `a web server responds with HTTP ${status}`;
   const proxy =
-    ` If the server is a proxy, check that it forwards WebSockets. Also check that ${target} is ` +
-    'running.';
+    ' If the URL points to a proxy, check that the proxy forwards WebSocket connections and ' +
+    `that ${target} is running.`;
   return {
     what: `The URL ${address} does not point to ${target}: ${answer}.`,
     mend: `Fix the URL of ${target} in the voters option on ${witnesses}.${status ? proxy : ''}`,
@@ -172,8 +174,8 @@ function describeCertificate({ first, witnesses, targets }: Case): Description {
       peer: witnesses === first.witness ? first.witness : first.target,
       what: `The client certificate of ${witnesses} ${state} ${targets}.`,
       mend:
-        `Set tls.cert on ${witnesses} to a valid certificate. It must allow client ` +
-        `authentication, and its CA must be trusted by ${targets}.`,
+        `Set tls.cert on ${witnesses} to a valid certificate that allows client ` +
+        `authentication and is signed by a CA trusted by ${targets}.`,
     };
   }
   return {
@@ -189,11 +191,11 @@ function describeDuplicate({ first }: Case): Description {
     peer: id,
     what:
       `Two processes${places} were using the same ID, ${id}. ` +
-      `Detected ${formatDuration(first.ageMs)} ago.`,
+      `The conflict was detected ${formatDuration(first.ageMs)} ago.`,
     why:
       'The second process was refused. During a network partition, however, both processes ' +
       'could hold the same lock.',
-    mend: 'Set the id option to a unique value in each process, such as the hostname.',
+    mend: 'In each process, set the id option to a unique value, such as the hostname.',
   };
 }
 
@@ -203,8 +205,8 @@ function describeRefused({ first, witnesses }: Case): Description {
     what: `${target} cannot connect to ${witnesses}: ${clauseOf(first)}.`,
     mend:
       code === 'crowded'
-        ? 'Either run fewer clients, or raise limits.membersMax or limits.strangersMax on the ' +
-          'voters.'
+        ? 'Raise limits.membersMax or limits.strangersMax on the voters. Alternatively, reduce ' +
+          'the number of processes that connect to them.'
         : `Check the id option, the voters option and the clock on ${target}.`,
   };
 }
@@ -247,7 +249,7 @@ function describeSecret(found: Case): Description {
     mend: isKnown
       ? mend
       : 'That peer may belong to a different environment, such as staging. ' +
-        `Check that its address is one of yours. ${mend}`,
+        `Before you change anything, check that you recognize its address. ${mend}`,
   };
 }
 
@@ -276,7 +278,11 @@ function describeVersion(found: Case): Description {
   const { here: ours, there: theirs } = first.facts.versions ?? {};
   const what = `The lockmesh version on ${odd} is incompatible with the version on ${others}`;
   if (theirs === undefined || ours === undefined) {
-    return { peer, what: `${what}.`, mend: 'Upgrade lockmesh on the side with the older version.' };
+    return {
+      peer,
+      what: `${what}.`,
+      mend: 'Upgrade lockmesh on the peers with the older version.',
+    };
   }
   return {
     peer,
