@@ -29,7 +29,7 @@ export function findUnrecorded(events: readonly TimedEvent[]): readonly string[]
           `Event ${id} shows that this peer was running. To check it, include its trace file`,
       );
     } else if (at > last.at + lastMomentsMs) {
-      const why = `the rest of its trace is missing. Event ${id} shows that the process kept running`;
+      const why = `its trace is incomplete. Event ${id} shows that the process kept running`;
       missing.set(input.peer, `process ${last.process} after event ${last.id}, because ${why}`);
     }
   }

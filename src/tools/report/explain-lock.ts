@@ -72,7 +72,7 @@ function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
   }
   const { kind, peer } = holder;
   if (kind === 'cached') {
-    return `${peer} kept the lock cached after releasing it. The next caller will not have to wait.`;
+    return `${peer} kept the lock cached after releasing it. It is free for the next caller.`;
   }
   if (kind === 'remembered') {
     return (
