@@ -139,7 +139,8 @@ export class SimNode {
     const { peer } = this.#host;
     if (peer !== null) return peer;
     throw new Error(
-      `Cannot use the peer on node ${this.id}: the node is down. Await restart() first`,
+      `Cannot use the peer on node ${this.id}: the node is down. ` +
+        'Call restart() and wait for it to resolve first',
     );
   }
 
@@ -152,7 +153,8 @@ export class SimNode {
     const { core } = this.#host;
     if (core !== null) return core.sizes;
     throw new Error(
-      `Cannot read the sizes property of node ${this.id}: the node is down. Await restart() first`,
+      `Cannot read the sizes property of node ${this.id}: the node is down. ` +
+        'Call restart() and wait for it to resolve first',
     );
   }
 
@@ -224,7 +226,7 @@ export class SimNode {
     const host = this.#host;
     if (host.instance !== null) {
       throw new TypeError(
-        `Cannot ${act}: this simulation uses discovery, so use sim.deployment.remove() instead`,
+        `Cannot ${act}: this simulation runs with discovery. Instead, use sim.deployment.remove()`,
       );
     }
     knownOptions(act, options, ['drain']);

@@ -143,8 +143,8 @@ const legend: readonly (readonly [string, string, string])[] = [
 ];
 
 const keys = `<span class="keys"><kbd>←</kbd> <kbd>→</kbd> step,
-<kbd>↑</kbd> <kbd>↓</kbd> step within a lane, <kbd>c</kbd> cause, <kbd>v</kbd> violation,
-<kbd>+</kbd> <kbd>−</kbd> zoom, <kbd>0</kbd> fit</span>`;
+<kbd>↑</kbd> <kbd>↓</kbd> step within a lane, <kbd>c</kbd> go to cause,
+<kbd>v</kbd> go to violation, <kbd>+</kbd> <kbd>−</kbd> zoom, <kbd>0</kbd> fit</span>`;
 
 const shapes = legend.map(([colour, shape, text]) => {
   return `<span><i class="${shape}" style="background: var(--${colour})"></i>${text}</span>`;

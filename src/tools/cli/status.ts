@@ -38,7 +38,8 @@ export async function status(view: MeshView): Promise<Answer> {
   const seesAll = voterRows(report).every(({ state }) => state === 'votes' || state === 'recovers');
   if (grants !== 'all' && !seesAll && !isDiscovered(report)) {
     lines.push(
-      `The other voters may have a quorum without ${from}. Use --url to query one of them.`,
+      `The other voters may have a quorum that does not include ${from}. ` +
+        'To check, use --url to query one of them.',
     );
   }
   const json = { at, from, grants, spare, ...askedStatus(report), faults: findingsOf(report) };

@@ -63,7 +63,7 @@ export async function steal(
 async function confirm(observer: Observer, { name, holders }: LockReport): Promise<void> {
   const typed = await ask('Type the lock name to confirm: ');
   if (typed !== name && typed !== printableName(name)) {
-    const mend = `Run the command again and type ${printableName(name)}`;
+    const mend = `Run the command again and type this name at the prompt: ${printableName(name)}`;
     throw notTaken('The name was not confirmed', mend);
   }
   const current = (await observer.locks({ name })).locks[0]?.holders ?? [];
@@ -89,7 +89,7 @@ function answerOf(json: StealReport): Answer {
     return { exitCode: 0, lines: [`${name} is free. There is nothing to steal.`], json };
   }
   if (outcome !== 'taken') {
-    const mend = `The holder may have lost the lock anyway. ${lookAgain(json.name)}`;
+    const mend = `The holder may have lost the lock despite this error. ${lookAgain(json.name)}`;
     throw notTaken(reason ?? outcome, mend);
   }
   const taken = `Stole ${name} from ${describeList(from)} in ${formatDuration(tookMs)}.`;

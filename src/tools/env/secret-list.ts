@@ -15,7 +15,10 @@ const faults: readonly (readonly [RegExp, string])[] = [
     'contains a non-printing or invalid character. Retype it',
   ],
   [/^(#+|\/\/|;)\s/, 'is a comment. Remove it'],
-  [/^(export )?LOCKMESH_\w+ ?[=:]/, 'starts with a variable name. Keep only the value'],
+  [
+    /^(export )?LOCKMESH_\w+ ?[=:]/,
+    'starts with a variable name. Remove the name and keep only the value',
+  ],
   [/^[[{]\s*"\w/, 'is JSON. Use a plain comma-separated list of secrets'],
   [
     /^\[[\w+/=-]{32,}([ ,][^\]]*\]|\]?)$|^- [\w+/=-]{32,}$/,
@@ -45,15 +48,16 @@ function checkLines(text: string, secrets: readonly string[], variable: string):
     const why = `line ${note + 1} looks like a comment, but every entry would count as a secret`;
     refuseVariable(
       variable,
-      `${why}. If it is a comment, remove it. If it is a passphrase, put all the secrets on ` +
-        'one line, separated by commas (OLD,NEW)',
+      `${why}. If it is a comment, remove the line. If it is a passphrase, put all the secrets ` +
+        'on one line, separated by commas (for example, OLD,NEW)',
     );
   }
   for (const [index, secret] of secrets.entries()) {
     if (isGeneratedKey(secret) && !isQuoted(secret) && faultOf(secret) === undefined) continue;
     const entry = entryOf(index, secrets);
     const why = `${entry} does not look like a generated key, but still grants access to the mesh`;
-    const mend = 'Remove anything that is not a secret. To generate a key, run npx lockmesh keygen';
+    const mend =
+      'Remove any entry that is not a secret. To generate a key, run: npx lockmesh keygen';
     // No peer exists yet, so there is no log.
     process.emitWarning(`Check ${variable}: ${why}. ${mend}.`);
   }
@@ -73,8 +77,8 @@ function isComment(entry: string): boolean {
 function checkOneLine(text: string, secrets: readonly string[], variable: string): void {
   if ([text, ...secrets].some(isQuoted)) {
     const mend =
-      'Remove the quotes. If they are already part of the secret on your running peers, see ' +
-      '"Secrets" in docs/api/lockmesh.env.md';
+      'Remove them. If they are already part of the secret that your running peers use, first ' +
+      'read "Secrets" in docs/api/lockmesh.env.md';
     refuseVariable(
       variable,
       `the secret is quoted, and the quotes would become part of it. ${mend}`,
@@ -111,6 +115,7 @@ function faultInList(secret: string, list: string): string | undefined {
   if (!/,\s/.test(list) || !/\s/.test(secret)) return undefined;
   if (!/[\w+/=-]{32}/.test(list) && !/[.!?]$|(^|\s)#/.test(secret)) return undefined;
   const mend =
-    'If it is a comment, remove it. If it really is a secret, remove the spaces after the commas';
+    'If it is a comment, remove it. If it is a secret, write the list with no spaces after ' +
+    'the commas so that it is not mistaken for a comment';
   return `looks like a comment, but every entry would count as a secret. ${mend}`;
 }

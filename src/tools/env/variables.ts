@@ -97,7 +97,7 @@ function damageOf(name: string, meant: string): string {
     return 'the name is preceded by a byte-order mark. Save the env file as UTF-8 without a BOM';
   }
   if (name.endsWith(meant) && /[\r\n]/.test(name)) {
-    const why = 'the variable name was merged with the previous line of the env file';
+    const why = 'Node read the previous line of the env file as part of the variable name';
     return (
       `${why}. This happens when a line contains only spaces or has no = sign. ` +
       'Remove that line, or comment it out with #'

@@ -17,7 +17,7 @@ export class SharedAnswers<T> {
     if (known !== undefined) return known.answer;
     if (this.#entries.size >= questionsMax) {
       return Promise.reject(
-        new Error('Too many different searches are in progress. Close some tabs.'),
+        new Error('Too many different searches are in progress. Close some dashboard tabs.'),
       );
     }
     const answer = ask().finally(() => {

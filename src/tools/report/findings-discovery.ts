@@ -82,12 +82,13 @@ function findTwoMeshes(seekers: readonly Seeker[]): Finding[] {
   const ageMs = Math.min(...ages);
   if (ageMs > twoMeshesAgeMsMax) return [];
   const what = `Split brain: two meshes were running until ${formatDuration(ageMs)} ago.`;
-  const why = 'Two peers may have held the same lock. Review the work done during the split.';
+  const why =
+    'Two peers may have held the same lock at once. Review the work done during the split.';
   const mend =
     kindOfSource(seekers[0]?.source ?? '') === 'kubernetes'
       ? `${check}. A pod can drop off the list while it is still running if you ` +
         'force-delete it, delete its node or remove its label.'
-      : `${check}, and that discoveryDelay is long enough for cached results to expire.`;
+      : `${check}, and that discoveryDelay is long enough for discovery caches to expire.`;
   return [{ ...finding, urgent: false, what, why, mend }];
 }
 
@@ -99,13 +100,16 @@ function warningAges({ at, events }: PeerReport, warning: string): readonly numb
 
 /** Why each fault of the list does harm. */
 export const harms = {
-  'no-list': 'Without an address list, a mesh cannot form, and new instances may fail to join.',
+  'no-list':
+    'Until discovery returns an address list, a new mesh cannot form, ' +
+    'and new instances may fail to join an existing one.',
   'not-listed': 'A peer can bootstrap a mesh only if all other instances can discover it.',
   'silent-address':
     'A new mesh cannot form while an address is unresponsive, because a peer at that address ' +
     'may already be granting locks.',
   'refusing-addresses':
-    'A new mesh can form only if more addresses respond than refuse connections.',
+    'A new mesh can form only if the addresses that respond outnumber those that ' +
+    'refuse connections.',
 } as const;
 
 /** Repeats the words of the oldest peer with this wait, which its log has too. */
@@ -135,7 +139,7 @@ function findUnlisted(seekers: readonly Seeker[]): Finding[] {
   });
   if (unlisted.length === 0) return [];
   const what = `${voter.source} does not list ${formatPeers(unlisted.map(({ id }) => id))}.`;
-  const why = 'If a voter is not listed, a network partition can cause split brain.';
+  const why = 'If a voter is not listed by discovery, a network partition can cause split brain.';
   const mend = `${listingCures[kindOfSource(voter.source)]}.`;
   return [{ code: 'not-listed', peer: null, urgent: false, what, why, mend }];
 }
@@ -178,7 +182,7 @@ function findOneZone(seekers: readonly Seeker[]): Finding[] {
   const ids = describeList(together.map(({ id }) => id).sort());
   const what = `${together.length} of ${count} voters run in the same zone: ${ids}.`;
   const why =
-    'If that zone fails, all locks are lost, and none are granted until a new mesh forms.';
+    'If that zone fails, all locks will be lost, and locking will stop until a new mesh forms.';
   const mend = `${zoneCure}.`;
   return [{ code: 'one-zone', peer: null, urgent: false, what, why, mend }];
 }
