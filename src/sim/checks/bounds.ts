@@ -83,7 +83,7 @@ export class Bounds extends Checker {
     if (silentMs >= dueMs || receivedStamp - echoed >= core.mesh.leaseMs / 12) return;
     const who = `${describeCore(core)} sent a keep-alive to ${peer}`;
     this.violate(
-      `${who} only ${silentMs} ms after its previous message, but should have waited ${dueMs} ms`,
+      `${who} too early: ${silentMs} ms after its previous message, instead of ${dueMs} ms`,
     );
   }
 }

@@ -105,7 +105,7 @@ export class Survival extends Checker {
     });
     if (!hasEnough) return;
     this.violate(
-      `a lock was lost although enough voters (${present.healthy.join(', ')}) were healthy. ` +
+      `a lock was lost even though enough voters (${present.healthy.join(', ')}) were healthy. ` +
         `Affected lock: ${describeClaim(claim)}`,
     );
   }

@@ -251,7 +251,7 @@ export function instanceOf(
 function requireFaultsOfInstances(faults: Swarm | Plan | null, nodes: readonly unknown[]): void {
   if (faults === null) return;
   if (!isSwarm(faults)) {
-    refuse(act, 'faults must be created with swarm() if you use discovery', faults);
+    refuse(act, 'options.faults must be created with swarm() if you use discovery', faults);
   }
   if (faults.guests) {
     refuse(act, 'the guests option of swarm() must be false if you use discovery', faults.guests);
@@ -296,7 +296,7 @@ function countedNodes(count: number): readonly SimNodeOptions[] {
 }
 
 function listedNodes(nodes: readonly (string | SimNodeOptions)[]): readonly SimNodeOptions[] {
-  if (!Array.isArray(nodes)) return refuse(act, 'nodes must be a number or a list', nodes);
+  if (!Array.isArray(nodes)) return refuse(act, 'options.nodes must be a number or a list', nodes);
   const count = { what: 'the number of nodes', least: 1, most: hostsMax };
   numberOf(act, nodes.length, count);
   const all = nodes.map((node: string | SimNodeOptions) => {
@@ -354,7 +354,7 @@ function latencyOf(network: unknown): Latency {
   const names = Object.keys(latencies).join(', ');
   return refuse(
     act,
-    `network must be a preset (${names}), a number of milliseconds or a distribution`,
+    `options.network must be a preset (${names}), a number of milliseconds or a distribution`,
     network,
   );
 }
@@ -383,7 +383,7 @@ function seedsOf(seeds: unknown): readonly number[] {
     return Array.from({ length: seeds }, (_, index) => index + 1);
   }
   if (!Array.isArray(seeds) || seeds.length === 0) {
-    return refuse(act, 'seeds must be a number or a non-empty list', seeds);
+    return refuse(act, 'options.seeds must be a number or a non-empty list', seeds);
   }
   const most = Number.MAX_SAFE_INTEGER;
   return seeds.map((seed: unknown) => {
@@ -393,12 +393,14 @@ function seedsOf(seeds: unknown): readonly number[] {
 
 function goalsOf(goals: unknown): readonly string[] {
   const isList = Array.isArray(goals) && goals.every((goal) => typeof goal === 'string');
-  return isList ? goals : refuse(act, 'goals must be a list of strings', goals);
+  return isList ? goals : refuse(act, 'options.goals must be a list of strings', goals);
 }
 
 function hasChecks(checks: unknown = true): boolean {
   if (typeof checks === 'boolean') return checks;
-  return checks === 'promises' || refuse(act, "checks must be true, false or 'promises'", checks);
+  return (
+    checks === 'promises' || refuse(act, "options.checks must be true, false or 'promises'", checks)
+  );
 }
 
 function flagOf(name: string, value: unknown, usual: boolean): boolean {

@@ -26,9 +26,10 @@ export const status: string = `
 Connecting to the mesh:
   - Flags take precedence over environment variables. The CLI tries LOCKMESH_URL
     first, then LOCKMESH_DISCOVER, then the variables for fixed voters.
-  - If you use --discover, the CLI queries the first peer that has a quorum, or
-    the oldest peer if none does. In single-host mode, run the CLI as the same
-    user as the peers. For Kubernetes discovery, run it inside a pod.
+  - If you use --discover, the CLI queries the first peer that has a quorum.
+    If no peer has one, it queries the oldest peer. In single-host mode, run the
+    CLI as the same user as the peers. For Kubernetes discovery, run it
+    inside a pod.
   - If you use --url, the CLI tries the URLs in order.
   - The output shows the mesh as one peer sees it. During a network partition,
     query a peer on each side.
@@ -51,9 +52,10 @@ Address results (status shows the first 10 addresses; doctor checks them all):
   silent        no usable response, for the reason shown
   unasked       the queried peer has no recent result for this address
 
-The epoch counts configuration changes, which are changes to the voters or to
-other mesh-wide options. During a change, a lock needs a quorum of both the old
-and the new voters. A new voter is shown as a member until the change completes.
+The epoch is a number that increases with each configuration change, such as
+replacing a voter or changing a mesh-wide option. During a change, a lock needs
+a quorum of both the old and the new voters. A new voter is shown as a member
+until the change completes.
 
 An unresponsive lock holder can delay a change by up to one lease period. The
 voters log a message if a change takes longer than a quarter of the lease
@@ -68,11 +70,11 @@ ${failures}`;
 export const locks: string = `
 Listing locks:
   - The list shows up to 20 locks, longest wait first.
-  - If a call uses the linger option and is queued on the peer that holds the
-    lock, the voters cannot see that it is waiting. A truncated list may then
-    omit the lock, even if the call has been waiting for a long time.
-  - Election candidates are not counted as waiting calls, and neither are
-    instances that wait while another instance runs a scheduled job.
+  - With the linger option, a call can be queued locally on the peer that holds
+    the lock. The voters cannot see that it is waiting, so a truncated list may
+    omit the lock even if the call has been waiting for a long time.
+  - Election candidates are not counted as waiting calls. Neither are instances
+    that are on standby while another instance runs a scheduled job.
   - A holder is "unconfirmed" if only the voters report it. This means that its
     process is busy, disconnected or dead.
   - Each semaphore takes one row. Use "locks NAME" to list its longest-held
@@ -80,11 +82,11 @@ Listing locks:
   - Names that start with lockmesh: are used by jobs and runOnce.
 
 Inspecting one lock:
-  - The second line explains why callers are waiting. For example, the holder
+  - The second line explains why calls are waiting. For example, the holder
     may be unresponsive, or two peers may have been waiting for each other for
     more than one lease period.
-  - The holder's process ID is shown only if the holder responds. Look it up on
-    the holder's host or in its container, for example with pm2 list.
+  - The holder's process ID is shown only if the holder responds. To find the
+    process, use a tool such as pm2 list on the holder's host or container.
   - A lock is reported as free only if all of its voters responded.
 
 Exit codes:
@@ -102,13 +104,13 @@ job, use "jobs NAME".
 
 Outcomes:
   no run yet  an instance has scheduled the job, but no run has been recorded
-  running     the run holds its lock. A crashed run can keep this state for up
-              to one lease period
+  running     the run holds its lock. After a crash, a run can still be shown
+              as running for up to one lease period
   succeeded   the job function returned
   failed      the job function threw, or a schedule() attempt was interrupted
   completed   the run finished. node-cron does not report whether it failed
   no result   the process crashed or shut down, or the run lost its lock. The
-              run is not repeated unless it uses schedule() with retries
+              run is not repeated unless the job uses schedule() with retries
   overdue     the next run is late (see below)
 
 A schedule() job is overdue if it has not started within one minute of its
@@ -120,8 +122,8 @@ that an unusually long gap is reported as overdue even if you planned it.
 The voters keep the last run of each job in memory for up to 35 days. There is
 room for about 20,000 jobs (a fifth of limits.recordsMax). A job that runs
 less than once a day takes up the space of two jobs. Job history is lost in a
-full shutdown. However, single-host mode keeps the last run of each schedule()
-job.
+full shutdown, except that single-host mode saves the last run of each
+schedule() job.
 
 Exit codes:
   0  the mesh can grant locks. Jobs affect the exit code only if you pass NAME
@@ -159,8 +161,8 @@ Symbols:
   !  a problem that will affect the mesh later, or a failed or overdue job
   ?  a note, such as a peer that was not checked, a voter that is not voting
      yet, a configuration change in progress, or unencrypted connections
-  ✓  a check that passed on all peers. If any peer did not send a report, only
-     the discovery address check can be marked as passed
+  ✓  a check that passed on all peers. If a peer's report is missing, no check
+     gets this symbol except the check of the discovery addresses
 
 If you use --discover:
   - doctor queries every address that discovery returns, so it also finds peers
@@ -178,15 +180,15 @@ ${seeStatus}`;
 
 export const steal: string = `
 Restarting the holder is safer than stealing its lock. This command requires the
-allowSteal option on the mesh. The voter that the CLI connects to steals the
-lock and then releases it to the next waiter.
+allowSteal option on the mesh. The CLI asks a voter to steal the lock and then
+release it to the next waiter.
 
   - The holder's lock.signal is aborted, but its code may keep running.
   - If the holder is unreachable, steal waits for up to one lease period.
   - Unless you pass --yes, steal requires a terminal and prompts you to type the
-    lock name. After you confirm, it checks the holder again and does nothing if
-    the holder has changed. If the lock changes hands in the few milliseconds
-    after that check, it is stolen from the new holder.
+    lock name. After you confirm, the CLI checks the holder again and does
+    nothing if the holder has changed. However, if the lock changes hands in the
+    few milliseconds after that check, it is stolen from the new holder.
   - To steal one permit of a semaphore, append its number: steal "smtp#3"
 
 Exit codes:
@@ -197,8 +199,8 @@ ${failures}
 ${seeStatus}`;
 
 export const demo = `
-The demo starts, kills, pauses and replaces real processes, and serves a
-dashboard for them until you press Ctrl-C.
+The demo starts, kills, pauses and replaces real processes. It also serves a
+dashboard, which stays available until you press Ctrl-C.
 
 Exit codes:
   0    the lock never had two holders, and only the paused holder lost it
@@ -227,8 +229,8 @@ arguments are not interpreted by a shell. On Windows, use WSL.
 Exit codes: the command's own exit code, 128 + a signal number, or one of these:
   2    usage error, or an enclosing lockmesh run already holds this lock
   3    any other error, such as a full queue
-  69   the mesh refused the connection or did not respond in time. The limit is
-       --timeout if set, 15 s with --if-available, and 2 min otherwise
+  69   the mesh refused the connection or did not respond in time. The time
+       limit is 2 min, or 15 s with --if-available. Use --timeout to change it
   75   the lock is held by another caller
   76   the lock was lost or about to expire, or the guard (see below) exited
   126  the command could not be started
@@ -240,14 +242,15 @@ Joining a service's existing mesh:
   - If you use --discover and omit a mesh-wide option, such as the lease, run
     uses the mesh's current value. If run has to bootstrap the mesh itself, it
     uses the option's default value.
-  - If you use --discover with the wrong secret or mesh name, run prevents the
-    service from bootstrapping a mesh. To limit the damage, run exits with code
-    69 if a peer refuses its connection and no instance accepts it within 3 s
-    (8 s if other run processes are present). If an address is unresponsive, run
-    waits longer, because the instance at that address may just be busy.
+  - If you use --discover with the wrong secret or mesh name, the service cannot
+    bootstrap a mesh while run is trying to join. For this reason, once a peer
+    has refused the connection, run exits with code 69 unless an instance
+    accepts it within 3 s (8 s if other run processes are present). If an
+    address is unresponsive, run waits longer, since that instance may just
+    be busy.
 
 When run can become a voter:
-  --voters     never. It joins as a member, so the voters need members: true
+  --voters     never. It joins as a member, so set members: true on the voters
   NAME:PORT    if the DNS name resolves to this host and the port is free
   kubernetes:  if its pod matches the selector and declares the port, and the
                port is free. The pod needs the RBAC Role even if it never votes
@@ -277,15 +280,15 @@ another holder:
     releases the lock.
   - If run is killed, the guard sends SIGKILL immediately.
 
-Work can still outlive the lock in these cases, so check the fencing token on
-every write:
+Check the fencing token on every write, because work can still outlive the lock
+in these cases:
   - The guard is paused or killed together with run, or the host is suspended.
   - A child of the command starts its own session, switches user, or runs
     elsewhere (docker run, for example). On systems other than Linux, a child
     also escapes the guard by starting its own process group. If the command
     itself starts a session or a process group, the guard can still stop it.
-  - The command is itself a lockmesh run. When the outer run stops it, the
-    innermost command keeps running for a moment.
+  - One lockmesh run is nested inside another. When the outer run stops the
+    inner one, the inner run's command keeps running for a moment.
   - A write is already in flight.
 
 Differences from flock:

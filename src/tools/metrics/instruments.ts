@@ -74,7 +74,7 @@ export function createInstruments(registry: Registry, { Counter, Histogram }: Cl
     refusals: new Counter(describe('refusals_total', 'Refused connections.', 'reason')),
     fires: new Counter(describe('job_fires_total', 'Finished and skipped job runs.', 'outcome')),
     acquire: seconds('acquire_duration', 'Time taken to acquire a lock.'),
-    hold: seconds('hold_duration', 'Time a lock was held until it was released or lost.'),
+    hold: seconds('hold_duration', 'How long each lock was held before it was released or lost.'),
     handOver: seconds(
       'handover_duration',
       'Time from the release of a lock until it is granted to the next waiter.',

@@ -149,6 +149,7 @@ export function describeUnanswered(
 ): string | null {
   if (unanswered.length === 0) return null;
   // The asked peer has no mesh, or still recovers.
-  if (unanswered.join() === from) return `${printable(from)} may not know about all ${what} yet.`;
+  if (unanswered.join() === from)
+    return `${printable(from)} may not have a complete list of ${what} yet.`;
   return `${printable(describeList(unanswered))} did not respond, so some ${what} may be missing.`;
 }
