@@ -117,7 +117,7 @@ function whyHalted(runState: RunState, halt: Halt): string {
     'nothing-left':
       'The scenario has not finished, but no events are left to run. ' +
       'Check for a promise that never settles.',
-    standstill: `Possible infinite loop: more than ${tasksAtOnceMax} events ran at the same instant`,
+    standstill: `Possible infinite loop: over ${tasksAtOnceMax} events ran at the same instant`,
     'task-limit': `The scenario exceeded the limit of ${tasksMax} simulated events`,
     'time-limit': `The scenario did not finish within ${limit} of virtual time`,
   };
