@@ -85,8 +85,8 @@ const describers: Record<RolloutCode, Describer> = {
       'Enough voters have the new options, so the mesh will attempt the change within 8 lease ' +
       'periods.',
     mend:
-      'If this persists, check that the voters can write their state files and can reach the ' +
-      'new voters.',
+      'If the change is still pending after that, check that the voters can write their state ' +
+      'files and can reach the new voters.',
   }),
   outdated: ({ peers, who }) => ({
     why:
@@ -102,8 +102,8 @@ const describers: Record<RolloutCode, Describer> = {
   outsiders: ({ awaited, waitingFor }) => ({
     what: `${awaited} ${verb(waitingFor, 'is', 'are')} not among the voters.`,
     why:
-      `The members option cannot be turned off while ${awaited} ` +
-      `${verb(waitingFor, 'is', 'are')} running.`,
+      `Setting members: false would exclude ${awaited}, so the change cannot be applied while ` +
+      `${verb(waitingFor, 'that peer is', 'those peers are')} running.`,
     mend:
       'If you are adding a voter, restart the remaining voters one at a time with the new ' +
       `voter list. Otherwise, stop ${awaited}.`,
@@ -150,7 +150,7 @@ const describers: Record<RolloutCode, Describer> = {
     return {
       why:
         `${who} cannot vote because too few of the active voters are responding. ` +
-        `However, ${awaited} ` +
+        `A new mesh cannot form while ${awaited} ` +
         `${verb(waitingFor, 'is', 'are')} still voting.`,
       mend: `Start the missing voters. If they are permanently gone, ${todo}.`,
     };

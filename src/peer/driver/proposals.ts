@@ -44,22 +44,25 @@ const explanations: Readonly<Record<Reason, (peers: string) => string>> = {
   busy: () => 'this peer has already proposed another change. Wait for that change to finish',
   'not-a-voter': () => 'this peer is not a voter. Propose the change from a voter',
   'no-members': () =>
-    'configuration changes require a mesh that allows members. Set members: true on all peers',
+    'configuration changes are only possible if the mesh allows non-voting members. ' +
+    'Set members: true on all peers',
   'too-many-voters': () =>
     'the old and new voter lists contain more than 32 voters combined. Change the voters in ' +
     'several steps',
   'old-version': (peers) => `the lockmesh version on ${peers} is too old. Upgrade lockmesh first`,
   'no-quorum': (peers) => `too few voters are available for a quorum. Check ${peers}`,
   unreachable: (peers) =>
-    `too few of the new voters are responding. Start ${peers}, and check the URLs`,
+    `too few of the new voters are responding. Start ${peers}, and check the voter URLs`,
   timeout: (peers) =>
-    `the change is still waiting for ${peers}, and may complete later. Check those peers`,
-  restarted: () => 'this peer restarted in-process. The other voters may still complete the change',
+    `the change is still waiting for ${peers}, but may complete later. Check ${peers}`,
+  restarted: () =>
+    'this peer restarted in-process while the change was pending. The other voters may still ' +
+    'complete it',
 };
 
 function explainUrl({ voter, url, cause }: BadUrl): string {
   const what = `this peer cannot reach ${voter} at ${describeUrl(url)} (${cause.message})`;
-  return `${what}. Check the URL, and check that ${voter} is running with the listen option`;
+  return `${what}. Check the URL, and make sure that ${voter} is running with the listen option`;
 }
 
 export class Proposals {

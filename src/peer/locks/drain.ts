@@ -78,8 +78,8 @@ export class Drain {
     const message =
       `Closing without releasing ${describeNames(names)}: the work is still running ` +
       `${workMsMax} ms after its signal was aborted. Other callers will have to wait for about ` +
-      'one lease period. Make the work stop when its signal is aborted, or pass a longer drain ' +
-      'time to close().';
+      'one lease period. Make sure that your callback returns when the signal is aborted, or ' +
+      'increase the drain option of close().';
     context.log.write('warn', message);
   }
 

@@ -76,7 +76,8 @@ export function describeHiddenListener(folder: string): string {
   return (
     `a peer is listening on a socket under ${printable(folder)}, but its socket file is not in ` +
     'that directory. That peer may still be granting locks. If the directory was deleted, find ' +
-    'the process with ss -xlp, and resume or terminate it. If each instance has a private ' +
-    'directory (for example, with PrivateTmp), switch to a directory that they all share'
+    "that peer's process with ss -xlp. Resume the process if it is paused, or terminate it. If " +
+    'each instance has a private directory (for example, with PrivateTmp), switch to a ' +
+    'directory that they all share'
   );
 }

@@ -17,7 +17,7 @@ export async function callList(list: ListAddresses): Promise<SourceAnswer> {
   const answer = await inTime(call(list).then(answerOf));
   if (answer !== undefined) return answer;
   const what = `did not return a result within ${answerMsMax / 1_000} s`;
-  throw fault(what, 'Check the service that it queries, and set a timeout on that request.');
+  throw fault(what, 'Check the service that the function queries, and add a timeout to the query.');
 }
 
 /** One invalid entry rejects the whole answer, because a founder needs the complete list. */
@@ -25,7 +25,7 @@ function answerOf(answer: unknown): SourceAnswer {
   if (!Array.isArray(answer)) throw fault(`returned ${describeAddress(answer)}`, cure);
   if (answer.length > addressesMax) {
     const what = `returned ${answer.length} addresses, but the limit is ${addressesMax}`;
-    throw fault(what, 'List only the instances of this service.');
+    throw fault(what, "Return only the addresses of this service's instances.");
   }
   return { list: Array.from(answer, addressIn) };
 }
@@ -45,7 +45,8 @@ function addressIn(entry: unknown, index: number): string {
   const what = `returned ${describeAddress(entry)} at index ${index}`;
   throw fault(
     what,
-    `${cure} Resolve host names first, and write IPv6 addresses as '[fd00::1]:7400'.`,
+    `${cure} Resolve any host names to IP addresses, and put IPv6 addresses in brackets, ` +
+      "as in '[fd00::1]:7400'.",
   );
 }
 

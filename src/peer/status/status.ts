@@ -144,7 +144,7 @@ function whyNoVote(voter: VoterStatus, { driver, durable, wallMs }: ViewSources)
     return 'not voting because another voter has different mesh-wide options';
   const isSetBack = self && durable.setBackFrom !== undefined;
   return isSetBack
-    ? 'waiting for other voters because its clock was set back'
+    ? "waiting for other voters because this peer's clock was set back"
     : 'recovering from a restart';
 }
 

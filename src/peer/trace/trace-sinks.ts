@@ -91,7 +91,8 @@ class StreamSink implements TraceSink {
     const line = `${JSON.stringify(record)}\n`;
     this.#bytesLeft -= Buffer.byteLength(line);
     if (this.#bytesLeft < 0) {
-      const why = 'the file reached limits.traceFileBytesMax, so tracing has stopped';
+      const why =
+        'the file reached its size limit (limits.traceFileBytesMax), so tracing has stopped';
       this.#giveUp(new RangeError(why));
     } else if (this.#stream.writable) this.#stream.write(line);
     else this.#giveUp(this.#stream.errored ?? new Error('the stream has ended'));
