@@ -18,7 +18,8 @@ export async function loadService(peer: Peer, log: Log): Promise<ObserverService
   } catch (err) {
     log.write(
       'error',
-      'Cannot load the module that serves observers. Check the lockmesh installation',
+      'Cannot load the module that serves observers such as the CLI. ' +
+        'Check the lockmesh installation',
       { err },
     );
     return undefined;

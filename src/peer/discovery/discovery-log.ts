@@ -57,8 +57,8 @@ export class DiscoveryLog {
 
   onPortInUse(): void {
     const message =
-      "This peer's port is already in use. The peer can acquire locks but cannot vote. It " +
-      `tries to listen on the port again every second. ${portCure}.`;
+      "This peer's port is already in use. Until the port is free, the peer can acquire locks " +
+      `but cannot vote. It will retry the port every second. ${portCure}.`;
     if (!this.#hasToldPort) this.#context.warner.warn({ type: 'port-in-use', message });
     this.#hasToldPort = true;
   }
@@ -119,9 +119,9 @@ export class DiscoveryLog {
       founding: 'it has no quorum',
       'newer-mesh': 'a newer mesh is running',
       pause:
-        'it was paused or its wall clock jumped forward. The pause or jump was longer than ' +
-        'both discoveryDelay and the lease period, so other instances may have replaced this ' +
-        'peer. The peer is now looking for a mesh to join.',
+        'it was paused or its wall clock jumped forward. The gap was longer than both the ' +
+        'discoveryDelay option and the lease period, so the other instances may have moved on ' +
+        'without this peer. It is now looking for a mesh to join.',
       hidden:
         `it cannot recreate its socket file in ${describeSource(this.#source)}. Without that ` +
         'file, other instances cannot find this peer. Check the directory. The peer will ' +

@@ -43,7 +43,9 @@ export function describeWait(wait: Wait, setting: Setting): string {
       return (
         `Forming a mesh: giving discovery (${source}) another ${describeMs(wait.leftMs)} to list ` +
         'every instance (see the discoveryDelay option)' +
-        (isFolder(setting) ? '' : '. After that, this peer waits for one lease period') +
+        (isFolder(setting)
+          ? ''
+          : '. After that, this peer waits for one lease period so that any old locks expire') +
         describeMissing(setting)
       );
     case 'old-locks':
@@ -85,7 +87,7 @@ export function describeWait(wait: Wait, setting: Setting): string {
         : `has been unresponsive for ${describeMs(forMs)}`;
       return (
         `${start}: ${named(address)} ${what} (${detail}). ` +
-        'A peer at that address may still be granting locks. ' +
+        'That address cannot be ignored, because a peer there may still be granting locks. ' +
         (pod
           ? silentPodCure(pod, cause)
           : silentCure(cause, isFolder(setting), setting.pidAt?.(address)))
@@ -109,8 +111,8 @@ function describeUnlisted({ addresses, advertise, list, source }: Setting): stri
   // `lockmesh run` has an address only if it is listed.
   if (addresses.length === 0) {
     return (
-      `${lists} process. An unlisted process can only join a running mesh, so start the ` +
-      'instances that discovery lists'
+      `${lists} process. An unlisted process can only join a mesh that is already running. ` +
+      'Start the listed instances first'
     );
   }
   const what = `${lists} peer (${fewOf(addresses.toSorted(loopbackLast))})`;
@@ -126,7 +128,7 @@ function describeUnlisted({ addresses, advertise, list, source }: Setting): stri
     return `${what}. This pod has no podIP yet. If this persists, check the pod's postStart hooks`;
   }
   if (advertise !== undefined) {
-    return `${what}. Set advertise to an address that discovery lists and that reaches this peer`;
+    return `${what}. Set the advertise option to an address from that list that reaches this peer`;
   }
   const isV6 = (address: string): boolean => address.startsWith('[');
   if (list.length === 0 || list.some((it) => addresses.some((own) => isV6(own) === isV6(it)))) {
@@ -154,7 +156,8 @@ const advertiseCure = "Check that the advertise address reaches this instance's 
 export const listingCures: Readonly<Record<Source['kind'], string>> = {
   name:
     'Use a DNS name that resolves to every instance, not to a load balancer. In Kubernetes, use ' +
-    `a headless Service with publishNotReadyAddresses. Also check listen.host. ${natCure}`,
+    'a headless Service with publishNotReadyAddresses. If you set listen.host, check that it is ' +
+    `one of the addresses in DNS. ${natCure}`,
   kubernetes:
     'If a pod was force-deleted or its label was removed, make sure that its process has ' +
     'stopped',
@@ -179,8 +182,8 @@ export const zoneCure: string =
   'the pods have a zone label, spread the pods across three availability zones';
 
 const eitherSide =
-  'Either side may be misconfigured. If only one side is granting locks, fix the options on ' +
-  'the side that is not';
+  'Either side may be misconfigured. If one side is already granting locks, fix the options on ' +
+  'the side that is not granting any';
 
 /** By the code of the fault. A peer cannot tell which side has the intended options. */
 const mismatchCures: ReadonlyMap<unknown, string> = new Map([
@@ -211,15 +214,16 @@ export function silentCure(cause: string | undefined, isInFolder: boolean, pid?:
   if (cure !== undefined) return cure;
   if (cause === 'crowded') {
     return (
-      'Check whether that peer is being flooded with connections, or raise its ' +
-      'limits.strangersMax option'
+      'Check whether that peer is being flooded with connections. If the traffic is expected, ' +
+      'raise the limits.strangersMax option on that peer'
     );
   }
   const isMute = cause === 'timeout' || cause === 'no-route';
   const isHangUp = cause === 'closed' || cause === 'other-service';
   if (!isMute && !isHangUp) return 'Check the log and the options of the process at that address';
   if (isInFolder) {
-    const advice = 'may be busy or paused. If this persists, resume or terminate it';
+    const advice =
+      'may be busy or paused. If it is paused, resume it. If it stays unresponsive, terminate it';
     if (pid !== undefined) return `The process with pid ${pid} ${advice}`;
     const where =
       process.platform === 'win32'
@@ -234,9 +238,10 @@ export function silentCure(cause: string | undefined, isInFolder: boolean, pid?:
     );
   }
   return (
-    'Possible causes: a proxy, a sidecar or another program is responding at that address, or ' +
-    'the tls option is set on only one side. If you use a sidecar, configure it not to intercept ' +
-    'the lockmesh port. If no instance runs at that address, remove the address from discovery'
+    'Another program, such as a proxy or a sidecar, may be responding at that address. It is ' +
+    'also possible that the tls option is set on only one side. If you use a sidecar, configure ' +
+    'it not to intercept the lockmesh port. If no instance runs at that address, remove the ' +
+    'address from discovery'
   );
 }
 

@@ -124,8 +124,8 @@ export function requireProtection(options: Protected): void {
   if (tls?.ca !== undefined) return requireCertificates(listen);
   const message =
     `Cannot create peer: the listener on ${describePlace(listen)} would accept any client ` +
-    'without authentication. To fix this, either set a secret, enable mTLS with tls.ca, or ' +
-    'listen on 127.0.0.1. To allow unauthenticated clients, set insecure: true. You can ' +
+    'without authentication. Set a secret, enable mTLS with tls.ca, or listen on 127.0.0.1. ' +
+    'If you want to allow unauthenticated clients, set insecure: true. You can ' +
     'generate a secret with: npx lockmesh keygen';
   throw new ConfigError(message, { field: 'secret' });
 }
@@ -136,7 +136,7 @@ function requireCertificates(listen: ResolvedListen): void {
   const message =
     'Cannot create peer: listen.server does not request client certificates, so any client could ' +
     'acquire locks. Set a secret, or use an HTTPS server with ca and requestCert: true (mTLS). ' +
-    'If a proxy verifies the certificates, set insecure: true.';
+    'If a proxy already verifies client certificates, set insecure: true.';
   throw new ConfigError(message, { field: 'listen.server' });
 }
 

@@ -300,7 +300,7 @@ function requireRole({ id, listen, mesh }: ResolvedOptions): void {
       `Cannot create peer: id must be one of the voters (${voters.join(', ')}), received ` +
       `${describeValue(id)}. If this peer should vote, add it to voters. To run it as a ` +
       'non-voting member, set members: true on this peer and on the voters. If you are ' +
-      'removing this peer from the mesh, only this peer needs members: true';
+      'removing this peer from the mesh, it is enough to set members: true on this peer';
     throw new ConfigError(message, { field: 'id' });
   }
   const isReached = members || voters.length > 1;

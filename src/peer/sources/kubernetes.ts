@@ -42,7 +42,7 @@ export async function listPods(
   // An observer, or a peer whose port is in use.
   if (own.all.length === 0) {
     const obstacle =
-      `${selector} matches no pod that has an IP address and declares containerPort ` +
+      `${selector} matches no pod with both an IP address and containerPort ` +
       `${query.port}. Check the pods' labels and ports`;
     return list.length > 0 ? answer : { ...answer, obstacle };
   }
@@ -80,8 +80,7 @@ function mayBeThisPod(pod: HostedPod): boolean {
 
 /** A missing `podIP` is normal at a start. The peer names it after `discoveryDelay`. */
 function whyUnlisted(self: Pod | undefined, selector: string, port: number): string | undefined {
-  const so =
-    'so this peer can only join a running mesh. If this pod is an instance of the service,';
+  const so = 'so this peer can only join a running mesh. If this pod should be able to vote,';
   if (self === undefined) {
     return `${selector} does not match this pod, ${so} correct the selector or the pod's labels`;
   }

@@ -30,15 +30,15 @@ const containerCure =
 
 const doubts = {
   service:
-    "for example because of systemd's PrivateTmp or DynamicUser. Instances in other units will " +
-    'form a separate mesh, so two instances could hold the same lock. Choose a directory that ' +
-    "all instances share, for example under the service user's home directory.",
+    "possibly because of systemd's PrivateTmp or DynamicUser setting. Instances in other units " +
+    'will form a separate mesh, so two instances could hold the same lock. Choose a directory ' +
+    "that all instances share, for example under the service user's home directory.",
   container:
     'because it is not on a volume. If other containers or pods run this service, each will form ' +
     `its own mesh, so two instances could hold the same lock. ${containerCure}`,
   pod:
-    'for example because it is an emptyDir. If other pods run this service, each will form its ' +
-    `own mesh, so two instances could hold the same lock. ${containerCure}`,
+    'possibly because it is an emptyDir volume. If other pods run this service, each will form ' +
+    `its own mesh, so two instances could hold the same lock. ${containerCure}`,
 };
 
 /** A warning if the folder is private. The workers of one service or pod may still share it. */
