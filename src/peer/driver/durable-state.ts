@@ -270,8 +270,8 @@ function hashOf(text: string): string {
 function refuseContent(received: string): never {
   const expected = 'a new file or a valid state file for this lockmesh version';
   const mend =
-    'Check the path. If the path is correct, verify the clocks on all hosts, and then delete ' +
-    'the file. The clocks must be correct because a voter that has lost its state file derives ' +
-    'fencing tokens from its system clock';
+    'Check the path. If the path is correct, check the system clock on every host, and then ' +
+    'delete the file. The clocks must be accurate because a voter that has lost its state file ' +
+    'derives fencing tokens from its system clock';
   return refuseOption('stateFile', expected, `${received}. ${mend}`);
 }

@@ -77,7 +77,7 @@ export function clockAheadWarning(peer: string, { aheadMs, allowedMs }: Lead): P
   const message =
     `Closed the connection to ${peer} because its fencing token clock is ${aheadMs} ms ahead of ` +
     `this host's wall clock. The limit (maxClockAhead) is ${allowedMs} ms. Check ` +
-    `the clocks on both hosts. If both are correct and ${peer} does not reconnect, set ` +
+    `the clocks on both hosts. If they are correct but ${peer} does not reconnect, set ` +
     `maxClockAhead above ${aheadMs} ms on all peers.`;
   return { type: 'clock-ahead', message, peer };
 }
@@ -133,11 +133,11 @@ export interface NestedCall {
 export function nestedWarning({ wanted, held, inner, outer, isOwn }: NestedCall): PeerWarning {
   const names = describeNames(held);
   const problem = isOwn
-    ? `is waiting inside a callback that already holds ${names}. The call will fail after ` +
-      "one lease period if the callback awaits it. Use the callback's lock object instead " +
-      `of acquiring ${wanted} again.`
-    : `is waiting while its caller holds ${names}. Other callers are waiting for ${names}, so ` +
-      `this could cause a deadlock. Release ${names} first, or set a timeout.`;
+    ? `is waiting inside a callback that already holds ${names}. If the callback awaits this ` +
+      "call, the call will fail after one lease period. Use the callback's lock object " +
+      `instead of acquiring ${wanted} again.`
+    : `is waiting while its caller holds ${names}. Other requests are waiting for ${names}, ` +
+      `so this could cause a deadlock. Release ${names} first, or set a timeout.`;
   const message =
     `A call to acquire ${wanted} ${problem} If the code that holds ${names} does not await this ` +
     'call, add { holding: [] } to the options so that the call is not treated as nested. The ' +
@@ -166,8 +166,8 @@ export function traceWarning(cause: unknown): PeerWarning {
 export function setBackWarning(aheadMs: number): PeerWarning {
   const message =
     'This peer restarted in-process because the clock that it uses for fencing tokens was ' +
-    `${aheadMs} ms ahead of this host's wall clock. Any locks that it held are lost. It will ` +
-    'vote again once enough other voters have responded.';
+    `${aheadMs} ms ahead of this host's wall clock. The peer has lost any locks that it held, ` +
+    'and will vote again once enough other voters have responded.';
   return { type: 'restarted', message };
 }
 
@@ -190,9 +190,9 @@ export function givesWayWarning(detail: string): PeerWarning {
 export function otherMeshWarning(peer: string): PeerWarning {
   const message =
     `Closed the connection to ${peer} because it belongs to a different mesh with different ` +
-    'voters. Both meshes can grant the same lock (split brain). If both meshes belong to the ' +
-    'same service, stop the peers of one mesh. Otherwise, give each service its own mesh name, ' +
-    'and check the URLs in the voters option.';
+    'voters. Both meshes can grant the same lock (split brain). If they belong to the same ' +
+    'service, stop all peers in one mesh. If they belong to different services, give each ' +
+    'service its own mesh name, and check the URLs in the voters option.';
   return { type: 'refused', message, peer };
 }
 
@@ -200,14 +200,15 @@ export function certificateWarning(): PeerWarning {
   const message =
     'Other peers reject the certificate in tls.cert when this peer connects to them, because its ' +
     'extended key usage allows only server authentication. Use a certificate that also allows ' +
-    'client authentication. If the certificate is from a public CA, omit tls.ca and set a secret.';
+    'client authentication. If the certificate is from a public CA, omit tls.ca and ' +
+    'authenticate peers with a secret instead.';
   return { type: 'certificate', message };
 }
 
 export function unsettledWarning(voters: readonly string[]): PeerWarning {
   const message =
-    'This peer is ready, but the mesh may not survive if a peer crashes. For two lease periods, ' +
-    'either a voter has been missing or a connection to a voter has been down. ' +
+    'This peer is ready, but the mesh may lose its quorum if a peer crashes. For the last two ' +
+    'lease periods, a voter has been missing or a connection to a voter has been down. ' +
     `The current voters are ${voters.join(', ')}. Run ` +
     "npx lockmesh doctor to check that all instances can reach each other's ports.";
   return { type: 'unsettled', message };

@@ -64,7 +64,7 @@ export const missingCertificate: Cause = {
 /** @param error a code of OpenSSL */
 export function refusedCertificate(error: string): Cause {
   const detail =
-    `the client certificate failed verification (${error}). It must be currently valid, be ` +
-    'issued by a CA in tls.ca, and allow client authentication';
+    `the client certificate failed verification (${error}). It must be within its validity ` +
+    'period, be issued by a CA in tls.ca, and allow client authentication';
   return { code: 'tls', detail, clientCertificate: 'refused' };
 }

@@ -131,8 +131,8 @@ function cureOf(status: number | undefined, { account, selector }: PodQuery): st
       );
     case 403:
       return (
-        "Check RBAC: this pod's service account needs a Role that allows the list verb on pods, " +
-        `and a RoleBinding, in namespace ${account.namespace}`
+        "Check RBAC: this pod's service account needs a Role that allows the list verb on pods. " +
+        `Create both the Role and its RoleBinding in namespace ${account.namespace}`
       );
     case 429:
       return (

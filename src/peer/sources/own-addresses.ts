@@ -93,9 +93,9 @@ export class OwnAddresses {
     if (this.#isUnreadable) {
       return (
         'returned a list of addresses, but this peer cannot read its network interfaces to ' +
-        'check whether it is on that list. Set listen.host or advertise to the address that ' +
-        "discovery lists for this peer. If you use systemd's RestrictAddressFamilies setting, " +
-        'add AF_NETLINK to it'
+        'check whether it is on that list. Set the listen.host or advertise option to the ' +
+        "address that discovery lists for this peer. If you use systemd's " +
+        'RestrictAddressFamilies setting, add AF_NETLINK to it'
       );
     }
     const [common] = list.flatMap((address) => this.#interfaces.get(address) ?? []);
@@ -108,8 +108,8 @@ export class OwnAddresses {
     }
     if (!extra.some((address) => this.#own.includes(address))) return undefined;
     return (
-      'lists this peer only by its IPv6 address, and IPv6 records are ignored when the name ' +
-      'also has IPv4 records. Either add an IPv4 record for every instance or remove all IPv4 ' +
+      'lists this peer only by its IPv6 address, but the name also has IPv4 records, so its IPv6 ' +
+      'records are ignored. Either add an IPv4 record for every instance or remove all IPv4 ' +
       'records'
     );
   }
