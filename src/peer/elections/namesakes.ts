@@ -34,8 +34,8 @@ export class Namesakes {
       const message =
         `The ${kind} ${describeNames([name])} is waiting because this peer already has a ` +
         'singleton or election with the same name. This can happen after a hot reload. To fix ' +
-        'this, either restart the process, or stop the old one before you create the new one. ' +
-        'Use stop() for a singleton and close() for an election.';
+        'this, restart the process, or change your code to stop the old one before creating ' +
+        'the new one. Call stop() on a singleton, or close() on an election.';
       this.#warner.warn({ type: 'same-name', message });
     });
   }

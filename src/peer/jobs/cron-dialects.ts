@@ -56,11 +56,11 @@ function fromAws(fields: readonly string[]): CronExpression {
   const reject = (rule: string): never => {
     const layout = 'the AWS format (minute hour day month weekday year)';
     const what =
-      `a six-field expression with "?" as its third or fifth field is parsed in ${layout}. In ` +
-      `that format, ${rule}`;
+      `this expression is parsed in ${layout}, because it has six fields and the third or ` +
+      `fifth is "?". In that format, ${rule}`;
     return refuse(act, what, fields.join(' '));
   };
-  if (year !== '*') reject('the year must be "*" (schedules have no end date)');
+  if (year !== '*') reject('the year must be "*" (a schedule cannot have an end date)');
   if (fields.filter((field) => field === '?').length > 1) reject('only one field may be "?"');
 
   // croner lacks two AWS forms: hours that wrap around midnight, and L alone for Saturday.
@@ -88,8 +88,8 @@ export function ambiguityOf(when: unknown): string | null {
   // Quartz has no weekday 0.
   const quartz = numbers.includes(0) ? '' : `, or as ${withNames(field, 1)} to match Quartz`;
   return (
-    `The weekday in ${describeValue(when)} is ambiguous: lockmesh reads ${reading}, ` +
-    'as Spring does, but Quartz numbers Sunday as 1. ' +
+    `The weekday in ${describeValue(when)} is ambiguous: lockmesh follows Spring and reads ` +
+    `${reading}, but Quartz counts from Sunday as day 1. ` +
     `Write the weekday as ${withNames(field, 0)} to keep the current schedule${quartz}.`
   );
 }

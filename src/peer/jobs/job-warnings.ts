@@ -39,7 +39,7 @@ export function noRoomError(job: string, fire: JobFire): OverloadedError {
   const message =
     `Cannot run ${describeFire(job, fire)}: the mesh ran out of space for job history, so it ` +
     'cannot prevent a duplicate run. If the voters have reached limits.recordsMax or ' +
-    'limits.recordBytesMax, raise that limit. If the history of this job has reached its ' +
+    "limits.recordBytesMax, raise the limit that was reached. If this job's history is at its " +
     `maximum size (${(pagesMax * pageBytesMax) / 1_000} kB), split the job into several jobs. ` +
     'To run this occurrence anyway, pass a string ID to the job instead of the ' +
     'scheduled time';
@@ -49,8 +49,8 @@ export function noRoomError(job: string, fire: JobFire): OverloadedError {
 export function futureWarning(job: string, fire: JobFire): PeerWarning {
   const message =
     `This instance was asked to run ${describeFire(job, fire)}, which is more than an hour in ` +
-    'the future. When that time arrives, the real run may be skipped as a duplicate. Pass the ' +
-    'scheduled time of the occurrence, in milliseconds since the Unix epoch.';
+    'the future. When that time arrives, the scheduled run may be skipped as a duplicate. Pass ' +
+    'the scheduled time of the occurrence, in milliseconds since the Unix epoch.';
   return { type: 'job-time', message, ...fieldsOf(job, fire) };
 }
 
@@ -58,22 +58,22 @@ export function ownClockWarning(job: string): PeerWarning {
   const message =
     `Instances disagree on the scheduled time of job ${describeNames([job])}. This happens if ` +
     'each instance passes its own current time, such as new Date(), or if only some instances ' +
-    'pass a time. To avoid duplicates, this peer skips its call when another instance has just ' +
-    'run the job. Pass the same kind of value on every instance: the scheduled time, a string ' +
-    'ID for the occurrence, or nothing.';
+    'pass a time. To avoid duplicates, this instance skips the run if another instance has just ' +
+    'run the job. Call the job the same way on every instance: with the scheduled time, with a ' +
+    'string ID for the occurrence, or with no argument.';
   return { type: 'job-time', message, job };
 }
 
 export function unsharedWarning(name: string, cause: unknown): PeerWarning {
   const message =
     `Cannot share the result of ${describeNames([name])}: ${messageOf(cause)}. Only callers on ` +
-    'this instance receive the result. Later callers will receive an earlier result or run the ' +
-    'work again.';
+    'this instance receive the result. Later callers will either receive a previously shared ' +
+    'result or run the work again.';
   return { type: 'run-once', message, cause };
 }
 
 export function hiddenWarning(name: string, path: string): PeerWarning {
-  const cause = new Error(`${truncate(path, 200)} is not enumerable, or its key is a symbol`);
+  const cause = new Error(`${truncate(path, 200)} is a non-enumerable or symbol-keyed property`);
   const message =
     `Cannot share the full result of ${describeNames([name])}: ${cause.message}. Only callers ` +
     'that were already waiting on this instance will receive that property. Return plain data ' +
@@ -95,15 +95,16 @@ export function recordsWarning(missing: readonly string[]): PeerWarning {
   const message =
     `This voter could not copy the job history from ${missing.join(', ')} within one lease ` +
     'period, and is continuing with the history from the other peers. A recent scheduled run or ' +
-    'runOnce call may be repeated. Restart a voter only when all other voters are ready.';
+    'runOnce call may be repeated. To reduce this risk, restart a voter only when all other ' +
+    'voters are ready.';
   return { type: 'records', message };
 }
 
 export function forgottenWarning(voters: readonly string[]): PeerWarning {
   const message =
     `The mesh may have lost job history when ${voters.join(', ')} restarted. A recent scheduled ` +
-    'run or runOnce call may be repeated. Use three or more voters, and restart them one at a ' +
-    'time.';
+    'run or runOnce call may be repeated. To reduce this risk, use three or more voters, and ' +
+    'restart them one at a time.';
   return { type: 'records', message };
 }
 

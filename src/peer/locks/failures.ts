@@ -127,8 +127,8 @@ function describeInterruption({ kind, ms }: Interruption): string {
     ? `this process was paused for ${describeMs(ms)}, and its lease expired. Stop the protected ` +
         'work. Move long computations to a worker thread, or set a longer lease'
     : `this host's wall clock jumped forward by ${describeMs(ms)}, so the lock is treated as ` +
-        'expired. Stop the protected work. If the jump was not caused by suspending the host, ' +
-        'configure its time service (NTP) to adjust the clock gradually';
+        'expired. Stop the protected work. A jump can be caused by suspending the host. If the ' +
+        'host was not suspended, configure its time service (NTP) to adjust the clock gradually';
 }
 
 /** The error of a call for a lock that its caller holds. */
@@ -145,7 +145,7 @@ function guessedReentrantError(holds: readonly string[], request: ClaimRequest):
   const held = holds.find((name) => names.includes(name)) ?? holds[0] ?? '';
   const message =
     `Cannot acquire ${describeRequest(request)}: the call was made inside a callback that ` +
-    `already holds ${describeNames([held])}, and has been blocked for at least one lease ` +
+    `already holds ${describeNames([held])}. The call has been blocked for at least one lease ` +
     "period. Use the callback's lock object instead of acquiring the lock again. If the " +
     'callback does not await this call, pass { holding: [] } to the call so that it is not ' +
     'treated as nested.';
@@ -167,8 +167,9 @@ function deadlockError(
     return `${peer} ${held}is waiting for ${describeNames(wants)}`;
   });
   const guessed = request.isGuess
-    ? ` The enclosing callback holds ${describeNames(held)}. If the callback does not await ` +
-      'this call, pass { holding: [] } to the call so that it is not treated as nested.'
+    ? ` The call was made inside a callback that holds ${describeNames(held)}. If the callback ` +
+      'does not await this call, pass { holding: [] } to the call so that it is not treated as ' +
+      'nested.'
     : '';
   const message =
     `Cannot acquire ${describeRequest(request)}: deadlock detected (${waits.join('; ')}). ` +
@@ -212,8 +213,8 @@ function overloadedError(
   const names = namesShownFor(request);
   const why =
     reason === 'overloaded'
-      ? 'the request cannot get a quorum because voters are at capacity. Either make fewer ' +
-        'concurrent lock requests, or raise limits.entriesMax or limits.waitersMax'
+      ? 'the request cannot get a quorum because too many voters are at capacity. Either make ' +
+        'fewer concurrent lock requests, or raise limits.entriesMax or limits.waitersMax'
       : 'this peer has reached limits.claimsMax. Make fewer concurrent lock requests, or ' +
         'raise the limit';
   const by = reason === 'overloaded' ? 'voters' : 'peer';

@@ -22,7 +22,7 @@ export function folderOf(text: string): string {
     refuseOption(
       'discover',
       wanted,
-      `${describeValue(text)}. On Windows, this path depends on the current drive, so ` +
+      `${describeValue(text)}. On Windows, this path is resolved against the current drive, so ` +
         'processes started from different drives would form separate meshes',
     );
   }

@@ -62,7 +62,7 @@ const excluded = {
   voters: 'With discovery, voters are chosen automatically',
   id: 'With discovery, each process generates its own id',
   quorum: 'With discovery, the quorum is always a majority',
-  replicas: 'With discovery, every voter votes on every lock',
+  replicas: 'With discovery, all voters take part in every lock request',
   stateFile: 'With discovery, a restarted peer gets a new id and does not need its old state',
 } as const;
 
@@ -107,7 +107,8 @@ function advertiseOf(value: unknown, source: Source): string | undefined {
   return refuseOption(
     'advertise',
     wanted,
-    `${received}. To use different ports, set discover to a function that lists the addresses`,
+    `${received}. To advertise a different port, set the discover option to a function that ` +
+      'returns the addresses of all instances',
   );
 }
 

@@ -147,8 +147,9 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
       if (this.#probe(name) === 'held') return release;
       const fault =
         'cannot be used because the file system or the JavaScript runtime does not support ' +
-        'exclusive file access, which lockmesh needs to detect running processes. Use Node, and ' +
-        'choose a directory on a local NTFS disk, such as ~/.billing-locks.';
+        'exclusive file access, which lockmesh needs to detect running processes. Run the ' +
+        'process with Node.js, and choose a directory on a local NTFS disk, such as ' +
+        '~/.billing-locks.';
       throw new FolderError(this.#path, fault);
     } catch (error) {
       release();

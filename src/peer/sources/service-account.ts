@@ -14,7 +14,7 @@ export interface ServiceAccount {
 }
 
 export const reachCure =
-  'Check the API server, and check that no network policy or sidecar is blocking it';
+  'Check the API server, and make sure that no network policy or sidecar is blocking access to it';
 
 /** Has no `cause`, because a cause with ENOTFOUND would count as an empty list. */
 export class KubernetesError extends Error {
@@ -45,7 +45,7 @@ export function findServiceAccount(): ServiceAccount {
         "Set it to the API server's port, such as 443",
       );
     }
-    const variable = host ? `${portName} is not set to a port` : 'HOST is not set';
+    const variable = host ? `${portName} is not set` : 'HOST is not set';
     throw new KubernetesError(
       `the discover option uses the Kubernetes API, but KUBERNETES_SERVICE_${variable}`,
       'Run this process inside a pod, for example with kubectl exec. Outside Kubernetes, set ' +
