@@ -83,8 +83,8 @@ export interface NodeSizes {
   /** Number of finished voting rounds that this peer remembers. */
   readonly endings: number;
   /**
-   * Number of voting rounds that this peer is waiting on. It has received conditional votes that
-   * only count once those rounds have finished.
+   * Number of voting rounds that must finish before the conditional votes that this peer has
+   * received can take effect.
    */
   readonly awaiting: number;
   /** Number of elections that this peer observes. */
@@ -104,9 +104,9 @@ const lateMsMin = 20;
  * The protocol state of one peer, with no clocks, sockets or timers of its own. The driver passes
  * each input to `step` and executes the outputs in order.
  *
- * After each input, the driver must send `flush` at the end of the event loop turn if `unsent` is
- * true, and send `wake` soon after the time that `nextWake()` returns. Extra `flush` and `wake`
- * inputs are harmless.
+ * After each input, the driver must check `unsent` and `nextWake()`. If `unsent` is true, it must
+ * send `flush` at the end of the event loop turn. If `nextWake()` returns a time, it must send
+ * `wake` soon after that time. Extra `flush` and `wake` inputs are harmless.
  */
 export class Node {
   readonly #voters: VoterSet;
@@ -128,8 +128,8 @@ export class Node {
 
   /**
    * Creates a node. A voter starts in recovery, during which it does not vote. A bootstrapping peer
-   * has no earlier votes to recover, so it starts voting immediately, or on the `open` input if
-   * `discovery.gathers` is set.
+   * has no earlier votes to recover, so it skips this phase. If `discovery.gathers` is set, that
+   * peer starts voting when it receives the `open` input. Otherwise, it starts immediately.
    *
    * @param slots used only by `restore`
    */
@@ -278,7 +278,7 @@ export class Node {
 
   /**
    * Checks whether a claim (a lock request) is still held at `time`. The result is accurate even if
-   * you have not called `step` with that time yet (rule 6.7).
+   * you have not called `step` with that time yet. See rule 6.7 in docs/internals/protocol.md.
    */
   holds(claim: ClaimId, time: Time): boolean {
     return this.validForMs(claim, time) > 0;
@@ -334,14 +334,17 @@ export class Node {
   }
 
   /**
-   * This peer's desired configuration and what it is waiting for. `null` if `fixedIds` is not set
-   * (section 16).
+   * This peer's desired configuration and what it is waiting for. The value is `null` if the
+   * `fixedIds` option is not set. See section 16 of docs/internals/protocol.md.
    */
   get wishView(): WishView | null {
     return this.#changes.ids.view;
   }
 
-  /** Value to pass as the `kept` option to the next node in this process (rule 12.16). */
+  /**
+   * State to carry over if you replace this node within the same process. Pass it to the new node
+   * as the `kept` option. See rule 12.16 in docs/internals/protocol.md.
+   */
   get kept(): AgreementState | undefined {
     return this.#changes.kept;
   }

@@ -4,7 +4,7 @@
 
 /**
  * The mode of a lock. An `exclusive` lock has a single holder. A `shared` lock can have any number
- * of holders, but cannot be held exclusively at the same time.
+ * of holders. A lock is never held in both modes at the same time.
  */
 export type LockMode = 'exclusive' | 'shared';
 
@@ -90,9 +90,9 @@ export interface AcquireOptions extends TryAcquireOptions {
    * Cycles of more than 32 calls are not detected.
    *
    * By default, the peer infers the held locks from the call's async context. This inference can be
-   * wrong. If a lock callback starts a server or a background task without awaiting it, that code
-   * also appears to hold the lock. To reduce false alarms, the peer waits for one lease period
-   * before it reports a deadlock that involves inferred locks.
+   * wrong. For example, if a lock callback starts a server or a background task without awaiting
+   * it, the server or task also appears to hold the lock. To reduce false alarms, the peer waits
+   * for one lease period before it reports a deadlock that involves inferred locks.
    *
    * @default the locks and permits held by the enclosing callbacks
    */
@@ -100,15 +100,16 @@ export interface AcquireOptions extends TryAcquireOptions {
 }
 
 /**
- * Options for `peer.acquireAny()`. The call can succeed with any one of the requested locks, so
- * `holding` only affects deadlock detection if the caller already holds all of them.
+ * Options for `peer.acquireAny()`. The call needs only one of the requested locks to succeed. For
+ * this reason, the `holding` option affects deadlock detection only if the caller already holds
+ * every requested lock.
  */
 export type AcquireAnyOptions = Omit<AcquireOptions, 'steal'>;
 
 /**
  * An acquired lock, which is held until it is released or lost. If it is lost, `held` becomes
- * `false` before the lock is granted to anyone else. `signal` normally also aborts before then, but
- * may abort later if the process is paused.
+ * `false` before the lock is granted to anyone else. The lock's `signal` normally aborts before
+ * that point too, but it can be late if the process is paused.
  */
 export interface Lock extends AsyncDisposable {
   /** Time at which the lock was granted, in milliseconds since the Unix epoch (local clock). */
@@ -150,9 +151,9 @@ export interface Lock extends AsyncDisposable {
   readonly signal: AbortSignal;
   /**
    * The fencing token: a safe integer that is greater than the token of every earlier holder that
-   * conflicts with this one. If the lock covers several names, this is true for each name. To
-   * protect a data store from late writes by a previous holder, make the store reject any token
-   * that is lower than the highest one it has seen.
+   * conflicts with this one. If the lock covers several names, this guarantee applies to each of
+   * them. To protect a data store from late writes by a previous holder, make the store reject any
+   * token that is lower than the highest one it has seen.
    */
   readonly token: number;
   /**
@@ -185,8 +186,8 @@ export interface Lock extends AsyncDisposable {
    * method directly as a callback, as in `.finally(lock.release)`.
    *
    * In a loop, `void lock.release()` is faster than `await lock.release()`, because the release and
-   * the next request are then sent together. However, await the last release before your code exits
-   * the process or blocks the event loop, to make sure that the release has been sent.
+   * the next request are then sent together. If your code is about to exit the process or block the
+   * event loop, await the last release to make sure that it has been sent.
    *
    * @returns a promise that resolves when the release has been sent to the other peers, after which
    * the process can safely exit. It never rejects

@@ -20,8 +20,8 @@ export type SimNodeName = string | number;
 /** Options for {@link SimNode.crash}. */
 export interface SimCrashOptions {
   /**
-   * The effect on the node's disk, if it has one. A write in progress is either kept or lost, or
-   * the whole disk is erased.
+   * The effect on the node's disk, if it has one. The first two values determine whether a write in
+   * progress survives the crash. `wiped` erases the whole disk.
    *
    * @default 'last write lost'
    */
@@ -209,8 +209,8 @@ export class SimNode {
   }
 
   /**
-   * Stops the process like `stop()`, and turns the node into a spare, which stays down until you
-   * call `restart()`. Its disk is preserved.
+   * Stops the process like `stop()`, and marks the node as a spare. A spare node stays down until
+   * you call `restart()`. The node's disk is preserved.
    *
    * @throws `TypeError` for invalid options, or if the simulation uses the `discovery` option
    * @example
@@ -367,8 +367,8 @@ export class SimNode {
    *   lost its lock, because lockmesh also tolerates these errors in production. A failed assertion
    *   in any of these places still fails the run.
    *
-   * Virtual time advances only while the program is waiting, so a loop that never waits either
-   * fails the run or hangs the test. If your program has a retry loop, sleep between attempts, and
+   * Virtual time advances only while the program is waiting. A loop that never waits will therefore
+   * fail the run or hang the test. If your program has a retry loop, sleep between attempts, and
    * exit the loop when `signal` aborts.
    *
    * A program does not have to finish. However, if the scenario awaits a program that never

@@ -88,8 +88,8 @@ export class SimSteps {
 
   /**
    * Reconnects `node` to `from` after their previous connection has closed. If either node has not
-   * yet noticed that the old connection closed, this method notifies it first. It then waits up to
-   * 100 ms for one of the nodes to start reconnecting.
+   * yet noticed that the old connection closed, this method first notifies that node. The method
+   * then waits up to 100 ms for one of the nodes to start reconnecting.
    *
    * The handshake is paused as soon as `node` considers itself connected. If `node` accepted the
    * connection, `from` may still be waiting for the handshake to finish. If `node` opened the

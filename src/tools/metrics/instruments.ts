@@ -32,19 +32,19 @@ export interface Instruments {
    */
   readonly refusals: Counter;
   /**
-   * `outcome` is `succeeded`, `failed` or `completed` for a run on this peer. It is `overlap` or
-   * `too-old` if this peer decided to skip an occurrence, in which case its log shows the job name.
-   * Each attempt of a `schedule()` job counts as a separate run, so a failed attempt is counted
-   * even if a retry succeeds. Use `sum` across all peers to get the total for the mesh.
+   * `outcome` is `succeeded`, `failed` or `completed` for a run on this peer. If this peer decided
+   * to skip a run, `outcome` is `overlap` or `too-old`, and the peer logs the name of the job. Each
+   * attempt of a `schedule()` job counts as a separate run, so a failed attempt is counted even if
+   * a retry succeeds. Use `sum` across all peers to get the total for the mesh.
    */
   readonly fires: Counter;
   readonly acquire: Histogram;
   readonly hold: Histogram;
   /**
    * Every voter measures the handoffs of all peers, so do not sum the counts across voters. A
-   * sample can be off by the one-way network latency. Takeovers after a crash are not measured. A
-   * voter also cannot measure a handoff between two callers on another peer if that handoff sends
-   * no network message.
+   * sample can be off by the one-way network latency. Takeovers after a crash are not measured. If
+   * a lock passes between two callers on the same peer without a network message, voters on other
+   * instances cannot measure that handoff.
    */
   readonly handOver: Histogram;
   /** Measured with a timer that runs every 100 ms. */

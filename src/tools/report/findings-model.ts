@@ -5,12 +5,13 @@ import { describeList } from '../../peer/api/words.ts';
 import type { MeshReport, PeerEntry, PeerReport } from '../observer/report.ts';
 
 /**
- * `npx lockmesh doctor` reports the following problems, with the most severe first. `--json`
- * includes the `code` of each finding, and `--help` explains the symbols. Most findings clear
+ * `npx lockmesh doctor` reports the following problems, with the most severe first. Use `--json` to
+ * get the `code` of each finding, and `--help` to see what the symbols mean. Most findings clear
  * within about 10 s of the fix, once the peers have reconnected.
  *
  * `doctor` can miss a member that cannot reach any voter. It finds such a member only if you pass
- * `--discover` and the member is in the discovery results, so check the member's own log as well.
+ * `--discover` and the member is in the discovery results. If you suspect that a member is cut off,
+ * check its log as well.
  *
  * A peer running 0.1.0 (`7da2199`) cannot send a report and is marked with `?`. Connections between
  * peers running 0.1.0 (`7da2199` or `40e1636`) are not checked for encryption.
@@ -37,9 +38,9 @@ export const findingKinds = [
   /**
    * Two processes use the same `id`. Give each process a unique ID.
    *
-   * The peer in the second process is refused and shuts itself down. The finding clears 75 s after
-   * the last recorded refusal, or when the first process restarts. After that, the problem is
-   * visible only in the logs.
+   * The mesh refuses the second process's connection, and the peer in that process shuts down. The
+   * finding clears 75 s after the last recorded refusal, or when the first process restarts. After
+   * that, the problem is visible only in the logs.
    */
   'duplicate-id',
   /**
@@ -87,8 +88,9 @@ export const findingKinds = [
    */
   'not-listed',
   /**
-   * A peer has emitted an `isolated` or `no-voters` warning, so other instances may form a separate
-   * mesh. Follow the advice in that warning, and restart the peer.
+   * A peer has emitted an `isolated` or `no-voters` warning. Other instances may be unable to find
+   * this peer, and could form a separate mesh. Follow the advice in that warning, and restart the
+   * peer.
    */
   'isolated',
   /**
@@ -106,8 +108,8 @@ export const findingKinds = [
    *
    * If a mesh is already running, the finding is marked `!`. If only a few addresses refuse
    * connections and a new mesh could still form, `doctor` lists them in a note marked `?` and does
-   * not report this finding. In Kubernetes, the address of a stopped container also appears in that
-   * note.
+   * not report this finding. In Kubernetes, the note also lists the addresses of stopped
+   * containers.
    */
   'refusing-addresses',
   /**
@@ -146,10 +148,10 @@ export const findingKinds = [
    * - The peer appears to be outdated, because a process with the same ID and a later start time
    *   has already connected.
    *
-   * If fixed voters refuse a member for any reason, the finding remains for 75 s after the last
-   * recorded refusal, or until the member joins. If several members on one host are refused for the
-   * same reason, `doctor` may report only one of them, because a voter records only one such
-   * refusal per minute.
+   * In a mesh with fixed voters, any finding about a refused member clears 75 s after the last
+   * recorded refusal, or as soon as the member joins. If several members on one host are refused
+   * for the same reason, `doctor` may report only one of them, because a voter records only one
+   * such refusal per minute.
    */
   'refused',
   /**
@@ -160,8 +162,9 @@ export const findingKinds = [
   /**
    * A blocked event loop delayed one of the peer's timers by half the lease period or more. Move
    * CPU-intensive work to a worker thread, or increase `lease`. The finding clears after 15 min. It
-   * can clear sooner if the peer restarts or keeps pausing, because a peer remembers only its last
-   * 32 pauses. A pause counts if it lasts at least 1 s or half the lease period, whichever is less.
+   * can clear sooner if the peer restarts, or if newer pauses push this one out of the peer's
+   * history. The history holds the last 32 pauses that lasted at least 1 s (or half the lease
+   * period, if that is shorter).
    */
   'stall',
   /**
