@@ -20,7 +20,8 @@ export interface Leader {
 export interface ElectOptions {
   /**
    * A value to publish while this peer is the leader, such as its address. All peers in the
-   * election can read the value. It is limited to 1,024 bytes of UTF-8, without lone surrogates.
+   * election can read the value. It must be valid Unicode (no lone surrogates) and at most 1,024
+   * bytes long in UTF-8.
    *
    * @default '' (other peers only see the leader's id)
    */
@@ -36,10 +37,10 @@ export interface CampaignOptions {
 /**
  * The function that a peer runs while it is the leader.
  *
- * @param signal aborts before another peer can become the leader, unless the process is paused. Its
- * reason is a {@link LockLostError} if the lock is lost, a {@link PeerClosedError} if the peer
- * closes, or an `AbortError` after `resign()`, `close()` or `stop()`. If you cancel `run` with your
- * own signal, your abort reason is passed on
+ * @param signal aborts before another peer can become the leader. If this process is paused,
+ * however, the signal may abort late. The abort reason is a {@link LockLostError} if the lock is
+ * lost, a {@link PeerClosedError} if the peer closes, or an `AbortError` after `resign()`,
+ * `close()` or `stop()`. If you cancel `run` with your own signal, that signal's reason is used
  * @param lock the leader's lock, which is held while the work runs and released afterward. Use its
  * `token` as the fencing token for the leader's writes. If you call `release()` early, the peer
  * steps down: `signal` aborts and the result of the work is discarded. Calling `downgrade()`
@@ -82,8 +83,9 @@ export interface Election extends AsyncDisposable, EventEmitter {
    */
   readonly current: Leader | null;
   /**
-   * Whether this object's `run` call currently holds the lock and is running its work. Each read
-   * checks whether the lease has expired, so the value is accurate even after a process pause.
+   * Whether this peer is currently the leader and is running the work passed to this election's
+   * `run` method. The lease is checked each time you read the property, so the value is accurate
+   * even after a process pause.
    *
    * Do not use this property in a `change` listener, because that event can be emitted before the
    * work starts. Compare `leader.peer` with `peer.id` instead.
@@ -105,9 +107,9 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * as this peer holds the lock, the unfinished work also prevents other peers from becoming the
    * leader.
    *
-   * If you create a second election with the same name on this peer, its work normally does not
-   * start until the first election's `work` has settled. The two can overlap in the following
-   * cases:
+   * If you create two elections with the same name on this peer, the second election's `work`
+   * normally does not start until the first election's `work` has settled. However, the two
+   * functions can run at the same time in the following cases:
    *
    * - The first `work` calls `lock.release()` while it still holds the lock.
    * - The first `work` loses leadership and then calls `run` on the second election.
@@ -170,10 +172,12 @@ export interface Election extends AsyncDisposable, EventEmitter {
   close(): Promise<void>;
 
   /**
-   * Adds a listener that is called whenever `current` changes, except when the change is caused by
-   * closing the election or the peer. If you add the listener immediately after `elect()`, it is
-   * also called with the existing leader, if there is one. If you add it later, read `current` to
-   * get the existing leader. Errors thrown by a listener are logged.
+   * Adds a listener that is called whenever `current` changes. Closing the election or the peer
+   * does not trigger the listener.
+   *
+   * If a leader already exists and you add the listener immediately after `elect()`, the listener
+   * is also called with that leader. If you add it later, read `current` to get the existing
+   * leader. Errors thrown by a listener are logged.
    *
    * @example
    * ```ts

@@ -38,9 +38,10 @@ export interface SingletonOptions {
    * is still in progress on any instance. The peer emits a `job-skipped` warning, and the
    * occurrence is not run later. A crashed run blocks the job for up to about one lease period.
    *
-   * If `true`, runs can overlap. However, if you call the job without an argument, only runs on the
-   * same instance can overlap. A call on a different instance waits up to about one lease period
-   * for the current run to finish, and is skipped if that run is still in progress.
+   * If `true`, runs can overlap, with one restriction: when you call the job without an argument,
+   * they can only overlap on the same instance. In that case, a call on a different instance waits
+   * up to about one lease period for the current run to finish, and is skipped if that run is still
+   * in progress.
    *
    * @default true
    */
@@ -61,7 +62,10 @@ export interface RunCoordinatorOptions {
 
 /** Options for `peer.runOnce()`. */
 export interface RunOnceOptions {
-  /** Locks that the caller holds while it waits, used for deadlock detection as in `acquire`. */
+  /**
+   * Locks that the caller holds while it waits. They are used to detect deadlocks, just like the
+   * `holding` option of `acquire`.
+   */
   readonly holding?: readonly Omit<Lock, 'downgrade'>[] | undefined;
   /**
    * How long the result is cached after the work finishes, in milliseconds. Later calls must also
@@ -69,10 +73,10 @@ export interface RunOnceOptions {
    * `keep` values, the lower value applies. When caching an access token, use a value shorter than
    * the token's lifetime.
    *
-   * - A call only receives a cached result that is less than `keep` milliseconds old when the call
-   *   is made, even after a process pause. However, the age is not measured exactly, so leave a
-   *   safety margin when you choose `keep`. On a local network, allow 0.1 s. To cover clock drift,
-   *   also allow 2% of `keep` and 2% of the time that the call spends waiting.
+   * - A cached result is only returned if it is less than `keep` milliseconds old at the time of
+   *   the call. This is true even after a process pause. However, the age is not measured exactly,
+   *   so leave a safety margin when you choose `keep`. Allow 0.1 s on a local network. To cover
+   *   clock drift, add 2% of `keep` plus 2% of the time that the call spends waiting.
    * - The time that a machine spends suspended may not count toward the age of a result.
    * - To refresh a result early, for example because a token was revoked, make a call with a short
    *   `keep`. The new run replaces both the cached result and its `keep` value. The new result
@@ -98,8 +102,9 @@ export interface RunOnceOptions {
   readonly maxHold?: number | undefined;
   /**
    * Signal that cancels this caller's wait. It has no effect once this caller's own work has
-   * started. Use it to limit the total waiting time. `maxHold` only limits a single run, and if the
-   * work keeps failing, this caller may have to wait for one run by each caller ahead of it.
+   * started. Use the signal to limit the total waiting time, because `maxHold` only limits a single
+   * run. If the work keeps failing, each caller ahead in the queue may run it in turn, so the wait
+   * can span several runs.
    */
   readonly signal?: AbortSignal | undefined;
 }
@@ -126,8 +131,8 @@ export interface DateLike {
 }
 
 /**
- * The argument that `croner` or `cron` passes to a job, which does not contain the scheduled time.
- * `croner` passes its job object, and `cron` passes its `onComplete` function.
+ * The argument that `croner` or `cron` passes to a job. `croner` passes its job object, and `cron`
+ * passes its `onComplete` function. Neither contains the scheduled time.
  */
 export type UntimedFire = { currentRun(): DateLike | null } | ((...args: never[]) => unknown);
 
@@ -144,14 +149,14 @@ export type UntimedFire = { currentRun(): DateLike | null } | ((...args: never[]
  *
  * **With a scheduled time.** You can make the call at the scheduled time or later. Do not pass
  * `new Date()`, because it returns a different value on each instance. If you use an event's
- * timestamp as its ID, convert it to a string first. Otherwise, two events could be mistaken for
- * the same occurrence, because lockmesh allows some tolerance when it compares times that are close
- * to the current time.
+ * timestamp as its ID, convert it to a string first. Timestamps close to the current time are only
+ * compared approximately, so without the conversion, two events could be mistaken for the same
+ * occurrence.
  *
- * **Without a scheduled time.** lockmesh matches calls to runs by counting them. For each run on
- * another instance, this instance skips one of its own calls, provided that the call comes within
- * `remember` milliseconds of the run. The clock skew must be less than `remember`, or less than the
- * interval between occurrences.
+ * **Without a scheduled time.** lockmesh detects duplicates by counting calls. Each time another
+ * instance runs the job, this instance skips one call made within `remember` milliseconds of that
+ * run. For this to work, the clock skew between instances must be less than either `remember` or
+ * the interval between occurrences.
  *
  * Keep the interval between occurrences longer than `remember` plus the clock skew. Otherwise, one
  * occurrence may be skipped during a deployment, because a new instance cannot determine which
@@ -160,14 +165,14 @@ export type UntimedFire = { currentRun(): DateLike | null } | ((...args: never[]
  * docs/internals/protocol.md.
  *
  * **Backfills.** You can pass past scheduled times in any order, even while the regular schedule is
- * running. To detect duplicates, the mesh stores the scheduled time of each run. Each job can use
- * up to 768 kB for this purpose, split across up to 16 additional records. These records count
- * toward `limits.recordsMax`.
+ * running. To detect duplicates, the mesh stores the scheduled time of each run. These times can
+ * take up to 768 kB per job. They are kept on the voters in as many as 16 extra records, which
+ * count toward `limits.recordsMax`.
  *
  * Scheduled times take almost no space if they are evenly spaced and you pass them in ascending
- * order. Otherwise, a job can store 80,000 scheduled times that are about an hour apart, or more if
- * they are closer together. Stored times are deleted after 1.3 days or 1.3 × `remember`, whichever
- * is longer.
+ * order. In other cases, each job has room for 80,000 scheduled times at intervals of about an
+ * hour, and for more at shorter intervals. Stored times are deleted after 1.3 days or 1.3 ×
+ * `remember`, whichever is longer.
  *
  * If the job or the voters run out of space, the mesh stops storing individual past times, and only
  * remembers the range that they cover. Calls made on the regular schedule keep working, but a call
@@ -187,8 +192,9 @@ export type Fire = DateLike | number | string | { readonly date: DateLike } | Un
  * @throws any error thrown by the work
  * @throws {LockLostError} immediately if the lock is lost while the work is running
  * @throws {NoQuorumError} if there is no quorum for longer than one lease period
- * @throws {OverloadedError} if the voters have no room for the job's history. Also thrown if they
- * ran out of room during a backfill and cannot tell whether this occurrence has already run
+ * @throws {OverloadedError} if the voters have no room for the job's history. It is also thrown if
+ * a backfill used up the available space, so that the mesh can no longer tell whether this
+ * occurrence has already run
  * @throws {PeerClosedError} if the peer is closed
  * @throws `TypeError` if `fire` is invalid
  */
@@ -201,12 +207,13 @@ export type SingletonFire<T> = (fire?: Fire) => Promise<Awaited<T> | undefined>;
 export interface RunCoordinator {
   /**
    * Determines whether this instance should run the occurrence identified by `key`, and resolves to
-   * `true` on only one instance. node-cron's keys end with the scheduled time, and the mesh
-   * remembers such keys for a day in order to skip duplicates. It remembers any other key for
-   * `ttlMs` milliseconds. node-cron sets `ttlMs` to its `distributedLease` option.
+   * `true` on only one instance. To skip duplicates, the mesh remembers each key. A key that ends
+   * with the scheduled time, as node-cron's keys do, is remembered for a day. Any other key is
+   * remembered for `ttlMs` milliseconds. node-cron passes the value of its `distributedLease`
+   * option as `ttlMs`.
    *
    * @throws the same errors that a {@link SingletonFire} can throw before its work starts.
-   * node-cron then skips the occurrence
+   * If this method throws, node-cron skips the occurrence
    * @example
    * ```ts
    * const coordinator = peer.runCoordinator();
@@ -224,8 +231,7 @@ export interface RunCoordinator {
    * cases, even if this method is never called:
    *
    * - Its key does not contain a scheduled time, and `ttlMs` has passed.
-   * - More than 10 runs of the task are still unfinished after `ttlMs`, and this run is the oldest
-   *   of them.
+   * - It is the oldest of more than 10 unfinished runs of the task that have exceeded `ttlMs`.
    *
    * @example
    * ```ts

@@ -14,8 +14,8 @@ export interface TraceHead {
   /** A number that increases each time the peer starts. */
   readonly incarnation: number;
   /**
-   * Sequence number, counting from 1 at each start of the peer. A gap in the numbers means that
-   * some records were not written.
+   * Sequence number of the record, which resets to 1 each time the peer starts. A gap in the
+   * numbers means that some records were not written.
    */
   readonly sequence: number;
   /** The peer's monotonic clock, in whole milliseconds. */

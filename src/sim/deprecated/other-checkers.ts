@@ -14,7 +14,8 @@ import {
 import { knownOptions, wordOf } from '../refusals.ts';
 
 /**
- * The Jepsen model to export a history for. Below, `k` is a number that identifies one held lock.
+ * The Jepsen model to use when exporting a history. In the descriptions below, `k` is a number that
+ * identifies one acquisition of a lock.
  *
  * - `mutex`: writes `:acquire` and `:release` operations for `knossos.model/mutex`. The value of
  *   each operation is `{:client k}`, plus the fencing token in `:fence`. Knossos ignores the value,

@@ -25,9 +25,9 @@ export interface SimReport {
   /** Number of locks granted. */
   readonly grants: number;
   /**
-   * Number of locks granted while a fault was active. For this count, most faults are treated as
-   * lasting at least 500 ms, even if they end sooner. Faults injected with `link.drop()`,
-   * `link.break()` or `clock.freeze()` are ignored.
+   * Number of locks granted while a fault was active. Most faults count as active for at least 500
+   * ms, even if they end sooner. Faults injected with `link.drop()`, `link.break()` or
+   * `clock.freeze()` are ignored.
    */
   readonly grantsUnderFault: number;
   /** A hash of all events. Identical runs have the same hash. */
@@ -62,9 +62,9 @@ const shrinkRunsMax = 120;
  * scenario and the programs that it runs on nodes are ordinary async code.
  *
  * `Date`, `performance.now` and `AbortSignal.timeout` are simulated. Inside a program, they use the
- * clocks of the node that runs it. In the scenario, they use the simulation's virtual time. To keep
- * runs deterministic, using any other timer, a real socket or a real random number generator throws
- * an error and fails the run.
+ * clocks of the node that runs it. In the scenario, they use the simulation's virtual time. Other
+ * timers, real sockets and real random number generators would make the run nondeterministic, so
+ * using them throws an error and fails the run.
  *
  * The simulator does not detect the use of less common clocks, such as `Intl`, `os.uptime` and
  * `performance.mark`. It also cannot intercept a function if your code saved a reference to it

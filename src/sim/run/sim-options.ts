@@ -102,7 +102,7 @@ export type SimChangedOptions = SimPeerOptions & {
  */
 export interface SimDiscoveryOptions {
   /**
-   * Number of milliseconds for which a DNS server caches each response.
+   * How long a DNS server caches each response, in milliseconds.
    *
    * @default 30_000
    */
@@ -115,10 +115,12 @@ export interface SimDiscoveryOptions {
    */
   readonly cachePerZone?: boolean | undefined;
   /**
-   * Maximum delay before discovery lists a new instance or stops listing a removed one. Each actual
-   * delay is chosen at random, based on the seed. If `source` is `kubernetes`, this is the delay
-   * before the Kubernetes API shows a pod's IP address or a change in its container status. With
-   * Kubernetes, you can set `lag` higher than the peers' `discoveryDelay`.
+   * Maximum delay before discovery lists a new instance or stops listing a removed one. Each delay
+   * is a seeded random value up to this maximum.
+   *
+   * If `source` is `kubernetes`, the `lag` option controls how long the Kubernetes API takes to
+   * report a pod's IP address or a change in its container status. For this source, the value may
+   * exceed the peers' `discoveryDelay` option.
    *
    * @default 2_000
    */
@@ -234,8 +236,9 @@ export interface SimOptions {
    */
   readonly replay?: string | undefined;
   /**
-   * The seeds to run. They run in order until one fails. A number `n` stands for the seeds 1 to
-   * `n`. More seeds find more bugs but take longer, because the scenario runs once per seed.
+   * The seeds to run. Pass a list of seeds, or a number `n` to run seeds 1 to `n`. Seeds run in
+   * order until one fails. More seeds find more bugs but take longer, because the scenario runs
+   * once per seed.
    *
    * @default 1
    */
@@ -254,8 +257,8 @@ export interface SimOptions {
    */
   readonly timeout?: number | undefined;
   /**
-   * Called with the trace of one run, which you can pass to `traceToHtml`, for example. The outcome
-   * determines which run is traced:
+   * A function that receives the trace of one run. To view the trace, pass it to `traceToHtml`.
+   * Which run is traced depends on the outcome of the simulation:
    *
    * - If a seed fails, you get the failing run with the fewest faults.
    * - If the `twice` option finds a difference, the seed is run once more, and you get that run.

@@ -17,7 +17,7 @@ import { waitUntil } from './sim-waiting.ts';
 /** Options for {@link SimDeployment.add}. */
 export interface SimAddOptions {
   /**
-   * Time that the process takes to start, in milliseconds. The instance refuses connections during
+   * How long the process takes to start, in milliseconds. The instance refuses connections during
    * this time.
    *
    * @default a seeded random value from 250 to 5,000
@@ -192,8 +192,8 @@ export class SimDeployment {
 
   /**
    * Shuts down an instance gracefully, like {@link SimNode.stop}, and removes it. The shutdown
-   * starts within 2 s, but a paused instance does not start shutting down until it resumes. If the
-   * process is still running 30 s after the `drain` period, it is killed.
+   * normally starts within 2 s. If the instance is paused, the shutdown is delayed until it
+   * resumes. If the process is still running 30 s after the `drain` period, it is killed.
    *
    * Once the instance is gone, attempts to connect to its address get no response, except in
    * single-host mode.
