@@ -63,8 +63,8 @@ export interface ListenServer {
 }
 
 /**
- * A custom discovery function. Voters call it once per second, and so does any peer that has no
- * quorum. The function must:
+ * A custom discovery function. It is called once per second by each voter, and by any other peer
+ * that cannot reach a quorum. The function must:
  *
  * - Return the addresses of all running instances as `ip:port` or `[ipv6]:port`, without
  *   duplicates.
@@ -112,9 +112,9 @@ export interface TlsOptions {
    * which depends on how they find this peer:
    *
    * - If `discover` is a DNS name, the certificate must be valid for that name.
-   * - If you use Kubernetes discovery, the connecting side takes the first DNS name other than
-   *   `localhost` from its own certificate. This peer's certificate must be valid for that name or,
-   *   if there is no such name, for this pod's IP address.
+   * - If you use Kubernetes discovery, the certificate must be valid for the first DNS name in the
+   *   connecting side's own certificate, ignoring `localhost`. If the connecting side has no such
+   *   name, this peer's certificate must be valid for this pod's IP address instead.
    * - If you use a discovery function, the certificate must be valid for the IP address that the
    *   function returns.
    * - If you use fixed voters, the certificate must be valid for the host in the voter's URL.
@@ -174,10 +174,10 @@ export interface PeerLimits {
    */
   readonly idleResourcesMax?: number | undefined;
   /**
-   * Maximum queue depth at which a waiting request gets a conditional vote. A conditional vote
-   * speeds up the handoff, because it takes effect as soon as the requests ahead have finished. A
-   * voter casts one if at most this many conflicting requests are ahead in the queue. A higher
-   * value helps when many waiting calls time out or are aborted, but increases network traffic.
+   * Maximum number of conflicting requests that can be queued ahead of a request for a voter to
+   * vote on it in advance. Such a conditional vote speeds up the lock handoff, because it takes
+   * effect as soon as the earlier requests have finished. A higher value helps when many waiting
+   * calls time out or are aborted, but increases network traffic.
    *
    * @default 8
    */
@@ -195,11 +195,11 @@ export interface PeerLimits {
    * third larger.
    *
    * If there is no room for a new job or `runOnce` name, the call fails with `ERR_OVERLOADED`. If
-   * there is room for the name but not for the result, the peer emits a `run-once` warning, and the
-   * work may run again.
+   * there is room for the name but not for the result, the peer emits a `run-once` warning, and a
+   * later call with that name may run its callback again.
    *
-   * To leave room for jobs, `runOnce` results can use at most half of this limit. The peer emits a
-   * `run-once` warning when they have filled 80% of that half.
+   * To leave room for job history, `runOnce` results can use at most half of this limit. The peer
+   * emits a `run-once` warning when the results reach 80% of their allowance.
    *
    * @default 67_108_864
    */
@@ -221,8 +221,8 @@ export interface PeerLimits {
    * Maximum number of incoming connections that have not authenticated yet. When the limit is
    * exceeded, the oldest one is closed.
    *
-   * If the peer listens on its own port, it also limits the number of sockets that have not sent a
-   * request yet. That limit is this value or 256, whichever is greater.
+   * If the peer listens on its own port, a separate limit applies to connections that have not sent
+   * an HTTP request yet: `strangersMax` or 256, whichever is greater.
    *
    * @default 64, or 1_024 with `discover`
    */
@@ -255,14 +255,14 @@ export interface PeerLimits {
  * Options marked *mesh-wide* have a single value for the whole mesh, which you can change with a
  * rolling update. A new peer starts out with the mesh's current values, and the mesh switches once
  * a majority of its voters are configured with the new values. This means that a peer can be ready
- * before its own values take effect. For example, wait until the update that enables `allowSteal`
- * has finished before you use `steal`. See docs/fixed-voters.md.
+ * before its own values take effect. For example, if you enable `allowSteal`, wait for the rolling
+ * update to finish before you use the `steal` option. See docs/fixed-voters.md.
  */
 export interface PeerOptions {
   /**
    * The `ip:port` under which discovery lists this instance. Set it if the instance is behind NAT
-   * or a port mapping. The address must lead only to this instance: a load balancer address can
-   * cause split brain.
+   * or a port mapping. The address must route to this instance only. Do not use a load balancer's
+   * address, which can cause split brain.
    *
    * If `discover` includes a port, use the same port in `advertise`. The peer can still listen on a
    * different local port, which you set with `listen.port`. This option is not allowed in
@@ -284,17 +284,17 @@ export interface PeerOptions {
    * a call has waited this long, and then repeats the check at the same interval. Set it to
    * `Infinity` to disable deadlock detection.
    *
-   * The peer only checks a call if its caller already holds other locks. Unless you list those
-   * locks in {@link AcquireOptions.holding}, the peer waits at least one lease period before the
-   * first check. A shorter interval detects deadlocks sooner, while a longer one causes less
-   * network traffic during long waits.
+   * The check only runs if the waiting caller already holds other locks. If you do not list those
+   * locks in {@link AcquireOptions.holding}, the first check is delayed until the call has waited
+   * for at least one lease period. A shorter interval detects deadlocks sooner, while a longer one
+   * causes less network traffic during long waits.
    *
    * @default 1_000
    */
   readonly deadlockProbeAfter?: number | undefined;
   /**
-   * The discovery source that instances use to find each other. They then form a mesh and choose
-   * its voters automatically. Use one of the following:
+   * The discovery source that instances use to find each other. The instances then form a mesh and
+   * choose voters automatically. Use one of the following:
    *
    * - **DNS**, such as `'billing-peers:7400'`: a DNS name that resolves to every instance, followed
    *   by the peer port. Peers treat a more fully qualified form of the name, such as
@@ -320,13 +320,14 @@ export interface PeerOptions {
    * each service, because a mesh cannot bootstrap while the source lists an instance with a
    * different `mesh` name.
    *
-   * You can add or remove label selector terms in a rolling update. If you change the selector in
-   * any other way, the old and new peers do not join the same mesh.
+   * If you use Kubernetes discovery, you can add or remove terms in the label selector during a
+   * rolling update. If you change the selector in any other way, the old and new peers do not join
+   * the same mesh.
    *
-   * You can also use a rolling update to switch between Kubernetes discovery and a DNS name or
-   * function. Do this in two steps. First, deploy what Kubernetes discovery needs (the pod label,
-   * the `containerPort` and the Role), along with any lockmesh upgrade. Then change `discover` in a
-   * separate update.
+   * You can also use a rolling update to switch between Kubernetes discovery and either DNS or a
+   * custom discovery function. Do this in two steps. First, deploy what Kubernetes discovery needs
+   * (the pod label, the `containerPort` and the Role), along with any lockmesh upgrade. Then change
+   * `discover` in a separate update.
    *
    * If you use `discover` and the mesh loses its quorum, calls that are waiting for a lock keep
    * waiting until their own `timeout` expires.
@@ -356,28 +357,28 @@ export interface PeerOptions {
    * of `voters` or the name of a non-voting member (see `members`). Only one process can use an id
    * at a time.
    *
-   * If an old process with the same id is still running, the new peer waits up to 40 s for it to
-   * exit:
+   * If an old process with the same id is still running, the new peer waits up to 40 s for that
+   * process to exit. How it waits depends on the configuration:
    *
-   * - If the new peer's port is in use, `createPeer` waits. It rejects with `ERR_CONFIG` if the
-   *   time runs out.
+   * - If the new peer's port is in use, `createPeer` stays pending until the port is free, or
+   *   rejects with `ERR_CONFIG` after 40 s.
    * - If the new peer is a member or uses `listen.server`, `createPeer` resolves, and the peer
-   *   joins the mesh once the old process has exited. If the time runs out, the new peer closes
-   *   with `ERR_CONFIG`.
+   *   joins the mesh once the old process has exited. If the old process is still running after 40
+   *   s, the new peer closes with `ERR_CONFIG`.
    *
-   * A new peer that is a member or uses `listen.server` runs alongside the old peer while it waits.
-   * If a connection to a voter drops during that time, the old peer can lose its locks, and either
-   * peer may be closed. To avoid this, give each member process a unique id, and run each voter on
-   * a dedicated port instead of using `listen.server`.
+   * While a member or a peer that uses `listen.server` is waiting, the old and new peers are both
+   * running with the same id. If a connection to a voter drops during that time, the old peer can
+   * lose its locks, and either peer may be closed. To avoid this, give each member process a unique
+   * id, and run each voter on a dedicated port instead of using `listen.server`.
    *
-   * A new peer starts without waiting if it listens on its own port and that port is free, or if it
-   * can grant locks alone (as with `replicas: 1`). However, the other peers refuse its connections
-   * while the old process is still using the id. If they keep refusing for half a lease period, the
-   * new peer closes.
+   * The new peer does not wait in two cases: when it has its own port and that port is free, and
+   * when it can grant locks without other voters (as with `replicas: 1`). In both cases, the other
+   * peers refuse its connections while the old process is still using the id. The new peer closes
+   * if this continues for half a lease period.
    *
-   * If the mesh has a single voter, a port conflict is the only way for that voter to detect its
-   * old process. If that voter uses `listen.server`, it has no port of its own, so you must stop
-   * the old process before you start the new one.
+   * In a mesh with a single voter, a restarted voter can only detect its old process by finding its
+   * port in use. A voter that uses `listen.server` has no port of its own, so in that case you must
+   * stop the old process before you start the new one.
    *
    * @default 'local', which is only allowed without `voters`. If you use `discover`, each process
    * generates its own id
@@ -447,15 +448,16 @@ export interface PeerOptions {
   /**
    * Maximum clock skew to accept, in milliseconds. This peer refuses any peer whose clock is more
    * than this far ahead of the local wall clock. A higher value tolerates less accurate clocks,
-   * while a lower value prevents one incorrect clock from pushing all fencing tokens ahead.
+   * while a lower value limits how far one incorrect clock can inflate fencing tokens, which are
+   * derived from the wall clock.
    *
    * @default 3_600_000
    */
   readonly maxClockAhead?: number | undefined;
   /**
-   * *Mesh-wide.* Maximum clock drift between machines, as a fraction of up to 0.2. For example,
-   * 0.01 allows one clock to run 1% slower than another. A higher value adds a larger safety
-   * margin, so holders treat their leases as expired sooner.
+   * *Mesh-wide.* Maximum clock drift between machines, expressed as a fraction (at most 0.2). For
+   * example, 0.01 allows one clock to run 1% slower than another. A higher value adds a larger
+   * safety margin, so holders treat their leases as expired sooner.
    *
    * @default 0.01
    */
@@ -464,18 +466,18 @@ export interface PeerOptions {
    * *Mesh-wide.* Whether peers that are not listed in `voters` can acquire locks. These non-voting
    * members do not need an address, and you can add or remove them at any time.
    *
-   * If you allow members, a newly started voter waits for one lease period before it votes. It
-   * skips this wait only if a quorum of other voters is voting and every peer that holds locks
-   * responds. A voter that crashed while it held or was waiting for locks cannot skip the wait,
-   * because its old process can no longer respond.
+   * If you allow members, a newly started voter waits for one lease period before it votes. It can
+   * only skip this wait if the other active voters form a quorum and it hears from every peer that
+   * holds locks. If a voter crashes while holding or waiting for a lock, it cannot skip the wait
+   * when it restarts, because it never hears from its old process.
    *
    * Voters never skip the wait after a cold start, in a mesh with one or two voters, or in a mesh
    * that uses a unanimous quorum.
    *
-   * Do not rely on `members: false` for access control. When you change the voters, a peer may be
-   * running before it has been added as a voter, or after it has been removed. The mesh
-   * automatically allows members for as long as such a peer is running. In addition, changing this
-   * option to `false` only takes effect one lease period after the last member has stopped.
+   * Do not rely on `members: false` for access control. When you change the set of voters, a peer
+   * may start before it has been added, or keep running after it has been removed. As long as such
+   * a peer is running, the mesh allows members regardless of this option. In addition, changing
+   * this option to `false` only takes effect one lease period after the last member has stopped.
    *
    * @default false (always true with `discover`)
    */
@@ -489,15 +491,15 @@ export interface PeerOptions {
    */
   readonly mesh?: string | undefined;
   /**
-   * Time to wait for a quorum of voters to respond, in milliseconds, before a call fails with
-   * `ERR_NO_QUORUM`. A lower value fails faster during a network partition, while a higher value
+   * How long a call waits for a quorum of voters to respond before it fails with `ERR_NO_QUORUM`,
+   * in milliseconds. A lower value fails faster during a network partition, while a higher value
    * tolerates longer partitions. If you use `discover`, this timeout only applies to non-blocking
    * calls and calls that use `steal`.
    *
    * If the voters become unresponsive while a call is queued behind a holder, the call can take up
-   * to about one lease period longer to fail. This is because the voters have already responded to
-   * the call, and the peer relies on those responses until its connections to the voters close. Use
-   * the `timeout` option to limit the total wait.
+   * to about one lease period longer to fail. The voters have already acknowledged the call, so the
+   * peer assumes that it still has a quorum until its connections to them close. Use the `timeout`
+   * option to limit the total wait.
    *
    * @default 2_000, or a fifth of `lease` if that is less
    */
@@ -516,18 +518,21 @@ export interface PeerOptions {
    * in this decision. If you set `replicas`, only the voters responsible for the lock's name take
    * part.
    *
-   * - `'majority'` keeps working as long as fewer than half of these voters fail.
-   * - `'unanimous'` grants no new locks while any of them is down. In return, a holder that is
-   *   itself a voter keeps its lock through any network partition.
-   * - A number must be more than half of these voters, and cannot exceed their total.
+   * - With `'majority'`, locks can be granted as long as more than half of the participating voters
+   *   are available.
+   * - With `'unanimous'`, no new locks are granted while any participating voter is down. In
+   *   return, a holder that is itself a voter keeps its lock through any network partition.
+   * - If you pass a number, it must be a majority of the participating voters, and no greater than
+   *   their total.
    *
    * @default 'majority'
    */
   readonly quorum?: 'majority' | 'unanimous' | number | undefined;
   /**
    * *Mesh-wide.* Number of voters responsible for each lock name. Must be odd and no greater than
-   * the number of voters. The voters are chosen by hashing the name, and `quorum` is counted among
-   * them. If one name loses its quorum, other names can still be locked.
+   * the number of voters. A hash of the name determines which voters are responsible, and only
+   * those voters count toward `quorum`. If too few of them are available, you can still lock names
+   * that are assigned to other voters.
    *
    * If your mesh is larger than the usual three or five voters, using fewer replicas makes each
    * lock cheaper and lets total throughput grow with every voter you add. For example, with nine
@@ -543,9 +548,9 @@ export interface PeerOptions {
   readonly replicas?: number | undefined;
   /**
    * Shared secret that peers use to authenticate each other, at least 8 characters long. The secret
-   * itself is never sent over the network. Generate it with `npx lockmesh keygen`, because any
-   * client that can reach the port can run an offline guessing attack. Only client certificates
-   * (mTLS) prevent such an attack.
+   * itself is never sent over the network. Any client that can reach the port can try to guess the
+   * secret with an offline brute-force attack, so generate a strong one with `npx lockmesh keygen`.
+   * Only client certificates (mTLS) prevent such an attack.
    *
    * You can pass an array of up to 4 secrets. Two peers can connect if they have at least one in
    * common. To rotate the secret, add the new one on all peers, and then remove the old one. If you
@@ -554,10 +559,10 @@ export interface PeerOptions {
    * removes a trailing newline.
    *
    * On non-loopback `ws://` connections, peers and the CLI encrypt and sign every message with keys
-   * derived from the secret. A modified, replayed or reordered message closes the connection.
-   * Unlike TLS, this encryption does not hide peer ids, mesh-wide options or the reason that a
-   * connection was closed. It also has no forward secrecy: an attacker who later learns the secret
-   * can decrypt recorded traffic.
+   * derived from the secret. If a message is modified, replayed or reordered, the receiver closes
+   * the connection. Unlike TLS, this encryption does not hide peer ids, mesh-wide options or the
+   * reason that a connection was closed. It also has no forward secrecy: an attacker who later
+   * learns the secret can decrypt recorded traffic.
    *
    * @default none. A peer that other machines can reach requires `secret`, `tls` with a `ca`, or
    * `insecure`
@@ -604,9 +609,9 @@ export interface PeerOptions {
    * either one is down. Keep a majority of the voters close together, because every grant requires
    * a round trip to the nearest majority.
    *
-   * A voter's own entry must be a URL that the other peers can reach, because the voter shares that
-   * URL with them. URLs that contain a password or a query string are never shared. The CLI and the
-   * dashboard hide passwords and query strings, but `status()` returns the full URL.
+   * Each voter shares its own URL from `voters` with the other peers, so they must be able to reach
+   * it at that URL. URLs that contain a password or a query string are never shared. The CLI and
+   * the dashboard hide passwords and query strings, but `status()` returns the full URL.
    *
    * A proxy between peers must forward WebSocket upgrades and must not add an `Origin` header. If
    * the proxy terminates TLS, use `wss://` URLs and a `secret`, and omit `tls`. Peers send a

@@ -50,8 +50,8 @@ export interface Semaphore {
    *
    * @returns the acquired permit. Its `token` is higher than that of any earlier holder of the same
    * `slot`
-   * @throws the same errors as `peer.acquire`. If the semaphore has several permits, a deadlock is
-   * only detected when the caller holds all of them. Set a `timeout` so that an undetected deadlock
+   * @throws the same errors as `peer.acquire`. A deadlock on a semaphore with several permits is
+   * only detected if the caller holds every permit. Set a `timeout` so that an undetected deadlock
    * does not block the call forever
    * @example
    * ```ts
@@ -80,9 +80,9 @@ export interface Semaphore {
   request<T>(options: PermitOptions, callback: (permit: Permit) => T): Promise<Awaited<T>>;
 
   /**
-   * Acquires a permit only if one is available. Before returning `null`, the peer tries every
-   * permit that it does not already hold. If several calls are made at the same time, the peer
-   * performs one search for all of them.
+   * Acquires a permit only if one is available. The call only returns `null` after the peer has
+   * tried every permit that it does not already hold. Concurrent calls on the same peer share a
+   * single search for available permits.
    *
    * @returns the acquired permit, or `null` if all permits are in use
    * @throws the same errors as `peer.tryAcquire`

@@ -13,8 +13,8 @@ export interface RefusedCall {
 /**
  * Thrown when code in a simulation uses real timers, random numbers, sockets, child processes,
  * files or `process.hrtime`. These calls are blocked because they could make two runs with the same
- * seed behave differently. There are two exceptions for files: synchronous calls are allowed, and
- * so is `fs.write`, which loggers depend on.
+ * seed behave differently. Synchronous file system calls are still allowed, as is `fs.write`, which
+ * loggers depend on.
  */
 export class RealWorldError extends Error {
   override readonly name = 'RealWorldError';

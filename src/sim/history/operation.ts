@@ -56,9 +56,9 @@ export interface HistoryOperation {
    */
   readonly permits?: number;
   /**
-   * An id that links all operations on one lock, from when it is acquired until it is released or
-   * lost. If a client holds several locks with identical `names` at the same time, you must set
-   * this id to tell them apart.
+   * An id shared by all operations on the same held lock, from acquisition until the lock is
+   * released or lost. If a client holds several locks with identical `names` at the same time, you
+   * must set this id to tell them apart.
    *
    * @default derived from the client and the names
    */

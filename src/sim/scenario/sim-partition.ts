@@ -14,8 +14,8 @@ export interface SimPartitionOptions {
    */
   readonly breaks?: boolean | undefined;
   /**
-   * Interval at which the partition turns on and off, in milliseconds. This option works with every
-   * shape except `swizzle`. You cannot use it if you pass a list of node groups instead of a shape.
+   * Interval at which the partition turns on and off, in milliseconds. This option requires a named
+   * partition shape other than `swizzle`, and cannot be used with an explicit list of node groups.
    *
    * @default the partition stays on
    */

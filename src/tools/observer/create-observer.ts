@@ -24,8 +24,9 @@ import { defaultTimeoutMs } from './questions.ts';
 import { type ObserverSetup, RemoteObserver } from './remote-observer.ts';
 
 /**
- * Connects to a mesh, using either a voter's `url` or `discover`. An observer does not join the
- * mesh, so it needs no ID or mesh-wide options. Close the observer to allow the process to exit.
+ * Creates an observer and connects it to a mesh. Pass either the `url` option (a voter's URL) or
+ * the `discover` option. An observer does not join the mesh, so it needs no ID or mesh-wide
+ * options. Close the observer to allow the process to exit.
  *
  * @throws `ConfigError` if an option is invalid
  * @throws {@link ObserverError} if no peer at any of the addresses accepts the connection
