@@ -43,8 +43,8 @@ export interface FaultFacts {
    */
   readonly versions?: { readonly here: number; readonly there: number };
   /**
-   * If the code is `duplicate`, this field contains the ID that both processes use, and their
-   * addresses.
+   * If the code is `duplicate`, this field contains the duplicate id and the addresses of the two
+   * processes that use it.
    */
   readonly duplicate?: { readonly id: string; readonly addresses: readonly string[] };
   /**
@@ -58,8 +58,8 @@ export interface FaultFacts {
    */
   readonly httpStatus?: number;
   /**
-   * If the code is `tls`, this field shows whether the listening side refused the connection
-   * because the client certificate was missing or because it was rejected.
+   * If the code is `tls`, this field shows why the listening side refused the connection: the
+   * client certificate was either missing or rejected.
    */
   readonly clientCertificate?: 'missing' | 'refused';
   /** If the code is `secret` and one side has no secret at all, this field identifies that side. */

@@ -55,10 +55,10 @@ export interface Operation {
    *   through.
    * - `observe`: watches the election for `holdMs`. If `holdMs` is 0, the client watches for as
    *   long as its peer is running.
-   * - `nest`: requests the names one by one, and lists the locks that it already holds in the
-   *   `holding` option.
-   * - `nest unsaid`: like `nest`, but does not list the locks that it holds, and eventually gives
-   *   up waiting.
+   * - `nest`: requests the locks in `names` one by one, and uses the `holding` option to declare
+   *   the locks that it already holds.
+   * - `nest unsaid`: like `nest`, but does not declare the locks that it holds, and eventually
+   *   gives up waiting.
    * - `nest and share`: like `nest`, but downgrades each lock after a while.
    * - `nest and let go`: like `nest`, but releases each lock after a while.
    */

@@ -8,8 +8,9 @@ import type { Trace } from './trace-event.ts';
 /** Options for {@link traceToMermaid}. */
 export interface MermaidOptions {
   /**
-   * Maximum number of events to draw. If the trace is longer, only its last events are drawn. Most
-   * code hosting sites cannot render a diagram with more events than the default.
+   * Maximum number of events to draw. If the trace is longer, only its last events are drawn. If
+   * you raise this limit above the default, the diagram may be too large for most code hosting
+   * sites to render.
    *
    * @default 150
    */
