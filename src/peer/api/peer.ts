@@ -34,8 +34,8 @@ export interface CloseOptions {
   /**
    * Grace period for a graceful shutdown, in milliseconds. During this period, held locks remain
    * valid and waiting calls can still be granted. The peer closes as soon as no locks are held and
-   * no calls are waiting. If your code holds a lock in a long-running loop, check
-   * {@link Peer.closing} to exit the loop.
+   * no calls are waiting. If your code holds a lock in a long-running loop, exit the loop when the
+   * {@link Peer.closing} signal aborts.
    *
    * Code that already holds a lock can still acquire more locks and permits, run singleton jobs,
    * and call `runOnce`. For such a call to be accepted, make it from a callback that holds a lock
@@ -96,8 +96,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   readonly closing: AbortSignal;
 
   /**
-   * Acquires one or more locks, waiting until they are available. Multiple locks are acquired
-   * atomically (all or none), so such calls never deadlock with each other.
+   * Acquires one or more locks, waiting until they are available. If you request several locks in
+   * one call, they are acquired atomically (all or none), so two such calls never deadlock with
+   * each other.
    *
    * Conflicting calls on the same peer are granted in the order in which they were made. Across
    * peers, the order is approximately first come, first served, and no caller is starved. Two kinds
@@ -106,17 +107,17 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * When a lock is contended, a peer can group several of its callers into a *batch* that takes a
    * single place in the queue. As a result, a call in a batch can overtake a call that another peer
-   * made up to 10 ms earlier. A batch holds the lock for at most ten callers in a row if the mesh
-   * has three voters, or six callers if it has five voters. See rule 5.9 in
+   * made up to 10 ms earlier. In a mesh with three voters, at most ten callers from one batch get
+   * the lock in a row. With five voters, the limit is six. See rule 5.9 in
    * docs/internals/protocol.md.
    *
    * @returns the acquired lock. Call `release()` when you are done, or declare it with
    * `await using`
    * @throws {LockTimeoutError} if the lock is not granted within `options.timeout`
-   * @throws {NoQuorumError} if too few voters respond. With fixed voters, the call waits for a
-   * quorum only until the peer first becomes ready. If you use `discover`, the call keeps waiting
-   * for a quorum, but can still throw this error if you set `steal`. If you set `timeout: 0`, the
-   * call never keeps waiting for a quorum
+   * @throws {NoQuorumError} if too few voters respond. In two cases, the call waits for a quorum
+   * instead of throwing: when you use `discover`, and when a peer with fixed voters is still
+   * starting up and has never been ready. Neither case applies to a call with `timeout: 0`. With
+   * `discover`, a call that uses the `steal` option can also still throw this error
    * @throws {OverloadedError} if a resource limit is reached
    * @throws {PeerClosedError} if the peer is closed before or during the call
    * @throws {DeadlockError} if the call is part of a deadlock
@@ -142,9 +143,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Acquires a lock only if it is available. The call waits for the voters to respond, but does not
    * wait for another holder to release the lock.
    *
-   * @returns the acquired lock, or `null` if another caller holds or is waiting for any of the
-   * names in a conflicting mode. However, if you request a shared lock from a callback that already
-   * holds it, the request can succeed even while other callers are waiting
+   * @returns the acquired lock, or `null` if another caller holds or is waiting for a conflicting
+   * lock on any of the requested names. However, a callback that already holds a shared lock may be
+   * able to acquire it again even while other callers are waiting
    * @throws {NoQuorumError} if too few voters respond within `prepareTimeout`, in which case the
    * lock may or may not be available. Unlike `acquire`, this method does not keep waiting for a
    * quorum, even at startup or when you use `discover`. To avoid this error at startup, await
@@ -166,8 +167,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @param requests 1 to 32 lock names in any order, each with an optional mode
    * @returns the acquired lock. Check its `name` to see which one was granted
    * @throws the same errors as `acquire`. If the call times out, the {@link LockTimeoutError}
-   * describes the lock for which it was closest to the front of the queue. A {@link ReentrantError}
-   * is only thrown if the caller already holds all of the locks
+   * describes just one of the locks: the one where the call was closest to the front of the queue.
+   * A {@link ReentrantError} is only thrown if the caller already holds all of the locks
    * @example
    * ```ts
    * await using printer = await peer.acquireAny(['printer:1', 'printer:2']);
@@ -211,9 +212,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   semaphore(name: string, permits: number): Semaphore;
 
   /**
-   * Joins a leader election. The peer observes who the leader is, but does not become a candidate
-   * until you call {@link Election.run}. The leader holds a lock with the same name as the
-   * election. Each call returns a new object with its own `run` and `close` methods.
+   * Joins a leader election. The peer keeps track of the current leader, but does not become a
+   * candidate until you call {@link Election.run}. The leader holds a lock with the same name as
+   * the election. Each call returns a new object with its own `run` and `close` methods.
    *
    * @throws {OverloadedError} if this peer has joined too many elections
    * @throws {PeerClosedError} if the peer is closed
@@ -236,19 +237,20 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * By default, each occurrence starts at most once. If you set `retries`, a failed occurrence is
    * retried until it succeeds, the retries are used up, or the next occurrence is due. Both
-   * guarantees require the clock skew between instances to be less than an hour.
+   * guarantees assume that the instances' clocks differ by less than an hour.
    *
    * These guarantees also depend on the job history, which records the last run. In single-host
-   * mode, the history is saved to disk. Across hosts, it is lost when all instances stop.
+   * mode, the history is saved to disk. In a mesh that spans several hosts, it is lost when all
+   * instances stop.
    *
    * Each run holds an exclusive lock with the same name as the job. If several occurrences are
-   * missed because of a long run or an outage, only the latest one runs. A failed attempt emits a
-   * `job-failed` warning and does not cause a promise rejection. Runs are not spread evenly: the
-   * instance whose clock is furthest ahead tends to run the job.
+   * missed because of a long run or an outage, only the latest one runs. If an attempt fails, the
+   * peer emits a `job-failed` warning instead of rejecting a promise. Runs are not spread evenly
+   * across instances: the instance whose clock is furthest ahead tends to run the job.
    *
    * @param when a cron expression or an interval. A cron expression has five fields, or six with
-   * seconds first. If a six-field expression has `?` in its third or fifth field, it is interpreted
-   * as AWS EventBridge syntax instead. An interval is a whole number of milliseconds, at least 100.
+   * seconds first. AWS EventBridge expressions also have six fields, and are recognized by a `?` in
+   * the third or fifth field. An interval is a whole number of milliseconds, at least 100.
    * Intervals are counted from the Unix epoch, so `60_000` runs the job at the start of every
    * minute
    * @throws `TypeError` if an argument is invalid, the cron expression never matches, or this peer
@@ -277,8 +279,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Before an instance starts the work, it records the occurrence with a quorum of voters. If the
    * instance crashes before the occurrence is recorded, another instance runs it, with a delay of
    * up to about one lease period. Once the occurrence is recorded, it is not retried, even if the
-   * instance fails. An occurrence can also be missed if the mesh has no quorum, because the call
-   * may reject on every instance.
+   * instance fails. If the mesh has no quorum, the returned function may reject on every instance,
+   * in which case the occurrence is missed.
    *
    * See {@link Fire} for how calls are matched to occurrences, and for the limits on backfills.
    *
@@ -303,13 +305,13 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * can run on any peer that has made this call and has not been closed.
    *
    * When the work returns or throws, the lock is released and a waiting instance starts the work
-   * immediately. The previous instance requests the lock again after a backoff of up to 10 s.
-   * Errors thrown by the work are reported as `warning` events. If the lock is lost, another
+   * immediately. The instance that released the lock requests it again after a backoff of up to
+   * 10 s. Errors thrown by the work are reported as `warning` events. If the lock is lost, another
    * instance takes over. The instance that lost the lock does not request it again until its own
    * work has settled.
    *
-   * If the work ignores its abort signal, the peer waits for it to settle, as described in
-   * {@link Election.run}.
+   * The peer waits for the work to settle even if the work ignores its abort signal. See
+   * {@link Election.run} for details.
    *
    * @param name name of the singleton, and of the lock that is held while the work runs
    * @throws `TypeError` if the name, the function or an option is invalid
@@ -336,8 +338,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * closing peer waits for running tasks, so use a finite `drain` if a task might hang.
    *
    * A node-cron task cannot acquire new locks during a graceful shutdown. A closing peer only
-   * accepts requests from code that already holds a lock, and it does not recognize the task as a
-   * lock holder, because the task does not run inside a lockmesh callback. If your task needs to
+   * accepts requests from code that already holds a lock. Because the task runs outside any
+   * lockmesh callback, the peer does not recognize it as a lock holder. If your task needs to
    * acquire locks, use {@link Peer.schedule} instead.
    *
    * @throws `TypeError` if an option is invalid
@@ -359,30 +361,30 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Deduplicates concurrent calls across the mesh. Only one caller runs its `work`, and every
    * caller receives its own copy of the result. Set `options.keep` to cache the result for later
    * callers. If the work throws, the next waiting caller runs its own `work`. If the instance
-   * crashes, the next caller takes over within about one lease period.
+   * running the work crashes, the next caller takes over within about one lease period.
    *
-   * The work can run again after a failure, so it must be safe to repeat. For example, suppose that
-   * the work uses up a single-use refresh token, and the process crashes before it saves the new
-   * token. The next run then fails, and you have to reauthorize your application.
+   * The work can run again after a failure, so it must be safe to repeat. Redeeming a single-use
+   * refresh token, for example, is not safe to repeat. If the process crashes before it saves the
+   * new token, the next run fails because the old token has already been used, and you have to
+   * reauthorize your application.
    *
-   * If the result has non-enumerable properties, the peer emits a `run-once` warning, because it
-   * cannot send them to other peers. These properties are only available to callers that were
-   * already waiting on the instance that ran the work. Those callers normally receive copies of the
-   * result, but they all receive the original object if a non-enumerable property is a method or
-   * getter.
+   * Non-enumerable properties cannot be sent to other peers, so the peer emits a `run-once` warning
+   * if the result has any. A caller only receives these properties if it is on the same instance as
+   * the work and was already waiting for the result. If one of the properties is a method or
+   * getter, these callers all share the original object instead of receiving their own copies.
    *
    * Results are sent to other peers, but never appear in the dashboard, CLI output or traces. When
    * a new result replaces a cached one, peers may keep the new result in memory for up to 35 days.
    * This prevents the old result from being restored from a peer that still has a copy of it.
    *
-   * @param name key that identifies the result. These keys are separate from lock names, so you can
-   * use the same name for both
-   * @param work the function to run. It receives a lock that is held while it runs. It must return
-   * plain data of at most 64 KiB when encoded as MessagePack. Dates, maps, sets and binary data are
-   * supported, but functions and instances of your own classes are not. If the function returns an
-   * unsupported value, callers on this instance all receive the original value instead of a copy.
-   * The value cannot be sent to other peers, so this peer emits a `run-once` warning and the work
-   * may run again
+   * @param name key that identifies the result. Keys have their own namespace, so a key never
+   * conflicts with a lock of the same name
+   * @param work the function to run. It receives a lock, which is held for the duration of the run.
+   * The function must return plain data of at most 64 KiB when encoded as MessagePack. Dates, maps,
+   * sets and binary data are supported, but functions and instances of your own classes are not. If
+   * the function returns an unsupported value, callers on this instance all receive the original
+   * value instead of a copy. The value cannot be sent to other peers, so this peer emits a
+   * `run-once` warning and the work may run again
    * @throws any error thrown by this caller's `work`
    * @throws {LockLostError} immediately if the lock is lost while the work is running
    * @throws {OverloadedError} if the voters have no room to store a result under a new `name`
@@ -407,9 +409,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * takes `discoveryDelay` plus one lease period.
    *
    * If you use `discover`, a new peer also waits up to two lease periods for the mesh to have a
-   * full set of voters. The peer is already able to acquire locks at this stage. For that reason,
-   * if `options.signal` aborts during this wait, `ready()` resolves instead of rejecting. The wait
-   * usually takes milliseconds, but is longer in the following cases:
+   * full set of voters. Because the peer can already acquire locks at this stage, aborting
+   * `options.signal` during this wait makes `ready()` resolve instead of reject. The wait usually
+   * takes milliseconds, but is longer in the following cases:
    *
    * - An instance has just crashed while holding or waiting for a lock. The peer waits for that
    *   instance's locks and requests to expire.
@@ -421,16 +423,17 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * - The Kubernetes API returns no instances at all, for example because the RBAC Role is missing.
    *   The peer does not become ready until the problem is fixed, so a rolling update stalls.
    *
-   * A restarted fixed voter is usually ready after a few round trips. It can take up to one lease
-   * period if you enable the `members` option (see that option for details), and in the following
-   * cases:
+   * A restarted fixed voter is usually ready after a few round trips. If you enable the `members`
+   * option, it can take up to one lease period (see that option for details). It can also take that
+   * long in the following cases:
    *
    * - Another voter is missing.
    * - The restarted voter's mesh-wide options differ from the ones in effect.
    * - `replicas` is 1.
    *
-   * If this peer is the only voter and you set `id`, `voters` and `listen`, it waits up to 1.5 s at
-   * startup, so that any former voters of the mesh have time to connect.
+   * If you configure this peer as the only voter by setting `id`, `voters` and `listen`, it waits
+   * up to 1.5 s at startup. The mesh may previously have had other voters, and this delay gives
+   * them time to connect.
    *
    * @throws {PeerClosedError} if the peer is closed before or during the call
    * @throws {ConfigError} if another running process uses this peer's id
@@ -501,21 +504,21 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * forbids framing.
    *
    * - The dashboard lists up to 13 locks and 20 jobs at a time, but a search covers all of them.
-   * - A call that has waited longer than one lease period is highlighted in amber. Waiting to
-   *   become the leader of an election does not count.
+   * - A call that has waited longer than one lease period is highlighted in amber. Candidates
+   *   waiting to win a leader election are not highlighted.
    * - A `+` after a count means that the count may be too low, because a peer did not report its
    *   data.
    * - The dashboard shows the same problems as the `doctor` command, but skips the checks that open
    *   new connections.
    * - Round-trip times in the diagram include the time that a peer takes to report its state.
-   * - Changes of lock holder are tracked for the first 200 lock names. If a lock is acquired and
-   *   released between two updates, the dashboard does not show it.
+   * - The dashboard tracks holder changes for the first 200 lock names. It does not show a lock
+   *   that is both acquired and released between two updates.
    * - Press `/` to search, `↑` and `↓` to select a lock, and `Esc` to clear the search and
    *   selection. The URL in the address bar links to the selected lock.
    *
    * The peer loads the dashboard code on the first request, and only queries the mesh while a
-   * browser tab is open. All tabs served by one handler share a single update per second. Searches
-   * add up to 16 more queries per second.
+   * browser tab is open. All tabs served by one handler share a single update per second. Searching
+   * generates at most 16 additional queries per second.
    *
    * @throws `TypeError` if an option is invalid
    * @example
@@ -565,9 +568,10 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * the callbacks take more than a second to stop, the peer closes without releasing their locks,
    * which then expire after about one lease period.
    *
-   * A restart erases a peer's votes, so restarting the peer can free these unreleased locks before
-   * they expire. This can happen if it is the only peer in the mesh. It can also happen in a larger
-   * mesh, if the locks depended on this peer's vote and the other voters cannot block a new holder.
+   * If you then restart the peer, these unreleased locks may become available before they expire,
+   * because a restarted peer forgets the votes that it has cast. This can happen in a mesh with
+   * only one peer. In a larger mesh, it can happen when a lock was granted with this peer's vote,
+   * and too few other voters have a record of the lock to prevent it from being granted again.
    *
    * If you use `discover`, a voter hands off its vote to another instance before it closes. If all
    * instances close at the same time, the vote passes to an instance that is still draining, so
@@ -577,8 +581,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * - Another instance is busy or unresponsive, or has just crashed while holding a lock. The voter
    *   retries the handoff for one lease period plus one second, or up to twice as long if the set
    *   of voters is changing.
-   * - No instance can take over the vote, and a discovered address does not respond. The voter
-   *   waits 5 s in case an instance at that address responds.
+   * - No instance is available to take over the vote, but discovery lists an address that has not
+   *   responded yet. The voter waits 5 s for a response from that address.
    * - A DNS lookup is still pending, which can delay the process exit.
    *
    * To close the peer from inside a lock callback, call `void peer.close({ drain: 10_000 })` and
@@ -587,22 +591,22 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * Do not await `close()` inside a lock callback. If you do, the peer and the callback wait for
    * each other, and closing takes the full `drain` period plus one second. The lock is then left to
-   * expire, and the `request` call rejects with {@link PeerClosedError}. To prevent a permanent
-   * deadlock, `drain: Infinity` waits for every lock holder except the callback that called
-   * `close()`.
+   * expire, and the `request` call rejects with {@link PeerClosedError}. With `drain: Infinity`,
+   * this would be a permanent deadlock, so in that case the peer waits for every lock holder except
+   * the callback that called `close()`.
    *
    * A closed peer does not keep the process alive. Calling `close()` again returns the same
    * promise.
    *
    * **Exiting without `close()`.** On `process.exit()`, the peer tries to release its locks after
-   * your own `exit` listeners have run. Lock signals do not abort and a write may still be in
-   * flight, so protect your writes with the fencing token. In cases such as the following, locks
-   * are not released, just as if the process had crashed:
+   * your own `exit` listeners have run. The locks' signals do not abort, and one of your writes may
+   * still be in flight when the next holder starts, so protect your writes with the fencing token.
+   * In cases such as the following, locks are not released, just as if the process had crashed:
    *
    * - The process is terminated by an uncaught exception or an unhandled signal.
-   * - A file operation or child process is running or has just finished, or a worker thread or
-   *   message port is open. Child processes, threads and ports are ignored if you have called
-   *   `unref()` on them.
+   * - The process has other activity: a running or just-finished file operation or child process, a
+   *   worker thread, or an open message port. Child processes, threads and ports do not count if
+   *   you have called `unref()` on them.
    * - The application uses the `signal-exit` package, whose handlers run later.
    * - The lock is held by a job or by `runOnce`.
    * - The release message cannot be written to a socket immediately.

@@ -24,7 +24,7 @@ export interface SwarmOptions {
   /**
    * Length of the time window in which faults are injected, in milliseconds of virtual time. The
    * window opens when the scenario starts. Some faults wait for a protocol event, such as a vote,
-   * so they can occur after the window closes. To prevent that, call `sim.heal()`.
+   * so they can occur after the window closes. To cancel these pending faults, call `sim.heal()`.
    *
    * Most faults end within a few lease periods. However, a connection can stay slow for the full
    * length of the window, and some clock faults last for the rest of the run.
@@ -49,7 +49,8 @@ export interface SwarmOptions {
    * is scheduled per run, unless none of the kinds can be applied to your nodes.
    *
    * The `disk` and `strobe` kinds require a disk on every voter. If you use the `discovery` option,
-   * `refuse` faults are skipped, so a run that schedules only `refuse` faults has no faults at all.
+   * `refuse` faults are skipped. A run that happens to pick only that kind then has no faults at
+   * all.
    *
    * @default all kinds
    */

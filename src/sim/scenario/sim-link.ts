@@ -115,8 +115,8 @@ export class SimLink {
   }
 
   /**
-   * Drops WebSocket frames on this link. A real connection never loses individual frames, but peers
-   * can detect a missing frame, and they reconnect when they do. If a dropped frame contains
+   * Drops WebSocket frames on this link. Although a real connection never loses individual frames,
+   * peers can detect a missing frame and respond by reconnecting. If a dropped frame contains
    * several messages, all of them are lost. Channel messages and `request` calls are not affected.
    *
    * @param type if set, only frames that contain a message of this type are dropped

@@ -57,8 +57,8 @@ interface HostWorld {
 export interface Kill {
   readonly network: Death;
   /**
-   * What happens to the disk. A write in progress is either kept or lost, and `wiped` erases the
-   * whole disk.
+   * The effect of the crash on the disk: a write in progress is kept, that write is lost, or the
+   * whole disk is erased.
    */
   readonly disk: 'last write kept' | 'last write lost' | 'wiped';
 }
