@@ -62,8 +62,8 @@ type Declare = (
  * Declares a vitest test that runs a scenario once for each seed. See `runSim` in `lockmesh/sim`.
  *
  * If a run fails, the report includes a command that repeats only that run. The command sets the
- * `LOCKMESH_SIM_REPLAY` environment variable. While that variable is set, simulation tests whose
- * options differ from those of the failed run are skipped.
+ * `LOCKMESH_SIM_REPLAY` environment variable. While that variable is set, a simulation test is
+ * skipped if its options do not match the failed run.
  *
  * @example
  * ```ts

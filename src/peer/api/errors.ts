@@ -10,8 +10,8 @@ import { printable } from './printable.ts';
  * The following errors do not have a lockmesh code:
  *
  * - If your `signal` aborts, the call rejects with `signal.reason`.
- * - An invalid name, mode or option in a call causes a `TypeError`. In `peer.locks`, some invalid
- *   arguments cause a `NotSupportedError` instead, as they do in browsers.
+ * - If you pass an invalid name, mode or option, the call fails with a `TypeError`. To match the
+ *   Web Locks API in browsers, `peer.locks` uses `NotSupportedError` for some invalid arguments.
  * - Election methods can fail with an `AbortError` or an `InvalidStateError`.
  */
 export type ErrorCode =
@@ -60,11 +60,12 @@ export interface VoterAnswer {
    * The voter's response:
    *
    * - `yes`: the voter voted for the request.
-   * - `behind`: the voter's vote takes effect as soon as the requests ahead in the queue are
-   *   finished.
+   * - `behind`: the voter cast a conditional vote, which takes effect as soon as the requests ahead
+   *   in the queue have finished.
    * - `queued`: the voter queued the request, but has not voted for it yet.
    * - `busy`: the voter rejected a non-blocking request because the lock is held.
-   * - `overloaded`: the voter rejected the request because it has reached a limit on claims.
+   * - `overloaded`: the voter rejected the request because it has reached a limit on the number of
+   *   lock requests.
    * - `silent`: the voter is connected, but has not responded.
    * - `unasked`: the voter is connected, but the request was not sent to it. The request is waiting
    *   for a quorum, or is queued behind an earlier request from this peer.
@@ -74,8 +75,8 @@ export interface VoterAnswer {
     | ('yes' | 'behind' | 'queued' | 'busy' | 'overloaded')
     | ('silent' | 'unasked' | 'unreachable');
   /**
-   * Reason why the voter is unreachable, or why it is not voting even though the lock is available.
-   * Absent in all other cases.
+   * Explains why the voter did not vote. Only present if the voter is unreachable, or is
+   * withholding its vote even though the lock is available.
    */
   readonly reason?: string;
   /**
@@ -157,16 +158,16 @@ export interface NoQuorumDetails {
  * connect to them, so try again later. For troubleshooting steps, see
  * docs/api/warnings.md#no-quorum.
  *
- * If you use `discover`, most calls do not fail with this error. Instead, they keep waiting for a
- * quorum until their `timeout` expires. If you use fixed voters, calls only keep waiting for a
- * quorum during startup, before the peer first becomes ready.
+ * If you use `discover`, most calls wait for a quorum until their `timeout` expires, instead of
+ * failing with this error. If you use fixed voters, calls wait in this way only while the peer is
+ * starting up. Once the peer has become ready, they fail with this error.
  *
  * The following calls can fail with this error whether you use `discover` or fixed voters:
  *
  * - `tryAcquire` rejects after `prepareTimeout`.
  * - A call that triggers a singleton job rejects within about one lease period.
- * - A call that uses `steal` may reject if its peer cannot reach a quorum, or if round trips take
- *   longer than 40% of the lease period.
+ * - A call with the `steal` option may reject if the peer cannot reach a quorum, or if network
+ *   round trips take longer than 40% of the lease period.
  */
 export class NoQuorumError extends LockmeshError implements NoQuorumDetails {
   override readonly name = 'NoQuorumError';
@@ -211,12 +212,13 @@ export interface LockLostDetails {
 /**
  * The reason a lock was lost.
  *
- * - `lease`: the lease expired because too few voters responded. A lease can also expire because
- *   this process was paused or the wall clock jumped forward, in which case the error message
- *   mentions that cause.
+ * - `lease`: the lease expired because too few voters responded. It can also expire because this
+ *   process was paused or the wall clock jumped forward. If so, the error message mentions the
+ *   pause or clock jump.
  * - `max-hold`: the lock's `maxHold` time expired.
  * - `restarted`: this peer restarted internally or left its mesh. Check the log for the cause.
- * - `stolen`: another caller took the lock using `steal`. The error is a {@link LockStolenError}.
+ * - `stolen`: another caller took the lock using the `steal` option. The error is a
+ *   {@link LockStolenError}.
  * - `failed`: this peer closed because of a fatal error, which is available as `cause`.
  */
 export type LostReason = 'lease' | 'max-hold' | 'restarted' | 'stolen' | 'failed';
@@ -225,9 +227,9 @@ export type LostReason = 'lease' | 'max-hold' | 'restarted' | 'stolen' | 'failed
  * A lock was lost before it was released. Stop the work that the lock protects. The `reason`
  * property identifies the cause, and the message explains how to prevent it from happening again.
  *
- * This error is the abort `reason` of the lock's `signal`, and is thrown by `throwIfLost()`. If
- * `locks.request()` rejects with this error, the outcome of the work is unknown, because the
- * callback may keep running and commit its changes.
+ * When a lock is lost, its `signal` aborts with this error, and `throwIfLost()` throws it. If
+ * `locks.request()` rejects with this error, do not assume that your callback failed. It may keep
+ * running and commit its changes.
  */
 export class LockLostError extends LockmeshError implements LockLostDetails {
   override readonly name: 'LockLostError' | 'AbortError' = 'LockLostError';
@@ -248,9 +250,9 @@ export class LockLostError extends LockmeshError implements LockLostDetails {
 }
 
 /**
- * Another caller took the lock using `steal` (see `allowSteal`). Stop the work that the lock
- * protects. This error extends {@link LockLostError}, and its `name` is `AbortError`, as in the Web
- * Locks API.
+ * Another caller took the lock using the `steal` option (see `allowSteal`). Stop the work that the
+ * lock protects. This error extends {@link LockLostError}, and its `name` is `AbortError`, as in
+ * the Web Locks API.
  */
 export class LockStolenError extends LockLostError {
   override readonly name = 'AbortError';
@@ -262,20 +264,22 @@ export interface DeadlockedClaim {
   /** The id of the peer that made the request. */
   readonly peer: string;
   /**
-   * Up to 4 lock names that this caller holds. The previous request in the cycle is waiting for
-   * this caller to release its lock. The list is empty if the previous request is queued behind
-   * this caller's waiting request rather than behind a lock that the caller holds.
+   * Names of up to 4 locks that the requester holds. The preceding request in `cycle` is waiting
+   * for the requester to release a lock. If the preceding request is only queued behind this one,
+   * and is not blocked by a held lock, the array is empty.
    */
   readonly holds: readonly string[];
-  /** Up to 4 of the names that the request is waiting for. */
+  /**
+   * Names of the locks that the request is waiting for (at most 4 are listed).
+   */
   readonly wants: readonly string[];
 }
 
 /**
- * A deadlock was detected: several callers are each waiting for a lock that another one holds. This
- * call is the most recent one in the `cycle`, and was rejected so that the others can continue.
- * Release your locks and try again. To prevent deadlocks, request all locks in a single call, or
- * always acquire them in the same order.
+ * A deadlock was detected: several callers are each waiting for a lock that another one holds. The
+ * `cycle` property lists the calls involved. Your call was the most recent, so it was rejected to
+ * let the others continue. Release your locks and try again. To prevent deadlocks, request all
+ * locks in a single call, or always acquire them in the same order.
  *
  * To detect a deadlock, lockmesh needs to know which locks a caller already holds. Detection
  * therefore only works for calls that list those locks in the `holding` option or run inside a
@@ -325,8 +329,8 @@ export class OverloadedError extends LockmeshError {
  * `close()`. If the peer was closed by a fatal error, that error is available as `cause`, and you
  * should restart the process.
  *
- * The `peer.closing` signal also aborts with this error as its `reason`. If `close()` revokes a
- * lock, that lock's `signal` aborts with this error too.
+ * This error is also used as the abort `reason` for the `peer.closing` signal, and for the `signal`
+ * of any lock that `close()` revokes.
  */
 export class PeerClosedError extends LockmeshError {
   override readonly name = 'PeerClosedError';
@@ -338,9 +342,9 @@ export class PeerClosedError extends LockmeshError {
  * lock object instead. The error occurs in two cases:
  *
  * - The requested lock is listed in the call's `holding` option.
- * - The call waited for one lease period inside a `locks.request` callback that holds the same
- *   lock. If the callback does not await the call, pass `{ holding: [] }` to the call so that it is
- *   not treated as nested and can keep waiting.
+ * - The call was made inside a `locks.request` callback that holds the same lock, and has been
+ *   waiting for one lease period. If the callback does not await the inner call, there is no
+ *   deadlock. In that case, pass `{ holding: [] }` to the inner call to let it keep waiting.
  */
 export class ReentrantError extends LockmeshError {
   override readonly name = 'ReentrantError';
@@ -368,9 +372,9 @@ export class InternalError extends LockmeshError {
  * option refers to a file or directory that cannot be used. The `field` property identifies the
  * option to fix, and the message describes the valid values.
  *
- * - If `discover` is a DNS name, this error can mean that the name cannot be used to find other
- *   machines. The name is rejected if it is this machine's host name, resolves to a loopback
- *   address, or maps only to this machine in `/etc/hosts`.
+ * - If `discover` is a DNS name, this error can mean that the name points only to this machine, so
+ *   it cannot be used to find others. This applies to the machine's own hostname, a name that
+ *   resolves to a loopback address, and a name that `/etc/hosts` maps only to this machine.
  * - If you use fixed voters, this error can also mean that another process is using the same port
  *   or `id`.
  */

@@ -11,46 +11,52 @@ export interface NodeOptions extends MeshOptions {
   /** Number that must increase each time the peer starts. */
   readonly incarnation: Incarnation;
   /**
-   * Time in milliseconds after which a claim fails if no quorum responds (rule 5.6). See
-   * `discovery` for an exception.
+   * How long a claim (a lock request) waits for a quorum to respond before it fails, in
+   * milliseconds. See `discovery` for an exception, and rule 5.6 in docs/internals/protocol.md.
    */
   readonly prepareTimeoutMs: number;
   /**
-   * Time in milliseconds that a claim (a lock request) with `holding` waits before probing for a
-   * deadlock (rule 9.1).
+   * How long a claim waits before checking for a deadlock, in milliseconds. Applies only to claims
+   * that set `holding`. See rule 9.1 in docs/internals/protocol.md.
    */
   readonly deadlockProbeMs: number;
-  /** Maximum time in milliseconds that a hybrid clock may be ahead of the wall clock (rule 2.1). */
+  /**
+   * How far a hybrid logical clock may run ahead of the wall clock, in milliseconds. See rule 2.1
+   * in docs/internals/protocol.md.
+   */
   readonly maxClockAheadMs: number;
   /**
-   * The hybrid clock value that was read from the state file at startup (rule 7.5). Use 0 for a new
-   * file, and `null` if there is no state file.
+   * The hybrid clock value that was read from the state file at startup. Use 0 for a new file, and
+   * `null` if there is no state file. See rule 7.5 in docs/internals/protocol.md.
    */
   readonly durableMark: Stamp | null;
   /**
-   * Previous value of the hybrid clock, if it was too far ahead and had to be set back (rule 7.6).
+   * If the hybrid clock ran too far ahead and had to be set back, this is its value before the
+   * correction. See rule 7.6 in docs/internals/protocol.md.
    */
   readonly setBackFrom?: Stamp;
   /**
-   * Settings for a peer with a fixed ID, that is, an ID that is reused across restarts. When this
-   * is set, the mesh-wide options are treated as the peer's desired configuration (section 16).
+   * Settings for a peer that keeps the same ID across restarts. When this is set, the mesh-wide
+   * options describe the configuration that this peer wants the mesh to adopt. See section 16 of
+   * docs/internals/protocol.md.
    */
   readonly fixedIds?: FixedIdsOptions;
   /**
-   * Configuration state from the previous node in this process, or from the state file (rules 12.16
-   * and 16.9).
+   * Saved state of the mesh configuration. It comes from the state file, or from the `Node` that
+   * this one replaces after an internal restart. See rules 12.16 and 16.9 in
+   * docs/internals/protocol.md.
    */
   readonly kept?: AgreementState;
   /**
    * Settings for a peer that uses `discover`. When this is set, the driver must resubmit any `wait`
-   * claim that fails with `no-quorum` (rule 13.15).
+   * claim that fails with `no-quorum`. See rule 13.15 in docs/internals/protocol.md.
    */
   readonly discovery?: DiscoveryStart;
   readonly limits: Limits;
   /**
    * Name prefix that identifies `runOnce` results among the stored records. These results can use
-   * at most half of `limits.recordsMax` and half of `limits.recordBytesMax` (rule 14.9). Absent in
-   * older traces.
+   * at most half of `limits.recordsMax` and half of `limits.recordBytesMax` (see rule 14.9 in
+   * docs/internals/protocol.md). Older traces do not include this option.
    */
   readonly resultPrefix?: string;
 }

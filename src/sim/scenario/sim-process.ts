@@ -15,12 +15,14 @@ export interface SimSleepOptions {
 }
 
 /**
- * The environment that a program receives. It is valid for the lifetime of the process. Its
- * functions do not use `this`, so you can pass them individually to the service under test.
+ * The environment passed to a program that runs on a simulated node. It remains valid for the
+ * lifetime of the simulated process. Its functions do not depend on `this`, so you can pass them
+ * individually to the service under test.
  *
  * Inside a program, `Date`, `performance.now()`, `performance.timeOrigin` and
- * `AbortSignal.timeout()` use the node's clocks. In the scenario, and in any function that you pass
- * to `request`, they use the simulation's virtual time, which starts at 2026-01-01T00:00Z.
+ * `AbortSignal.timeout()` use the node's clocks. In the scenario function and in `request()`
+ * callbacks, these APIs instead use the simulation's virtual time, which starts at
+ * 2026-01-01T00:00Z.
  *
  * If the process is paused, a signal from `AbortSignal.timeout()` does not abort until the process
  * resumes. If the process crashes, the signal never aborts.
@@ -35,8 +37,9 @@ export interface SimProcess {
   /** The peer of this process. */
   readonly peer: Peer;
   /**
-   * Aborts when the node starts a graceful shutdown, before the peer closes. Either the scenario or
-   * a `swarm()` fault can start the shutdown. The signal does not abort on a crash.
+   * Aborts when the node starts a graceful shutdown, before the peer closes. A shutdown can be
+   * triggered by your scenario or injected as a fault by `swarm()`. The signal does not abort on a
+   * crash.
    */
   readonly signal: AbortSignal;
   /**

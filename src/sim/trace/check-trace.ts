@@ -53,8 +53,8 @@ export interface TraceReport {
   readonly grants: number;
   /**
    * The processes that could not be replayed because they ran a different protocol version. Only
-   * their recorded outputs are checked. If there are any such processes, only the `exclusion`,
-   * `tokens` and `answers` checks are run, even for the other processes in the trace.
+   * their recorded outputs are checked. If this list is not empty, checking is limited to
+   * `exclusion`, `tokens` and `answers` for every process in the trace.
    */
   readonly notReplayed: readonly string[];
   /** The parts of the trace that could not be checked, each with the reason. */
@@ -64,10 +64,10 @@ export interface TraceReport {
 /** Options for {@link checkTrace}. */
 export interface CheckTraceOptions {
   /**
-   * Maximum clock skew between any two machines, in milliseconds. In a trace from real peers, two
-   * holders of the same lock count as a violation only if they overlap for longer than this. If the
-   * value is too large, short overlaps are missed. If it is too small, clock skew can be mistaken
-   * for an overlap.
+   * Maximum clock skew between any two machines, in milliseconds. In a trace from real peers, an
+   * overlap between two holders of the same lock is reported only if it lasts longer than this
+   * value. If the value is too large, short overlaps are missed. If it is too small, clock skew can
+   * be mistaken for an overlap.
    *
    * @default 100, or 0 for a trace from the simulator
    */
