@@ -21,9 +21,9 @@ export interface LockRequestOptions extends AcquireOptions {
    * You cannot combine this option with `ifAvailable`, `signal`, `timeout: 0` or `mode: 'shared'`.
    * Doing so causes a `NotSupportedError`.
    *
-   * The mesh must have `allowSteal` enabled. Otherwise, the call fails with a `NotSupportedError`,
-   * or with a `TypeError` if you make the call before the peer has received the mesh's `allowSteal`
-   * setting.
+   * The mesh must have `allowSteal` enabled. If it is disabled, the call fails with a
+   * `NotSupportedError`. If the peer had not yet learned that it is disabled when you made the
+   * call, the error is a `TypeError` instead.
    *
    * @default false
    */
@@ -34,8 +34,8 @@ export interface LockRequestOptions extends AcquireOptions {
 export interface LockInfo {
   /**
    * Time at which the lock was granted or requested, in milliseconds since the Unix epoch (local
-   * clock). For another peer's pending request, the time is approximate, because it comes from a
-   * logical clock that all peers advance.
+   * clock). For another peer's pending request, the time is approximate, because it is derived from
+   * the mesh's logical clock rather than read from the local clock.
    */
   since: number;
   /** The id of the peer that holds or requested the lock. */
@@ -45,10 +45,11 @@ export interface LockInfo {
   /** The name of the lock. */
   name: string;
   /**
-   * The fencing token, absent for a pending request. For a lock on another peer, this value can be
-   * higher than the holder's actual token. A peer reserves a range of tokens when it uses `linger`
-   * or grants the lock to a batch of its callers, and the query reports the highest token in that
-   * range.
+   * The fencing token. Absent for a pending request.
+   *
+   * A peer reserves a range of tokens when it uses `linger` or grants the lock to a batch of its
+   * callers. For a lock held by another peer, the query reports the highest token in that range,
+   * which can be higher than the holder's actual token.
    */
   token?: number;
 }
@@ -88,11 +89,13 @@ export interface QueryOptions {
   readonly name?: string | undefined;
   /**
    * Scope of the query. `local` returns the locks that this peer holds or is waiting for, without
-   * sending any messages. `mesh` returns those of all peers, and also works on a non-voting member.
+   * sending any messages. `mesh` returns the same information for all peers. Both voters and
+   * non-voting members can run a `mesh` query.
    *
    * A `mesh` query goes to all voters or, if `name` is set, to the voters responsible for that
-   * name. It takes one round trip, or `prepareTimeout` if a voter is unresponsive. Each voter
-   * returns at most 10,000 names, so set `name` if you are looking for a specific lock.
+   * name. It normally takes one round trip. If a voter is unresponsive, the query waits until
+   * `prepareTimeout` expires. Each voter returns at most 10,000 names, so set `name` if you are
+   * looking for a specific lock.
    *
    * The entries for this peer are exact, but those for other peers may have changed since the
    * voters responded. Some requests from other peers are not listed individually:
@@ -116,10 +119,10 @@ export interface Locks {
    * Acquires the lock, passes it to `callback`, and releases it when the callback's promise
    * settles.
    *
-   * If the lock is lost or revoked by `close()` before then, `lock.signal` aborts and the call
-   * rejects immediately, even if the callback is still running. The outcome of the work is then
-   * unknown: the callback may still commit its changes, even if you use fencing tokens. Only retry
-   * the work if it is safe to do so, for example because it uses an idempotency key.
+   * If the lock is lost (or revoked by `close()`) while the callback is running, `lock.signal`
+   * aborts and the call rejects immediately. The callback may keep running and commit its changes,
+   * even if you use fencing tokens, so a rejection does not mean that the operation failed. Retry
+   * only if the operation is safe to repeat, for example because it uses an idempotency key.
    *
    * Locks are not reentrant. A request for the same name from inside the callback waits for the
    * callback to finish, and causes a `reentrant` warning. After waiting for at least one lease
@@ -168,8 +171,8 @@ export interface Locks {
     callback: (lock: Lock) => T,
   ): Promise<Awaited<T>>;
   /**
-   * Runs `callback` without waiting for the lock when `ifAvailable` is `true`. The callback
-   * receives `null` if the lock is not available.
+   * With `ifAvailable: true`, acquires the lock only if it is available. If it is not, the call
+   * does not wait, and `callback` receives `null` instead of a lock.
    *
    * @example
    * ```ts

@@ -23,7 +23,7 @@ export interface LockCommandsOptions {
    */
   readonly names?: readonly string[] | undefined;
   /**
-   * Number of nodes in the simulation that will run the commands. All of its nodes must be voters.
+   * Number of nodes in the simulation that you pass to `script.run()`. Every node must be a voter.
    *
    * @default 3
    */

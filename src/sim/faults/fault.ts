@@ -8,8 +8,8 @@ import type { Death } from '../world/network.ts';
 import type { Point } from '../world/point.ts';
 
 /**
- * The shape of a network partition. Shapes depend on the order of the nodes, which you can change
- * with the `order` option.
+ * The shape of a network partition. A node's position in the list of nodes determines where it ends
+ * up in the partition. Use the `order` option to reorder the list.
  *
  * - `halves`: separates the first half of the nodes from the second half.
  * - `minority`: separates the first few nodes (fewer than half) from the rest.

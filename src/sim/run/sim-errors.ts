@@ -67,8 +67,8 @@ export interface SimFailureDetails {
   readonly events: readonly string[];
   /**
    * The injected faults (from the `faults` option) that are needed to reproduce the failure. If you
-   * set `shrink: false`, all injected faults are listed. If the seed failed because the `twice`
-   * option found a difference between its two runs, the list is empty.
+   * set `shrink: false`, all injected faults are listed. If the failure is a difference between two
+   * runs of the same seed (see the `twice` option), the list is empty.
    */
   readonly faults: readonly string[];
   /** The call or command that repeats the run. */
@@ -76,9 +76,14 @@ export interface SimFailureDetails {
   /** The seed that failed. */
   readonly seed: number;
   /**
-   * The source of the failure. This is `scenario`, a node (such as `node a`), the name of a failed
-   * check, `hang` (the run did not finish), `real world` (the code used a real timer, I/O or
-   * randomness) or `twice` (two runs of the same seed differed).
+   * The source of the failure, which is one of the following:
+   *
+   * - `scenario`: the scenario itself.
+   * - A node, such as `node a`.
+   * - The name of a failed check.
+   * - `hang`: the run did not finish.
+   * - `real world`: the code used a real timer, real I/O or real randomness.
+   * - `twice`: two runs of the same seed differed.
    */
   readonly source: string;
   /** A token that identifies this run. Pass it as the `replay` option to repeat the run. */
@@ -99,8 +104,8 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
   readonly events: readonly string[];
   /**
    * The injected faults (from the `faults` option) that are needed to reproduce the failure. If you
-   * set `shrink: false`, all injected faults are listed. If the seed failed because the `twice`
-   * option found a difference between its two runs, the list is empty.
+   * set `shrink: false`, all injected faults are listed. If the failure is a difference between two
+   * runs of the same seed (see the `twice` option), the list is empty.
    */
   readonly faults: readonly string[];
   /** The call or command that repeats the run. */
@@ -108,9 +113,14 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
   /** The seed that failed. */
   readonly seed: number;
   /**
-   * The source of the failure. This is `scenario`, a node (such as `node a`), the name of a failed
-   * check, `hang` (the run did not finish), `real world` (the code used a real timer, I/O or
-   * randomness) or `twice` (two runs of the same seed differed).
+   * The source of the failure, which is one of the following:
+   *
+   * - `scenario`: the scenario itself.
+   * - A node, such as `node a`.
+   * - The name of a failed check.
+   * - `hang`: the run did not finish.
+   * - `real world`: the code used a real timer, real I/O or real randomness.
+   * - `twice`: two runs of the same seed differed.
    */
   readonly source: string;
   /** A token that identifies this run. Pass it as the `replay` option to repeat the run. */

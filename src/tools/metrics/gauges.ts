@@ -106,7 +106,9 @@ const readings: Readonly<Record<string, Reading>> = {
     help: 'Number of committed configuration changes.',
     read: ({ mesh }) => mesh.state.epoch,
   },
-  /** Absent while the peer has no mesh. */
+  /**
+   * Absent while the peer is not part of a mesh.
+   */
   founded_timestamp_seconds: {
     help: 'Time when the mesh was bootstrapped, if the peer uses the discover option.',
     read: ({ peer }) => {
@@ -127,20 +129,19 @@ const readings: Readonly<Record<string, Reading>> = {
   /**
    * Series are exported for at most 1,000 jobs: overdue jobs first, then failed jobs, then the
    * rest. Within each group, recurring jobs come first. A job counts as recurring if it has run
-   * more than once or its `fire` argument is a string. Prometheus still stores series for every job
-   * name it has seen, even beyond 1,000, so pass values such as order IDs as the `fire` argument
-   * and keep them out of job names. If you cannot rename such jobs, drop their series with
-   * `metric_relabel_configs`.
+   * more than once or its `fire` argument is a string. This limit applies to each scrape, and
+   * Prometheus keeps the series of every job name it has seen. Avoid putting unique values such as
+   * order IDs in job names, and pass them as the `fire` argument instead. If you cannot rename the
+   * jobs, drop their series with `metric_relabel_configs`.
    */
   jobs: {
     help: 'Number of jobs with a recorded run, including those not exported as separate series.',
     read: async ({ jobs }) => (await jobs())?.total ?? [],
   },
   /**
-   * Every voter reports the runs of all peers, so aggregate the job gauges with `max`. Members do
-   * not report these gauges. If you set `replicas`, some voters may store no job history, and those
-   * voters do not report them either. The label is called `job_name` because Prometheus sets `job`
-   * itself.
+   * Every voter reports the runs of all peers, so aggregate the job gauges with `max`. Only voters
+   * that store job history report these gauges. This excludes members, and may exclude some voters
+   * if you set `replicas`. The label is called `job_name` because Prometheus sets `job` itself.
    */
   job_last_start_timestamp_seconds: {
     help: 'Start time of the last run of a job.',
@@ -167,7 +168,9 @@ const readings: Readonly<Record<string, Reading>> = {
     labels: ['job_name', 'ran_on', 'outcome'],
     read: ofJobs(({ name, peer, outcome }) => [[printableName(name), 1, peer, outcome]]),
   },
-  /** Stays in the past while the job is overdue. */
+  /**
+   * While the job is overdue, the value remains the time of the missed run.
+   */
   job_next_timestamp_seconds: {
     help: 'Scheduled time of the next run of a schedule() job.',
     ...secondsByJob('next'),
