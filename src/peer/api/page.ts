@@ -23,9 +23,9 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
  */
 export interface PageOptions {
   /**
-   * Password for the dashboard, at least 8 characters long. When it is set, the dashboard requires
-   * this password and does not accept the mesh secret. Set it if the dashboard can be reached
-   * through a proxy. You can generate one with `npx lockmesh keygen`.
+   * Password for the dashboard, at least 8 characters long. If you set a password, the dashboard
+   * requires it and no longer accepts the mesh secret. Always set a password if the dashboard can
+   * be reached through a proxy. You can generate one with `npx lockmesh keygen`.
    */
   readonly password?: string | undefined;
   /**
@@ -37,8 +37,7 @@ export interface PageOptions {
    * - It does not appear to come through a proxy. A request counts as proxied if it uses HTTP/1.0
    *   or has a header such as `Forwarded`, `X-Forwarded-For`, `X-Real-IP` or `Via`.
    *
-   * If you have not set a password or a secret, requests that do not meet these conditions receive
-   * status 403.
+   * If neither a password nor a secret is set, all other requests are rejected with status 403.
    *
    * lockmesh cannot detect some local proxies and sidecars, such as nginx 1.29.7 or later with a
    * plain `proxy_pass`. Their requests look local, so anyone who can reach the proxy could open the

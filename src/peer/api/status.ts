@@ -20,8 +20,8 @@ export interface VoterStatus {
   readonly since: number;
   /**
    * Reason why the voter is unreachable, or `null` while it is connected. In this peer's own entry,
-   * the field is set if the peer is not voting because it cannot write its state file, or because
-   * its mesh-wide options conflict with those of other voters.
+   * the field reports either of two problems that stop the peer from voting: it cannot write its
+   * state file, or its mesh-wide options conflict with those of other voters.
    */
   readonly reason: string | null;
 }
@@ -33,8 +33,8 @@ export interface VoterStatus {
 export interface GroupsStatus {
   /**
    * Total number of groups. By default, all voters form a single group. If you set `replicas`,
-   * there is one group for each possible combination of voters of that size. For example, five
-   * voters with `replicas: 3` form 10 groups.
+   * every possible combination of that many voters forms a group. For example, five voters with
+   * `replicas: 3` form 10 groups.
    */
   readonly count: number;
   /** Number of groups that have a quorum. */
@@ -54,15 +54,16 @@ export interface AddressStatus {
    *
    * - `answers`: a peer of this service is running at the address.
    * - `refuses`: nothing is listening at the address, or the peer there belongs to a different
-   *   service, meaning that it has both a different `mesh` name and a different discovery source.
+   *   service. A peer counts as part of a different service if both its `mesh` name and its
+   *   discovery source differ from this peer's.
    * - `silent`: any other outcome, including a secret mismatch.
    * - `unasked`: this peer has not probed the address recently. During bootstrap, only the oldest
    *   peer probes every address.
    */
   readonly result: 'answers' | 'refuses' | 'silent' | 'unasked';
   /**
-   * The id of the peer that responded. If `result` is `silent`, this field contains the reason
-   * instead. In all other cases, it is `null`.
+   * The id of the peer that responded or, if `result` is `silent`, the reason why the probe failed.
+   * In all other cases, this field is `null`.
    */
   readonly detail: string | null;
   /** Machine-readable reason for a `silent` result, such as `timeout` or `secret`, if known. */
@@ -78,7 +79,7 @@ export interface AddressStatus {
  * - `discovery-delay`: waiting for `discoveryDelay` to elapse.
  * - `old-locks`: waiting for the locks of the previous mesh to expire.
  *
- * All other codes indicate a problem, and each has a warning type with the same name.
+ * All other codes indicate a problem. Each of them corresponds to a warning type of the same name.
  */
 export type WaitCode =
   | ('asking' | 'joining' | 'discovery-delay' | 'old-locks')
@@ -97,7 +98,10 @@ export interface DiscoveryStatus {
    * of date, because members do not refresh it while they have a quorum.
    */
   readonly list: readonly string[];
-  /** The status of each address in `list` and each address reported by other peers, sorted. */
+  /**
+   * The status of each known address, sorted by address. This includes the addresses in `list` and
+   * any that other peers have reported.
+   */
   readonly addresses: readonly AddressStatus[];
   /**
    * Time at which this peer's mesh was bootstrapped, in milliseconds since the Unix epoch, or
@@ -117,8 +121,8 @@ export interface DiscoveryStatus {
 }
 
 /**
- * A mesh-wide option whose value on this peer differs from the value in the mesh. A list of voters
- * is represented as space-separated ids.
+ * A mesh-wide option whose value on this peer differs from the value in the mesh. If the option is
+ * a list of voters, each value is a string of space-separated ids.
  */
 export interface OptionDifference {
   /** The name of the option, such as `lease`. */
@@ -126,46 +130,49 @@ export interface OptionDifference {
   /** The value configured on this peer. */
   readonly here: string;
   /**
-   * The value currently in effect. If no mesh exists yet (that is, `rollout.code` is
-   * `mixed-start`), this field shows the value configured on the first peer in
-   * `rollout.waitingFor`.
+   * The value currently in effect in the mesh. If `rollout.code` is `mixed-start`, no mesh exists
+   * yet, so this field shows the value configured on the first peer in `rollout.waitingFor`
+   * instead.
    */
   readonly there: string;
 }
 
 /**
  * The reason why a peer's mesh-wide options have not taken effect in a mesh with fixed `voters`.
- * For the following codes, the peer keeps working in the meantime:
+ * With the following codes, the peer keeps working while it waits:
  *
- * - `old-voters`: the options are not configured on a majority of the current voters yet.
- * - `new-voters`: the options are not configured on a majority of the new voters yet.
+ * - `old-voters`: a majority of the current voters must be configured with the new options first.
+ * - `new-voters`: a majority of the new voters must be configured with the new options first.
  * - `absent`: a new voter is not connected.
  * - `recovering`: a new voter has only just started.
  * - `old-version`: a connected peer runs a version of lockmesh that is too old to support
- *   configuration changes. This code can also mean that the peer cannot acquire locks (see below).
+ *   configuration changes. If this peer has not been admitted to the mesh yet, see `old-version` in
+ *   the next list.
  * - `two-steps`: the old and new voter lists have no id in common, or have more than 32 ids in
  *   total. Change the voters in two steps, using an intermediate list.
  * - `pending`: the change is about to start. If an earlier change was abandoned, the new change can
  *   take up to 8 lease periods to start.
  * - `outdated`: this peer's options were in effect earlier, but the mesh has since switched to a
  *   different configuration.
- * - `removed`: a voter that was removed from the mesh is still running, and you can stop it.
- *   `waitingFor` lists the removed voters, or is empty if this peer itself was removed.
- * - `outsiders`: the peers in `waitingFor` are running but are not voters, so the mesh keeps
- *   `members` enabled.
+ * - `removed`: a voter has been removed from the mesh but is still running. You can now stop it. If
+ *   `waitingFor` is empty, the removed voter is this peer. Otherwise, `waitingFor` lists the
+ *   removed voters.
+ * - `outsiders`: the `members` option cannot be turned off yet, because the non-voting peers listed
+ *   in `waitingFor` are still running.
  *
- * For the following codes, the peer cannot vote or cannot acquire locks:
+ * With the following codes, the peer is blocked from voting or from acquiring locks:
  *
  * - `not-admitted`: this peer cannot acquire locks until it becomes a voter, because the mesh does
- *   not allow non-voting members. The mesh adds the peer automatically, but only while all voters
- *   are running.
+ *   not allow non-voting members. The peer is added as a voter automatically, provided that all
+ *   voters are running.
  * - `old-version`: this peer has not been admitted to the mesh yet, and cannot be admitted while
  *   another peer runs a version of lockmesh that is too old to support configuration changes.
  * - `mixed-start`: no mesh exists yet, and the voters were started with different options.
  * - `start-quorum`: too few of the voters in this peer's `voters` option are responding.
  * - `lost-voters`: too few of the current voters are responding.
- * - `running-voters`: too few of the current voters are responding. The peers cannot form a new
- *   mesh either, because the voters in `waitingFor` are still voting in the existing one.
+ * - `running-voters`: too few of the current voters are responding to reach a quorum. A new mesh
+ *   cannot be bootstrapped either, because the voters listed in `waitingFor` are still voting in
+ *   the existing mesh.
  */
 export type RolloutCode =
   | ('old-voters' | 'new-voters' | 'absent' | 'recovering' | 'old-version' | 'two-steps')
@@ -175,13 +182,14 @@ export type RolloutCode =
 /**
  * Explains why a peer's mesh-wide options have not taken effect yet. Only used with fixed `voters`.
  *
- * The `message` is logged at the `info` level. It is escalated to a `mesh-options` warning after 10
- * minutes, or after 30 s if `blocking` is `true`.
+ * The `message` is logged at the `info` level. If the peer is still waiting after 10 minutes, it
+ * emits a `mesh-options` warning. When `blocking` is `true`, the warning is emitted after 30 s
+ * instead.
  */
 export interface RolloutStatus {
   /** The reason for the wait. */
   readonly code: RolloutCode;
-  /** Whether the wait prevents this peer from voting or from acquiring locks. */
+  /** Whether this peer is blocked from voting or from acquiring locks while it waits. */
   readonly blocking: boolean;
   /** The options that differ. */
   readonly differences: readonly OptionDifference[];
@@ -207,7 +215,7 @@ export interface PeerStatus {
    * - `starting`: the peer is not ready yet. A restarted voter can take one lease period to become
    *   ready. If you use `discover`, check `discovery.waiting` to see what the peer is waiting for.
    *   While the mesh is choosing its voters, the peer can remain in this state for up to two lease
-   *   periods. It can already acquire locks during that time if it has a quorum.
+   *   periods. As long as it has a quorum, it can acquire locks during that time.
    * - `ready`: a quorum of voters is available for every lock name. If this peer is a voter, it is
    *   also voting and has a copy of the job history.
    * - `unready`: the peer was ready earlier, but no longer is. Check `voters` to see which voters
@@ -240,8 +248,9 @@ export interface PeerStatus {
   /** The configuration change in progress, or `null` if there is none or the peer is closed. */
   readonly change: ChangeStatus | null;
   /**
-   * Reason why this peer's mesh-wide options have not taken effect. It is `null` if they are in
-   * effect or a change is in progress. If you use `discover`, it is always `null`.
+   * Reason why this peer's mesh-wide options have not taken effect. This field is `null` if the
+   * options are already in effect, or while a configuration change is in progress. If you use
+   * `discover`, it is always `null`.
    */
   readonly rollout: RolloutStatus | null;
   /** Discovery results and progress, or `null` if the `discover` option is not set. */

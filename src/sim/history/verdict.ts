@@ -11,7 +11,7 @@ import type { Stuck } from './search.ts';
 export interface HistoryHolder {
   readonly client: string;
   readonly names: readonly string[];
-  /** The index in the history of the operation that acquired the lock. */
+  /** The operation that acquired the lock, as an index into the history. */
   readonly operation: number;
 }
 
@@ -24,13 +24,14 @@ export interface HistoryOk {
 }
 
 /**
- * The verdict for a history that is not linearizable: no order of its operations fits the model.
+ * The verdict for a history that is not linearizable: its operations cannot be put in any valid
+ * order.
  */
 export interface HistoryIllegal {
   readonly verdict: 'illegal';
   readonly model: HistoryModelName;
   readonly operations: number;
-  /** The index in the history of the operation that does not fit into any legal order. */
+  /** The operation that does not fit into any valid order, as an index into the history. */
   readonly unplaced: number;
   /** The reason why the operation at index `unplaced` is illegal. */
   readonly reason: string;

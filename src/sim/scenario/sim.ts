@@ -62,8 +62,8 @@ export const runStateOfSim: WeakMap<Sim, RunState> = new WeakMap();
 /** A single simulation run. The scenario receives this object as its argument. */
 export class Sim {
   /**
-   * The nodes, in the order in which the `nodes` option lists them. Instances that are added later
-   * are appended, and removed instances stay in the list.
+   * The simulated nodes, in the same order as in the `nodes` option. Nodes that you add later are
+   * appended to the list, and nodes that you remove stay in it.
    */
   readonly nodes: readonly SimNode[];
   /**
@@ -112,9 +112,9 @@ export class Sim {
    * without faults can lose a few connections and messages while its peers are connecting.
    *
    * A job's history is stored on the voters. If a quorum of those voters crash at the same time,
-   * the history can be lost, and an occurrence of the job may run again. This does not fail the
-   * run. It is counted here as `records lost with a quorum`, or as `records lost in a founding` if
-   * the history was lost when a new mesh was bootstrapped.
+   * the history can be lost, and an occurrence of the job may run again. This does not cause the
+   * simulation to fail. Instead, the loss is counted under `records lost with a quorum`. History
+   * that is lost when a new mesh is bootstrapped is counted under `records lost in a founding`.
    */
   get effects(): Readonly<Record<string, number>> {
     return this.#runState.world.effects.all();
@@ -145,7 +145,7 @@ export class Sim {
 
   /**
    * Returns the one-way network link from one node to another. Either end can be `'outside'`, which
-   * stands for the external systems that programs call through `request`.
+   * represents the external systems that your simulated programs call using `request()`.
    *
    * @throws `TypeError` for an unknown node, or if `from` and `to` are the same
    * @example
@@ -201,8 +201,9 @@ export class Sim {
 
   /**
    * Heals all faults, including partitions, link faults and pauses, and stops the `faults` option
-   * from injecting any more. Nodes that are down or shutting down are restarted, unless they are
-   * spares or were removed. Frozen clocks resume, but clock jumps and drift are not undone.
+   * from injecting any more. Nodes that are down or shutting down are restarted, except for spare
+   * nodes and nodes that have been removed. Frozen clocks resume, but clock jumps and drift are not
+   * undone.
    *
    * @example
    * ```ts
@@ -220,8 +221,8 @@ export class Sim {
    * is enough to make progress.
    *
    * Partitions, crashes and pauses that affect other nodes last until you call `heal()`. Until
-   * then, you cannot inject a new partition, crash or pause, and trying to do so throws an error.
-   * The `link.hold()` and `deployment.isolate()` methods are not restricted.
+   * then, any attempt to inject a new partition, crash or pause throws an error. You can still call
+   * `link.hold()` and `deployment.isolate()`.
    *
    * @throws `TypeError` for an unknown node
    * @example
@@ -340,9 +341,9 @@ export class Sim {
   }
 
   /**
-   * Declares a goal, which is a situation that at least one run must reach. Pass `isReached` to
-   * indicate whether this run has reached it. If no seed reaches the goal, the simulation fails,
-   * because that situation was never tested.
+   * Declares a goal, which is a situation that at least one run must reach. The `isReached`
+   * argument indicates whether the current run has reached the goal. If no run reaches it, the
+   * simulation fails, because that situation was never tested.
    *
    * @throws `TypeError` if `goal` is not a string
    * @example

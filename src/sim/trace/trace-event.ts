@@ -50,8 +50,8 @@ export interface TracePlace {
   /** The id of the event, which is unique within the trace. */
   readonly id: string;
   /**
-   * The id of the event that caused this one. It is `null` if the trace contains no cause, for
-   * example when a timer or an API call triggered the event.
+   * The id of the event that caused this one. It is `null` if the cause is not recorded in the
+   * trace, for example when the event was triggered by a timer or an API call.
    */
   readonly cause: string | null;
 }
@@ -66,10 +66,10 @@ export interface PeerPlace extends TracePlace {
    */
   readonly process: string;
   /**
-   * The vector clock of the event. For each process, it counts the events that are known to have
-   * happened before this event. The count for the event's own process includes the event itself. To
-   * find out which of two events came first, compare their vector clocks. If neither clock is ahead
-   * of the other, the order is unknown.
+   * The vector clock of the event. It maps each process to the number of events in that process
+   * that are known to have happened before this one. For the process that recorded this event, the
+   * count also includes the event itself. To find out which of two events came first, compare their
+   * vector clocks. If neither clock is ahead of the other, the order is unknown.
    */
   readonly clock: Readonly<Record<string, number>>;
 }

@@ -11,8 +11,8 @@ import { flagOf, optionsOf } from '../../peer/options/checks.ts';
 
 /**
  * A handler that works as a node:http request listener, Express middleware or a Fastify `onRequest`
- * hook. For any path other than the probes, it calls `next`, or responds with 404 if there is no
- * `next`.
+ * hook. Requests for paths other than the probes are passed to `next()`. If no `next` function is
+ * provided, they receive a 404 response.
  */
 export type HealthHandler = (
   request: Pick<IncomingMessage, 'method' | 'url'>,
@@ -23,7 +23,8 @@ export type HealthHandler = (
 /** Options for {@link healthHandler}. */
 export interface HealthOptions {
   /**
-   * Whether to also serve `/joined`. If `false`, that path is left to your application.
+   * Whether to also serve `/joined`. If `false`, your application is free to handle that path
+   * itself.
    *
    * @default false
    */
@@ -35,21 +36,21 @@ export interface HealthOptions {
  * `peer.health()`. Responses never include lock names, peer IDs or addresses, so the probes do not
  * need authentication.
  *
- * The liveness probe, `/livez`, fails only if a fatal error has closed the peer. It does not fail
- * when the mesh loses its quorum. If it did, your orchestrator would restart every peer and prolong
- * the outage.
+ * The liveness probe, `/livez`, fails only if a fatal error has closed the peer. It keeps passing
+ * when the mesh loses its quorum, because a failing probe would make your orchestrator restart
+ * every peer and prolong the outage.
  *
  * `/readyz` responds with 200 and the body `ready`, or with 503 and a reason:
  *
- * - `this peer has not joined a mesh yet`: a peer that uses `discover` is still looking for a mesh
- *   or bootstrapping one.
+ * - `this peer has not joined a mesh yet`: the peer uses `discover`, and is still looking for a
+ *   mesh or bootstrapping one.
  * - `the mesh is still choosing its voters`: the new peer can already acquire locks, but the mesh
  *   might not survive a crash yet.
  * - `the Kubernetes API has listed no instances for this peer`: see the log for the cause.
  * - `1 of 3 voters voting, 2 required`: there is no quorum.
  * - `this voter is copying the job history`: the voter has just started.
  * - `this voter is not voting`: a fixed voter is recovering from a restart, cannot write its state
- *   file, or has different mesh-wide options.
+ *   file, or has mesh-wide options that differ from those of other voters.
  * - `closing`, `closed`: your code has called `close()`.
  * - `the peer closed because of a fatal error`: the peer must be restarted.
  *

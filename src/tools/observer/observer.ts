@@ -35,8 +35,9 @@ export interface ObserverOptions {
 export interface DiscoverObserverOptions extends Omit<ObserverOptions, 'url'> {
   /**
    * The discovery source that the peers use: a DNS name, a Kubernetes pod selector, a directory or
-   * a function. The observer queries a listed peer that has a quorum. If that peer exits or reports
-   * that it has no quorum, the next call looks for a different peer.
+   * a function. The observer uses this source to find a peer that has a quorum, and sends its
+   * queries to that peer. If the peer exits or reports that it has lost its quorum, the observer
+   * looks for another one on the next call.
    */
   readonly discover: string | ListAddresses;
 }
@@ -61,8 +62,8 @@ export interface LocksOptions {
   readonly limit?: number | undefined;
   /**
    * Whether to list each semaphore that is in use as a single entry under its own name, instead of
-   * one entry per permit. Peers that run an older lockmesh version ignore this option, so the
-   * permits of a semaphore are still listed separately if only those peers use it.
+   * one entry per permit. Older versions of lockmesh ignore this option. If a semaphore is used
+   * only by peers that run an older version, its permits are still listed separately.
    *
    * @default false
    */
@@ -73,8 +74,8 @@ export interface LocksOptions {
 export type JobsOptions = Omit<LocksOptions, 'semaphores'>;
 
 /**
- * A view of a mesh through one of its peers. If that peer is a non-voting member and is ready, it
- * forwards each query to a voter. The methods reject with a `TypeError` if an argument is invalid.
+ * A view of a mesh through one of its peers. A non-voting member in the `ready` state forwards each
+ * query to a voter. The methods reject with a `TypeError` if an argument is invalid.
  */
 export interface MeshView {
   /**
@@ -110,7 +111,7 @@ export interface MeshView {
    */
   locks(options?: LocksOptions): Promise<LocksReport>;
   /**
-   * Lists the last run of each job, and the schedules that have not run yet.
+   * Lists the most recent run of each job, along with any scheduled jobs that have not run yet.
    *
    * @example
    * ```ts
@@ -162,7 +163,8 @@ export interface Observer extends MeshView, AsyncDisposable {
   readonly url: string;
   /**
    * Steals a lock from its holders and then releases it, so that the next waiter can acquire it.
-   * The queried peer performs the steal. Requires the `allowSteal` option on the mesh.
+   * The peer that the observer is connected to steals the lock on your behalf. The `allowSteal`
+   * option must be enabled for the mesh.
    *
    * @example
    * ```ts
@@ -188,12 +190,12 @@ export interface Observer extends MeshView, AsyncDisposable {
  * The reason that an observer call failed.
  *
  * - `unreachable`: the observer could not connect (see `fault`), or the connection was lost.
- * - `secret`: the peer uses a different secret, or only one side has a secret.
+ * - `secret`: the observer and the peer use different secrets, or only one of them has a secret.
  * - `other-service`: the other side is not a lockmesh peer.
- * - `too-old`: the peer runs a lockmesh version that does not support observers, or that cannot
- *   list jobs.
- * - `version`: the two sides have no protocol version in common, or the response could not be
- *   parsed.
+ * - `too-old`: the peer's version of lockmesh is too old to support observers or, for a `jobs()`
+ *   call, too old to list jobs.
+ * - `version`: the observer and the peer have no protocol version in common, or the peer's response
+ *   could not be parsed.
  * - `busy`: the peer is handling too many observers or queries, or the response is too large.
  * - `timeout`: the peer is connected, but did not respond in time.
  * - `closed`: the observer, or the observed peer in this process, was closed.
@@ -206,7 +208,7 @@ export type ObserverErrorCode =
 export interface ObserverErrorDetails {
   readonly code: ObserverErrorCode;
   readonly url: string;
-  /** ID that the other side reported, or `null` if it did not report one. */
+  /** The id that the remote peer reported, or `null` if it did not report one. */
   readonly peer: string | null;
   /** Reason that the connection attempt failed, or `null` for other errors. */
   readonly fault: FaultCode | null;
