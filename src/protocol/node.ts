@@ -128,8 +128,8 @@ export class Node {
 
   /**
    * Creates a node. A voter starts in recovery, during which it does not vote. A bootstrapping peer
-   * has no earlier votes to recover, so it skips this phase. If `discovery.gathers` is set, that
-   * peer starts voting when it receives the `open` input. Otherwise, it starts immediately.
+   * has no earlier votes to recover, so it starts voting immediately. However, if
+   * `discovery.gathers` is set, it stays in recovery until it receives the `open` input.
    *
    * @param slots used only by `restore`
    */

@@ -579,8 +579,8 @@ export interface PeerOptions {
    * In a container, mount the file's directory rather than the file itself. Symbolic links are
    * supported. See docs/fixed-voters.md.
    *
-   * @default none. Without a state file, tokens are derived from the system clock after a restart,
-   * so they can decrease if the clock is wrong. See docs/guarantees.md
+   * @default none. Without a state file, tokens depend on the peers' wall clocks after a restart,
+   * so they may decrease if a clock is wrong. See docs/guarantees.md
    */
   readonly stateFile?: string | undefined;
   /**

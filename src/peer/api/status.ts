@@ -162,9 +162,9 @@ export interface OptionDifference {
  *
  * With the following codes, the peer is blocked from voting or from acquiring locks:
  *
- * - `not-admitted`: this peer cannot acquire locks until it becomes a voter, because the mesh does
- *   not allow non-voting members. The peer is added as a voter automatically, provided that all
- *   voters are running.
+ * - `not-admitted`: this peer cannot acquire locks yet, because it is not a voter and the mesh does
+ *   not allow non-voting members. The mesh automatically admits the peer as a member, but only
+ *   while all voters are running.
  * - `old-version`: this peer has not been admitted to the mesh yet, and cannot be admitted while
  *   another peer runs a version of lockmesh that is too old to support configuration changes.
  * - `mixed-start`: no mesh exists yet, and the voters were started with different options.
