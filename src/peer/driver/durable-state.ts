@@ -271,7 +271,7 @@ function refuseContent(received: string): never {
   const expected = 'a new file or a valid state file for this lockmesh version';
   const mend =
     'Check the path. If the path is correct, check the system clock on every host, and then ' +
-    'delete the file. The clocks must be accurate because a voter that has lost its state file ' +
-    'derives fencing tokens from its system clock';
+    'delete the file. The clocks must be accurate because, without the state file, fencing ' +
+    'tokens depend on them';
   return refuseOption('stateFile', expected, `${received}. ${mend}`);
 }

@@ -58,9 +58,9 @@ export function ownClockWarning(job: string): PeerWarning {
   const message =
     `Instances disagree on the scheduled time of job ${describeNames([job])}. This happens if ` +
     'each instance passes its own current time, such as new Date(), or if only some instances ' +
-    'pass a time. To avoid duplicates, this instance skips the run if another instance has just ' +
-    'run the job. Call the job the same way on every instance: with the scheduled time, with a ' +
-    'string ID for the occurrence, or with no argument.';
+    'pass a time. To avoid duplicates, each time another instance runs the job, this instance ' +
+    'skips one call. Call the job the same way on every instance: with the scheduled time, with ' +
+    'a string ID for the occurrence, or with no argument.';
   return { type: 'job-time', message, job };
 }
 
