@@ -98,8 +98,10 @@ function warningAges({ at, events }: PeerReport, warning: string): readonly numb
   });
 }
 
+type ListFault = 'no-list' | 'not-listed' | 'silent-address' | 'refusing-addresses';
+
 /** Why each fault of the list does harm. */
-export const harms = {
+export const harms: Readonly<Record<ListFault, string>> = {
   'no-list':
     'Until discovery returns an address list, a new mesh cannot form, ' +
     'and new instances may fail to join an existing one.',
@@ -110,10 +112,10 @@ export const harms = {
   'refusing-addresses':
     'A new mesh can form only if the addresses that respond outnumber those that ' +
     'refuse connections.',
-} as const;
+};
 
 /** Repeats the words of the oldest peer with this wait, which its log has too. */
-function findWait(code: keyof typeof harms, seekers: readonly Seeker[]): Finding[] {
+function findWait(code: ListFault, seekers: readonly Seeker[]): Finding[] {
   const all = seekers.filter(({ waiting }) => waiting?.code === code);
   const [first] = all;
   if (!first?.waiting) return [];
