@@ -72,7 +72,7 @@ function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
   }
   const { kind, peer } = holder;
   if (kind === 'cached') {
-    return `${peer} kept the lock cached after releasing it. It is free for the next caller.`;
+    return `${peer} has cached the lock after releasing it. It is free for the next caller.`;
   }
   if (kind === 'remembered') {
     return (

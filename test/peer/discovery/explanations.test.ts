@@ -37,7 +37,7 @@ test.each<[Wait, Partial<Setting>, RegExp]>([
   [unlisted, {}, /headless.*set the advertise option/],
   [unlisted, { list: ['[fd00::1]:1'] }, /only IPv6.*listen\.host/],
   [unlisted, { addresses: ['[fd00::1]:1'] }, /only IPv4.*listen\.host/],
-  [unlisted, { advertise: 'a:1' }, /\(a:1\)\. Set advertise/],
+  [unlisted, { advertise: 'a:1' }, /\(a:1\)\. Set the advertise option/],
   [
     { ...unlisted, twin: { id: 'b', address: 'a:1' } },
     {},
