@@ -435,7 +435,7 @@ export class Sim {
 
   /** Validates the order of nodes, and returns their indices. */
   #order(order: readonly SimNodeName[]): readonly number[] {
-    if (!Array.isArray(order)) refuse('partition', 'order must be a list of nodes', order);
+    if (!Array.isArray(order)) refuse('partition', 'the order must be a list of nodes', order);
     const known = new Set<number>();
     for (const which of order) {
       const { index } = this.#find('partition', which);
