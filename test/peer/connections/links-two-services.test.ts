@@ -40,7 +40,10 @@ test.each([1, 2, 3, 4, 5])('stay linked, and report each other (seed %i)', async
     expect(refusals[0]).toMatchObject({
       code: 'wrong-peer',
       detail: expect.stringMatching(
-        /^[ab] at o\d:\d+ has different voter addresses than c\. The two peers may belong to different /,
+        new RegExp(
+          '^[ab] at o\\d:\\d+ has different voter addresses than c\\. ' +
+            'The two peers may belong to different ',
+        ),
       ),
     });
   }

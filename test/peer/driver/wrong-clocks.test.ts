@@ -73,7 +73,10 @@ describe('a wall clock that is two hours ahead for a moment', () => {
     const [warning] = all[0]?.warnings ?? [];
     expect(warning?.type).toBe('clock-ahead');
     expect(warning?.message).toMatch(
-      /^Closed the connection to c because its fencing token clock is 7\d{6} ms ahead of this host's wall clock/,
+      new RegExp(
+        '^Closed the connection to c because its fencing token ' +
+          "clock is 7\\d{6} ms ahead of this host's wall clock",
+      ),
     );
   });
 

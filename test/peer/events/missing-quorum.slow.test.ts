@@ -39,7 +39,10 @@ describe('the first of three peers', () => {
     await world.advance(3_000);
     expect(log.lines).toHaveLength(1);
     expect(log.lines[0]).toMatch(
-      /^No locks can be granted: 1 of 3 voters is available, but 2 are required\. Check b \(.*\) and c \(/,
+      new RegExp(
+        '^No locks can be granted: 1 of 3 voters is available, ' +
+          'but 2 are required\\. Check b \\(.*\\) and c \\(',
+      ),
     );
     expect(log.lines[0]).toMatch(/b \(unreachable for 2\.5 s, .*ECONNREFUSED/);
     expect(log.lines[0]).toContain('podManagementPolicy: Parallel');
@@ -91,8 +94,10 @@ describe('with members: true, a voter that starts', () => {
     const log = new LogLines();
     const a = await openPeer(world, { ...options, logger: log });
     const member = await openPeer(world, { id: 'm', voters, members: true });
-    const why =
-      /a will start voting in \d\S* s because non-voting members may still .* reduce the lease option or/;
+    const why = new RegExp(
+      'a will start voting in \\d\\S* s because non-voting ' +
+        'members may still .* reduce the lease option or',
+    );
     const controller = new AbortController();
     const ready = errorOf(a.ready({ signal: controller.signal }));
     const calls = [a, member].map((peer) => {

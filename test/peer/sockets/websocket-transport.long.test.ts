@@ -66,7 +66,8 @@ describe('WebSocketTransport', () => {
       field: 'listen.host',
       message:
         'Cannot listen on 192.0.2.1:0: ' +
-        "no network interface on this host has the address 192.0.2.1; use one of this host's addresses",
+        'no network interface on this host has the address 192.0.2.1; ' +
+        "use one of this host's addresses",
     });
   });
 

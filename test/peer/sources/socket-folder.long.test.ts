@@ -184,11 +184,17 @@ describe('createPeer rejects', () => {
   test.each([
     [
       0o500,
-      /is read-only or unreadable \(mode 500\)\. If only lockmesh uses the directory, run chmod 700/,
+      new RegExp(
+        'is read-only or unreadable \\(mode 500\\)\\. ' +
+          'If only lockmesh uses the directory, run chmod 700',
+      ),
     ],
     [
       0o770,
-      /is writable by other users \(mode 770\)\. If only lockmesh uses the directory, run chmod 700/,
+      new RegExp(
+        'is writable by other users \\(mode 770\\)\\. ' +
+          'If only lockmesh uses the directory, run chmod 700',
+      ),
     ],
     [0o1777, /is writable by other users \(mode 777\)\. Use a dedicated directory/],
   ])('a folder with the mode %d, and leaves it unchanged', async (mode, message) => {

@@ -100,7 +100,8 @@ describe('a normal rollout', () => {
     await mesh.roll('ab', 'abc', { ...options, lease: 1_000 });
     await mesh.outcome();
     for (const id of 'abc') {
-      const line = `${id}: Configuration epoch 1: the voters are a, b, c. The lease option is now 1000.`;
+      const change = 'the voters are a, b, c. The lease option is now 1000.';
+      const line = `${id}: Configuration epoch 1: ${change}`;
       expect(infos).toContain(line);
     }
     expect(mesh.peer('c').status()).toMatchObject({ lease: 1_000, rollout: { code: 'outdated' } });

@@ -92,7 +92,8 @@ test('the model fits the history unless it is given, and is not strict by defaul
 test.each([
   [
     'fenced',
-    'against the fenced model: operation 1 has no fencing token, which this model requires for every grant',
+    'against the fenced model: operation 1 has no fencing token, ' +
+      'which this model requires for every grant',
     grant('a', 0),
   ],
   [

@@ -194,7 +194,11 @@ describe('a scenario that hangs', () => {
       'more than 20000 API calls without virtual time advancing. The last call was made on node a',
     );
     expect(failure.message).toMatch(
-      /last call was made on node a, at test\/sim\/scenario\/sim-waiting\.long\.test\.ts:\d+:\d+\. If this is a retry loop, sleep between/,
+      new RegExp(
+        'last call was made on node a, ' +
+          'at test/sim/scenario/sim-waiting\\.long\\.test\\.ts:\\d+:\\d+\\. ' +
+          'If this is a retry loop, sleep between',
+      ),
     );
   });
 

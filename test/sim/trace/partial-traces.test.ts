@@ -46,7 +46,10 @@ test('a peer without a file is named', () => {
   expect(findings).toEqual([]);
   expect(unjudged).toEqual([
     expect.stringMatching(
-      /^peer c, because its trace is missing\. Event .* shows that this peer was running\. To check it, include its trace file$/,
+      new RegExp(
+        '^peer c, because its trace is missing\\. Event .* shows that ' +
+          'this peer was running\\. To check it, include its trace file$',
+      ),
     ),
   ]);
 });

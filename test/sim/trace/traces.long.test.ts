@@ -211,7 +211,8 @@ describe('a trace that was changed', () => {
       {
         check: 'replay',
         message:
-          'a#3 has the same peer id and incarnation as another process, but each start of a peer must have its own incarnation number',
+          'a#3 has the same peer id and incarnation as another process, ' +
+          'but each start of a peer must have its own incarnation number',
       },
     ]);
   });

@@ -106,7 +106,8 @@ test.each(['locks', 'watch'])('%s ends quietly if its pipe is closed', async (na
 test('steal takes nothing without a terminal or --yes, or without allowSteal', async () => {
   const { b, env } = await startMesh();
   const lock = await b.acquire('x');
-  const restart = `Restart the holder. Its lock will be released within 10 s. b is process ${process.pid}.`;
+  const advice = 'Restart the holder. Its lock will be released within 10 s.';
+  const restart = `${advice} b is process ${process.pid}.`;
   const failure = (code: number, text: string) => ({ code, stderr: expect.stringContaining(text) });
   expect(await run(['steal', 'x'], env)).toMatchObject(failure(2, '--yes'));
   expect(await run(['steal', 'x', '--yes'], env)).toMatchObject(
@@ -159,7 +160,7 @@ test('watch prints each change once, and outlives the voter that it asks', async
   await text.until('is responding again');
   await mesh.b.close();
   await text.until(/ b +.*unreachable/);
-  // Without c, b recovers for a whole lease. JSON keeps the states, and the text shows their labels.
+  // Without c, b recovers for a whole lease. JSON has the states, and the text has their labels.
   await mesh.c.close();
   await mesh.start('b');
   await Promise.all([

@@ -29,7 +29,11 @@ function finds(discover: PeerOptions['discover'], wanted: string[], words: strin
     expect(codes, text).toEqual(wanted);
     expect(exitCode).toBe(wanted.length === 0 ? 0 : 1);
     expect(text).not.toMatch(
-      /state ?file|stop all peers|in (the )?voters|the voters option|its voters|its own id|id option/i,
+      new RegExp(
+        'state ?file|stop all peers|in (the )?voters|' +
+          'the voters option|its voters|its own id|id option',
+        'i',
+      ),
     );
     expect(text).toMatch(words);
   });
@@ -133,7 +137,8 @@ describe('beside a running mesh, doctor reports', () => {
     const { text } = await examine(service.discover, { secret: 'a wrong secret', timeout: 40_000 });
     expect(text).toMatch('1 of 3 peers responded');
     expect(text).toMatch(
-      `${id} accepts connections from this command but cannot grant locks, possibly because of a configuration error`,
+      `${id} accepts connections from this command but cannot grant locks, ` +
+        'possibly because of a configuration error',
     );
     expect(text).not.toMatch(/restart|other side/i);
     const asking = examine(service.discover, { secret: 'a third secret', timeout: 40_000 });
