@@ -104,9 +104,7 @@ function judgeHistory(
   });
   if (json.verdict === 'illegal') return { exitCode: 1, lines: json.message.split('\n'), json };
   if (json.verdict === 'unknown') return { exitCode: 3, lines: [`Unknown: ${json.reason}`], json };
-  const lines = [
-    `OK for model ${json.model}: found a valid order for ${json.operations} operations`,
-  ];
+  const lines = [`OK for model ${json.model}: ${json.operations} operations have a valid order`];
   return { exitCode: 0, lines, json };
 }
 
