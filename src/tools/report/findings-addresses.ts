@@ -133,7 +133,7 @@ const strangers = {
   version: ['version', 'uses a protocol version that is incompatible with this command'],
   'fixed-voters': [
     'fixed-voters',
-    'either uses fixed voters or runs a lockmesh version that does not support discovery',
+    'uses fixed voters, or a lockmesh version that does not support discovery',
   ],
   'other-mesh': ['options', 'belongs to a different service'],
 } as const;

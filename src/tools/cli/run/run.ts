@@ -145,7 +145,7 @@ function exitCodeOf(outcome: Outcome, file: string, lock: Lock): number {
     case 'unguarded':
       throw new Failure(
         'lost',
-        'The command was terminated because the lockmesh process that supervised it exited',
+        'The command was terminated because its guard process exited',
         check,
       );
     default:
