@@ -22,7 +22,7 @@
  *     cut a b [seen=a] · join a b · crash b · restart b [forget]
  *     ended a b                     b has the proof that the process of a has ended
  *     exited a b                    b renews the votes of a, whose process has exited
- *     carry c b · open b            c takes its locks to the new mesh of b; b opens that mesh
+ *     carry c b                     c takes its locks to the new, unopened mesh of b
  *     upgrade b                     restarts with the latest version of the wire
  *     replace b                     a new core in the same process, which inherits the records
  *     differ a b [lease=1000]       each hears that the other has other mesh options
@@ -113,9 +113,6 @@ class Player {
         return true;
       case 'carry':
         mesh.carry(mesh.member(first), mesh.member(second));
-        return true;
-      case 'open':
-        mesh.step(mesh.member(first), { type: 'open', clock: stamp(0), survivors: [] });
         return true;
       case 'restart':
         mesh.restart(mesh.member(first), second === 'forget');
