@@ -568,10 +568,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * the callbacks take more than a second to stop, the peer closes without releasing their locks,
    * which then expire after about one lease period.
    *
-   * If you then restart the peer, these unreleased locks may become available before they expire,
-   * because a restarted peer forgets the votes that it has cast. This can happen in a mesh with
-   * only one peer. In a larger mesh, it can happen when a lock was granted with this peer's vote,
-   * and too few other voters have a record of the lock to prevent it from being granted again.
+   * A restarted peer forgets its votes, so if you restart it, these unreleased locks may become
+   * available before they expire. This can happen in a mesh with only one peer, or if this peer
+   * voted for a lock and too few other voters know that the lock is held.
    *
    * If you use `discover`, a voter hands off its vote to another instance before it closes. If all
    * instances close at the same time, the vote passes to an instance that is still draining, so

@@ -170,9 +170,9 @@ export type UntimedFire = { currentRun(): DateLike | null } | ((...args: never[]
  * count toward `limits.recordsMax`.
  *
  * Scheduled times take almost no space if they are evenly spaced and you pass them in ascending
- * order. In other cases, each job has room for 80,000 scheduled times at intervals of about an
- * hour, and for more at shorter intervals. Stored times are deleted after 1.3 days or 1.3 ×
- * `remember`, whichever is longer.
+ * order. Otherwise, each job can store 80,000 times that are about an hour apart, or more if they
+ * are closer together. Stored times are deleted after 1.3 days or 1.3 × `remember`, whichever is
+ * longer.
  *
  * If the job or the voters run out of space, the mesh stops storing individual past times, and only
  * remembers the range that they cover. Calls made on the regular schedule keep working, but a call
@@ -231,7 +231,7 @@ export interface RunCoordinator {
    * cases, even if this method is never called:
    *
    * - Its key does not contain a scheduled time, and `ttlMs` has passed.
-   * - It is the oldest of more than 10 unfinished runs of the task that have exceeded `ttlMs`.
+   * - More than 10 unfinished runs of the task have exceeded `ttlMs`, and this run is the oldest.
    *
    * @example
    * ```ts

@@ -71,7 +71,7 @@ export class DiscoveryLog {
   onMismatch(address: string, detail: string): void {
     const message =
       `The discovered peer at ${address} cannot join this mesh: ${detail}. Use the same ` +
-      'discover, mesh, secret and tls options on all instances.';
+      '"discover", "mesh", "secret" and "tls" options on all instances.';
     this.#warnSeldom(address, { type: 'refused', message });
   }
 
@@ -119,9 +119,9 @@ export class DiscoveryLog {
       founding: 'it has no quorum',
       'newer-mesh': 'a newer mesh is running',
       pause:
-        'it was paused or its wall clock jumped forward. The gap was longer than both the ' +
-        'discoveryDelay option and the lease period, so the other instances may have moved on ' +
-        'without this peer. It is now looking for a mesh to join.',
+        'it was paused or its wall clock jumped forward. The gap was longer than both ' +
+        'discoveryDelay and the lease period, so the other instances may have continued ' +
+        'without it. The peer is now looking for a mesh to join.',
       hidden:
         `it cannot recreate its socket file in ${describeSource(this.#source)}. Without that ` +
         'file, other instances cannot find this peer. Check the directory. The peer will ' +

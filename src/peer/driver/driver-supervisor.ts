@@ -115,7 +115,7 @@ export class DriverSupervisor {
     const message =
       `Another process is using the id ${id}. Waiting up to ${oldProcessMsMax / 1_000} s for ` +
       'it to exit. This is normal during a restart. If the other process is a separate ' +
-      'instance, use the id option to give each instance a unique id.';
+      'instance, set the "id" option to a unique value on each instance.';
     return new Succession(runtime.monotonic(), mesh.leaseMs, {
       onWait: () => log.write('warn', message),
       onSucceeded: () => {

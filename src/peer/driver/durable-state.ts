@@ -270,8 +270,7 @@ function hashOf(text: string): string {
 function refuseContent(received: string): never {
   const expected = 'a new file or a valid state file for this lockmesh version';
   const mend =
-    'Check the path. If the path is correct, check the system clock on every host, and then ' +
-    'delete the file. The clocks must be accurate because, without the state file, fencing ' +
-    'tokens depend on them';
+    'If the path is correct, check that the clock on every host is accurate, and then ' +
+    'delete the file. Without the state file, fencing tokens depend on the clocks';
   return refuseOption('stateFile', expected, `${received}. ${mend}`);
 }

@@ -153,7 +153,7 @@ function checked(options: unknown): {
 } {
   const { name, scope } = optionsOf(options, act, ['name', 'scope']);
   if (scope !== undefined && scope !== 'local' && scope !== 'mesh')
-    return refuse(act, "scope must be 'local' or 'mesh'", scope);
+    return refuse(act, `the "scope" option must be 'local' or 'mesh'`, scope);
   return { name: name === undefined ? null : nameOf(name, { ...lockName, act }), scope };
 }
 

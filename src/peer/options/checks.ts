@@ -114,7 +114,9 @@ export function requireWork(work: unknown, act: string): void {
 }
 
 export function flagOf(flag: unknown, option: string, act: string): boolean {
-  return typeof flag === 'boolean' ? flag : refuse(act, `${option} must be true or false`, flag);
+  return typeof flag === 'boolean'
+    ? flag
+    : refuse(act, `the "${option}" option must be true or false`, flag);
 }
 
 /** A length of time may be `Infinity`, but not `NaN`. */
@@ -123,12 +125,14 @@ export function isMs(value: unknown): value is number {
 }
 
 export function msOf(ms: unknown, option: string, act: string): number {
-  return isMs(ms) ? ms : refuse(act, `${option} must be a non-negative number of milliseconds`, ms);
+  return isMs(ms)
+    ? ms
+    : refuse(act, `the "${option}" option must be a non-negative number of milliseconds`, ms);
 }
 
 export function signalOf(signal: unknown, act: string): AbortSignal | undefined {
   if (signal === undefined || isAbortSignal(signal)) return signal;
-  return refuse(act, 'signal must be an AbortSignal', signal);
+  return refuse(act, 'the "signal" option must be an AbortSignal', signal);
 }
 
 /** The signal of a call that takes nothing else. */

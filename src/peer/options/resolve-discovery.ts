@@ -66,17 +66,17 @@ const excluded = {
   stateFile: 'With discovery, a restarted peer gets a new id and does not need its old state',
 } as const;
 
-const notInFolder = 'omitted when discover is a directory (peers connect through socket files)';
+const notInFolder = 'omitted when "discover" is a directory (peers connect through socket files)';
 
 /** @throws {ConfigError} for the first invalid option */
 export function discoveryOf(raw: RawOptions, zone: string): Omit<ResolvedDiscovery, 'wish'> {
   const source = sourceOf(raw.discover);
   for (const [name, why] of Object.entries(excluded)) {
     if (raw[name] === undefined) continue;
-    refuseOption(name, 'omitted when discover is set', `${describeValue(raw[name])}. ${why}`);
+    refuseOption(name, 'omitted when "discover" is set', `${describeValue(raw[name])}. ${why}`);
   }
   if (raw.members === false)
-    refuseOption('members', 'true or omitted when discover is set', 'false');
+    refuseOption('members', 'true or omitted when "discover" is set', 'false');
   const { defaultMs, platform } = kinds[source.kind];
   const delay = raw.discoveryDelay ?? defaultMs;
   const delayMs = Math.ceil(numberOf('discoveryDelay', delay, { min: 0, max: 3_600_000 }));
@@ -103,11 +103,11 @@ function advertiseOf(value: unknown, source: Source): string | undefined {
     return refuseOption('advertise', 'an IP address and port', `${received}. ${hint}`);
   }
   if (source.kind === 'function' || address.endsWith(`:${source.port}`)) return address;
-  const wanted = `an address with the same port as the discover option (${source.port})`;
+  const wanted = `an address with the same port as the "discover" option (${source.port})`;
   return refuseOption(
     'advertise',
     wanted,
-    `${received}. To advertise a different port, set the discover option to a function that ` +
+    `${received}. To advertise a different port, set the "discover" option to a function that ` +
       'returns the addresses of all instances',
   );
 }
@@ -177,12 +177,12 @@ export function listenFor(source: Source, raw: RawOptions): ResolvedListen | nul
   if (listen === null) {
     return refuseOption(
       'listen',
-      'set when discover is a function',
+      'set when "discover" is a function',
       'no value. For example, use listen: { port: 7400 }',
     );
   }
   if ('server' in listen) {
-    const wanted = 'omitted when discover is set';
+    const wanted = 'omitted when "discover" is set';
     const received = 'a server. With discovery, each peer needs its own port';
     return refuseOption('listen.server', wanted, received);
   }
@@ -191,7 +191,7 @@ export function listenFor(source: Source, raw: RawOptions): ResolvedListen | nul
   if (raw.advertise !== undefined) return listen;
   return refuseOption(
     'listen.port',
-    `the same as the port in the discover option (${source.port})`,
+    `the same as the port in the "discover" option (${source.port})`,
     String(listen.port),
   );
 }
@@ -200,6 +200,6 @@ export function listenFor(source: Source, raw: RawOptions): ResolvedListen | nul
 export function requireNoDiscovery(raw: RawOptions): void {
   for (const name of ['advertise', 'discoveryDelay', 'zone']) {
     if (raw[name] !== undefined)
-      refuseOption(name, 'used with the discover option', `${name} without discover`);
+      refuseOption(name, 'used with the "discover" option', `"${name}" without "discover"`);
   }
 }

@@ -57,7 +57,7 @@ export function watchClients(
 
 export const missingCertificate: Cause = {
   code: 'tls',
-  detail: 'the client sent no certificate. Set the tls option on the client',
+  detail: 'the client sent no certificate. Set the "tls" option on the client',
   clientCertificate: 'missing',
 };
 

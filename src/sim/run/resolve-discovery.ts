@@ -17,11 +17,15 @@ export function discoveryOf(options: SimDiscoveryOptions): DiscoverySetting {
   const isFolder = source === 'folder';
   const misplaced = ofNames.find((name) => isFolder && options[name] !== undefined);
   if (misplaced !== undefined)
-    refuse(act, "with source 'folder', all other options must be omitted", misplaced);
+    refuse(act, "all other options must be omitted with source: 'folder'", misplaced);
   const isExact = isFolder || source === 'kubernetes';
   const unused = ofDns.find((name) => isExact && options[name] !== undefined);
   if (unused !== undefined)
-    refuse(act, "with source 'kubernetes', any other option must be lag, reuse or zones", unused);
+    refuse(
+      act,
+      `source: 'kubernetes' only supports the "lag", "reuse" and "zones" options`,
+      unused,
+    );
   const { cache = isExact ? 0 : 30_000, cachePerZone = false, lag = 2_000, reuse = 0 } = options;
   if (typeof cachePerZone !== 'boolean') {
     refuse(act, 'the cachePerZone option must be true or false', cachePerZone);

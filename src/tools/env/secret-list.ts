@@ -45,7 +45,7 @@ export function parseSecrets(text: string, variable: string): readonly string[] 
 function checkLines(text: string, secrets: readonly string[], variable: string): void {
   const note = text.split('\n').findIndex((line) => isNote(line.trim()));
   if (note >= 0) {
-    const why = `line ${note + 1} looks like a comment, but every entry would count as a secret`;
+    const why = `line ${note + 1} looks like a comment, but would be used as a secret`;
     refuseVariable(
       variable,
       `${why}. If it is a comment, remove the line. If it is a passphrase, put all the secrets ` +
@@ -77,8 +77,8 @@ function isComment(entry: string): boolean {
 function checkOneLine(text: string, secrets: readonly string[], variable: string): void {
   if ([text, ...secrets].some(isQuoted)) {
     const mend =
-      'Remove them. If they are already part of the secret that your running peers use, first ' +
-      'read "Secrets" in docs/api/lockmesh.env.md';
+      'Remove the quotes. If they are already part of the secret that your running peers use, ' +
+      'first read "Secrets" in docs/api/lockmesh.env.md';
     refuseVariable(
       variable,
       `the secret is quoted, and the quotes would become part of it. ${mend}`,
@@ -115,7 +115,7 @@ function faultInList(secret: string, list: string): string | undefined {
   if (!/,\s/.test(list) || !/\s/.test(secret)) return undefined;
   if (!/[\w+/=-]{32}/.test(list) && !/[.!?]$|(^|\s)#/.test(secret)) return undefined;
   const mend =
-    'If it is a comment, remove it. If it is a secret, write the list with no spaces after ' +
-    'the commas so that it is not mistaken for a comment';
-  return `looks like a comment, but every entry would count as a secret. ${mend}`;
+    'If it is a comment, remove it. If it is a secret, remove the spaces after the commas ' +
+    'that separate the secrets';
+  return `looks like a comment, but would be used as a secret. ${mend}`;
 }

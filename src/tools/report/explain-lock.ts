@@ -129,7 +129,8 @@ function stepsToFree(row: LockRow, report: MeshReport): string[] {
   const holder = second ? 'a holder' : id;
   const free = `Its lock will be released within ${formatDuration(mesh.lease)}.`;
   const steps = [
-    `Check ${nameHolders(row)}${address ? ` (${address})` : ''}. If the work is progressing, wait.`,
+    `Check ${nameHolders(row)}${address ? ` (${address})` : ''}. ` +
+      'If the work is still making progress, let it finish.',
     withProcesses(`If ${holder} is stuck, restart it. ${free}`, holderIds(row), report),
   ];
   if (!mesh.allowSteal) return steps;

@@ -200,7 +200,7 @@ function findTwoVoters(report: MeshReport): Finding[] {
   const what = 'This mesh has two voters.';
   const why = 'If either voter stops, locks cannot be granted.';
   const mend =
-    'Use a rolling update to add a third voter, and list it in the voters option on all peers. ' +
+    'Add a third voter to the "voters" option on all peers, using a rolling update. ' +
     'A small host is enough for the new voter.';
   return [{ code: 'two-voters', peer: null, urgent: false, what, why, mend }];
 }
