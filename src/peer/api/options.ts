@@ -112,9 +112,9 @@ export interface TlsOptions {
    * which depends on how they find this peer:
    *
    * - If `discover` is a DNS name, the certificate must be valid for that name.
-   * - If you use Kubernetes discovery, the certificate must be valid for the first DNS name in the
-   *   connecting side's own certificate, ignoring `localhost`. If the connecting side has no such
-   *   name, this peer's certificate must be valid for this pod's IP address instead.
+   * - If you use Kubernetes discovery, the certificate must be valid for the first DNS name (other
+   *   than `localhost`) in the connecting side's certificate. If there is no such name, it must be
+   *   valid for this pod's IP address.
    * - If you use a discovery function, the certificate must be valid for the IP address that the
    *   function returns.
    * - If you use fixed voters, the certificate must be valid for the host in the voter's URL.
@@ -174,10 +174,10 @@ export interface PeerLimits {
    */
   readonly idleResourcesMax?: number | undefined;
   /**
-   * Maximum number of conflicting requests that can be queued ahead of a request for a voter to
-   * vote on it in advance. Such a conditional vote speeds up the lock handoff, because it takes
-   * effect as soon as the earlier requests have finished. A higher value helps when many waiting
-   * calls time out or are aborted, but increases network traffic.
+   * A voter votes on a waiting request in advance if at most this many conflicting requests are
+   * ahead of it. The vote takes effect as soon as those requests finish, which speeds up the lock
+   * handoff. A higher value helps when many waiting calls time out or are aborted, but increases
+   * network traffic.
    *
    * @default 8
    */
@@ -261,8 +261,8 @@ export interface PeerLimits {
 export interface PeerOptions {
   /**
    * The `ip:port` under which discovery lists this instance. Set it if the instance is behind NAT
-   * or a port mapping. The address must route to this instance only. Do not use a load balancer's
-   * address, which can cause split brain.
+   * or a port mapping. The address must route to this instance only. Using a load balancer's
+   * address can cause split brain.
    *
    * If `discover` includes a port, use the same port in `advertise`. The peer can still listen on a
    * different local port, which you set with `listen.port`. This option is not allowed in
@@ -297,7 +297,7 @@ export interface PeerOptions {
    * choose voters automatically. Use one of the following:
    *
    * - **DNS**, such as `'billing-peers:7400'`: a DNS name that resolves to every instance, followed
-   *   by the peer port. Peers treat a more fully qualified form of the name, such as
+   *   by the peer port. Peers treat a longer form of the same name, such as
    *   `billing-peers.prod.svc.cluster.local`, as the same source.
    * - **Kubernetes**, such as `'kubernetes:app=billing:7400'`: a label selector for pods in the
    *   current namespace, followed by their `containerPort`. The service account needs an RBAC Role
@@ -339,10 +339,9 @@ export interface PeerOptions {
    */
   readonly discover?: string | ListAddresses | undefined;
   /**
-   * Maximum time, in milliseconds, that it takes for a new instance to appear in every discovery
-   * result, including cached ones. A peer waits this long before it bootstraps a new mesh. A lower
-   * value shortens cold starts, but a value that is too low can cause split brain during a network
-   * partition.
+   * Maximum time for a new instance to appear in all discovery results (including cached ones), in
+   * milliseconds. A peer waits this long before it bootstraps a new mesh. A lower value shortens
+   * cold starts, but a value that is too low can cause split brain during a network partition.
    *
    * In single-host mode, this option also sets how long the mesh waits after a holder crashes
    * before it passes the lock to the next waiter. A higher value gives the crashed holder's pending
@@ -366,15 +365,14 @@ export interface PeerOptions {
    *   joins the mesh once the old process has exited. If the old process is still running after 40
    *   s, the new peer closes with `ERR_CONFIG`.
    *
-   * While a member or a peer that uses `listen.server` is waiting, the old and new peers are both
-   * running with the same id. If a connection to a voter drops during that time, the old peer can
-   * lose its locks, and either peer may be closed. To avoid this, give each member process a unique
-   * id, and run each voter on a dedicated port instead of using `listen.server`.
+   * In the second case, both peers run with the same id during the wait. If a connection to a voter
+   * drops during that time, the old peer can lose its locks, and either peer may be closed. To
+   * avoid this, give each member process a unique id, and run each voter on a dedicated port
+   * instead of using `listen.server`.
    *
-   * The new peer does not wait in two cases: when it has its own port and that port is free, and
-   * when it can grant locks without other voters (as with `replicas: 1`). In both cases, the other
-   * peers refuse its connections while the old process is still using the id. The new peer closes
-   * if this continues for half a lease period.
+   * The new peer does not wait if its own port is free, or if it can grant locks without other
+   * voters (as with `replicas: 1`). The other peers then refuse its connections while the old
+   * process is still using the id. If this continues for half a lease period, the new peer closes.
    *
    * In a mesh with a single voter, a restarted voter can only detect its old process by finding its
    * port in use. A voter that uses `listen.server` has no port of its own, so in that case you must

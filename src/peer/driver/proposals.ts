@@ -62,7 +62,7 @@ const explanations: Readonly<Record<Reason, (peers: string) => string>> = {
 
 function explainUrl({ voter, url, cause }: BadUrl): string {
   const what = `this peer cannot reach ${voter} at ${describeUrl(url)} (${cause.message})`;
-  return `${what}. Check the URL, and make sure that ${voter} is running with the listen option`;
+  return `${what}. Check the URL, and make sure that ${voter} is running with the "listen" option`;
 }
 
 export class Proposals {

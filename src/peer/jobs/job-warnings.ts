@@ -58,8 +58,8 @@ export function ownClockWarning(job: string): PeerWarning {
   const message =
     `Instances disagree on the scheduled time of job ${describeNames([job])}. This happens if ` +
     'each instance passes its own current time, such as new Date(), or if only some instances ' +
-    'pass a time. To avoid duplicates, each time another instance runs the job, this instance ' +
-    'skips one call. Call the job the same way on every instance: with the scheduled time, with ' +
+    'pass a time. To avoid duplicates, this instance skips one call each time another instance ' +
+    'runs the job. Call the job the same way on every instance: with the scheduled time, with ' +
     'a string ID for the occurrence, or with no argument.';
   return { type: 'job-time', message, job };
 }
@@ -85,7 +85,7 @@ export function resultRoomWarning(load: number): PeerWarning {
   const message =
     `This peer has used ${Math.floor(100 * load)}% of its storage for runOnce results. When ` +
     'the storage is full, calls with new names will fail or repeat their work. To free up ' +
-    'space, either use fewer distinct runOnce names or lower the keep option. To add space, ' +
+    'space, either use fewer distinct runOnce names or lower the "keep" option. To add space, ' +
     'raise limits.recordsMax and limits.recordBytesMax (results can use up to half of each ' +
     'limit).';
   return { type: 'run-once', message };

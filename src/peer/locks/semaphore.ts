@@ -31,7 +31,7 @@ export class MeshSemaphore implements Semaphore {
   /** @throws `TypeError` for an invalid name or number */
   constructor(calls: Calls, name: string, permits: number) {
     if (!Number.isInteger(permits) || permits < 1 || permits > permitsMax) {
-      refuse(act, `permits must be an integer from 1 to ${permitsMax}`, permits);
+      refuse(act, `the number of permits must be an integer from 1 to ${permitsMax}`, permits);
     }
     // The number of a permit follows the name.
     const bytesMax = nameBytesMax - `#${Math.max(10, permits - 1)}`.length;

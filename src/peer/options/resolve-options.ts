@@ -179,7 +179,7 @@ function deadlockProbeOf(raw: RawOptions): number {
 
 function idOf(raw: RawOptions): PeerId {
   if (raw.id === undefined && raw.voters !== undefined) {
-    return refuseOption('id', 'set when you use the voters option', `no id. Use ${idWanted}`);
+    return refuseOption('id', 'set when you use the "voters" option', `no id. Use ${idWanted}`);
   }
   const id = raw.id ?? defaultId;
   return isPeerId(id) ? id : refuseOption('id', idWanted, describeValue(id));
@@ -298,9 +298,9 @@ function requireRole({ id, listen, mesh }: ResolvedOptions): void {
     if (members) return;
     const message =
       `Cannot create peer: id must be one of the voters (${voters.join(', ')}), received ` +
-      `${describeValue(id)}. If this peer should vote, add it to voters. To run it as a ` +
+      `${describeValue(id)}. If this peer should vote, add it to "voters". To run it as a ` +
       'non-voting member, set members: true on this peer and on the voters. If you are ' +
-      'removing this peer from the mesh, it is enough to set members: true on this peer';
+      'removing this peer from the mesh, only this peer needs members: true';
     throw new ConfigError(message, { field: 'id' });
   }
   const isReached = members || voters.length > 1;

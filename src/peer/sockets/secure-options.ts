@@ -39,10 +39,10 @@ export function checkRenewal(tls: TlsOptions, ofPort: TlsOptions | undefined): v
   if (ofPort === undefined || Boolean(tls.ca) === Boolean(ofPort.ca)) return;
   refuseRenewal(
     tls.ca
-      ? 'a value for ca was passed, but this peer was started without a CA. To add a CA, ' +
+      ? '"ca" was passed, but this peer was started without a CA. To add a CA, ' +
           'restart the peer with tls.ca set'
-      : 'a value for ca is required because this peer was started with tls.ca. Pass it along ' +
-          'with cert and key',
+      : '"ca" is required because this peer was started with tls.ca. Pass it along ' +
+          'with "cert" and "key"',
   );
 }
 

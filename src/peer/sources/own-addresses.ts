@@ -93,7 +93,7 @@ export class OwnAddresses {
     if (this.#isUnreadable) {
       return (
         'returned a list of addresses, but this peer cannot read its network interfaces to ' +
-        'check whether it is on that list. Set the listen.host or advertise option to the ' +
+        'check whether it is listed. Set the listen.host or "advertise" option to the ' +
         "address that discovery lists for this peer. If you use systemd's " +
         'RestrictAddressFamilies setting, add AF_NETLINK to it'
       );
@@ -108,9 +108,9 @@ export class OwnAddresses {
     }
     if (!extra.some((address) => this.#own.includes(address))) return undefined;
     return (
-      'lists this peer only by its IPv6 address, but the name also has IPv4 records, so its IPv6 ' +
-      'records are ignored. Either add an IPv4 record for every instance or remove all IPv4 ' +
-      'records'
+      'lists this peer only by its IPv6 address, but IPv6 records are ignored because the DNS ' +
+      'name also has IPv4 records. Either add an IPv4 record for every instance or remove all ' +
+      'IPv4 records'
     );
   }
 }

@@ -25,7 +25,7 @@ const platformVariables = [
 const dockerDesktop = 0x6a656a63;
 
 const containerCure =
-  'Set the discover option to a DNS name or to kubernetes:SELECTOR:PORT. If all instances run ' +
+  'Set the "discover" option to a DNS name or to kubernetes:SELECTOR:PORT. If all instances run ' +
   'on one host, you can instead mount the same host directory in each container.';
 
 const doubts = {

@@ -68,7 +68,7 @@ export class HistoryRecorder {
     if (isPlain) knownOptions('record history', options, ['error', 'now', 'onOperation']);
     const { error = 0 } = options;
     if (!Number.isFinite(error) || error < 0) {
-      const what = 'the error option must be a non-negative number';
+      const what = 'the "error" option must be a non-negative number';
       throw new HistoryError(`Cannot record history: ${what}, received ${String(error)}`);
     }
     this.#options = options;

@@ -38,7 +38,7 @@ export function restartOptionsOf(
 
 function portsOf(act: string, names: unknown, hosts: readonly Host[]): Map<string, number> {
   if (!Array.isArray(names) || names.length === 0) {
-    return refuse(act, 'the value of voters must be a non-empty list of ids', names);
+    return refuse(act, 'peer.voters must be a non-empty list of ids', names);
   }
   const ports = new Map<string, number>();
   const ids = hosts.map(({ name }) => name);
@@ -48,7 +48,7 @@ function portsOf(act: string, names: unknown, hosts: readonly Host[]): Map<strin
     if (!ids.includes(id) || Number(port) > 65_535) {
       refuse(act, `each voter must be one of ${ids.join(', ')}, with or without a port`, name);
     }
-    if (ports.has(id)) refuse(act, 'the value of voters must list each node only once', name);
+    if (ports.has(id)) refuse(act, 'peer.voters must list each node only once', name);
     ports.set(id, Number(port));
   }
   return ports;

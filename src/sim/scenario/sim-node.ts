@@ -226,7 +226,7 @@ export class SimNode {
     const host = this.#host;
     if (host.instance !== null) {
       throw new TypeError(
-        `Cannot ${act}: this simulation runs with discovery. Instead, use sim.deployment.remove()`,
+        `Cannot ${act}: in a simulation with discovery, use sim.deployment.remove() instead`,
       );
     }
     knownOptions(act, options, ['drain']);

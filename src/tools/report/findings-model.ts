@@ -23,9 +23,8 @@ export const findingKinds = [
    * during the split. The finding remains for 24 h after the meshes have found each other, or until
    * every peer that noticed the split has exited.
    *
-   * `doctor` cannot detect a second mesh that uses a different name or discovery directory. If you
-   * use fixed voters, it also cannot detect a second mesh that has no voter in common with the
-   * queried mesh.
+   * `doctor` cannot detect split brain if the meshes use different names or discovery directories,
+   * or if they use fixed voters and have no voter in common.
    */
   'two-meshes',
   /**
@@ -44,13 +43,13 @@ export const findingKinds = [
    */
   'duplicate-id',
   /**
-   * Peers have different options. If you use `discover`, the `mesh` or `discover` option differs on
-   * one of the discovered peers. Compare these options on both sides.
+   * Peers have different options. If you use discovery, one of the discovered peers has a different
+   * value for `mesh` or `discover`. Compare these options on both sides.
    *
    * If you use fixed voters, a peer's mesh-wide options differ from the ones in effect. The finding
-   * is marked `✕` if the difference prevents the peer from working, and `!` otherwise. If you are
-   * changing these options in a rolling update, the finding is expected until the last step, so
-   * finish the update. Otherwise, restart the peer with the options that are currently in effect.
+   * is marked `✕` if the difference prevents the peer from working, and `!` otherwise. This finding
+   * is expected during a rolling update that changes these options. Either finish the update, or
+   * restart the peer with the options that are currently in effect.
    */
   'options',
   /**
