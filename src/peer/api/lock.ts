@@ -100,9 +100,8 @@ export interface AcquireOptions extends TryAcquireOptions {
 }
 
 /**
- * Options for `peer.acquireAny()`. The call needs only one of the requested locks to succeed. For
- * this reason, the `holding` option affects deadlock detection only if the caller already holds
- * every requested lock.
+ * Options for `peer.acquireAny()`. Because any one of the requested locks is enough, the `holding`
+ * option affects deadlock detection only if the caller already holds all of them.
  */
 export type AcquireAnyOptions = Omit<AcquireOptions, 'steal'>;
 

@@ -21,9 +21,8 @@ export interface LockRequestOptions extends AcquireOptions {
    * You cannot combine this option with `ifAvailable`, `signal`, `timeout: 0` or `mode: 'shared'`.
    * Doing so causes a `NotSupportedError`.
    *
-   * The mesh must have `allowSteal` enabled. If it is disabled, the call fails with a
-   * `NotSupportedError`. If the peer had not yet learned that it is disabled when you made the
-   * call, the error is a `TypeError` instead.
+   * The mesh must have `allowSteal` enabled. Otherwise, the call fails with a `NotSupportedError`,
+   * or with a `TypeError` if the peer only learns of the setting after you make the call.
    *
    * @default false
    */

@@ -64,8 +64,7 @@ export class Elections {
     const act = 'create a singleton';
     const given = Object.entries(options).filter(([, value]) => value !== undefined);
     const unknown = given.map(([option]) => option).find((option) => option !== 'per');
-    if (unknown !== undefined)
-      refuse(act, "all other options must be omitted with per: 'always'", unknown);
+    if (unknown !== undefined) refuse(act, "per: 'always' must be the only option", unknown);
     const claim = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
     const standing = new StandingSingleton(this.#context, claim, work);
     this.#standing.add(standing);
@@ -140,14 +139,15 @@ export class Elections {
 /** @throws `TypeError` */
 function valueIn(options: unknown): string {
   const { value = '' } = optionsOf(options, act, ['value']);
-  if (typeof value !== 'string') return refuse(act, 'value must be a string', value);
+  if (typeof value !== 'string') return refuse(act, 'the "value" option must be a string', value);
   const bytes = Buffer.byteLength(value);
   if (bytes > valueBytesMax) {
-    return refuse(act, `value must be at most ${valueBytesMax} bytes in UTF-8`, bytes);
+    return refuse(act, `the "value" option must be at most ${valueBytesMax} bytes in UTF-8`, bytes);
   }
-  if (!isValue(value)) return refuse(act, 'value must not contain lone surrogates', value);
+  if (!isValue(value))
+    return refuse(act, 'the "value" option must not contain lone surrogates', value);
   if (!value.startsWith(byteOrderMark)) return value;
-  return refuse(act, 'value must not begin with a byte order mark', value);
+  return refuse(act, 'the "value" option must not begin with a byte order mark', value);
 }
 
 const act = 'elect';

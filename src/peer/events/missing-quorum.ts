@@ -36,12 +36,12 @@ export function describeMissing({ hasMembers, needed, voters, whose = '' }: Miss
     const who = describeList(soon.map(({ id }) => id));
     const act = `${who} will start voting in ${describeMs(waitMs)}`;
     const andCheck = missing.length > 0 ? `. ${check}` : '';
-    if (hasMembers) return `${act} ${becauseOfMembers}${andCheck}`;
+    if (hasMembers) return `${act}. ${becauseOfMembers}${andCheck}`;
     const cause =
       missing.length === 0
         ? 'voters wait for one lease period after they start'
         : `${describeList(missing)} ${missing.length === 1 ? 'is' : 'are'} missing`;
-    return `${act} because ${cause}`;
+    return `${act}. The delay occurs because ${cause}`;
   }
   if (available >= needed) return check;
   const of = `${voters.length} voters${whose && ` ${whose}`}`;
@@ -56,9 +56,9 @@ function isMissing({ votesInMs, why }: Candidate): boolean {
 
 /** No voter knows all members, so none can know that all of them have lost their locks. */
 const becauseOfMembers =
-  'because non-voting members may still hold locks that were granted before the voters ' +
-  'started. To shorten this wait, either reduce the lease option or, if all of your peers are ' +
-  'voters, set members: false';
+  'Until then, non-voting members may still hold locks granted before the voters started. ' +
+  'To shorten this wait, reduce the "lease" option. If all of your peers are voters, you can ' +
+  'set members: false instead';
 
 /** A voter as this peer sees it, with what keeps it from voting. */
 export interface VoterView extends VoterStatus, Candidate {

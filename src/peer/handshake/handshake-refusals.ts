@@ -192,8 +192,8 @@ const detailByCode: Partial<Record<RefusalCode, string>> = {
     'The other side has the same id as this peer, or expected a different peer. Check the ids ' +
     'and URLs',
   secret:
-    'The other side reports that the secrets differ. Set the same secret on both, unless the ' +
-    'other peer belongs to a different environment, such as staging',
+    'The other side reports that the secrets differ. Set the same secret on both peers, unless ' +
+    'the other peer belongs to a different environment, such as staging',
   version: 'The other side reports no common protocol version. Upgrade the older peer',
 };
 

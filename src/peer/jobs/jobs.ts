@@ -53,7 +53,7 @@ const firedName: NameKind = Object.freeze({
 const withFire: NameKind = Object.freeze({
   ...lockName,
   act: 'run',
-  what: 'the job name and the occurrence ID together',
+  what: 'the combined job name and occurrence ID',
 });
 
 /** `size` undecided calls are a burst. */
@@ -207,6 +207,8 @@ export class Jobs {
 export function isStanding(work: unknown, options: unknown): work is LeaderWork<unknown> {
   requireWork(work, act);
   const per = isRecord(options) ? options.per : options;
-  if (per !== 'fire' && per !== 'always') refuse(act, "per must be 'fire' or 'always'", per);
+  if (per !== 'fire' && per !== 'always') {
+    refuse(act, `the "per" option must be 'fire' or 'always'`, per);
+  }
   return per === 'always';
 }

@@ -47,9 +47,9 @@ export function findServiceAccount(): ServiceAccount {
     }
     const variable = host ? `${portName} is not set` : 'HOST is not set';
     throw new KubernetesError(
-      `the discover option uses the Kubernetes API, but KUBERNETES_SERVICE_${variable}`,
+      `the "discover" option uses the Kubernetes API, but KUBERNETES_SERVICE_${variable}`,
       'Run this process inside a pod, for example with kubectl exec. Outside Kubernetes, set ' +
-        'the discover option to a directory or a DNS name',
+        'the "discover" option to a directory or a DNS name',
     );
   } catch (error) {
     throw new ConfigError(`Cannot create peer: ${messageOf(error)}`, { field: 'discover' });

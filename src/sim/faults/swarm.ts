@@ -49,8 +49,7 @@ export interface SwarmOptions {
    * is scheduled per run, unless none of the kinds can be applied to your nodes.
    *
    * The `disk` and `strobe` kinds require a disk on every voter. If you use the `discovery` option,
-   * `refuse` faults are skipped. A run that happens to pick only that kind then has no faults at
-   * all.
+   * `refuse` faults are skipped, so a run that picks only `refuse` has no faults.
    *
    * @default all kinds
    */

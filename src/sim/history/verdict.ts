@@ -101,7 +101,7 @@ function reasonFor(history: readonly HistoryOperation[], { move, obstacle }: Stu
     case 'free':
       return who === ''
         ? 'the request was denied although no client holds the lock'
-        : `${who}, which does not explain why the request was denied`;
+        : `${who}, but that is no reason to deny the request`;
     case 'not held':
       return move.kind === 'end'
         ? 'the operation gives up a lock that was never granted, or was already released or lost'

@@ -73,7 +73,7 @@ export function beginPartition(
   const faults: Fault[] = [];
   if (groups !== null) {
     if (periodMs > 0) {
-      const wanted = 'the `every` option must be omitted if you pass a list of groups';
+      const wanted = 'the "every" option must be omitted if you pass a list of groups';
       refuse('partition', wanted, every);
     }
     faults.push(...faultsBetween(groups, breaks));
@@ -97,7 +97,7 @@ function requireShape(shape: Shape, forMs: number): void {
   });
   if (shape === 'swizzle' && forMs === 0) {
     throw new TypeError(
-      'Cannot partition: the swizzle shape requires a duration in the `for` option',
+      'Cannot partition: the swizzle shape requires a duration in the "for" option',
     );
   }
 }

@@ -328,7 +328,7 @@ export function readEvent(value: unknown): RecordedEvent {
   const version = field('version', whole(1));
   if (version > traceVersion) {
     throw new read.InvalidValue(
-      `version must be at most ${traceVersion}, received ${version}. ` +
+      `"version" must be at most ${traceVersion}, received ${version}. ` +
         'Update lockmesh to read this trace',
     );
   }
@@ -352,13 +352,13 @@ function readOptions(value: unknown): NodeOptions {
   // A peer with `discover` has its voters from `kept`.
   if (options.discovery !== undefined && length > 0) read.reject('voters', 'empty', raw.voters);
   if ((options.replicas === 0) !== (options.discovery !== undefined)) {
-    read.reject('replicas', '0 if discovery is set, and at least 1 otherwise', options.replicas);
+    read.reject('replicas', '0 if "discovery" is set, and at least 1 otherwise', options.replicas);
   }
   try {
     resolveOptions(peerOptionsOf(options));
   } catch (error) {
     throw new read.InvalidValue(
-      `options must be a valid peer configuration: ${(error as Error).message}`,
+      `"options" must be a valid peer configuration: ${(error as Error).message}`,
     );
   }
   return options;

@@ -35,7 +35,7 @@ export function requireWritable(files: readonly TraceFile[], inputs: readonly st
     const use =
       uses.get(identity) ?? (isRecording({ flag, path }, inputs) ? 'is a recording' : null);
     if (use !== null) {
-      const mend = `Name a new output file before the inputs, as in: --${flag} NEW-FILE a.ndjson`;
+      const mend = `Specify a new output file before the inputs: --${flag} NEW-FILE a.ndjson`;
       throw new Failure('usage', `--${flag} would overwrite ${path}, which ${use}`, mend);
     }
     uses.set(identity, `is also the output of --${flag}`);

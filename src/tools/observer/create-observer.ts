@@ -77,10 +77,10 @@ function resolve(raw: RawOptions): ObserverSetup {
     const urls = given.map((url) => urlOf(url, tls !== null));
     return { urls, ...dialling(new WebSocketTransport(access)) };
   }
-  if (raw.url !== undefined) refuseOption('url', 'omitted when discover is set', 'both');
+  if (raw.url !== undefined) refuseOption('url', 'omitted when "discover" is set', 'both');
   const source = sourceOf(raw.discover);
   if (source.kind === 'folder' && tls !== null) {
-    refuseOption('tls', 'omitted when discover is a directory', 'certificates');
+    refuseOption('tls', 'omitted when "discover" is a directory', 'certificates');
   }
   const { discovery, transport } = openSource(source, access);
   const scheme = tls === null ? 'ws' : 'wss';
