@@ -159,8 +159,8 @@ export interface NoQuorumDetails {
  * docs/api/warnings.md#no-quorum.
  *
  * If you use `discover`, most calls wait for a quorum until their `timeout` expires, instead of
- * failing with this error. If you use fixed voters, calls wait in this way only while the peer is
- * starting up. Once the peer has become ready, they fail with this error.
+ * failing with this error. If you use fixed voters, calls wait for a quorum only during startup.
+ * Once the peer has become ready, they fail with this error.
  *
  * The following calls can fail with this error whether you use `discover` or fixed voters:
  *
@@ -212,9 +212,8 @@ export interface LockLostDetails {
 /**
  * The reason a lock was lost.
  *
- * - `lease`: the lease expired because too few voters responded. It can also expire because this
- *   process was paused or the wall clock jumped forward. If so, the error message mentions the
- *   pause or clock jump.
+ * - `lease`: the lease expired because too few voters responded, this process was paused, or the
+ *   wall clock jumped forward. If a pause or clock jump was the cause, the error message says so.
  * - `max-hold`: the lock's `maxHold` time expired.
  * - `restarted`: this peer restarted internally or left its mesh. Check the log for the cause.
  * - `stolen`: another caller took the lock using the `steal` option. The error is a
@@ -264,9 +263,8 @@ export interface DeadlockedClaim {
   /** The id of the peer that made the request. */
   readonly peer: string;
   /**
-   * Names of up to 4 locks that the requester holds. The preceding request in `cycle` is waiting
-   * for the requester to release a lock. If the preceding request is only queued behind this one,
-   * and is not blocked by a held lock, the array is empty.
+   * Names of up to 4 locks that the requester holds. Empty if the previous request in `cycle` is
+   * just queued behind this one, rather than blocked by a held lock.
    */
   readonly holds: readonly string[];
   /**

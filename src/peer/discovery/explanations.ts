@@ -51,7 +51,7 @@ export function describeWait(wait: Wait, setting: Setting): string {
     case 'old-locks':
       return (
         `Forming a mesh: waiting up to ${describeMs(wait.leftMs)} more for any locks from a ` +
-        'previous mesh to expire (see the lease option)'
+        'previous mesh to expire (see the "lease" option)'
       );
     case 'no-list':
       return `${start}: ${wait.detail.replace(/\.$/, '')}`;
@@ -63,8 +63,8 @@ export function describeWait(wait: Wait, setting: Setting): string {
     case 'not-listed':
       if (wait.twin) {
         return describeObstacle(
-          `this peer's advertise address (${wait.twin.address}) is also advertised by, or routed ` +
-            `to, another peer (${wait.twin.id}). Set the advertise option to each instance's ` +
+          `this peer's address (${wait.twin.address}) is also advertised by, or routed ` +
+            `to, another peer (${wait.twin.id}). Set the "advertise" option to each instance's ` +
             'own address, not to a load balancer',
           hasQuorum,
         );
@@ -128,7 +128,7 @@ function describeUnlisted({ addresses, advertise, list, source }: Setting): stri
     return `${what}. This pod has no podIP yet. If this persists, check the pod's postStart hooks`;
   }
   if (advertise !== undefined) {
-    return `${what}. Set the advertise option to an address from that list that reaches this peer`;
+    return `${what}. Set the "advertise" option to a listed address that reaches this peer`;
   }
   const isV6 = (address: string): boolean => address.startsWith('[');
   if (list.length === 0 || list.some((it) => addresses.some((own) => isV6(own) === isV6(it)))) {
@@ -148,10 +148,10 @@ export function describeObstacle(obstacle: string, hasQuorum: boolean): string {
 // The faults of `lockmesh doctor` and of the page give these cures, too.
 
 const natCure =
-  'If this instance is behind NAT or a port mapping, set the advertise option to an address ' +
+  'If this instance is behind NAT or a port mapping, set the "advertise" option to an address ' +
   'that reaches only this instance';
 
-const advertiseCure = "Check that the advertise address reaches this instance's port";
+const advertiseCure = "Check that the advertised address reaches this instance's port";
 
 export const listingCures: Readonly<Record<Source['kind'], string>> = {
   name:
@@ -178,26 +178,26 @@ export const refusingCure: string =
   'another service, remove it from discovery (in Kubernetes, narrow the selector)';
 
 export const zoneCure: string =
-  'Spread the instances across three hosts, or set the zone option. If you use Kubernetes and ' +
+  'Spread the instances across three hosts, or set the "zone" option. If you use Kubernetes and ' +
   'the pods have a zone label, spread the pods across three availability zones';
 
 const eitherSide =
-  'Either side may be misconfigured. If one side is already granting locks, fix the options on ' +
-  'the side that is not granting any';
+  'Either side may be misconfigured. If only one side is granting locks, fix the options on ' +
+  'the other side';
 
 /** By the code of the fault. A peer cannot tell which side has the intended options. */
 const mismatchCures: ReadonlyMap<unknown, string> = new Map([
   [
     'secret',
     'That peer may belong to a different environment, such as staging. If so, keep the secrets ' +
-      'different, and give each environment its own discover value. Otherwise, compare the ' +
+      'different, and give each environment its own "discover" value. Otherwise, compare the ' +
       `secret on both sides. ${eitherSide}`,
   ],
-  ['mesh', `Compare the mesh and discover options on both sides. ${eitherSide}`],
+  ['mesh', `Compare the "mesh" and "discover" options on both sides. ${eitherSide}`],
   [
     'tls',
     'Compare the tls option on both sides. If you use DNS discovery, every certificate must be ' +
-      'valid for the DNS name in the discover option. If you use Kubernetes discovery, the ' +
+      'valid for the DNS name in the "discover" option. If you use Kubernetes discovery, the ' +
       'first DNS name in each certificate must be the same',
   ],
   ['version', 'Upgrade lockmesh on the peer with the older version'],

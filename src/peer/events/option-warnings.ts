@@ -39,9 +39,9 @@ function aloneWarning(option: 'discover' | 'voters'): PeerWarning {
   return {
     type: 'no-voters',
     message:
-      `The ${option} option is undefined, so this peer runs on its own and other instances can ` +
-      `hold the same lock at the same time. Set the ${option} option. If it comes from an ` +
-      'environment variable, check that it is defined. If this peer is meant to run alone, set ' +
+      `The "${option}" option is undefined, so this peer runs on its own and other instances can ` +
+      `hold the same lock at the same time. Set "${option}", or check the environment variable ` +
+      'that it comes from. If this peer is meant to run alone, set ' +
       "id: 'local' and voters: { local: '' }.",
   };
 }
@@ -56,10 +56,10 @@ function usesSwarmDns({ discovery }: ResolvedOptions): boolean {
 const swarmWarning: PeerWarning = {
   type: 'isolated',
   message:
-    'The discover option looks like a Docker Swarm name (tasks.SERVICE). Swarm removes ' +
+    'The "discover" option looks like a Docker Swarm name (tasks.SERVICE). Swarm removes ' +
     'unreachable tasks from DNS, so a single network partition can cause split brain, where ' +
     'two peers hold the same lock. Multi-node Swarm is not supported. Pin all tasks to one ' +
-    'node, and set discover to a directory on a named volume. See docs/single-host.md.',
+    'node, and set "discover" to a directory on a named volume. See docs/single-host.md.',
 };
 
 /** Whether `optionsFromEnv` would take other secrets from this text. */
@@ -73,7 +73,7 @@ function isUnparsed(secret: string): boolean {
 const secretFormatWarning: PeerWarning = {
   type: 'secret-format',
   message:
-    'The secret option contains a comma, a line break, or leading or trailing whitespace. This ' +
+    'The "secret" option contains a comma, a line break, or leading or trailing whitespace. This ' +
     'peer treats the whole string as one secret, whereas optionsFromEnv and the CLI split and ' +
     'trim it. Use optionsFromEnv, or pass an array of trimmed secrets. If running peers ' +
     'already use the whole string as their secret, keep that string in the array until they ' +
@@ -85,7 +85,7 @@ const defaultIdWarning: PeerWarning = {
   type: 'mesh-options',
   message:
     'One of the voters has the id "local", which is the default id of a standalone peer. If ' +
-    'that voter restarts without the voters option, for example after a rollback, it will run ' +
+    'that voter restarts without the "voters" option, for example after a rollback, it will run ' +
     'on its own and can grant locks that other peers hold. Replace that voter with one that has ' +
     'a different id.',
 };

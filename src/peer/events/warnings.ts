@@ -192,7 +192,7 @@ export function otherMeshWarning(peer: string): PeerWarning {
     `Closed the connection to ${peer} because it belongs to a different mesh with different ` +
     'voters. Both meshes can grant the same lock (split brain). If they belong to the same ' +
     'service, stop all peers in one mesh. If they belong to different services, give each ' +
-    'service its own mesh name, and check the URLs in the voters option.';
+    'service its own mesh name, and check the URLs in the "voters" option.';
   return { type: 'refused', message, peer };
 }
 
@@ -224,7 +224,7 @@ export function twoVotersWarning(): PeerWarning {
 export function lonePeersWarning(other: OtherLonePeer): PeerWarning {
   if (other === 'worker') {
     const message =
-      'This peer is running in a node:cluster or PM2 worker without the discover or voters ' +
+      'This peer is running in a node:cluster or PM2 worker without the "discover" or "voters" ' +
       `option, so all workers can hold the same lock at the same time. Use ${folderLine} in each ` +
       "worker. If the workers are not meant to share locks, set id: 'local' and voters: { local: " +
       "'' }.";
@@ -240,9 +240,9 @@ export function lonePeersWarning(other: OtherLonePeer): PeerWarning {
         `your module twice, use ${folderLine} so that both copies share their locks.`
       : `Use ${folderLine} in each thread.`;
   const message =
-    `Both this peer and ${where} were created without the discover or voters option, so they ` +
-    `can hold the same lock at the same time. ${act} If the two peers are not meant to share ` +
-    'locks, give one of them a different mesh name.';
+    `Both this peer and ${where} were created without the "discover" or "voters" option, so ` +
+    `they can hold the same lock at the same time. ${act} If the two peers are not meant to ` +
+    'share locks, give one of them a different mesh name.';
   return { type: 'no-voters', message };
 }
 

@@ -109,12 +109,12 @@ export function acquireRequestOf(
 
 /** Why the claim must not steal; `null` if it may. */
 export function whyNotStolen(claim: ClaimRequest, allowSteal: boolean): string | null {
-  if (!allowSteal) return 'steal requires allowSteal: true on every peer in the mesh';
+  if (!allowSteal) return 'the "steal" option requires allowSteal: true on every peer in the mesh';
   if (claim.patience === 'try') {
-    return 'steal must wait for the holder, so it cannot be used with ifAvailable or timeout: 0';
+    return 'the "steal" option cannot be combined with ifAvailable or timeout: 0';
   }
   if (claim.resources.every(({ mode }) => mode === 'exclusive')) return null;
-  return "steal requires mode 'exclusive', received 'shared'";
+  return 'the "steal" option cannot be used with a shared lock';
 }
 
 /** Checks the arguments of `tryAcquire`. */
@@ -161,7 +161,7 @@ function withoutMode(options: unknown): unknown {
   if (!isRecord(options) || !('mode' in options)) return options;
   const { mode, ...others } = options;
   if (mode === undefined) return others;
-  return refuse(act, 'permits are always exclusive, so mode must be omitted', mode);
+  return refuse(act, 'the "mode" option must be omitted for a semaphore', mode);
 }
 
 /** A single permit is a plain lock. */
@@ -223,12 +223,12 @@ export function modeOfAll(resources: readonly Resource[]): Mode {
 
 function alternativesOf(requests: unknown, raw: RawOptions, timeoutMs: number): ClaimRequest {
   if (!Array.isArray(requests)) {
-    return refuse(act, 'the names to choose from must be an array', requests);
+    return refuse(act, 'the lock names must be an array', requests);
   }
   if (requests.length < 1 || requests.length > alternativesMax) {
     return refuse(
       act,
-      `the list must contain 1 to ${alternativesMax} names to choose from`,
+      `the array must contain 1 to ${alternativesMax} lock names`,
       requests.length,
     );
   }

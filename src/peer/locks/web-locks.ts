@@ -69,13 +69,13 @@ function refuseUnsupported(name: string, { ifAvailable, raw, steal }: WebLocksRe
     refuse(`a name must not start with "-", received ${describeValue(name)}`);
   const { signal, timeout = 0 } = raw;
   if (signal !== undefined && ifAvailable) {
-    refuse('a request with ifAvailable never waits, so it cannot use the signal option');
+    refuse('the "signal" option cannot be combined with ifAvailable');
   }
   if (timeout !== 0 && ifAvailable) {
-    refuse(`with the ifAvailable option, timeout must be 0 or omitted, received ${timeout}`);
+    refuse(`with ifAvailable, "timeout" must be 0 or omitted, received ${timeout}`);
   }
   if (signal !== undefined && steal)
-    refuse('the steal and signal options cannot be combined. Remove one of them');
+    refuse('the "steal" and "signal" options cannot be combined. Remove one of them');
 }
 
 function refuse(why: string): never {

@@ -119,7 +119,7 @@ function cureOf(status: number | undefined, { account, selector }: PodQuery): st
   switch (status) {
     case 400:
       return (
-        'Correct the selector in the discover option. Test it with kubectl get pods -l ' +
+        'Correct the selector in the "discover" option. Test it with kubectl get pods -l ' +
         `'${selector}'`
       );
     case 401:

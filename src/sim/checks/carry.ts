@@ -62,7 +62,7 @@ export class Carry extends Checker {
 }
 
 function faultOf(claim: Claim, old: Claim | undefined): string | null {
-  if (claim.core.steps > 1) return 'the peer was already active in that mesh, so it was too late';
+  if (claim.core.steps > 1) return 'the peer was already active in the new mesh';
   if (old?.state !== 'held') return 'the peer did not hold the lock in the previous mesh';
   if (termsOf(claim) !== termsOf(old))
     return `it no longer matches the original lock (${termsOf(old)})`;

@@ -107,8 +107,8 @@ export function checkTrace(trace: Trace, options: CheckTraceOptions = {}): Trace
   const isSkew = typeof skewMs === 'number' && skewMs >= 0;
   if (!isSkew) refuse(act, 'clockSkew must be a non-negative number of milliseconds', skewMs);
   const without = options.without ?? [];
-  if (!Array.isArray(without)) refuse(act, 'the without option must be an array', without);
-  const names = { what: 'each item in the without option', of: checkNames };
+  if (!Array.isArray(without)) refuse(act, 'the "without" option must be an array', without);
+  const names = { what: 'each item in the "without" option', of: checkNames };
   for (const name of without) wordOf(act, name, names);
   return new Replay(trace, skewMs, options).run();
 }
@@ -216,13 +216,13 @@ class Replay {
     }
     if (others !== '') {
       this.#unjudged.push(
-        `the protocol rules, because ${others} ran a different protocol version. ` +
-          'These processes could not be replayed, so only their recorded outputs were checked',
+        `protocol rules. Some processes (${others}) ran a different protocol version and ` +
+          'could not be replayed, so only their recorded outputs were checked',
       );
     }
     if (late !== '') {
       this.#unjudged.push(
-        `the protocol rules, because the first steps of ${late} are missing from the trace. ` +
+        `protocol rules. The first steps of ${late} are missing from the trace. ` +
           'Lock requests made during the missing steps were not checked. Later requests could ' +
           'not be replayed, so only their recorded outputs were checked',
       );
@@ -232,8 +232,7 @@ class Replay {
   #begin(event: PeerEvent): Running | null {
     if (event.type !== 'start') {
       this.#unjudged.push(
-        `process ${event.process}, because its trace has no start event ` +
-          `(it begins at event ${event.id})`,
+        `process ${event.process}. Its trace has no start event (it begins at event ${event.id})`,
       );
       return null;
     }
@@ -268,7 +267,7 @@ class Replay {
       running.state = 'stopped';
       const gap = `${running.sequence + 1} to ${event.sequence - 1}`;
       this.#unjudged.push(
-        `process ${event.process} from event ${event.id} onward, because events ${gap} are missing`,
+        `process ${event.process} from event ${event.id} onward. Events ${gap} are missing`,
       );
     }
     running.sequence = event.sequence;

@@ -26,7 +26,9 @@ export function draw(key: number, index: number): number {
 export function keyOf(seed: number, label: string): number {
   if (!Number.isSafeInteger(seed) || seed < 0) {
     const wanted = 'an integer from 0 to 2^53 - 1';
-    throw new TypeError(`Cannot generate random values: seed must be ${wanted}, received ${seed}`);
+    throw new TypeError(
+      `Cannot generate random values: the seed must be ${wanted}, received ${seed}`,
+    );
   }
   let key = draw(seed >>> 0, Math.floor(seed / range));
   for (let at = 0; at < label.length; at += 1) key = draw(key, label.charCodeAt(at));

@@ -110,7 +110,7 @@ export function waitWithin(timeoutMs: number): number {
 /** @throws `TypeError` */
 export function meshQuestionOf(options: unknown, timeoutMs: number): MeshQuestion {
   const { probe = false } = optionsOf(options, 'report', ['probe']);
-  if (!isFlag(probe)) return refuse('report', 'probe must be true or false', probe);
+  if (!isFlag(probe)) return refuse('report', 'the "probe" option must be true or false', probe);
   return { type: 'mesh', probe, waitMs: waitWithin(timeoutMs) };
 }
 
@@ -123,11 +123,17 @@ export function listQuestionOf(
   const act = `list ${type}`;
   const known = ['limit', 'name', 'search', ...(type === 'locks' ? ['semaphores'] : [])];
   const { name, search = '', limit = 100, semaphores = false } = optionsOf(options, act, known);
-  if (!isFlag(semaphores)) return refuse(act, 'semaphores must be true or false', semaphores);
+  if (!isFlag(semaphores))
+    return refuse(act, 'the "semaphores" option must be true or false', semaphores);
   if (!isShort(search)) {
-    return refuse(act, `search must be a string of at most ${nameBytesMax} characters`, search);
+    return refuse(
+      act,
+      `the "search" option must be a string of at most ${nameBytesMax} characters`,
+      search,
+    );
   }
-  if (!isLimit(limit)) return refuse(act, 'limit must be an integer from 1 to 10,000', limit);
+  if (!isLimit(limit))
+    return refuse(act, 'the "limit" option must be an integer from 1 to 10,000', limit);
   const only = name === undefined ? null : nameOf(name, { ...lockName, act });
   const selection = { name: only, search, limit, ...(semaphores && { semaphores }) };
   return { type, selection, waitMs: waitWithin(timeoutMs) };
