@@ -32,10 +32,11 @@ export function lazyPage(peer: Peer, secrets: readonly string[], options: unknow
   const { password, trustLoopback } = optionsOf(options, act, ['password', 'trustLoopback']);
   if (password !== undefined) {
     if (typeof password !== 'string')
-      return refuse(act, 'password must be a string', typeof password);
+      return refuse(act, 'the "password" option must be a string', typeof password);
     if (password.length < 8)
-      refuse(act, 'password must be at least 8 characters long', password.length);
-    if (isPlaceholder(password)) refuse(act, 'password must not be a placeholder', password);
+      refuse(act, 'the "password" option must be at least 8 characters long', password.length);
+    if (isPlaceholder(password))
+      refuse(act, 'the "password" option must not be a placeholder', password);
   }
   if (trustLoopback !== undefined && typeof trustLoopback !== 'boolean') {
     return refuse(act, 'trustLoopback must be true or false', trustLoopback);
@@ -43,7 +44,7 @@ export function lazyPage(peer: Peer, secrets: readonly string[], options: unknow
   if (trustLoopback === false && password === undefined && secrets.length === 0) {
     refuse(
       act,
-      'password is required when trustLoopback is false and the mesh has no secret',
+      'with trustLoopback: false and no secret, the "password" option must be set',
       password,
     );
   }

@@ -83,8 +83,7 @@ export interface NodeSizes {
   /** Number of finished voting rounds that this peer remembers. */
   readonly endings: number;
   /**
-   * Number of voting rounds that must finish before the conditional votes that this peer has
-   * received can take effect.
+   * Number of voting rounds that the conditional votes received by this peer are waiting for.
    */
   readonly awaiting: number;
   /** Number of elections that this peer observes. */

@@ -144,7 +144,7 @@ export class Questions {
     this.#expiries.set(dial, Infinity);
     // A peer with fixed voters may grant the same locks, so its address counts as silent (13.3).
     if ((await dial.greet()).founded === undefined) {
-      const detail = `${dial.peer} is running without the discover option`;
+      const detail = `${dial.peer} is running without the "discover" option`;
       throw new DialError({ code: 'mesh', detail });
     }
     await dial.prove();

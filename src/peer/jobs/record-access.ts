@@ -265,7 +265,7 @@ function writeOf(
 function fullError(lock: HeldLock): OverloadedError {
   const message =
     `Cannot run ${describeNames(lock.names)}: the voters have no space left to record the run. ` +
-    'To free up space, either use fewer distinct job and runOnce names or shorten how long ' +
-    'results are kept. To add space, raise limits.recordsMax and limits.recordBytesMax';
+    'Use fewer distinct job and runOnce names, keep results for less time, or ' +
+    'raise limits.recordsMax and limits.recordBytesMax';
   return new OverloadedError(message, { names: lock.names, by: 'voters' });
 }

@@ -79,7 +79,7 @@ export class Drain {
       `Closing without releasing ${describeNames(names)}: the work is still running ` +
       `${workMsMax} ms after its signal was aborted. Other callers will have to wait for about ` +
       'one lease period. Make sure that your callback returns when the signal is aborted, or ' +
-      'increase the drain option of close().';
+      'increase the "drain" option of close().';
     context.log.write('warn', message);
   }
 

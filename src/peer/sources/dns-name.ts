@@ -66,7 +66,8 @@ export async function listName({ name, port }: DnsName): Promise<SourceAnswer> {
   const loopback = loopbackIn(answer);
   if (loopback) {
     throw new Error(
-      `${name} resolves to a loopback address (${loopback}). Set the discover option to ${wanted}.`,
+      `${name} resolves to a loopback address (${loopback}). ` +
+        `Set the "discover" option to ${wanted}.`,
     );
   }
   const all = [...new Set(answer.flatMap(({ address }) => addressOf(address, port) ?? []))];
@@ -83,7 +84,7 @@ function faultOfHostsFile(name: string, answer: readonly LookupAddress[]): strin
   if (!answer.every(({ address }) => own.includes(address)) || !isInHostsFile(name)) return;
   return (
     `${hostsFile} maps ${name} to this host only, so each host would discover only itself. ` +
-    `Either remove the name from that file, or set the discover option to ${wanted}`
+    `Either remove the name from that file, or set the "discover" option to ${wanted}`
   );
 }
 

@@ -122,7 +122,7 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
     if (!/^\\\\(?![?.]\\[a-z]:)/i.test(path)) return;
     const fault =
       'is on a network drive, but single-host mode does not work across hosts. Choose a ' +
-      'directory on a local disk. To run across hosts, set the discover option to a DNS name.';
+      'directory on a local disk. To run across hosts, set the "discover" option to a DNS name.';
     throw new FolderError(this.#path, fault);
   }
 

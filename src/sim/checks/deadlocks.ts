@@ -52,8 +52,8 @@ export class Deadlocks extends Checker {
       for (const { asked } of this.#holding) {
         if (core.core.holds(asked.claim)) continue;
         this.violate(
-          `claim ${asked.claim} silently lost its lock. This happened when the holder ` +
-            'requested another lock and that request failed with a deadlock error',
+          `claim ${asked.claim} silently lost its lock when a nested request ` +
+            'failed with a deadlock error',
         );
       }
       this.#holding = none;
@@ -109,7 +109,7 @@ export class Deadlocks extends Checker {
       if (isEmpty(during))
         return (
           `request ${hop.via} on peer ${hop.peer} and the other requests in the cycle ` +
-          'never all blocked each other at the same time'
+          'were never blocking each other at the same time'
         );
       waiter = next;
     }

@@ -70,8 +70,7 @@ export interface HistoryOperation {
   readonly call: number;
   /**
    * The time at which the operation returned, or `null` if it was still pending when the history
-   * ended. If one operation returns at exactly the time that another is called, the two count as
-   * concurrent.
+   * ended. If one operation's `return` equals another's `call`, the two count as concurrent.
    */
   readonly return: number | null;
   /** The result, or `unknown` if the operation has not returned. */

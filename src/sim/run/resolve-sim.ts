@@ -215,8 +215,8 @@ function instancesOf({ nodes = 3 }: SimOptions, sim: InstanceSim): readonly Reso
     }
     if (disk !== undefined || votes !== undefined) {
       throw new TypeError(
-        `Cannot ${act}: node ${id} sets the votes or disk option. These options cannot be used ` +
-          'with discovery, because the mesh chooses its own voters',
+        `Cannot ${act}: node ${id} sets the "votes" or "disk" option. ` +
+          'These options cannot be used with discovery',
       );
     }
     return { ...instanceOf(sim, { id, index }), clock: clockOf(`${id}'s clock`, clock) };
@@ -251,19 +251,19 @@ export function instanceOf(
 function requireFaultsOfInstances(faults: Swarm | Plan | null, nodes: readonly unknown[]): void {
   if (faults === null) return;
   if (!isSwarm(faults)) {
-    refuse(act, 'options.faults must be created with swarm() if you use discovery', faults);
+    refuse(act, 'with discovery, options.faults must be created by swarm()', faults);
   }
   if (faults.guests) {
-    refuse(act, 'the guests option of swarm() must be false if you use discovery', faults.guests);
+    refuse(act, 'with discovery, the "guests" option of swarm() must be false', faults.guests);
   }
   if (nodes.length > 0) return;
-  refuse(act, 'the nodes option must be at least 1 if you use swarm()', 0);
+  refuse(act, 'with swarm(), the "nodes" option must be at least 1', 0);
 }
 
 /** @throws `TypeError` for an option that the simulation sets by itself */
 export function peerOptionsOf(act: string, own: SimPeerOptions = {}): SimPeerOptions {
   if (typeof own !== 'object' || own === null) {
-    refuse(act, 'the peer option must be an object', own);
+    refuse(act, 'the "peer" option must be an object', own);
   }
   const set = [
     'advertise',
@@ -277,10 +277,10 @@ export function peerOptionsOf(act: string, own: SimPeerOptions = {}): SimPeerOpt
     'voters',
   ];
   if ('discover' in own) {
-    refuse(act, 'peer.discover must be omitted (use the discovery option instead)', own.discover);
+    refuse(act, 'peer.discover must be omitted (use "discovery" instead)', own.discover);
   }
   const taken = Object.keys(own).find((name) => set.includes(name));
-  const why = 'the peer option must not include settings that the simulator manages';
+  const why = 'the "peer" option must not include settings that the simulator manages';
   if (taken !== undefined) refuse(act, why, taken);
   return own;
 }
@@ -373,7 +373,7 @@ function faultsOf(faults: unknown, nodes: readonly ResolvedNode[]): Swarm | Plan
   const plan = parsePlan(faults);
   const hosts = plan.mesh.voters + plan.mesh.members;
   if (hosts <= nodeCount) return plan;
-  return refuse(act, `the plan in the faults option must use at most ${nodeCount} nodes`, hosts);
+  return refuse(act, `the fault plan must use at most ${nodeCount} nodes`, hosts);
 }
 
 function seedsOf(seeds: unknown): readonly number[] {

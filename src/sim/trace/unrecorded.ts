@@ -25,12 +25,11 @@ export function findUnrecorded(events: readonly TimedEvent[]): readonly string[]
     if (last === undefined) {
       missing.set(
         input.peer,
-        `peer ${input.peer}, because its trace is missing. ` +
-          `Event ${id} shows that this peer was running. To check it, include its trace file`,
+        `peer ${input.peer}. Its trace file is missing, but event ${id} shows that it was running`,
       );
     } else if (at > last.at + lastMomentsMs) {
-      const why = `its trace is incomplete. Event ${id} shows that the process kept running`;
-      missing.set(input.peer, `process ${last.process} after event ${last.id}, because ${why}`);
+      const why = `Its trace ends there, but event ${id} shows that the process kept running`;
+      missing.set(input.peer, `process ${last.process} after event ${last.id}. ${why}`);
     }
   }
   return [...missing.values()];

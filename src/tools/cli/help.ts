@@ -70,9 +70,9 @@ ${failures}`;
 export const locks: string = `
 Listing locks:
   - The list shows up to 20 locks, longest wait first.
-  - With the linger option, a call can be queued locally on the peer that holds
-    the lock. The voters cannot see that it is waiting, so a truncated list may
-    omit the lock even if the call has been waiting for a long time.
+  - With the "linger" option, a call can be queued on the peer that holds the
+    lock. The voters cannot see such calls, so a truncated list may omit a lock
+    with a long wait.
   - Election candidates are not counted as waiting calls. Neither are instances
     that are on standby while another instance runs a scheduled job.
   - A holder is "unconfirmed" if only the voters report it. This means that its
@@ -114,10 +114,9 @@ Outcomes:
   overdue     the next run is late (see below)
 
 A schedule() job is overdue if it has not started within one minute of its
-scheduled time. For other jobs, lockmesh estimates the interval from the longest
-of the last 8 gaps between runs. Such a job is overdue once 110% of that
-interval, plus one minute, has passed since its last run started. This means
-that an unusually long gap is reported as overdue even if you planned it.
+scheduled time. For other jobs, lockmesh takes the longest of the last 8 gaps
+between runs, and adds 10% plus one minute. The job is overdue if no run has
+started for that long, even if you planned the gap.
 
 The voters keep the last run of each job in memory for up to 35 days. There is
 room for about 20,000 jobs (a fifth of limits.recordsMax). A job that runs
@@ -161,8 +160,8 @@ Symbols:
   !  a problem that will affect the mesh later, or a failed or overdue job
   ?  a note, such as a peer that was not checked, a voter that is not voting
      yet, a configuration change in progress, or unencrypted connections
-  ✓  a check that passed on all peers. If a peer's report is missing, no check
-     gets this symbol except the check of the discovery addresses
+  ✓  a check that passed on all peers. If a peer's report is missing, only the
+     discovery address check can pass
 
 If you use --discover:
   - doctor queries every address that discovery returns, so it also finds peers
@@ -243,11 +242,10 @@ Joining a service's existing mesh:
     uses the mesh's current value. If run has to bootstrap the mesh itself, it
     uses the option's default value.
   - If you use --discover with the wrong secret or mesh name, the service cannot
-    bootstrap a mesh while run is trying to join. For this reason, once a peer
-    has refused the connection, run exits with code 69 unless an instance
-    accepts it within 3 s (8 s if other run processes are present). If an
-    address is unresponsive, run waits longer, since that instance may just
-    be busy.
+    bootstrap a mesh while run is trying to join. After a refused connection,
+    run therefore exits with code 69 unless an instance accepts it within 3 s
+    (8 s if other run processes are present). It waits longer if an address is
+    unresponsive.
 
 When run can become a voter:
   --voters     never. It joins as a member, so set members: true on the voters

@@ -107,8 +107,8 @@ import { votersFromEnv } from './voters-from-env.ts';
  *   `$HOME`, `${NAME}`, `undefined` or `<no value>`. Note that `docker --env-file` does not strip
  *   quotes. Only `LOCKMESH_DISCOVER` may start with `~/`.
  * - An ambiguous number, such as `100.000` or `0,05`.
- * - A variable name that has a byte-order mark or the preceding line of the env file attached to
- *   its start. This happens when `node --env-file` parses the file incorrectly.
+ * - A variable name that starts with a byte-order mark or with the previous line of the env file.
+ *   This happens when `node --env-file` parses the file incorrectly.
  * - An unknown variable that starts with `LOCKMESH_`. The exceptions are `LOCKMESH_URL`,
  *   `LOCKMESH_SIM_…` and the variables that Kubernetes sets for a Service, such as
  *   `LOCKMESH_SERVICE_HOST`, which are all ignored.

@@ -25,7 +25,7 @@ const advice: Readonly<Record<ObserverErrorCode, string>> = {
 function adviceFor(cause: DialError | undefined): string | undefined {
   if (cause?.facts.withoutSecret === 'there') return 'Check the URL, or omit the secret';
   if (cause?.facts.clientCertificate) return `Set tls.cert and tls.key to ${clientCertificate}`;
-  return cause?.code === 'tls' ? 'Check the URL and the tls option' : undefined;
+  return cause?.code === 'tls' ? 'Check the URL and the "tls" option' : undefined;
 }
 
 /** What a peer with `tls.ca` needs from a client. */

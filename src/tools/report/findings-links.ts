@@ -50,7 +50,7 @@ const describers: Record<LinkFindingKind, (found: Case) => Description> = {
 /** Peers with `discover` have no ids and urls to correct, and replace a lost voter. */
 const mendsWithDiscover: Partial<Record<LinkFindingKind, (found: Case) => string>> = {
   options: ({ targets }) =>
-    `Set the mesh and discover options on ${targets} to the same values as on the other peers.`,
+    `Set the "mesh" and "discover" options on ${targets} to match the other peers.`,
   refused: ({ targets }) =>
     `Check the log of ${targets} for errors, and check whether any peer has reached ` +
     'limits.membersMax.',
@@ -107,16 +107,16 @@ function describeUnreachable({ report, first, symptoms, witnesses }: Case): Desc
     return {
       what: `${target} has been unreachable from ${witnesses} for ${age}: ${failure}.`,
       mend:
-        `Other peers can reach ${target}. Check the firewalls, and check that the voters option ` +
-        `on ${witnesses} has the correct URL for ${target}.`,
+        `Other peers can reach ${target}. Check the firewalls, and check the URL of ${target} ` +
+        `in the "voters" option on ${witnesses}.`,
     };
   }
   return {
     what: `${target} has been unreachable for ${age}: ${failure}.`,
     mend:
       code === 'connection-refused'
-        ? `Start ${target}. If it is already running, check that its listen option matches its ` +
-          'URL in the voters option.'
+        ? `Start ${target}. If it is already running, check that its "listen" option matches ` +
+          'its URL in the "voters" option.'
         : `Check that ${target} is running. If it is, the cause may be a blocked event loop or ` +
           'a firewall.',
   };
@@ -137,7 +137,7 @@ function describeOneWay({ first, symptoms, witnesses, targets }: Case): Descript
     what: `${witnesses} cannot open a new connection to ${targets}: ${failure}.`,
     mend:
       `Check that the firewall allows connections from ${witnesses} to ${ports}. ` +
-      `Also check the listen option on ${targets}.`,
+      `Also check the "listen" option on ${targets}.`,
   };
 }
 
@@ -146,7 +146,7 @@ function describeDeadName({ symptoms, witnesses, targets }: Case): Description {
   return {
     what: `${witnesses} cannot resolve the address of ${targets} (${describeList([...hosts])}).`,
     mend:
-      `Either fix the DNS record or correct the voters option on ${witnesses}. ` +
+      `Either fix the DNS record or correct the "voters" option on ${witnesses}. ` +
       'If the hostname belongs to a stopped container, start the container.',
   };
 }
@@ -162,7 +162,7 @@ function describeWrongAddress({ first, witnesses }: Case): Description {
     `that ${target} is running.`;
   return {
     what: `The URL ${address} does not point to ${target}: ${answer}.`,
-    mend: `Fix the URL of ${target} in the voters option on ${witnesses}.${status ? proxy : ''}`,
+    mend: `Fix the URL of ${target} in the "voters" option on ${witnesses}.${status ? proxy : ''}`,
   };
 }
 
@@ -180,7 +180,7 @@ function describeCertificate({ first, witnesses, targets }: Case): Description {
   }
   return {
     what: `The TLS connection from ${witnesses} to ${targets} failed: ${clauseOf(first)}.`,
-    mend: 'Check that both sides set the tls option, then check tls.ca and tls.cert on each side.',
+    mend: 'Check that both sides set the "tls" option, with the correct tls.ca and tls.cert.',
   };
 }
 
@@ -195,7 +195,7 @@ function describeDuplicate({ first }: Case): Description {
     why:
       'The second process was refused. During a network partition, however, both processes ' +
       'could hold the same lock.',
-    mend: 'In each process, set the id option to a unique value, such as the hostname.',
+    mend: 'In each process, set the "id" option to a unique value, such as the hostname.',
   };
 }
 
@@ -207,7 +207,7 @@ function describeRefused({ first, witnesses }: Case): Description {
       code === 'crowded'
         ? 'Raise limits.membersMax or limits.strangersMax on the voters. Alternatively, reduce ' +
           'the number of processes that connect to them.'
-        : `Check the id option, the voters option and the clock on ${target}.`,
+        : `Check the "id" and "voters" options and the clock on ${target}.`,
   };
 }
 

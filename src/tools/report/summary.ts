@@ -46,7 +46,7 @@ export function voterRows({ peers, from }: MeshReport): VoterRow[] {
 
 export function verdictOf(report: MeshReport): Verdict {
   const { voters, quorum, replicas } = report.mesh;
-  const seen = `as seen from ${printable(report.from)}`;
+  const seen = `according to peer ${printable(report.from)}`;
   if (voters.length === 0) {
     const text = `No locks can be granted, ${seen}. That peer has not joined a mesh yet.`;
     return { grants: 'none', spare: 0, tone: 'bad', text };
