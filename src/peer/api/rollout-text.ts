@@ -102,8 +102,8 @@ const describers: Record<RolloutCode, Describer> = {
   outsiders: ({ awaited, waitingFor }) => ({
     what: `${awaited} ${verb(waitingFor, 'is', 'are')} not among the voters.`,
     why:
-      `Setting members: false would exclude ${awaited}, so the change cannot be applied while ` +
-      `${verb(waitingFor, 'that peer is', 'those peers are')} running.`,
+      `Setting "members" to false would exclude ${awaited}, so the change cannot be applied ` +
+      `while ${verb(waitingFor, 'that peer is', 'those peers are')} running.`,
     mend:
       'If you are adding a voter, restart the remaining voters one at a time with the new ' +
       `voter list. Otherwise, stop ${awaited}.`,
@@ -172,9 +172,9 @@ export function cureOfRefusal({ name, here, there }: OptionDifference): string |
   const areDisjoint = name === 'voters' && !here.split(' ').some((id) => theirs.includes(id));
   return areDisjoint
     ? inTwoSteps
-    : `Before you change ${name}, upgrade any peers that run an older lockmesh version. Keep ` +
-        'the old options during the upgrade. If all peers already run the same version, check ' +
-        'that they use the same voter URLs.';
+    : `Before you change the "${name}" option, upgrade any peers that run an older lockmesh ` +
+        'version. Keep the old options during the upgrade. If all peers already run the same ' +
+        'version, check that they use the same voter URLs.';
 }
 
 /** An added voter cannot start with the options in force, because they do not list it. */
@@ -222,7 +222,7 @@ function split(ids: readonly string[], list: readonly string[]): [string[], stri
 function describeDifferences(all: readonly OptionDifference[], who: string, where: string): string {
   const sentences = all.map(({ name, here, there }) => {
     const [ours, theirs] = name === 'voters' ? [`[${here}]`, `[${there}]`] : [here, there];
-    return `The ${name} option is ${ours} on ${who}, but ${theirs} ${where}.`;
+    return `The "${name}" option is ${ours} on ${who}, but ${theirs} ${where}.`;
   });
   return sentences.join(' ') || 'A change to the mesh-wide options is in progress.';
 }

@@ -20,8 +20,8 @@ export interface VoterStatus {
   readonly since: number;
   /**
    * Reason why the voter is unreachable, or `null` while it is connected. In this peer's own entry,
-   * the field reports either of two problems that stop the peer from voting: it cannot write its
-   * state file, or its mesh-wide options conflict with those of other voters.
+   * it is set if the peer cannot vote because of an unwritable state file or conflicting mesh-wide
+   * options.
    */
   readonly reason: string | null;
 }

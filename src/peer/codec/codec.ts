@@ -127,7 +127,7 @@ class Guard {
 
     const items = kind === 'map' ? 2 * count : count;
     this.#pending += items;
-    if (this.#pending > this.left) return `Count ${count} at byte ${at} exceeds the input`;
+    if (this.#pending > this.left) return `Truncated array or map of size ${count} at byte ${at}`;
     if (depth >= depthMax) return `Nested deeper than ${depthMax} at byte ${at}`;
     for (let index = 0; index < items; index++) {
       const fault = this.pass(depth + 1, kind === 'map' && index % 2 === 0);
@@ -144,7 +144,7 @@ class Guard {
 
   #passBytes(count: number, kind: 'bytes' | 'text'): string | undefined {
     const from = this.at;
-    if (count > this.left) return `Length ${count} at byte ${from} exceeds the input`;
+    if (count > this.left) return `Truncated ${count}-byte value at byte ${from}`;
     this.at += count;
     const isValid = kind === 'bytes' || isText(this.#bytes.subarray(from, this.at));
     return isValid ? undefined : `Bad text at byte ${from}`;

@@ -33,9 +33,8 @@ export class Namesakes {
       this.#warned.add(name);
       const message =
         `The ${kind} ${describeNames([name])} is waiting because this peer already has a ` +
-        'singleton or election with the same name. This can happen after a hot reload. To fix ' +
-        'this, restart the process, or change your code to stop the old one before creating ' +
-        'the new one. Call stop() on a singleton, or close() on an election.';
+        'singleton or election with the same name. This can happen after a hot reload. Either ' +
+        'restart the process, or call stop() on the old singleton or close() on the old election.';
       this.#warner.warn({ type: 'same-name', message });
     });
   }

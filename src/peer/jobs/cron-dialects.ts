@@ -55,12 +55,10 @@ function fromAws(fields: readonly string[]): CronExpression {
   const [minute, hour = '', day, month, weekday = '', year] = fields;
   const reject = (rule: string): never => {
     const layout = 'the AWS format (minute hour day month weekday year)';
-    const what =
-      `this expression is parsed in ${layout}, because it has six fields and the third or ` +
-      `fifth is "?". In that format, ${rule}`;
+    const what = `this expression is parsed in ${layout}, so ${rule}`;
     return refuse(act, what, fields.join(' '));
   };
-  if (year !== '*') reject('the year must be "*" (a schedule cannot have an end date)');
+  if (year !== '*') reject('the year must be "*"');
   if (fields.filter((field) => field === '?').length > 1) reject('only one field may be "?"');
 
   // croner lacks two AWS forms: hours that wrap around midnight, and L alone for Saturday.

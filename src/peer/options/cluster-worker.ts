@@ -14,7 +14,7 @@ export function withWorkerAdvice(message: string): string {
   if (!isClusterWorker()) return message;
   return (
     `${message.replace(/\.$/, '')}. Workers started by node:cluster or PM2 cannot vote through a ` +
-    `shared port. On a single host, use ${folderLine} in each worker, and omit id, voters and ` +
-    'listen.'
+    `shared port. On a single host, use ${folderLine} in each worker, and omit the "id", ` +
+    '"voters" and "listen" options.'
   );
 }

@@ -62,9 +62,10 @@ export function lockCommands(options: LockCommandsOptions = {}): Arbitrary<LockS
   numberOf(act, length, { what: 'length', least: 1, most: 10_000, whole: true });
   numberOf(act, nodes, { what: 'nodes', least: 1, most: 32, whole: true });
   if (!Array.isArray(names) || names.length === 0) {
-    return refuse(act, 'names must be a non-empty list', names);
+    return refuse(act, 'the "names" option must be a non-empty list', names);
   }
-  if (typeof steals !== 'boolean') return refuse(act, 'steals must be true or false', steals);
+  if (typeof steals !== 'boolean')
+    return refuse(act, 'the "steals" option must be true or false', steals);
   const node = fc.nat(nodes - 1);
   const name = fc.constantFrom(...names);
   const mode = fc.constantFrom<LockMode>('exclusive', 'exclusive', 'shared');

@@ -77,7 +77,7 @@ export function checkHistory(
       reason ??=
         `the search reached its limit at operation ${result.move.index + 1}, because the ` +
         'history has too many overlapping or unfinished operations. To search further, ' +
-        'increase the budget option.';
+        'increase the "budget" option.';
     }
   }
   if (reason !== undefined) return { verdict: 'unknown', ...summary, reason };

@@ -95,7 +95,7 @@ export class Sim {
    * @throws `TypeError` if the simulation does not use the `discovery` option
    */
   get deployment(): SimDeployment {
-    const wanted = 'the discovery option must be set (use {} for the defaults)';
+    const wanted = 'the "discovery" option must be set (use {} for the defaults)';
     return this.#deployment ?? refuse('use sim.deployment', wanted, undefined);
   }
 
@@ -161,7 +161,7 @@ export class Sim {
       return which === outside ? outside : this.#find(act, which).id;
     });
     if (start === undefined || end === undefined || start === end) {
-      return refuse(act, 'the from and to arguments must be different nodes', start);
+      return refuse(act, '"from" and "to" must be different nodes', start);
     }
     const name = `${start}→${end}`;
     const link =
@@ -233,7 +233,7 @@ export class Sim {
    * ```
    */
   healOnly(nodes: readonly SimNodeName[]): void {
-    if (!Array.isArray(nodes)) refuse('heal', 'the nodes must be a list', nodes);
+    if (!Array.isArray(nodes)) refuse('heal', 'the "nodes" argument must be a list', nodes);
     const indices = nodes.map((which) => this.#find('heal', which).index);
     this.#runState.healOnly(this.#runState.hosts.filter((_, index) => indices.includes(index)));
   }
@@ -435,11 +435,13 @@ export class Sim {
 
   /** Validates the order of nodes, and returns their indices. */
   #order(order: readonly SimNodeName[]): readonly number[] {
-    if (!Array.isArray(order)) refuse('partition', 'the order must be a list of nodes', order);
+    if (!Array.isArray(order))
+      refuse('partition', 'the "order" option must be a list of nodes', order);
     const known = new Set<number>();
     for (const which of order) {
       const { index } = this.#find('partition', which);
-      if (known.has(index)) refuse('partition', 'order must list each node only once', which);
+      if (known.has(index))
+        refuse('partition', 'the "order" option must list each node only once', which);
       known.add(index);
     }
     return [...known];

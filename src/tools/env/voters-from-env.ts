@@ -62,7 +62,7 @@ function parseVoters(list: string): Record<string, string> | undefined {
   const voters = new Map<string, string>();
   for (const [index, entry] of parseList(list, 'LOCKMESH_VOTERS').entries()) {
     if (isList(entry.slice(entry.indexOf('=') + 1)) || entry.endsWith(';')) {
-      const why = `entry ${index + 1} has an invalid separator (such as \\n, ; or a space)`;
+      const why = `entry ${index + 1} has an invalid separator (such as "\\n", ";" or a space)`;
       refuseVariable('LOCKMESH_VOTERS', `${why}. Use commas, as in ${example}`);
     }
     const [, id, url] = /^([\w.-]+)=(\S+)$/.exec(entry) ?? [];

@@ -110,7 +110,7 @@ const readings: Readonly<Record<string, Reading>> = {
    * Absent while the peer is not part of a mesh.
    */
   founded_timestamp_seconds: {
-    help: 'Time when the mesh was bootstrapped, if the peer uses the discover option.',
+    help: 'Time when the mesh was bootstrapped, if the peer uses the "discover" option.',
     read: ({ peer }) => {
       const foundedAt = peer.status().discovery?.foundedAt;
       return foundedAt ? foundedAt / 1_000 : [];
@@ -139,9 +139,9 @@ const readings: Readonly<Record<string, Reading>> = {
     read: async ({ jobs }) => (await jobs())?.total ?? [],
   },
   /**
-   * Every voter reports the runs of all peers, so aggregate the job gauges with `max`. Only voters
-   * that store job history report these gauges. This excludes members, and may exclude some voters
-   * if you set `replicas`. The label is called `job_name` because Prometheus sets `job` itself.
+   * Every voter reports the runs of all peers, so aggregate the job gauges with `max`. Members do
+   * not report these gauges. If you set `replicas`, some voters may not report them either. The
+   * label is called `job_name` because Prometheus sets `job` itself.
    */
   job_last_start_timestamp_seconds: {
     help: 'Start time of the last run of a job.',

@@ -208,10 +208,7 @@ function findStrangers(listing: Listing, kind: Stranger, isDown: boolean): Findi
 function describeAccepting(listing: Listing, isDown: boolean): string {
   const ids = new Set(reportsOf(listing).map(({ status }) => status.id));
   if (ids.size === 0)
-    return (
-      'None of the peers accepted the connection. Check whether you are running this command ' +
-      'with the wrong options.'
-    );
+    return 'None of the peers accepted the connection. You may be using the wrong options.';
   const who = formatPeers([...ids]);
   const [accept, is] = ids.size === 1 ? ['accepts', 'is'] : ['accept', 'are'];
   return isDown
