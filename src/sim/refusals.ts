@@ -17,10 +17,15 @@ export function refuse(act: string, wanted: string, received: unknown): never {
   throw new TypeError(`Cannot ${act}: ${wanted}, received ${describeValue(received)}`);
 }
 
+/** Quotes a bare option name, which could be read as an ordinary word. A phrase is unchanged. */
+function subjectOf(what: string): string {
+  return /^\w+$/.test(what) ? `the "${what}" option` : what;
+}
+
 /** A length of time, in milliseconds. */
 export function msOf(act: string, value: unknown, what = 'the duration'): number {
   if (typeof value === 'number' && value >= 0 && value <= msMax) return value;
-  const wanted = `${what} must be a number of milliseconds from 0 to ${msMax}`;
+  const wanted = `${subjectOf(what)} must be a number of milliseconds from 0 to ${msMax}`;
   return refuse(act, wanted, value);
 }
 
@@ -32,11 +37,13 @@ export function numberOf(
   const isIn = typeof value === 'number' && value >= least && value <= most;
   if (isIn && (!whole || Number.isInteger(value))) return value;
   const kind = whole ? 'an integer' : 'a number';
-  return refuse(act, `${what} must be ${kind} from ${least} to ${most}`, value);
+  return refuse(act, `${subjectOf(what)} must be ${kind} from ${least} to ${most}`, value);
 }
 
 export function booleanOf(act: string, value: unknown, what: string): boolean {
-  return typeof value === 'boolean' ? value : refuse(act, `${what} must be true or false`, value);
+  return typeof value === 'boolean'
+    ? value
+    : refuse(act, `${subjectOf(what)} must be true or false`, value);
 }
 
 export function functionOf<F extends (...args: never[]) => unknown>(
@@ -44,7 +51,9 @@ export function functionOf<F extends (...args: never[]) => unknown>(
   value: F,
   what: string,
 ): F {
-  return typeof value === 'function' ? value : refuse(act, `${what} must be a function`, value);
+  return typeof value === 'function'
+    ? value
+    : refuse(act, `${subjectOf(what)} must be a function`, value);
 }
 
 /** One of the words. */
@@ -54,7 +63,7 @@ export function wordOf<Word extends string>(
   { what, of }: { readonly what: string; readonly of: readonly Word[] },
 ): Word {
   if (of.includes(value)) return value;
-  return refuse(act, `${what} must be one of ${of.join(', ')}`, value);
+  return refuse(act, `${subjectOf(what)} must be one of ${of.join(', ')}`, value);
 }
 
 /** An object that has none but the `known` members. */

@@ -196,7 +196,7 @@ const mismatchCures: ReadonlyMap<unknown, string> = new Map([
   ['mesh', `Compare the "mesh" and "discover" options on both sides. ${eitherSide}`],
   [
     'tls',
-    'Compare the tls option on both sides. If you use DNS discovery, every certificate must be ' +
+    'Compare the "tls" option on both sides. If you use DNS discovery, every certificate must be ' +
       'valid for the DNS name in the "discover" option. If you use Kubernetes discovery, the ' +
       'first DNS name in each certificate must be the same',
   ],
@@ -239,7 +239,7 @@ export function silentCure(cause: string | undefined, isInFolder: boolean, pid?:
   }
   return (
     'Another program, such as a proxy or a sidecar, may be responding at that address. It is ' +
-    'also possible that the tls option is set on only one side. If you use a sidecar, configure ' +
+    'also possible that the "tls" option is set on only one side. If you use a sidecar, configure ' +
     'it not to intercept the lockmesh port. If no instance runs at that address, remove the ' +
     'address from discovery'
   );

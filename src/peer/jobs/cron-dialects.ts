@@ -30,7 +30,7 @@ export function expressionOf(when: unknown): CronExpression {
   if (/^(CRON_)?TZ=/i.test(pattern)) {
     refuse(
       act,
-      'the schedule must not start with TZ= or CRON_TZ= (use the timezone option instead)',
+      'the schedule must not start with TZ= or CRON_TZ= (use the "timezone" option instead)',
       when,
     );
   }

@@ -20,7 +20,7 @@ export function checkTls(tls: TlsOptions): void {
   } catch (error) {
     const why = messageOf(error);
     throw new ConfigError(
-      `Cannot use the tls option (${why}). Check that cert, key and ca are in PEM format, and ` +
+      `Cannot use the "tls" option (${why}). Check that cert, key and ca are in PEM format, and ` +
         'that the key matches the certificate',
       { field: 'tls', cause: error },
     );

@@ -130,7 +130,7 @@ function describeNews(
   if (before === null || epoch <= before.epoch || target !== null) return '';
   const options = differencesOf(configuration, before.configuration)
     .filter(({ name }) => name !== 'voters')
-    .map(({ name, here }) => ` The ${name} option is now ${here}.`);
+    .map(({ name, here }) => ` The "${name}" option is now ${here}.`);
   const removed = before.configuration.voters.filter((id) => !configuration.voters.includes(id));
   return options.join('') + (removed.length > 0 ? ` You can stop ${removed.join(', ')}.` : '');
 }

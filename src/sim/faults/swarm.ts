@@ -119,7 +119,7 @@ export function swarm(options: SwarmOptions = {}): Swarm {
   const all = names.filter((name): name is SimFaultKind => name in allKinds);
   const { guests = false, kinds = all } = options;
   booleanOf(act, guests, 'guests');
-  if (!Array.isArray(kinds)) refuse(act, 'kinds must be a list', kinds);
+  if (!Array.isArray(kinds)) refuse(act, 'the "kinds" option must be a list', kinds);
   for (const kind of kinds) {
     if (!all.includes(kind)) refuse(act, `each fault kind must be one of ${all.join(', ')}`, kind);
   }

@@ -37,7 +37,7 @@ export class SimDrop {
    * @throws `TypeError` for an invalid number
    */
   times(count: number): this {
-    const bounds = { what: 'times', least: 0, most: Number.MAX_SAFE_INTEGER, whole: true };
+    const bounds = { what: 'the count', least: 0, most: Number.MAX_SAFE_INTEGER, whole: true };
     this.#left = numberOf('drop', count, bounds);
     return this;
   }

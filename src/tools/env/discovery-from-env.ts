@@ -57,7 +57,7 @@ function refuseConflicts(
   for (const [option, pattern] of Object.entries(patterns)) {
     const variable = names.find((name) => pattern.test(name));
     if (variable !== undefined) {
-      const other = isByVariable ? 'LOCKMESH_DISCOVER' : 'the discover option';
+      const other = isByVariable ? 'LOCKMESH_DISCOVER' : 'the "discover" option';
       refuseVariable(variable, `${other} is also set. ${why}. ${mend}`);
     }
     if (isByVariable && options[option] !== undefined) {

@@ -267,7 +267,7 @@ function describeOptions(found: Case): Description {
   const cure = cureOfRefusal(option);
   return {
     peer,
-    what: `The ${name} option is ${wrong} on ${odd}, but ${right} on ${others}.`,
+    what: `The "${name}" option is ${wrong} on ${odd}, but ${right} on ${others}.`,
     mend: cure === null ? undo : `${undo} ${cure}`,
   };
 }

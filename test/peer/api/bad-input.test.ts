@@ -84,11 +84,11 @@ const onOf: Call = (peer, ...args) => {
 };
 
 const badQueries: readonly Row[] = [
-  [[{ scope: 'world' }], `scope must be 'local' or 'mesh', received "world"`],
+  [[{ scope: 'world' }], `the "scope" option must be 'local' or 'mesh', received "world"`],
   ...badNames.slice(1).map(([[name], why]): Row => [[{ name }], why]),
   [[{ name: '' }], 'Cannot query: a name must be 1 to 1024 bytes in UTF-8, received 0'],
   [[5], 'Cannot query: options must be an object, received 5'],
-  [[{ scope: null }], `Cannot query: scope must be 'local' or 'mesh', received null`],
+  [[{ scope: null }], `Cannot query: the "scope" option must be 'local' or 'mesh', received null`],
   [
     [{ scop: 'mesh' }],
     'options may only contain name, scope, received "scop". Did you mean scope?',
@@ -102,7 +102,10 @@ testRejected('election.run', runOf, [
   [[], 'Cannot run: the "work" argument must be a function, received undefined'],
   [[noop, 5], 'Cannot run: options must be an object, received 5'],
   [[noop, { signals: [] }], 'may only contain signal, received "signals". Did you mean signal?'],
-  [[noop, { signal: {} }], 'Cannot run: signal must be an AbortSignal, received an object'],
+  [
+    [noop, { signal: {} }],
+    'Cannot run: the "signal" option must be an AbortSignal, received an object',
+  ],
 ]);
 
 testRejected('a fire', (peer, at) => peer.singleton('x', noop, fire)(at as number), [
@@ -117,12 +120,12 @@ testRejected('a fire', (peer, at) => peer.singleton('x', noop, fire)(at as numbe
   [[{ date: 5n }], 'with a date property, received an object'],
   [
     ['\ud800'],
-    'Cannot run: the job name and the occurrence ID together must not contain lone surrogates, ' +
+    'Cannot run: the combined job name and occurrence ID must not contain lone surrogates, ' +
       'received "x@',
   ],
   [
     ['y'.repeat(1_023)],
-    'the job name and the occurrence ID together must be 1 to 1024 bytes in UTF-8, received 1025',
+    'the combined job name and occurrence ID must be 1 to 1024 bytes in UTF-8, received 1025',
   ],
 ]);
 
@@ -152,7 +155,10 @@ testRejected('ready', callOf('ready'), [
     [{ timeout: 5 }],
     'Cannot wait until ready: options may only contain signal, received "timeout"',
   ],
-  [[{ signal: {} }], 'Cannot wait until ready: signal must be an AbortSignal, received an object'],
+  [
+    [{ signal: {} }],
+    'Cannot wait until ready: the "signal" option must be an AbortSignal, received an object',
+  ],
 ]);
 
 testRejected('close', callOf('close'), [
@@ -160,15 +166,15 @@ testRejected('close', callOf('close'), [
   [[{ drian: 5 }], 'options may only contain drain, received "drian". Did you mean drain?'],
   [
     [{ drain: Number.NaN }],
-    'Cannot close: drain must be a non-negative number of milliseconds, received NaN',
+    'Cannot close: the "drain" option must be a non-negative number of milliseconds, received NaN',
   ],
   [
     [{ drain: -1 }],
-    'Cannot close: drain must be a non-negative number of milliseconds, received -1',
+    'Cannot close: the "drain" option must be a non-negative number of milliseconds, received -1',
   ],
   [
     [{ drain: '5' }],
-    'Cannot close: drain must be a non-negative number of milliseconds, received "5"',
+    'Cannot close: the "drain" option must be a non-negative number of milliseconds, received "5"',
   ],
 ]);
 
@@ -177,11 +183,11 @@ testThrown('semaphore', callOf('semaphore'), [
   [[long, 3], 'Cannot create a semaphore: the name must be 1 to 1021 bytes in UTF-8, rec'],
   ...[undefined, null, Number.NaN, Number.POSITIVE_INFINITY, -1, 0, 1.5, 1_025].map(
     (permits): Row => {
-      const why = `permits must be an integer from 1 to 1024, received ${permits}`;
+      const why = `the number of permits must be an integer from 1 to 1024, received ${permits}`;
       return [['x', permits], `Cannot create a semaphore: ${why}`];
     },
   ),
-  [['x', '3'], 'permits must be an integer from 1 to 1024, received "3"'],
+  [['x', '3'], 'the number of permits must be an integer from 1 to 1024, received "3"'],
   [['x'.repeat(1_020), 1_024], 'the name must be 1 to 1019 bytes in UTF-8, received 1020'],
 ]);
 
@@ -190,11 +196,14 @@ testThrown('elect', callOf('elect'), [
   [[''], 'Cannot elect: a name must be 1 to 1024 bytes'],
   [['x', null], 'Cannot elect: options must be an object, received null'],
   [['x', { valu: 'y' }], 'options may only contain value, received "valu". Did you mean value?'],
-  [['x', { value: 5 }], 'Cannot elect: value must be a string, received 5'],
-  [['x', { value: null }], 'Cannot elect: value must be a string, received null'],
-  [['x', { value: '\uFEFFx' }], 'Cannot elect: value must not begin with a byte order mark'],
-  [['x', { value: long }], 'value must be at most 1024 bytes in UTF-8, received 1026'],
-  [['x', { value: '\ud800' }], 'Cannot elect: value must not contain lone surrogates'],
+  [['x', { value: 5 }], 'Cannot elect: the "value" option must be a string, received 5'],
+  [['x', { value: null }], 'Cannot elect: the "value" option must be a string, received null'],
+  [
+    ['x', { value: '\uFEFFx' }],
+    'Cannot elect: the "value" option must not begin with a byte order mark',
+  ],
+  [['x', { value: long }], 'the "value" option must be at most 1024 bytes in UTF-8, received 1026'],
+  [['x', { value: '\ud800' }], 'Cannot elect: the "value" option must not contain lone surrogates'],
 ]);
 
 testThrown('election.on', onOf, [
@@ -214,21 +223,21 @@ testThrown('singleton', callOf('singleton'), [
   [['', noop, always], 'Cannot create a singleton: a name must be 1 to 1024 bytes in UTF-8'],
   [['x', 5, always], 'the "work" argument must be a function, received 5'],
   [['x', 5, fire], 'the "work" argument must be a function, received 5'],
-  [['x', noop], `per must be 'fire' or 'always', received undefined`],
-  [['x', noop, { per: 'Fire' }], `per must be 'fire' or 'always', received "Fire"`],
+  [['x', noop], `the "per" option must be 'fire' or 'always', received undefined`],
+  [['x', noop, { per: 'Fire' }], `the "per" option must be 'fire' or 'always', received "Fire"`],
   [['x', noop, { ...fire, remembr: 5 }], '"remembr". Did you mean remember?'],
   [
     ['x', noop, { ...fire, remember: -1 }],
-    'remember must be a non-negative number of milliseconds, received',
+    'the "remember" option must be a non-negative number of milliseconds, received',
   ],
   [
     ['x', noop, { ...fire, remember: Number.NaN }],
-    'remember must be a non-negative number of milliseconds',
+    'the "remember" option must be a non-negative number of milliseconds',
   ],
   [['x', noop, { ...fire, remember: null }], 'milliseconds, received null'],
   [
     ['x', noop, { ...always, remember: 5 }],
-    `all other options must be omitted with per: 'always', received "remember"`,
+    `per: 'always' must be the only option, received "remember"`,
   ],
 ]);
 
@@ -282,24 +291,27 @@ const badTryOptions: readonly Row[] = [
   [['x', { maxhold: 5 }], 'received "maxhold". Did you mean maxHold?'],
   [['x', { mode: 'write' }], `mode must be 'exclusive' or 'shared', received "write"`],
   [['x', { mode: null }], `mode must be 'exclusive' or 'shared', received null`],
-  [['x', { linger: -1 }], 'linger must be a non-negative number of milliseconds, received -1'],
+  [
+    ['x', { linger: -1 }],
+    'the "linger" option must be a non-negative number of milliseconds, received -1',
+  ],
   [
     ['x', { linger: Number.NaN }],
-    'linger must be a non-negative number of milliseconds, received NaN',
+    'the "linger" option must be a non-negative number of milliseconds, received NaN',
   ],
   [
     ['x', { linger: '5' }],
-    'Cannot acquire: linger must be a non-negative number of milliseconds, received "5"',
+    'Cannot acquire: the "linger" option must be a non-negative number of milliseconds, received "5"',
   ],
   [['x', { maxHold: 0 }], 'maxHold must be a positive number of milliseconds, received 0'],
   [['x', { maxHold: '9' }], 'maxHold must be a positive number of milliseconds, received "9"'],
-  [['x', { signal: {} }], 'signal must be an AbortSignal, received an object'],
-  [['x', { signal: null }], 'signal must be an AbortSignal, received null'],
+  [['x', { signal: {} }], 'the "signal" option must be an AbortSignal, received an object'],
+  [['x', { signal: null }], 'the "signal" option must be an AbortSignal, received null'],
 ];
 
 const badTimeouts: readonly Row[] = [-1, Number.NaN, '5', null, 5n].map((timeout) => [
   ['x', { timeout }],
-  `timeout must be a non-negative number of milliseconds, received ${
+  `the "timeout" option must be a non-negative number of milliseconds, received ${
     typeof timeout === 'string' ? `"${timeout}"` : timeout
   }`,
 ]);
@@ -317,20 +329,20 @@ const badHoldings: readonly Row[] = [
 ];
 
 const badSteals: readonly Row[] = [
-  [['x', { steal: 1 }], 'steal must be true or false, received 1'],
-  [['x', { steal: null }], 'steal must be true or false, received null'],
-  [['x', { steal: true }], 'steal requires allowSteal: true on every peer in the mesh'],
+  [['x', { steal: 1 }], 'the "steal" option must be true or false, received 1'],
+  [['x', { steal: null }], 'the "steal" option must be true or false, received null'],
+  [
+    ['x', { steal: true }],
+    'the "steal" option requires allowSteal: true on every peer in the mesh',
+  ],
 ];
 
 const badAlternatives: readonly Row[] = [
-  [['x'], 'the names to choose from must be an array, received "x"'],
-  [[{ name: 'x' }], 'the names to choose from must be an array, received an object'],
-  [[new Set(['x'])], 'the names to choose from must be an array, received an object'],
-  [[[]], 'the list must contain 1 to 32 names to choose from, received 0'],
-  [
-    [Array.from({ length: 33 }, (_, at) => `n${at}`)],
-    'the list must contain 1 to 32 names to choose from',
-  ],
+  [['x'], 'the lock names must be an array, received "x"'],
+  [[{ name: 'x' }], 'the lock names must be an array, received an object'],
+  [[new Set(['x'])], 'the lock names must be an array, received an object'],
+  [[[]], 'the array must contain 1 to 32 lock names, received 0'],
+  [[Array.from({ length: 33 }, (_, at) => `n${at}`)], 'the array must contain 1 to 32 lock names'],
   [[['x', 5]], 'a name must be a string, received 5'],
   [[['x', { name: 'y', maxHold: 5 }]], 'received "maxHold", which belongs in the options argument'],
   [[['x'], { steal: true }], 'received "steal"'],
@@ -349,7 +361,7 @@ function ofPermit(rows: readonly Row[]): readonly Row[] {
 
 const noMode: Row = [
   [{ mode: 'shared' }],
-  'permits are always exclusive, so mode must be omitted, received "shared"',
+  'the "mode" option must be omitted for a semaphore, received "shared"',
 ];
 
 testRejected('acquire', callOf('acquire'), [
@@ -422,32 +434,42 @@ testRejected(
     [['x', 5, noop], 'options must be an object, received 5'],
     [['x', { mode: 'write' }, noop], `mode must be 'exclusive' or 'shared', received "write"`],
     [['x', { mode: null }, noop], `mode must be 'exclusive' or 'shared', received null`],
-    [['x', { signal: null }, noop], 'signal must be an AbortSignal, received null'],
+    [['x', { signal: null }, noop], 'the "signal" option must be an AbortSignal, received null'],
     [
       ['x', { timeout: -1 }, noop],
-      'timeout must be a non-negative number of milliseconds, received -1',
+      'the "timeout" option must be a non-negative number of milliseconds, received -1',
     ],
     [
       ['x', { timeout: '5', ifAvailable: true }, noop],
-      'timeout must be a non-negative number of milliseconds',
+      'the "timeout" option must be a non-negative number of milliseconds',
     ],
     ...withMore(badHoldings, noop),
     [
       ['x', { linger: -1 }, noop],
-      'linger must be a non-negative number of milliseconds, received -1',
+      'the "linger" option must be a non-negative number of milliseconds, received -1',
     ],
     [['x', { maxHold: 0 }, noop], 'maxHold must be a positive number of milliseconds, received 0'],
   ],
 );
 
 test.each([
-  ['timeout: 0', 'x', { timeout: 0 }, 'steal must wait for the holder'],
-  ['a shared mode', 'x', { mode: 'shared' }, "steal requires mode 'exclusive', received 'shared'"],
+  [
+    'timeout: 0',
+    'x',
+    { timeout: 0 },
+    'the "steal" option cannot be combined with ifAvailable or timeout: 0',
+  ],
+  [
+    'a shared mode',
+    'x',
+    { mode: 'shared' },
+    'the "steal" option cannot be used with a shared lock',
+  ],
   [
     'one that is shared',
     ['y', { name: 'x', mode: 'shared' }],
     {},
-    "steal requires mode 'exclusive'",
+    'the "steal" option cannot be used with a shared lock',
   ],
 ])('acquire() that steals is refused with %s', async (_, request, options, why) => {
   const peer = await openPeer(new World(), { allowSteal: true });

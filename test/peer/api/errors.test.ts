@@ -144,7 +144,8 @@ describe('errorOf()', () => {
     };
     const error = errorOf(early, { ...context, request, voters });
     expect(error.message).toBe(
-      'Cannot acquire "x": a and c will start voting in 7.5 s because b (unreachable for 30 s, ' +
+      'Cannot acquire "x": a and c will start voting in 7.5 s. The delay occurs ' +
+        'because b (unreachable for 30 s, ' +
         'connect ECONNREFUSED b) is missing',
     );
     expect(isBusy(early, 2)).toBe(false);

@@ -196,7 +196,7 @@ test('no mesh forms beside a listed peer with fixed voters, which keeps its lock
   const a = await service.start('a');
   await world.advance(2 * foundingMs);
   expect(a.status().discovery?.waiting?.message).toMatch(
-    /old is running without the discover option/,
+    /old is running without the "discover" option/,
   );
   expect(lock.held).toBe(true);
 });

@@ -72,7 +72,7 @@ test('a peer does not found beside a listed peer with fixed voters, until that e
   const fixed = await start({ id: 'a', voters, members: true, lease, listen, secret });
   const ports = [first, second];
   const started = await start(onPort(second, listOf(ports)));
-  await expectNoMesh(started, 'silent-address', 'a is running without the discover option');
+  await expectNoMesh(started, 'silent-address', 'a is running without the "discover" option');
   await fixed.peer.close();
   ports.shift();
   await expectOneMesh([started]);

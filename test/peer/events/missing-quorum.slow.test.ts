@@ -79,7 +79,10 @@ test('with two of three peers, the log says when they vote, and then that they d
   await world.advance(20_000);
   expect(log.lines).toEqual([
     expect.stringMatching(
-      /^No locks can be granted: a and b will start voting in 7.5 s because c \(.*missing/,
+      RegExp(
+        '^No locks can be granted: a and b will start voting in 7.5 s. ' +
+          'The delay occurs because c \\(.*missing',
+      ),
     ),
     'Locks can now be granted. There was no quorum for 10 s.',
   ]);
@@ -95,8 +98,8 @@ describe('with members: true, a voter that starts', () => {
     const a = await openPeer(world, { ...options, logger: log });
     const member = await openPeer(world, { id: 'm', voters, members: true });
     const why = new RegExp(
-      'a will start voting in \\d\\S* s because non-voting ' +
-        'members may still .* reduce the lease option or',
+      'a will start voting in \\d\\S* s. Until then, non-voting ' +
+        'members may still .* reduce the "lease" option. If',
     );
     const controller = new AbortController();
     const ready = errorOf(a.ready({ signal: controller.signal }));
@@ -118,7 +121,10 @@ describe('with members: true, a voter that starts', () => {
     await world.advance(3_000);
     expect(log.lines).toEqual([
       expect.stringMatching(
-        /: a and b will start voting in 7.5 s because non-voting members .* Check c \(unreach/,
+        RegExp(
+          ': a and b will start voting in 7.5 s. Until then, non-voting members .* ' +
+            'Check c \\(unreach',
+        ),
       ),
     ]);
   });
@@ -146,10 +152,12 @@ test('a member with other mesh options reports that they are not in force', asyn
   const m = await openPeer(world, { ...member, logger: log });
   await world.run(m.ready(), 11_000);
   expect(m.status().rollout?.message).toMatch(
-    /^The lease option is 8000 on m, but 10000 in the active configuration/,
+    /^The "lease" option is 8000 on m, but 10000 in the active configuration/,
   );
   await world.advance(600_000);
-  expect(log.lines.at(-1)).toMatch(/lease option is 8000 on m.*restart m with the active options/);
+  expect(log.lines.at(-1)).toMatch(
+    /"lease" option is 8000 on m.*restart m with the active options/,
+  );
 });
 
 test('a reason that the caller has made is left as it is', async () => {

@@ -67,7 +67,7 @@ test.each([
 
 test('the program can listen for such a warning', async () => {
   await using peer = await createPeer({ discover: undefined, secret, logger: false });
-  const message = expect.stringContaining('discover option is undefined');
+  const message = expect.stringContaining('"discover" option is undefined');
   expect(await once(peer, 'warning')).toEqual([{ type: 'no-voters', message }]);
 });
 

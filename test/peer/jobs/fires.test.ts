@@ -364,7 +364,7 @@ describe('overlap: false', () => {
   test('must be a boolean', async () => {
     const { a } = await threeWithJob();
     const overlap = 'no' as never;
-    const why = 'overlap must be true or false, received "no"';
+    const why = 'the "overlap" option must be true or false, received "no"';
     expect(() => a.runCoordinator({ overlap })).toThrow(why);
     expect(() => a.singleton('x', () => {}, { per: 'fire', overlap })).toThrow(why);
   });

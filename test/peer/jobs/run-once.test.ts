@@ -184,7 +184,10 @@ test('all callers of a peer without a quorum fail together', async () => {
 test.each([
   [['', never], 'a name must be 1 to 1024 bytes'],
   [['x', 'work'], 'the "work" argument must be a function, received "work"'],
-  [['x', never, { keep: -1 }], 'keep must be a non-negative number of milliseconds, received -1'],
+  [
+    ['x', never, { keep: -1 }],
+    'the "keep" option must be a non-negative number of milliseconds, received -1',
+  ],
   [
     ['x', never, { ttl: 5 }],
     'options may only contain holding, keep, maxHold, signal, received "ttl"',

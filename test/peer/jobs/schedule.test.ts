@@ -351,11 +351,11 @@ test.each<[unknown, object, string]>([
   [hour, { timezone: 'UTC' }, 'must be omitted unless you use a cron expression'],
   ['0 3 * * *', { timezone: 'Berlin' }, "such as 'Europe/Berlin'"],
   [hour, { timeZone: 'UTC' }, 'Did you mean timezone?'],
-  [hour, { retries: 0.5 }, 'retries must'],
+  [hour, { retries: 0.5 }, 'the "retries" option must'],
   [hour, { retryDelay: '5s' }, 'retryDelay must'],
   [hour, { retryDelay: Infinity }, 'retryDelay must'],
   [hour, { maxHold: 0 }, 'Cannot schedule: maxHold'],
-  [hour, { catchUp: true }, 'catchUp must'],
+  [hour, { catchUp: true }, 'the "catchUp" option must'],
   [hour, {}, 'has a schedule with that name'],
 ])('%j with %j is refused: %s', async (when, options, words) => {
   const { peer } = await onePeer();

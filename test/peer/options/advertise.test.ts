@@ -10,9 +10,9 @@ import { optionsFromEnv } from '../../../src/tools/env/index.ts';
 afterEach(() => vi.unstubAllEnvs());
 
 test.each([
-  [undefined, '10.0.0.1:7400', 'used with the discover option'],
-  ['~/locks', '10.0.0.1:7400', 'omitted when discover is a directory'],
-  ['peers:7400', '10.0.0.1:7401', 'the same port as the discover option (7400)'],
+  [undefined, '10.0.0.1:7400', 'used with the "discover" option'],
+  ['~/locks', '10.0.0.1:7400', 'omitted when "discover" is a directory'],
+  ['peers:7400', '10.0.0.1:7401', 'the same port as the "discover" option (7400)'],
   ['peers:7400', '10.0.0.1', 'IP address and port'],
   ['peers:7400', '0.0.0.0:7400', 'IP address and port'],
   ['peers:7400', 'web-1:7400', 'IP address and port'],

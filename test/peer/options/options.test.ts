@@ -109,7 +109,7 @@ describe('refused', () => {
       /id must be 1 to 64 characters from .*, received "a b"$/,
     ],
     ['an empty id', 'id', { id: '' }, /received ""$/],
-    ['voters without an id', 'id', { voters }, /id must be set when you use the voters option/],
+    ['voters without an id', 'id', { voters }, /id must be set when you use the "voters" option/],
     ['no voters', 'voters', { ...base, voters: {} }, /1 to 32 entries, received 0 entries$/],
     [
       'a list of voters',
@@ -142,7 +142,7 @@ describe('refused', () => {
       { ...base, voters: { ...voters, b: voters.a } },
       /different from voters\.a/,
     ],
-    ['an outsider', 'id', { ...base, id: 'd' }, /\(a, b, c\), .* add it to voters\. .* members/],
+    ['an outsider', 'id', { ...base, id: 'd' }, /\(a, b, c\), .* add it to "voters"\. .* members/],
     ['a voter that nobody reaches', 'listen', { id: 'a', voters }, /other peers can reach/],
     [
       'half of the voters',

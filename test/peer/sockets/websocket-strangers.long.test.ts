@@ -205,8 +205,13 @@ describe('WebSocketTransport with TLS', () => {
   });
 
   test.each([
-    ['drops ca', tls, { ...tls, ca: undefined }, /ca is required because .* started with tls\.ca/],
-    ['adds ca', { ...tls, ca: undefined }, tls, /ca was passed, but .* started without a CA/],
+    [
+      'drops ca',
+      tls,
+      { ...tls, ca: undefined },
+      /"ca" is required because .* started with tls\.ca/,
+    ],
+    ['adds ca', { ...tls, ca: undefined }, tls, /"ca" was passed, but .* started without a CA/],
     ['has no certificate', tls, { ca: tls.ca }, /cert and key are required, but cert is missing/],
     ['has an empty key', tls, { ...tls, key: '' }, /cert and key are required, but key is missing/],
     ['is missing', tls, undefined, /but cert is missing/],

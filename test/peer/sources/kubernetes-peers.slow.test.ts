@@ -25,7 +25,7 @@ test.each<[string, string, Reply]>([
   ['not-listed', 'add containerPort', pods(pod(a, { port: 80 }))],
   ['not-listed', 'has no podIP yet', pods(pod(undefined, own))],
   ['not-listed', "this peer's container as running", pods(pod(a, { ...own, state: 'waiting' }))],
-  ['not-listed', 'Remove the listen.host', pods(pod(b, own))],
+  ['not-listed', 'Remove the "listen.host"', pods(pod(b, own))],
 ])('a peer waits with %s, and says "%s", until that is mended', async (code, words, reply) => {
   const api = await mockApi(reply);
   const started = await start(at(a));

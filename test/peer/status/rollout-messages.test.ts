@@ -57,7 +57,7 @@ describe('a normal rollout', () => {
     await mesh.roll('d', 'abd', options);
     await mesh.world.advance(leaseMs);
     const added =
-      'The voters option is [a b d] on d, but [a b c] in the active configuration. d is a ' +
+      'The "voters" option is [a b d] on d, but [a b c] in the active configuration. d is a ' +
       'member. 0 of 3 voters have the new options, but 2 are required. To apply the change, ' +
       'restart a and b with the new options, one at a time. Stop c after the change. To cancel ' +
       'the change, stop d.';
@@ -205,7 +205,7 @@ describe('a peer that cannot work', () => {
     }
     await mesh.world.advance(100);
     expect(await whyNotReady(mesh, 'a')).toBe(
-      'Peer a is not ready: the lease option is 2000 on a, but 2001 on b. The mesh cannot form ' +
+      'Peer a is not ready: the "lease" option is 2000 on a, but 2001 on b. The mesh cannot form ' +
         'because the options on a do not match those on b and c. Restart the voters with the ' +
         'same options',
     );

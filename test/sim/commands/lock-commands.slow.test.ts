@@ -120,6 +120,6 @@ test('lockCommands(): is asked for no more than it has', async () => {
 test('lockCommands(): is refused for what is no boolean', () => {
   const steals = 'yes' as unknown as boolean;
   expect(() => lockCommands({ steals })).toThrow(
-    'Cannot generate commands: steals must be true or false, received "yes"',
+    'Cannot generate commands: the "steals" option must be true or false, received "yes"',
   );
 });

@@ -79,7 +79,7 @@ describe('runSim() refuses', () => {
     [
       'a plan for more nodes',
       { faults: plan, nodes: 2 },
-      'the plan in the faults option must use at most 2 nodes, received 3',
+      'the fault plan must use at most 2 nodes, received 3',
     ],
     [
       'faults that only disks can have, without any',
@@ -161,12 +161,12 @@ describe('a scenario is refused', () => {
     [
       'an order that is none',
       (sim) => Reflect.apply(sim.partition, sim, ['halves', { order: 'abc' }]),
-      'Cannot partition: the order must be a list of nodes, received "abc"',
+      'Cannot partition: the "order" option must be a list of nodes, received "abc"',
     ],
     [
       'a node twice in an order',
       (sim) => sim.partition('halves', { order: ['a', 'b', 0] }),
-      'Cannot partition: order must list each node only once, received 0',
+      'Cannot partition: the "order" option must list each node only once, received 0',
     ],
     [
       'a goal without a name',

@@ -31,7 +31,7 @@ test.each([
   ['checkHistory', { searchesAll: 1 }, 'searchesAll must be true or false'],
   ['checkHistory', { budget: Number.NaN }, 'budget must be a number'],
   ['checkTrace', { clockSkew: '5' }, 'clockSkew must be a non-negative number of milliseconds'],
-  ['checkTrace', { without: 'tokens' }, 'the without option must be an array'],
+  ['checkTrace', { without: 'tokens' }, 'the "without" option must be an array'],
   ['checkTrace', { without: ['exclusive'] }, 'must be one of exclusion, told-first'],
   ['partition', { breaks: 'no' }, 'breaks must be true or false'],
   ['toJepsen', { model: 'mutx' }, 'model must be one of mutex, cas-register'],

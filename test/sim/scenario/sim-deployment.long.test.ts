@@ -116,25 +116,25 @@ describe('invalid input', () => {
     [{ discovery: { source: 'consul' } }, 'source must be one of dns, cluster-ip, folder'],
     [
       { discovery: { source: 'folder', cache: 5 } },
-      "with source 'folder', all other options must be omitted",
+      "all other options must be omitted with source: 'folder'",
     ],
     [
       { discovery: { source: 'kubernetes', cache: 5 } },
-      'any other option must be lag, reuse or zones',
+      'only supports the "lag", "reuse" and "zones" options',
     ],
     [
       { discovery: {}, nodes: [{ id: 'a', votes: false }] },
-      'sets the votes or disk option. These options cannot be used with discovery',
+      'sets the "votes" or "disk" option. These options cannot be used with discovery',
     ],
-    [{ discovery: {}, nodes: 0, peer: { quorum: 2 } }, 'omitted when discover is set'],
-    [{ discovery: {}, nodes: 0, faults: swarm() }, 'the nodes option must be at least 1'],
+    [{ discovery: {}, nodes: 0, peer: { quorum: 2 } }, 'omitted when "discover" is set'],
+    [{ discovery: {}, nodes: 0, faults: swarm() }, 'the "nodes" option must be at least 1'],
     [
       { discovery: {}, faults: swarm({ guests: true }) },
-      'the guests option of swarm() must be false if you use discovery',
+      'with discovery, the "guests" option of swarm() must be false',
     ],
     [
       { peer: { discover: 'peers:7400' } },
-      'peer.discover must be omitted (use the discovery option instead)',
+      'peer.discover must be omitted (use "discovery" instead)',
     ],
   ])('in the options %j is refused', async (options, message) => {
     await expect(runSim(options as SimOptions, () => {})).rejects.toThrow(message);
@@ -156,7 +156,7 @@ describe('invalid input', () => {
 
   test('includes a deployment without discovery', async () => {
     const run = runSim({ nodes: 1 }, (sim) => sim.deployment.scale(2));
-    await expect(run).rejects.toThrow('the discovery option must be set');
+    await expect(run).rejects.toThrow('the "discovery" option must be set');
   });
 });
 

@@ -115,7 +115,7 @@ describe('sim.partition()', () => {
     [[['a'], ['a']], 'a node cannot be in more than one group, received "a"'],
     ['thirds', 'the shape must be one of bridge, halves, '],
     [7, 'expected a shape or groups of nodes, received 7'],
-    ['swizzle', 'the swizzle shape requires a duration in the `for` option'],
+    ['swizzle', 'the swizzle shape requires a duration in the "for" option'],
   ])('refuses %j', async (how, message) => {
     await runSim({}, (sim) => {
       expect(() => Reflect.apply(sim.partition, sim, [how])).toThrow(message);

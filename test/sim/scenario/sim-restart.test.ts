@@ -73,7 +73,7 @@ test('a spare node has no vote of its own, and no place with discovery', async (
     await expect(sim.node('a').remove()).rejects.toThrow('use sim.deployment.remove()');
     const changed = sim.node('a').restart({ peer: { voters: ['a'] } });
     await expect(changed).rejects.toThrow(
-      'the peer option must not include settings that the simulator manages',
+      'the "peer" option must not include settings that the simulator manages',
     );
   });
 });

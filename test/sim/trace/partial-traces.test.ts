@@ -47,8 +47,7 @@ test('a peer without a file is named', () => {
   expect(unjudged).toEqual([
     expect.stringMatching(
       new RegExp(
-        '^peer c, because its trace is missing\\. Event .* shows that ' +
-          'this peer was running\\. To check it, include its trace file$',
+        '^peer c\\. Its trace file is missing, but event .* shows that ' + 'it was running$',
       ),
     ),
   ]);
@@ -77,7 +76,7 @@ describe('a period that begins while a holds the lock', () => {
   };
 
   test('is judged by the outputs of its later calls, and the report says so', () => {
-    const unjudged = [expect.stringContaining('the first steps of a, b, c are missing')];
+    const unjudged = [expect.stringContaining('The first steps of a, b, c are missing')];
     expect(sim.checkTrace(recorded(isKept))).toMatchObject({ findings: [], unjudged, grants: 2 });
     expect(sim.checkTrace(recorded(isKept, sameTokens)).findings[0]?.check).toBe('tokens');
   });
@@ -105,7 +104,7 @@ describe('the page', () => {
     expect(labelOf(sim.traceToHtml(recorded()))).toBe('Not checked');
     const partial = checked(recorded(({ peer }) => peer !== 'c'));
     expect(labelOf(partial)).toBe('Not fully checked');
-    expect(partial).toContain('Not checked: peer c, because its trace is missing');
+    expect(partial).toContain('Not checked: peer c. Its trace file is missing');
   });
 
   test('shows a finding at the time of its event', () => {

@@ -220,16 +220,12 @@ describe('a trace that was changed', () => {
   test('is judged as far as nothing is missing', () => {
     const without = trace.filter(({ id }) => id !== 'b:40');
     const { findings, unjudged } = checkTrace(without);
-    expect(unjudged).toEqual([
-      'process b from event b:41 onward, because events 40 to 40 are missing',
-    ]);
+    expect(unjudged).toEqual(['process b from event b:41 onward. Events 40 to 40 are missing']);
     expect(findings).toEqual([]);
   });
 
   test('is not judged where its beginning is not known', () => {
     const { unjudged } = checkTrace(trace.filter(({ id }) => id !== 'c:1'));
-    expect(unjudged).toEqual([
-      'process c, because its trace has no start event (it begins at event c:2)',
-    ]);
+    expect(unjudged).toEqual(['process c. Its trace has no start event (it begins at event c:2)']);
   });
 });

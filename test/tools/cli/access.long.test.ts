@@ -162,7 +162,7 @@ test('a secret may come through a pipe, which must end', async () => {
   expectFailure(
     await status('(echo "$LOCKMESH_SECRET"; echo Keep it private.)'),
     2,
-    'line 2 looks like a comment, but every entry',
+    'line 2 looks like a comment, but would be used as a secret',
   );
   expectFailure(await status('"$NODE" dist/package/cli.cjs keygen 2>&1'), 3, 'a different secret');
 });

@@ -132,7 +132,7 @@ test.each<[Environment, string]>([
   [{ MEMBERS: 'maybe' }, 'true or false'],
   [{ QUORUM: '1' }, 'a number from 2 to 3 for a mesh with 3 voters'],
   [{ LIMITS_CLAIMS_MAX: '0' }, 'from 1 to'],
-  [{ ID: undefined }, 'set when you use the voters option'],
+  [{ ID: undefined }, 'set when you use the "voters" option'],
   [{ ID: 'd' }, 'one of the voters'],
   [{ LISTEN_PORT: undefined }, 'other peers can reach'],
   [{ VOTERS: undefined }, 'not set'],
@@ -286,7 +286,7 @@ test.each<[Environment, string]>([
   [{ DISCOVER: '/run/$APP' }, 'DISCOVER: the path contains an unexpanded ~ or variable'],
   [
     { LISTEN_PORT: '81' },
-    'LISTEN_PORT: listen.port must be the same as the port in the discover option (7400)',
+    'LISTEN_PORT: listen.port must be the same as the port in the "discover" option (7400)',
   ],
   [{ SECRET: undefined }, 'SECRET: the listener on all addresses would accept any client'],
   [{ DISCOVER: undefined, VOTERS: 'alone', ZONE: 'a' }, 'ZONE: zone must be used with'],

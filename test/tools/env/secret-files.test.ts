@@ -85,14 +85,11 @@ const placeholders = ['undefined', '<no value>', '%!s(<nil>)', '[object Object]'
 const references = [`\${LOCKMESH_SECRET}`, '$SECRET_KEY', '$(cat key)', '%SECRET%', '{{ .key }}'];
 
 test.each<[string, string]>([
-  [`${key}\n${advice}\n`, 'line 2 looks like a comment, but every entry would count as a secret'],
-  [
-    `${advice}\r\n${key}\r\n`,
-    'line 1 looks like a comment, but every entry would count as a secret',
-  ],
+  [`${key}\n${advice}\n`, 'line 2 looks like a comment, but would be used as a secret'],
+  [`${advice}\r\n${key}\r\n`, 'line 1 looks like a comment, but would be used as a secret'],
   [`${key} ${advice}`, 'a key followed by other text'],
-  [advice, 'looks like a comment, but every entry would count as a secret'],
-  [`${key}, made in March`, 'looks like a comment, but every entry would count as a secret'],
+  [advice, 'looks like a comment, but would be used as a secret'],
+  [`${key}, made in March`, 'looks like a comment, but would be used as a secret'],
   [`# production\n${key}\n`, 'line 1 looks like a comment'],
   [`old:\n${key}`, 'entry 1 of 2 has fewer than 8'],
   ['# put the secret here\n', 'the secret is a comment'],
@@ -121,7 +118,7 @@ test.each<[string, string]>([
   [`${key},undefined`, 'placeholder'],
   ...notes.map((line): [string, string] => [
     `${line}\n${key}`,
-    'looks like a comment, but every entry would count as a secret',
+    'looks like a comment, but would be used as a secret',
   ]),
   ...[...placeholders, ...references].map((text): [string, string] => [text, 'placeholder']),
 ])('refuses %j', (text, cause) => {

@@ -63,7 +63,9 @@ test('by default, /joined is left to the application', async () => {
 
 test('invalid options are rejected', async () => {
   const { peer } = await onePeer();
-  expect(() => healthHandler(peer, { joined: 'no' as never })).toThrow('joined must be');
+  expect(() => healthHandler(peer, { joined: 'no' as never })).toThrow(
+    'the "joined" option must be',
+  );
   expect(() => healthHandler(peer, { join: true } as never)).toThrow('Did you mean joined');
   expect(() => healthHandler(peer, true as never)).toThrow(TypeError);
 });

@@ -145,5 +145,7 @@ test('an invalid answer is dropped, and invalid arguments are refused', async ()
   expect(await world.run(observer.jobs())).toMatchObject({ total: 1, unanswered: ['b'] });
   rewrite(world, 'a', spoil);
   await expect(world.run(observer.jobs())).rejects.toMatchObject({ code: 'version' });
-  await expect(observer.jobs({ limit: 0 })).rejects.toThrow('Cannot list jobs: limit must be');
+  await expect(observer.jobs({ limit: 0 })).rejects.toThrow(
+    'Cannot list jobs: the "limit" option must be',
+  );
 });

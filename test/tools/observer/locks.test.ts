@@ -134,9 +134,15 @@ test('a steal needs allowSteal', async () => {
 test('invalid arguments are refused', async () => {
   const { observer } = await observedMesh(['a']);
   await expect(observer.steal('')).rejects.toThrow('Cannot steal: a name must');
-  await expect(observer.locks({ limit: 1.5 })).rejects.toThrow('limit must be an integer');
-  await expect(observer.locks({ search: 'x'.repeat(2_000) })).rejects.toThrow('search must be');
-  await expect(observer.report({ probe: 1 as never })).rejects.toThrow('probe must be');
+  await expect(observer.locks({ limit: 1.5 })).rejects.toThrow(
+    'the "limit" option must be an integer',
+  );
+  await expect(observer.locks({ search: 'x'.repeat(2_000) })).rejects.toThrow(
+    'the "search" option must be',
+  );
+  await expect(observer.report({ probe: 1 as never })).rejects.toThrow(
+    'the "probe" option must be',
+  );
   expect(() => observePeer({} as never)).toThrow('pass the result of await createPeer()');
 });
 

@@ -141,13 +141,13 @@ test('refuses writes and other sites, and says when the peer is closed', async (
 });
 
 test.each([
-  [{ password: 'short' }, 'password must be at least 8 characters long, received 5'],
-  [{ password: 'undefined' }, 'password must not be a placeholder'],
-  [{ password: 12345678 }, 'password must be a string, received "number"'],
+  [{ password: 'short' }, 'the "password" option must be at least 8 characters long, received 5'],
+  [{ password: 'undefined' }, 'the "password" option must not be a placeholder'],
+  [{ password: 12345678 }, 'the "password" option must be a string, received "number"'],
   [{ trustLoopback: 'false' }, 'trustLoopback must be true or false, received "false"'],
   [
     { trustLoopback: false },
-    'password is required when trustLoopback is false and the mesh has no secret',
+    'with trustLoopback: false and no secret, the "password" option must be set',
   ],
   [{ pasword: 'for the page' }, 'Did you mean password?'],
 ])('rejects the options %j', async (options, message) => {

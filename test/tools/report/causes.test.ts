@@ -40,7 +40,7 @@ function rewritten(report: MeshReport, rewrite: (key: string, value: unknown) =>
 
 test.each<[string, Parameters<typeof reportBeside>]>([
   [
-    'The lease option is 5000 on c, but 10000 in the active configuration.',
+    'The "lease" option is 5000 on c, but 10000 in the active configuration.',
     ['c', { lease: 5_000 }],
   ],
   ['The lease option is 5000 on c, but 10000 on a and b.', ['c', { lease: 5_000 }, cannotFollow]],
@@ -64,7 +64,10 @@ test.each<[string, Parameters<typeof reportBeside>]>([
 test('a refused peer that cannot follow a change must be upgraded first', async () => {
   const faults = findingsOf(await reportBeside('c', { lease: 5_000 }, cannotFollow));
   expect(faults).toMatchObject([
-    { urgent: true, mend: expect.stringContaining('Before you change lease, upgrade') },
+    {
+      urgent: true,
+      mend: expect.stringContaining('Before you change the "lease" option, upgrade'),
+    },
   ]);
 });
 

@@ -30,8 +30,8 @@ function finds(discover: PeerOptions['discover'], wanted: string[], words: strin
     expect(exitCode).toBe(wanted.length === 0 ? 0 : 1);
     expect(text).not.toMatch(
       new RegExp(
-        'state ?file|stop all peers|in (the )?voters|' +
-          'the voters option|its voters|its own id|id option',
+        'state ?file|stop all peers|in (the )?"?voters|' +
+          'the "?voters"? option|its "?voters|its own id|id option',
         'i',
       ),
     );

@@ -74,7 +74,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await mesh.finds([
       '! options c',
       'what',
-      RegExp(`^The lease option is 5000 on c, but ${leaseMs} in the active configuration.$`),
+      RegExp(`^The "lease" option is 5000 on c, but ${leaseMs} in the active configuration.$`),
     ]);
     await mesh.restart('c');
     await mesh.finds();
@@ -87,7 +87,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await mesh.finds([
       '! options c',
       'what',
-      'voters option is [a b c d] on c, but [a b c] in the active configuration',
+      '"voters" option is [a b c d] on c, but [a b c] in the active configuration',
     ]);
     await mesh.finds(['! options c', 'mend', /c is process \d+/]);
     await mesh.restart('c');

@@ -187,7 +187,7 @@ test('without --timeout, it waits two minutes for a mesh, and longer for a holde
 
 test.each([
   [1, ['--secret', 'another secret of some length'], /staging.*compare the secret/s],
-  [2, ['--mesh', 'shop'], /is in mesh lockmesh.*Compare the mesh and discover options/],
+  [2, ['--mesh', 'shop'], /is in mesh lockmesh.*Compare the "mesh" and "discover" options/],
 ])('%i calls with %j end, because they would block a founding', async (count, flags, why) => {
   const env = inFolder();
   await (await startPeer({ discover: env.LOCKMESH_DISCOVER })).ready();
