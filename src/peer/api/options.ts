@@ -113,8 +113,8 @@ export interface TlsOptions {
    *
    * - If `discover` is a DNS name, the certificate must be valid for that name.
    * - If you use Kubernetes discovery, the certificate must be valid for the first DNS name (other
-   *   than `localhost`) in the connecting side's certificate. If there is no such name, it must be
-   *   valid for this pod's IP address.
+   *   than `localhost`) in the connecting side's certificate. If there is no such name, this
+   *   peer's certificate must be valid for this pod's IP address.
    * - If you use a discovery function, the certificate must be valid for the IP address that the
    *   function returns.
    * - If you use fixed voters, the certificate must be valid for the host in the voter's URL.
@@ -297,7 +297,7 @@ export interface PeerOptions {
    * choose voters automatically. Use one of the following:
    *
    * - **DNS**, such as `'billing-peers:7400'`: a DNS name that resolves to every instance, followed
-   *   by the peer port. Peers treat a longer form of the same name, such as
+   *   by the peer port. Peers treat a more fully qualified form of the name, such as
    *   `billing-peers.prod.svc.cluster.local`, as the same source.
    * - **Kubernetes**, such as `'kubernetes:app=billing:7400'`: a label selector for pods in the
    *   current namespace, followed by their `containerPort`. The service account needs an RBAC Role

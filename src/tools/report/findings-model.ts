@@ -47,8 +47,8 @@ export const findingKinds = [
    * value for `mesh` or `discover`. Compare these options on both sides.
    *
    * If you use fixed voters, a peer's mesh-wide options differ from the ones in effect. The finding
-   * is marked `✕` if the difference prevents the peer from working, and `!` otherwise. This finding
-   * is expected during a rolling update that changes these options. Either finish the update, or
+   * is marked `✕` if the difference prevents the peer from working, and `!` otherwise. If a rolling
+   * update is changing these options, the finding is expected, so finish the update. Otherwise,
    * restart the peer with the options that are currently in effect.
    */
   'options',
