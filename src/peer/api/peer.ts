@@ -373,9 +373,10 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * the work and was already waiting for the result. If one of the properties is a method or
    * getter, these callers all share the original object instead of receiving their own copies.
    *
-   * Results are sent to other peers, but never appear in the dashboard, CLI output or traces. When
-   * a new result replaces a cached one, peers may keep the new result in memory for up to 35 days.
-   * This prevents the old result from being restored from a peer that still has a copy of it.
+   * Results are sent to other peers, but never appear in the dashboard, CLI output or traces.
+   *
+   * A peer may still have a copy of a result that has since been replaced. To keep that stale copy
+   * from coming back, peers may hold the newer result in memory for up to 35 days.
    *
    * @param name key that identifies the result. Keys have their own namespace, so a key never
    * conflicts with a lock of the same name
@@ -408,10 +409,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * instance, so that held locks and job history are preserved. With DNS discovery, a cold start
    * takes `discoveryDelay` plus one lease period.
    *
-   * If you use `discover`, a new peer also waits up to two lease periods for the mesh to have a
-   * full set of voters. Because the peer can already acquire locks at this stage, aborting
-   * `options.signal` during this wait makes `ready()` resolve instead of reject. The wait usually
-   * takes milliseconds, but is longer in the following cases:
+   * If you use `discover`, `ready()` also waits up to two lease periods for the mesh to have a full
+   * set of voters. This usually takes milliseconds, but takes longer in the following cases:
    *
    * - An instance has just crashed while holding or waiting for a lock. The peer waits for that
    *   instance's locks and requests to expire.
@@ -422,6 +421,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * - Kubernetes does not list the new pod yet. This adds up to 3 s to the wait.
    * - The Kubernetes API returns no instances at all, for example because the RBAC Role is missing.
    *   The peer does not become ready until the problem is fixed, so a rolling update stalls.
+   *
+   * If you abort `options.signal` during this wait, `ready()` resolves instead of rejecting,
+   * because the peer can already acquire locks.
    *
    * A restarted fixed voter is usually ready after a few round trips. If you enable the `members`
    * option, it can take up to one lease period (see that option for details). It can also take that

@@ -16,7 +16,7 @@ import type { Persist, Save } from '../../protocol/model/output.ts';
 import { ConfigError } from '../api/errors.ts';
 import { isError, messageOf } from '../api/words.ts';
 import { decode, encode } from '../codec/codec.ts';
-import { isRecord, refuseOption } from '../options/checks.ts';
+import { isRecord } from '../options/checks.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
 import { isCount } from '../options/shapes.ts';
 import type { Runtime, Storage } from '../runtime/runtime.ts';
@@ -230,10 +230,9 @@ async function read(storage: Storage, owner: string): Promise<Content> {
 }
 
 function contentOf(value: unknown, owner: string): Content {
-  if (!isRecord(value) || value.version !== contentVersion)
-    return refuseContent('a file in an unknown format');
-  if (!isCount(value.incarnation) || !isCount(value.mark))
-    return refuseContent('a file in an unknown format');
+  const unknown = 'a file that this lockmesh version does not recognize as a state file';
+  if (!isRecord(value) || value.version !== contentVersion) return refuseContent(unknown);
+  if (!isCount(value.incarnation) || !isCount(value.mark)) return refuseContent(unknown);
   const kept = keptOf(value);
   const content = { incarnation: incarnation(value.incarnation), mark: stamp(value.mark), kept };
   // Version 0.1.0 (`7da2199`) wrote neither field.
@@ -242,11 +241,10 @@ function contentOf(value: unknown, owner: string): Content {
     return refuseContent('a corrupt file (checksum mismatch)');
   }
   if (value.owner === owner) return content;
-  const mend = 'Give each peer its own file. If you renamed the peer or the mesh, delete the file';
-  return refuseOption(
-    'stateFile',
-    `the state file of ${owner}`,
-    `the state file of ${value.owner}. ${mend}`,
+  throw new ConfigError(
+    `Cannot create peer: the state file belongs to ${value.owner}, but this is ${owner}. ` +
+      'Give each peer its own file. If you renamed the peer or the mesh, delete the file',
+    { field: 'stateFile' },
   );
 }
 
@@ -268,9 +266,10 @@ function hashOf(text: string): string {
 }
 
 function refuseContent(received: string): never {
-  const expected = 'a new file or a valid state file for this lockmesh version';
-  const mend =
-    'If the path is correct, check that the clock on every host is accurate, and then ' +
-    'delete the file. Without the state file, fencing tokens depend on the clocks';
-  return refuseOption('stateFile', expected, `${received}. ${mend}`);
+  throw new ConfigError(
+    `Cannot create peer: stateFile points to ${received}. If the path is correct, you can ` +
+      'delete the file. Fencing tokens will then depend on the system clocks, so first make ' +
+      'sure that the clock on every host is accurate',
+    { field: 'stateFile' },
+  );
 }

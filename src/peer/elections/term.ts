@@ -74,12 +74,12 @@ export class Term {
     const message =
       `The work function of ${this.#title} is still running ${describeMs(lastedMs)} after its ` +
       `signal was aborted (${messageOf(reason)}). Until the function returns, this peer cannot ` +
-      'become the leader again, and calls that stop the work will not resolve. ' +
+      'become the leader again, and any call that is waiting for it will hang. ' +
       (this.lock.held
         ? 'This peer still holds the lock, so no other peer can become the leader. '
         : '') +
-      'Pass the signal to every call that the function awaits, so that it returns when ' +
-      'aborted. To recover now, restart this process.';
+      'To make the function return promptly, pass the signal to every call it awaits. ' +
+      'To recover now, restart this process.';
     this.#context.warner.warn({ type: 'ignored-signal', message });
   }
 }

@@ -54,9 +54,11 @@ function isAws(fields: readonly string[]): boolean {
 function fromAws(fields: readonly string[]): CronExpression {
   const [minute, hour = '', day, month, weekday = '', year] = fields;
   const reject = (rule: string): never => {
-    const layout = 'the AWS format (minute hour day month weekday year)';
-    const what = `this expression is parsed in ${layout}, so ${rule}`;
-    return refuse(act, what, fields.join(' '));
+    throw new TypeError(
+      `Cannot ${act}: ${rule}, received ${describeValue(fields.join(' '))}. A six-field ` +
+        'expression with "?" as its third or fifth field is parsed in the AWS format ' +
+        '(minute hour day month weekday year)',
+    );
   };
   if (year !== '*') reject('the year must be "*"');
   if (fields.filter((field) => field === '?').length > 1) reject('only one field may be "?"');

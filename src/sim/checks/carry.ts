@@ -65,7 +65,7 @@ function faultOf(claim: Claim, old: Claim | undefined): string | null {
   if (claim.core.steps > 1) return 'the peer was already active in the new mesh';
   if (old?.state !== 'held') return 'the peer did not hold the lock in the previous mesh';
   if (termsOf(claim) !== termsOf(old))
-    return `it no longer matches the original lock (${termsOf(old)})`;
+    return `it changed from (${termsOf(old)}) to (${termsOf(claim)})`;
   const gainMs = endOf(claim) - endOf(old);
   return gainMs > 0 ? `its maxHold was wrongly extended by ${gainMs} ms` : null;
 }

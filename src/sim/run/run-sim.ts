@@ -3,9 +3,10 @@
  * reports how to repeat it.
  */
 
+import { describeValue } from '../../peer/api/words.ts';
 import type { FaultStep } from '../faults/fault.ts';
 import { installGuards } from '../guards/guards.ts';
-import { functionOf, refuse } from '../refusals.ts';
+import { functionOf } from '../refusals.ts';
 import { TraceRecorder } from '../trace/recorder.ts';
 import { RollingHash } from '../world/rolling-hash.ts';
 import { differenceOf } from './determinism.ts';
@@ -121,11 +122,11 @@ export async function runSeeds(
 function nameOf(token: string, { fingerprint }: ResolvedSim): SimRunName {
   const name = parseToken(token);
   if (name.fingerprint === fingerprint) return name;
-  const names = 'nodes, peer, network, faults, cold and discovery';
-  const why = 'the token is from a run with different options';
-  const mend = `These options must match the original run: ${names}`;
-  const wanted = `Expected a token that contains ${fingerprint}`;
-  return refuse('replay', `${why}. ${mend}. ${wanted}`, token);
+  throw new TypeError(
+    `Cannot replay: the token is from a run with different options (expected ${fingerprint} in ` +
+      `the token, received ${describeValue(token)}). These options must match the original run: ` +
+      'nodes, peer, network, faults, cold and discovery',
+  );
 }
 
 /** The runs of one simulation. */

@@ -5,6 +5,7 @@
  *     sim1-v4-0f3c9a21-7-1ab   version, fingerprint, seed, faults as bits; the last two in base 36
  */
 
+import { describeValue } from '../../peer/api/words.ts';
 import { coreVersion } from '../../protocol/wire/version.ts';
 import { refuse } from '../refusals.ts';
 
@@ -39,11 +40,12 @@ export function parseToken(token: unknown): SimRunName {
   if (match === null) return refuse(act, shape, token);
   const [, version = '2', fingerprint = '', seed = '', bits] = match;
   if (Number(version) !== tokenVersion) {
-    const why =
-      'the token is from a different version of lockmesh, so it cannot reproduce the original run';
-    const mend = 'Either install that version, or rerun the simulation to get a new token';
-    const wanted = `Expected a token that starts with sim1-v${tokenVersion}`;
-    return refuse(act, `${why}. ${mend}. ${wanted}`, token);
+    throw new TypeError(
+      `Cannot ${act}: the token is from a different version of lockmesh, so it cannot reproduce ` +
+        `the original run (expected the prefix sim1-v${tokenVersion}, received ` +
+        `${describeValue(token)}). Either install that version, or rerun the simulation to get ` +
+        'a new token',
+    );
   }
   const number = Number.parseInt(seed, 36);
   if (!Number.isSafeInteger(number)) return refuse(act, shape, token);
