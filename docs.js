@@ -78,7 +78,7 @@ class CompactContext extends MarkdownThemeContext {
     });
     return [
       `# ${module.name}`,
-      `${this.text(module.comment.summary)} See the [overview](README.md) for the names that the examples assume.`,
+      `${this.text(module.comment.summary)} The variables used in the examples are described in the [overview](README.md).`,
       links.join('\n'),
       ...[...new Set([...calls, ...sorted])].flatMap((each) => this.declaration(each)),
     ];

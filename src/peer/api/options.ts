@@ -174,10 +174,10 @@ export interface PeerLimits {
    */
   readonly idleResourcesMax?: number | undefined;
   /**
-   * A voter votes on a waiting request in advance if at most this many conflicting requests are
-   * ahead of it. The vote takes effect as soon as those requests finish, which speeds up the lock
-   * handoff. A higher value helps when many waiting calls time out or are aborted, but increases
-   * network traffic.
+   * How far down the queue a voter votes in advance. A waiting request gets an early vote if at
+   * most this many conflicting requests are ahead of it. The vote takes effect as soon as those
+   * requests finish, which speeds up the lock handoff. A higher value helps when many waiting calls
+   * time out or are aborted, but increases network traffic.
    *
    * @default 8
    */

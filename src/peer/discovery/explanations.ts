@@ -178,8 +178,9 @@ export const refusingCure: string =
   'another service, remove it from discovery (in Kubernetes, narrow the selector)';
 
 export const zoneCure: string =
-  'Spread the instances across three hosts, or set the "zone" option. If you use Kubernetes and ' +
-  'the pods have a zone label, spread the pods across three availability zones';
+  'By default, each host counts as one zone. Spread the instances across three hosts, or set the ' +
+  '"zone" option to the availability zone of each instance. If you use Kubernetes and the pods ' +
+  'have a zone label, spread the pods across three availability zones';
 
 const eitherSide =
   'Either side may be misconfigured. If only one side is granting locks, fix the options on ' +

@@ -38,7 +38,7 @@ function describeHurt(fault: Fault, name: Name): string {
     case 'pause':
       return `${name(fault.host)} is paused`;
     case 'suspend':
-      return `${name(fault.host)} is suspended, and its monotonic clock stops`;
+      return `${name(fault.host)} is suspended (its monotonic clock stops)`;
     case 'slow':
       return `${name(fault.host)} takes ${fault.turnUs} µs per event loop turn`;
     case 'jump':

@@ -46,8 +46,7 @@ export interface SimReport {
   readonly simulatedMs: number;
   /**
    * The goals that were reached, sorted by name. If `checks` is enabled, the list also includes the
-   * simulator's built-in goals. For example, the built-in goal `a claim was lost by its lease` is
-   * reached when a holder loses its lock because the lease expired.
+   * simulator's built-in goals. One example is `a leader lost its lock`.
    */
   readonly witnessed: readonly string[];
 }

@@ -46,10 +46,10 @@ export const findingKinds = [
    * Peers have different options. If you use discovery, one of the discovered peers has a different
    * value for `mesh` or `discover`. Compare these options on both sides.
    *
-   * If you use fixed voters, a peer's mesh-wide options differ from the ones in effect. The finding
-   * is marked `✕` if the difference prevents the peer from working, and `!` otherwise. If a rolling
-   * update is changing these options, the finding is expected, so finish the update. Otherwise,
-   * restart the peer with the options that are currently in effect.
+   * With fixed voters, this finding means that a peer's mesh-wide options differ from the ones in
+   * effect. It is marked `✕` if the difference prevents the peer from working, and `!` otherwise.
+   * If a rolling update is changing these options, the finding is expected, so finish the update.
+   * Otherwise, restart the peer with the options that are currently in effect.
    */
   'options',
   /**
