@@ -55,9 +55,9 @@ export class SimClock {
   }
 
   /**
-   * Stops the monotonic clock. The process continues to run, but its timers do not fire. Some
-   * guarantees, such as mutual exclusion, depend on working clocks, so the simulator stops checking
-   * them for the rest of the run.
+   * Stops the monotonic clock. The process continues to run, but its timers do not fire. For the
+   * rest of the run, the simulator stops checking the guarantees that depend on working clocks,
+   * such as mutual exclusion.
    */
   freeze(): void {
     this.#runState.judge?.noteFrozen();
