@@ -83,7 +83,7 @@ export interface NodeSizes {
   /** Number of finished voting rounds that this peer remembers. */
   readonly endings: number;
   /**
-   * Number of voting rounds that the conditional votes received by this peer are waiting for.
+   * Number of voting rounds that this peer is waiting on because of conditional votes it received.
    */
   readonly awaiting: number;
   /** Number of elections that this peer observes. */
@@ -127,8 +127,9 @@ export class Node {
 
   /**
    * Creates a node. A voter starts in recovery, during which it does not vote. A bootstrapping peer
-   * has no earlier votes to recover, so it starts voting immediately. However, if
-   * `discovery.gathers` is set, it stays in recovery until it receives the `open` input.
+   * starts voting immediately, because it has no earlier votes to recover. However, if
+   * `discovery.gathers` is set, the bootstrapping peer stays in recovery until it receives the
+   * `open` input.
    *
    * @param slots used only by `restore`
    */
@@ -333,8 +334,8 @@ export class Node {
   }
 
   /**
-   * This peer's desired configuration and what it is waiting for. The value is `null` if the
-   * `fixedIds` option is not set. See section 16 of docs/internals/protocol.md.
+   * The desired configuration of this peer, and what the peer is waiting for. The value is `null`
+   * if the `fixedIds` option is not set. See section 16 of docs/internals/protocol.md.
    */
   get wishView(): WishView | null {
     return this.#changes.ids.view;

@@ -114,10 +114,10 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @returns the acquired lock. Call `release()` when you are done, or declare it with
    * `await using`
    * @throws {LockTimeoutError} if the lock is not granted within `options.timeout`
-   * @throws {NoQuorumError} if too few voters respond. In two cases, the call waits for a quorum
-   * instead of throwing: when you use `discover`, and when a peer with fixed voters is still
-   * starting up and has never been ready. Neither case applies to a call with `timeout: 0`. With
-   * `discover`, a call that uses the `steal` option can also still throw this error
+   * @throws {NoQuorumError} if too few voters respond. With `discover`, the call waits for a quorum
+   * instead of throwing, although a call that uses `steal` can still throw. With fixed voters, the
+   * call waits only while the peer is starting up and has never been ready. A call with
+   * `timeout: 0` can throw this error in either setup
    * @throws {OverloadedError} if a resource limit is reached
    * @throws {PeerClosedError} if the peer is closed before or during the call
    * @throws {DeadlockError} if the call is part of a deadlock
@@ -338,9 +338,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * closing peer waits for running tasks, so use a finite `drain` if a task might hang.
    *
    * A node-cron task cannot acquire new locks during a graceful shutdown. A closing peer only
-   * accepts requests from code that already holds a lock. Because the task runs outside any
-   * lockmesh callback, the peer does not recognize it as a lock holder. If your task needs to
-   * acquire locks, use {@link Peer.schedule} instead.
+   * accepts requests from lock holders, and the task does not count as one because it runs outside
+   * any lockmesh callback. If your task needs to acquire locks, use {@link Peer.schedule} instead.
    *
    * @throws `TypeError` if an option is invalid
    * @example
@@ -368,15 +367,16 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * new token, the next run fails because the old token has already been used, and you have to
    * reauthorize your application.
    *
-   * Non-enumerable properties cannot be sent to other peers, so the peer emits a `run-once` warning
-   * if the result has any. A caller only receives these properties if it is on the same instance as
-   * the work and was already waiting for the result. If one of the properties is a method or
-   * getter, these callers all share the original object instead of receiving their own copies.
+   * If the result has non-enumerable properties, the peer emits a `run-once` warning, because they
+   * cannot be sent to other peers. A caller only receives these properties if it is on the same
+   * instance as the work and was already waiting for the result. If one of the properties is a
+   * method or getter, these callers all share the original object instead of receiving their own
+   * copies.
    *
    * Results are sent to other peers, but never appear in the dashboard, CLI output or traces.
    *
-   * A peer may still have a copy of a result that has since been replaced. To keep that stale copy
-   * from coming back, peers may hold the newer result in memory for up to 35 days.
+   * A result that replaces an older one may stay in memory for up to 35 days. This prevents a
+   * peer's stale copy of the older result from being used again.
    *
    * @param name key that identifies the result. Keys have their own namespace, so a key never
    * conflicts with a lock of the same name
@@ -422,8 +422,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * - The Kubernetes API returns no instances at all, for example because the RBAC Role is missing.
    *   The peer does not become ready until the problem is fixed, so a rolling update stalls.
    *
-   * If you abort `options.signal` during this wait, `ready()` resolves instead of rejecting,
-   * because the peer can already acquire locks.
+   * If `options.signal` aborts during the wait for a full set of voters, `ready()` resolves instead
+   * of rejecting, because the peer can already acquire locks.
    *
    * A restarted fixed voter is usually ready after a few round trips. If you enable the `members`
    * option, it can take up to one lease period (see that option for details). It can also take that
@@ -570,9 +570,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * the callbacks take more than a second to stop, the peer closes without releasing their locks,
    * which then expire after about one lease period.
    *
-   * A restarted peer forgets its votes, so if you restart it, these unreleased locks may become
-   * available before they expire. This can happen in a mesh with only one peer, or if this peer
-   * voted for a lock and too few other voters know that the lock is held.
+   * If you then restart the peer, these unreleased locks may become available before they expire,
+   * because a restarted peer forgets its votes. This can happen in a mesh with only one peer, or if
+   * this peer voted for a lock and too few other voters know that the lock is held.
    *
    * If you use `discover`, a voter hands off its vote to another instance before it closes. If all
    * instances close at the same time, the vote passes to an instance that is still draining, so
@@ -593,8 +593,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Do not await `close()` inside a lock callback. If you do, the peer and the callback wait for
    * each other, and closing takes the full `drain` period plus one second. The lock is then left to
    * expire, and the `request` call rejects with {@link PeerClosedError}. With `drain: Infinity`,
-   * this would be a permanent deadlock, so in that case the peer waits for every lock holder except
-   * the callback that called `close()`.
+   * the peer avoids a permanent deadlock by waiting for every lock holder except the callback that
+   * called `close()`.
    *
    * A closed peer does not keep the process alive. Calling `close()` again returns the same
    * promise.
@@ -605,17 +605,17 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * In cases such as the following, locks are not released, just as if the process had crashed:
    *
    * - The process is terminated by an uncaught exception or an unhandled signal.
-   * - The process has other activity: a running or just-finished file operation or child process, a
-   *   worker thread, or an open message port. Child processes, threads and ports do not count if
-   *   you have called `unref()` on them.
+   * - A file operation or child process is running or has just finished, or the process has a
+   *   worker thread or an open message port. Child processes, threads and ports do not count if you
+   *   have called `unref()` on them.
    * - The application uses the `signal-exit` package, whose handlers run later.
    * - The lock is held by a job or by `runOnce`.
    * - The release message cannot be written to a socket immediately.
    * - `process.exit()` is called from a lockmesh event listener.
    *
    * A voter that exits without `close()` does not hand off its vote. If you use `discover`, the
-   * mesh may then have to bootstrap again. This can happen if its only voter exits, or if two
-   * voters exit less than one lease period apart (about 250 ms apart in single-host mode).
+   * mesh may then have to bootstrap again. This can happen if the mesh's only voter exits, or if
+   * two voters exit less than one lease period apart (about 250 ms apart in single-host mode).
    *
    * If your application does not call `close()`, you can still avoid a bootstrap during a rolling
    * update. Run at least two instances, and make sure that each old instance exits before the next

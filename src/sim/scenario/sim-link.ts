@@ -115,9 +115,9 @@ export class SimLink {
   }
 
   /**
-   * Drops WebSocket frames on this link. Although a real connection never loses individual frames,
-   * peers can detect a missing frame and respond by reconnecting. If a dropped frame contains
-   * several messages, all of them are lost. Channel messages and `request` calls are not affected.
+   * Drops WebSocket frames on this link. If a dropped frame contains several messages, all of them
+   * are lost. Channel messages and `request` calls are not affected. Peers can detect a missing
+   * frame and reconnect, even though a real connection never loses individual frames.
    *
    * @param type if set, only frames that contain a message of this type are dropped
    * @returns a rule that keeps dropping frames until you call `sim.heal()`. To end it sooner, call
