@@ -93,9 +93,9 @@ export type ListAddresses = () => readonly string[] | Promise<readonly string[]>
 export interface TlsOptions {
   /**
    * CA certificates for mutual TLS (mTLS). The certificates on both sides of a connection must be
-   * signed by one of these CAs. Because connecting peers also present a certificate, `cert` must
-   * allow both client and server authentication. When `ca` is set, certificates are verified even
-   * if `NODE_TLS_REJECT_UNAUTHORIZED` is 0.
+   * signed by one of these CAs. `cert` must allow both client and server authentication, because a
+   * peer also presents it when connecting to other peers. When `ca` is set, certificates are
+   * verified even if `NODE_TLS_REJECT_UNAUTHORIZED` is 0.
    *
    * If you omit `ca`, you must set a `secret`. Peers then verify only the server's certificate,
    * using the CAs bundled with Node. Use `NODE_EXTRA_CA_CERTS` to add CAs, or the
@@ -265,7 +265,7 @@ export interface PeerOptions {
    * address can cause split brain.
    *
    * If `discover` includes a port, use the same port in `advertise`. The peer can still listen on a
-   * different local port, which you set with `listen.port`. This option is not allowed in
+   * different local port, which you set with `listen.port`. You cannot set `advertise` in
    * single-host mode.
    *
    * @default the discovered address that belongs to one of this machine's network interfaces
@@ -281,13 +281,13 @@ export interface PeerOptions {
   readonly allowSteal?: boolean | undefined;
   /**
    * Deadlock detection interval, in milliseconds (at least 1). The peer checks for a deadlock when
-   * a call has waited this long, and then repeats the check at the same interval. Set it to
-   * `Infinity` to disable deadlock detection.
+   * a call has waited this long, and then repeats the check at the same interval. A shorter
+   * interval detects deadlocks sooner, while a longer one causes less network traffic during long
+   * waits. Use `Infinity` to disable deadlock detection.
    *
    * The check only runs if the waiting caller already holds other locks. If you do not list those
    * locks in {@link AcquireOptions.holding}, the first check is delayed until the call has waited
-   * for at least one lease period. A shorter interval detects deadlocks sooner, while a longer one
-   * causes less network traffic during long waits.
+   * for at least one lease period.
    *
    * @default 1_000
    */
@@ -304,11 +304,11 @@ export interface PeerOptions {
    *   that allows `list` on `pods`, and its token must be mounted. The peer sends the token only to
    *   a server that it has verified against the pod's `ca.crt`, and never uses a proxy.
    * - **Single-host mode**, such as `'~/.billing-locks'`: a local directory shared by the processes
-   *   and worker threads on one machine. Use an absolute path, or start with `~/` for the user's
-   *   home directory. On Linux and macOS, the full path is limited to 84 bytes. If you use `~/`, a
-   *   process that runs as a different user (under `sudo`, for example) gets a different directory
-   *   and joins a separate mesh. No port or secret is needed, because only the directory's owner
-   *   can write to it.
+   *   and worker threads on one machine. No port or secret is needed, because only the directory's
+   *   owner can write to it. Use an absolute path, or start with `~/` for the user's home
+   *   directory. With `~/`, a process that runs as a different user (under `sudo`, for example)
+   *   gets a different directory and joins a separate mesh. On Linux and macOS, the full path is
+   *   limited to 84 bytes.
    *
    *   On Windows, the path must start with `~/` or a local drive. The peer cannot check who has
    *   write access on Windows, so choose a location inside your home directory. Other users who can
@@ -356,8 +356,8 @@ export interface PeerOptions {
    * of `voters` or the name of a non-voting member (see `members`). Only one process can use an id
    * at a time.
    *
-   * If an old process with the same id is still running, the new peer waits up to 40 s for that
-   * process to exit. How it waits depends on the configuration:
+   * If an old process with the same id is still running, the new peer normally waits up to 40 s for
+   * that process to exit. How it waits depends on the configuration:
    *
    * - If the new peer's port is in use, `createPeer` stays pending until the port is free, or
    *   rejects with `ERR_CONFIG` after 40 s.
@@ -370,9 +370,10 @@ export interface PeerOptions {
    * avoid this, give each member process a unique id, and run each voter on a dedicated port
    * instead of using `listen.server`.
    *
-   * The new peer does not wait if its own port is free, or if it can grant locks without other
-   * voters (as with `replicas: 1`). The other peers then refuse its connections while the old
-   * process is still using the id. If this continues for half a lease period, the new peer closes.
+   * The 40 s wait does not apply if the new peer's own port is free, or if the peer can grant locks
+   * without other voters (as with `replicas: 1`). Instead, the other peers refuse its connections
+   * while the old process is using the id. If this continues for half a lease period, the new peer
+   * closes.
    *
    * In a mesh with a single voter, a restarted voter can only detect its old process by finding its
    * port in use. A voter that uses `listen.server` has no port of its own, so in that case you must
@@ -465,17 +466,17 @@ export interface PeerOptions {
    * members do not need an address, and you can add or remove them at any time.
    *
    * If you allow members, a newly started voter waits for one lease period before it votes. It can
-   * only skip this wait if the other active voters form a quorum and it hears from every peer that
-   * holds locks. If a voter crashes while holding or waiting for a lock, it cannot skip the wait
-   * when it restarts, because it never hears from its old process.
+   * only skip this wait if it hears from every peer that holds locks, and the other active voters
+   * form a quorum. A voter that crashed while holding or waiting for a lock cannot skip the wait,
+   * because it never hears from its old process.
    *
    * Voters never skip the wait after a cold start, in a mesh with one or two voters, or in a mesh
    * that uses a unanimous quorum.
    *
-   * Do not rely on `members: false` for access control. When you change the set of voters, a peer
-   * may start before it has been added, or keep running after it has been removed. As long as such
-   * a peer is running, the mesh allows members regardless of this option. In addition, changing
-   * this option to `false` only takes effect one lease period after the last member has stopped.
+   * Do not rely on `members: false` for access control. When you change the set of voters, the mesh
+   * allows members regardless of this option for as long as a peer is running before it has been
+   * added as a voter, or after it has been removed. In addition, changing this option to `false`
+   * only takes effect one lease period after the last member has stopped.
    *
    * @default false (always true with `discover`)
    */
@@ -529,26 +530,26 @@ export interface PeerOptions {
   /**
    * *Mesh-wide.* Number of voters responsible for each lock name. Must be odd and no greater than
    * the number of voters. A hash of the name determines which voters are responsible, and only
-   * those voters count toward `quorum`. If too few of them are available, you can still lock names
-   * that are assigned to other voters.
+   * those voters count toward `quorum`. If one name's voters lose their quorum, you can still lock
+   * names that are assigned to other voters.
    *
-   * If your mesh is larger than the usual three or five voters, using fewer replicas makes each
-   * lock cheaper and lets total throughput grow with every voter you add. For example, with nine
-   * voters and three replicas, each voter handles a third of the load. Using fewer replicas does
-   * not make individual calls faster.
+   * If you have more than the usual three or five voters, using fewer replicas than voters makes
+   * each lock cheaper and lets total throughput grow with every voter you add. For example, with
+   * nine voters and three replicas, each voter handles a third of the load. Individual calls do not
+   * get faster.
    *
-   * If you set `replicas`, a call that locks several names needs a quorum for each name. In
-   * addition, a job's history is only stored on the voters responsible for the job's name. If a
-   * majority of those voters crash, an occurrence that has already run can run again.
+   * With `replicas`, a call that locks several names needs a quorum for each name. In addition, a
+   * job's history is only stored on the voters responsible for the job's name. If a majority of
+   * those voters crash, an occurrence that has already run can run again.
    *
    * @default all voters
    */
   readonly replicas?: number | undefined;
   /**
    * Shared secret that peers use to authenticate each other, at least 8 characters long. The secret
-   * itself is never sent over the network. Any client that can reach the port can try to guess the
-   * secret with an offline brute-force attack, so generate a strong one with `npx lockmesh keygen`.
-   * Only client certificates (mTLS) prevent such an attack.
+   * itself is never sent over the network. However, any client that can reach the port can try to
+   * guess it with an offline brute-force attack, so generate a strong secret with
+   * `npx lockmesh keygen`. Only client certificates (mTLS) prevent such an attack.
    *
    * You can pass an array of up to 4 secrets. Two peers can connect if they have at least one in
    * common. To rotate the secret, add the new one on all peers, and then remove the old one. If you
@@ -607,8 +608,8 @@ export interface PeerOptions {
    * either one is down. Keep a majority of the voters close together, because every grant requires
    * a round trip to the nearest majority.
    *
-   * Each voter shares its own URL from `voters` with the other peers, so they must be able to reach
-   * it at that URL. URLs that contain a password or a query string are never shared. The CLI and
+   * Each voter shares its own URL from `voters` with the other peers, and must be reachable from
+   * them at that URL. URLs that contain a password or a query string are never shared. The CLI and
    * the dashboard hide passwords and query strings, but `status()` returns the full URL.
    *
    * A proxy between peers must forward WebSocket upgrades and must not add an `Origin` header. If

@@ -30,9 +30,9 @@ export interface HistoryModel {
   readonly model: HistoryModelName;
   /**
    * Whether to treat a `busy` or `timeout` result as illegal if no conflicting lock was held during
-   * the call. Leave this off for runs with faults, because a mesh can then deny a request even
-   * though no client holds the lock. For example, the lock may still be reserved for an aborted
-   * request, or for a crashed holder whose lease has not expired yet.
+   * the call. Leave this off for runs with faults, because faults can cause a mesh to deny a
+   * request even though no client holds the lock. For example, the lock may still be reserved for
+   * an aborted request, or for a crashed holder whose lease has not expired yet.
    *
    * @default false
    */

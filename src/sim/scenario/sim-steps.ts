@@ -18,8 +18,8 @@ type Ends = readonly [to: string, from: string];
  * deliver keep-alives or channel messages yourself. They arrive automatically, once any messages
  * queued ahead of them have been delivered.
  *
- * Delivering a message takes no virtual time. The returned promise resolves once the receiving node
- * has handled the message.
+ * Delivering a message takes no virtual time. The promise returned by `hear()` resolves once the
+ * receiving node has handled the message.
  */
 export class SimSteps {
   readonly #runState: RunState;
