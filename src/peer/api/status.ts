@@ -19,9 +19,9 @@ export interface VoterStatus {
    */
   readonly since: number;
   /**
-   * Reason why the voter is unreachable, or `null` while it is connected. In this peer's own entry,
-   * it is set if the peer cannot vote because of an unwritable state file or conflicting mesh-wide
-   * options.
+   * Reason why the voter is unreachable, or `null` while it is connected. In the entry for this
+   * peer itself, the field is set if an unwritable state file or conflicting mesh-wide options
+   * prevent the peer from voting.
    */
   readonly reason: string | null;
 }
@@ -163,8 +163,8 @@ export interface OptionDifference {
  * With the following codes, the peer is blocked from voting or from acquiring locks:
  *
  * - `not-admitted`: this peer cannot acquire locks yet, because it is not a voter and the mesh does
- *   not allow non-voting members. The mesh automatically admits the peer as a member, but only
- *   while all voters are running.
+ *   not allow non-voting members. The mesh automatically changes its configuration to admit the
+ *   peer as a member, but only while all voters are running.
  * - `old-version`: this peer has not been admitted to the mesh yet, and cannot be admitted while
  *   another peer runs a version of lockmesh that is too old to support configuration changes.
  * - `mixed-start`: no mesh exists yet, and the voters were started with different options.
@@ -215,7 +215,7 @@ export interface PeerStatus {
    * - `starting`: the peer is not ready yet. A restarted voter can take one lease period to become
    *   ready. If you use `discover`, check `discovery.waiting` to see what the peer is waiting for.
    *   While the mesh is choosing its voters, the peer can remain in this state for up to two lease
-   *   periods. As long as it has a quorum, it can acquire locks during that time.
+   *   periods, but it can already acquire locks as long as it has a quorum.
    * - `ready`: a quorum of voters is available for every lock name. If this peer is a voter, it is
    *   also voting and has a copy of the job history.
    * - `unready`: the peer was ready earlier, but no longer is. Check `voters` to see which voters

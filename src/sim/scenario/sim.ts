@@ -111,10 +111,10 @@ export class Sim {
    * Counts of the disruptions so far, by kind, such as `{ 'messages lost': 12, … }`. Even a run
    * without faults can lose a few connections and messages while its peers are connecting.
    *
-   * A job's history is stored on the voters. If a quorum of those voters crash at the same time,
-   * the history can be lost, and an occurrence of the job may run again. This does not cause the
-   * simulation to fail. Instead, the loss is counted under `records lost with a quorum`. History
-   * that is lost when a new mesh is bootstrapped is counted under `records lost in a founding`.
+   * Two of the counts track lost job history. `records lost with a quorum` counts history that is
+   * lost when a quorum of the voters that store it crash at the same time. Such a loss does not
+   * fail the simulation, although an occurrence of the job may run again.
+   * `records lost in a founding` counts history that is lost when a new mesh is bootstrapped.
    */
   get effects(): Readonly<Record<string, number>> {
     return this.#runState.world.effects.all();

@@ -57,8 +57,8 @@ interface HostWorld {
 export interface Kill {
   readonly network: Death;
   /**
-   * The effect of the crash on the disk: a write in progress is kept, that write is lost, or the
-   * whole disk is erased.
+   * The effect of the crash on the disk: whether a write in progress is kept or lost, or the whole
+   * disk is erased.
    */
   readonly disk: 'last write kept' | 'last write lost' | 'wiped';
 }

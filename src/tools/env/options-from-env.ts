@@ -93,7 +93,8 @@ import { votersFromEnv } from './voters-from-env.ts';
  *   to 7400 if that is not set. Required if you use `listen.server`.
  *
  * With these example values, the first voter is `billing-0` at `ws://billing-0.billing-peers:7400`.
- * The `id` option defaults to `HOSTNAME`, so set `LOCKMESH_ID` if the hostname is not the pod name.
+ * The `id` option defaults to the `HOSTNAME` environment variable. If the hostname is not the pod
+ * name, set `LOCKMESH_ID`.
  *
  * The CLI also uses these variables to find the voters. If the voters use `listen.path`, set
  * `LOCKMESH_URL` to a voter's full URL when you run the CLI.
@@ -107,8 +108,8 @@ import { votersFromEnv } from './voters-from-env.ts';
  *   `$HOME`, `${NAME}`, `undefined` or `<no value>`. Note that `docker --env-file` does not strip
  *   quotes. Only `LOCKMESH_DISCOVER` may start with `~/`.
  * - An ambiguous number, such as `100.000` or `0,05`.
- * - A variable name that starts with a byte-order mark or with the previous line of the env file.
- *   This happens when `node --env-file` parses the file incorrectly.
+ * - A variable name that `node --env-file` has parsed incorrectly, so that the name includes a
+ *   byte-order mark or the previous line of the env file.
  * - An unknown variable that starts with `LOCKMESH_`. The exceptions are `LOCKMESH_URL`,
  *   `LOCKMESH_SIM_…` and the variables that Kubernetes sets for a Service, such as
  *   `LOCKMESH_SERVICE_HOST`, which are all ignored.

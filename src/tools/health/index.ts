@@ -44,7 +44,7 @@ export interface HealthOptions {
  *
  * - `this peer has not joined a mesh yet`: the peer uses `discover`, and is still looking for a
  *   mesh or bootstrapping one.
- * - `the mesh is still choosing its voters`: the new peer can already acquire locks, but the mesh
+ * - `the mesh is still choosing its voters`: this peer can already acquire locks, but the mesh
  *   might not survive a crash yet.
  * - `the Kubernetes API has listed no instances for this peer`: see the log for the cause.
  * - `1 of 3 voters voting, 2 required`: there is no quorum.
