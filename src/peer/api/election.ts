@@ -88,7 +88,7 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * even after a process pause.
    *
    * Do not use this property in a `change` listener, because that event can be emitted before the
-   * work starts. Compare `leader.peer` with `peer.id` instead.
+   * work starts. Instead, compare `leader.peer` from the listener's argument with `peer.id`.
    */
   readonly isLeader: boolean;
 
@@ -98,14 +98,13 @@ export interface Election extends AsyncDisposable, EventEmitter {
    *
    * If the peer loses leadership, the signal passed to `work` aborts. `run` then waits for `work`
    * to settle, discards its result, and campaigns again. However, if `work` blocks the event loop
-   * until it finishes, the peer has no chance to abort the signal. In that case, `run` returns the
-   * result even though leadership was lost.
+   * and then returns without yielding, the peer has no chance to abort the signal. In that case,
+   * `run` returns the result even though leadership was lost.
    *
    * If the work is still running one second after its signal aborted, the peer emits an
    * `ignored-signal` warning. Until the work settles, this peer does not campaign, and the
-   * election's `resign()` and `close()` methods do not resolve (`peer.close()` still does). As long
-   * as this peer holds the lock, the unfinished work also prevents other peers from becoming the
-   * leader.
+   * election's `resign()` and `close()` methods do not resolve (`peer.close()` still does). If this
+   * peer still holds the lock, other peers must also wait for the work before they can lead.
    *
    * If you create two elections with the same name on this peer, the second election's `work`
    * normally does not start until the first election's `work` has settled. However, the two

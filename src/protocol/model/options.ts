@@ -12,7 +12,7 @@ export interface NodeOptions extends MeshOptions {
   readonly incarnation: Incarnation;
   /**
    * How long a claim (a lock request) waits for a quorum to respond before it fails, in
-   * milliseconds. See `discovery` for an exception, and rule 5.6 in docs/internals/protocol.md.
+   * milliseconds. See rule 5.6 in docs/internals/protocol.md. For an exception, see `discovery`.
    */
   readonly prepareTimeoutMs: number;
   /**
@@ -31,8 +31,8 @@ export interface NodeOptions extends MeshOptions {
    */
   readonly durableMark: Stamp | null;
   /**
-   * If the hybrid clock ran too far ahead and had to be set back, this is its value before the
-   * correction. See rule 7.6 in docs/internals/protocol.md.
+   * The previous value of the hybrid clock, if the clock ran too far ahead and had to be set back.
+   * See rule 7.6 in docs/internals/protocol.md.
    */
   readonly setBackFrom?: Stamp;
   /**

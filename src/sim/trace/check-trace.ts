@@ -52,9 +52,9 @@ export interface TraceReport {
   /** Number of grants that were checked. */
   readonly grants: number;
   /**
-   * The processes that could not be replayed because they ran a different protocol version. Only
-   * their recorded outputs are checked. If this list is not empty, checking is limited to
-   * `exclusion`, `tokens` and `answers` for every process in the trace.
+   * The processes that could not be replayed because they ran a different protocol version. For
+   * these processes, only the recorded outputs are checked. If this list is not empty, all
+   * processes are checked only for `exclusion`, `tokens` and `answers`.
    */
   readonly notReplayed: readonly string[];
   /** The parts of the trace that could not be checked, each with the reason. */

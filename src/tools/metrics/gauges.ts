@@ -129,10 +129,10 @@ const readings: Readonly<Record<string, Reading>> = {
   /**
    * Series are exported for at most 1,000 jobs: overdue jobs first, then failed jobs, then the
    * rest. Within each group, recurring jobs come first. A job counts as recurring if it has run
-   * more than once or its `fire` argument is a string. This limit applies to each scrape, and
-   * Prometheus keeps the series of every job name it has seen. Avoid putting unique values such as
-   * order IDs in job names, and pass them as the `fire` argument instead. If you cannot rename the
-   * jobs, drop their series with `metric_relabel_configs`.
+   * more than once or its `fire` argument is a string. The limit is per scrape: Prometheus still
+   * keeps the series of every job name it has seen. Pass unique values such as order IDs as the
+   * `fire` argument, not as part of the job name. If you cannot rename the jobs, drop their series
+   * with `metric_relabel_configs`.
    */
   jobs: {
     help: 'Number of jobs with a recorded run, including those not exported as separate series.',
