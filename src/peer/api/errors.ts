@@ -46,8 +46,7 @@ export interface LockHolder {
   readonly peer: string;
   /**
    * Time at which the lock was granted, in milliseconds since the Unix epoch according to the local
-   * clock. The value is `null` if the peer's request is ahead of yours in the queue, but may not
-   * have been granted yet.
+   * clock. `null` means that the peer is ahead of you in the queue, but may not hold the lock yet.
    */
   readonly since: number | null;
 }
@@ -159,8 +158,8 @@ export interface NoQuorumDetails {
  * docs/api/warnings.md#no-quorum.
  *
  * If you use `discover`, most calls wait for a quorum until their `timeout` expires, instead of
- * failing with this error. If you use fixed voters, calls wait for a quorum only during startup.
- * Once the peer has become ready, they fail with this error.
+ * failing with this error. With fixed voters, calls wait for a quorum only during startup. Once the
+ * peer has become ready, a call that cannot reach a quorum fails with this error.
  *
  * The following calls can fail with this error whether you use `discover` or fixed voters:
  *
@@ -263,8 +262,8 @@ export interface DeadlockedClaim {
   /** The id of the peer that made the request. */
   readonly peer: string;
   /**
-   * Names of up to 4 locks that the requester holds. Empty if the previous request in `cycle` is
-   * just queued behind this one, rather than blocked by a held lock.
+   * Names of up to 4 locks that the requester holds. Empty if this request blocks the previous one
+   * in `cycle` only by being ahead of it in the queue, not by holding a lock.
    */
   readonly holds: readonly string[];
   /**
@@ -279,10 +278,10 @@ export interface DeadlockedClaim {
  * let the others continue. Release your locks and try again. To prevent deadlocks, request all
  * locks in a single call, or always acquire them in the same order.
  *
- * To detect a deadlock, lockmesh needs to know which locks a caller already holds. Detection
- * therefore only works for calls that list those locks in the `holding` option or run inside a
- * `locks.request` callback. Deadlocks between an `acquireAny` call and other callers are not
- * detected. Set a `timeout` on any call that deadlock detection does not cover.
+ * Deadlock detection works only if lockmesh knows which locks the caller already holds. The call
+ * must either list them in the `holding` option or run inside a `locks.request` callback. Deadlocks
+ * between an `acquireAny` call and other callers are not detected. Set a `timeout` on any call that
+ * deadlock detection does not cover.
  */
 export class DeadlockError extends LockmeshError {
   override readonly name = 'DeadlockError';
@@ -340,9 +339,9 @@ export class PeerClosedError extends LockmeshError {
  * lock object instead. The error occurs in two cases:
  *
  * - The requested lock is listed in the call's `holding` option.
- * - The call was made inside a `locks.request` callback that holds the same lock, and has been
- *   waiting for one lease period. If the callback does not await the inner call, there is no
- *   deadlock. In that case, pass `{ holding: [] }` to the inner call to let it keep waiting.
+ * - The call has waited for one lease period inside a `locks.request` callback that holds the same
+ *   lock. If the callback does not await this call, there is no real deadlock, and you can pass
+ *   `{ holding: [] }` to let the call keep waiting.
  */
 export class ReentrantError extends LockmeshError {
   override readonly name = 'ReentrantError';
@@ -370,9 +369,9 @@ export class InternalError extends LockmeshError {
  * option refers to a file or directory that cannot be used. The `field` property identifies the
  * option to fix, and the message describes the valid values.
  *
- * - If `discover` is a DNS name, this error can mean that the name points only to this machine, so
- *   it cannot be used to find others. This applies to the machine's own hostname, a name that
- *   resolves to a loopback address, and a name that `/etc/hosts` maps only to this machine.
+ * - If `discover` is a DNS name, this error can mean that the name points only to this machine and
+ *   cannot be used to find other machines. Such a name is the machine's own hostname, one that
+ *   resolves to a loopback address, or one that `/etc/hosts` maps only to this machine.
  * - If you use fixed voters, this error can also mean that another process is using the same port
  *   or `id`.
  */

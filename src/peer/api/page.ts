@@ -16,10 +16,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
  * already waiting, new ones receive status 429. The dashboard keeps separate queues for up to 256
  * addresses, and one shared queue for all other addresses. It never bans an address.
  *
- * Behind a proxy, all visitors have the same address, so a flood of wrong passwords can prevent new
- * browsers from signing in. If that happens, use the CLI or serve a second dashboard on a private
- * port. Browsers that have already signed in are not affected, because a cookie lets them skip the
- * queue. The cookie is valid until the process restarts.
+ * Behind a proxy, all visitors share one address and one queue, so a flood of wrong passwords can
+ * prevent new browsers from signing in. If that happens, use the CLI or serve a second dashboard on
+ * a private port. Browsers that have already signed in are not affected, because a cookie lets them
+ * skip the queue. The cookie is valid until the process restarts.
  */
 export interface PageOptions {
   /**
@@ -37,7 +37,8 @@ export interface PageOptions {
    * - It does not appear to come through a proxy. A request counts as proxied if it uses HTTP/1.0
    *   or has a header such as `Forwarded`, `X-Forwarded-For`, `X-Real-IP` or `Via`.
    *
-   * If neither a password nor a secret is set, all other requests are rejected with status 403.
+   * If neither a password nor a secret is set, a request that does not meet these conditions is
+   * rejected with status 403.
    *
    * lockmesh cannot detect some local proxies and sidecars, such as nginx 1.29.7 or later with a
    * plain `proxy_pass`. Their requests look local, so anyone who can reach the proxy could open the

@@ -43,8 +43,8 @@ export interface Operation {
   readonly names: readonly string[];
   readonly mode: 'exclusive' | 'shared';
   /**
-   * The behavior of the client. This value also determines whether the client requests all of the
-   * locks in `names` or any one of them.
+   * How the client behaves, and whether it requests all of the locks in `names` or any one of them.
+   * The values include:
    *
    * - `polite`: releases the lock as soon as it is contended.
    * - `share`: downgrades the lock halfway through `holdMs`.

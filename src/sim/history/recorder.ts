@@ -125,8 +125,8 @@ export class HistoryRecorder {
   }
 
   /**
-   * Records that a client's process has exited. Any locks that the client still held through
-   * `recordPeer` are treated as possibly lost from this point on.
+   * Records that a client's process has exited. If the client uses `recordPeer`, any locks that it
+   * still held are treated as possibly lost from this point on.
    */
   died(client: string): void {
     for (const hold of [...this.#holds]) if (hold.client === client) hold.die();

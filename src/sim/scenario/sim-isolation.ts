@@ -26,8 +26,8 @@ export interface SimIsolateOptions {
    * Whether to simulate a firewall that resets existing connections and refuses new ones. If
    * `false`, the other side of the partition simply stops responding.
    *
-   * This can cause split brain if the peers use `discover`, because they treat a refused connection
-   * as a sign that the other peer is no longer running.
+   * Setting this to `true` can cause split brain, because peers that use `discover` treat a refused
+   * connection as a sign that the other peer is no longer running.
    *
    * @default false
    */
