@@ -24,8 +24,8 @@ export type TryPermitOptions = Omit<TryAcquireOptions, 'mode'>;
  * A distributed semaphore, which limits concurrency across the mesh to a fixed number of permits.
  * Use `peer.semaphore()` to create one.
  *
- * Acquiring an available permit is about as fast as acquiring an available lock. When most permits
- * are in use, finding an available one can take up to a dozen round trips.
+ * Acquiring an available permit is about as fast as acquiring an available lock. However, when most
+ * permits are in use, finding an available one can take up to a dozen round trips.
  *
  * Each permit is a separate lock, and a peer that is waiting for a permit may queue for all of them
  * at the same time. Each of these requests counts toward `limits.claimsMax`. If the waiting peer

@@ -79,8 +79,9 @@ export interface RunOnceOptions {
    *   clock drift, add 2% of `keep` plus 2% of the time that the call spends waiting.
    * - The time that a machine spends suspended may not count toward the age of a result.
    * - To refresh a result early, for example because a token was revoked, make a call with a short
-   *   `keep`. The new run replaces both the cached result and its `keep` value. The new result
-   *   reaches all instances within a second, provided that the voters respond in time.
+   *   `keep`. If the cached result is older than that, the work runs again, and the new result and
+   *   `keep` value replace the old ones. The new result reaches all instances within a second,
+   *   provided that the voters respond in time.
    * - A result that is already cached on this peer can be returned without a quorum. The peer may
    *   first ask the voters for a newer result, and wait up to 250 ms for a response. If the voters
    *   are too busy to respond in time or are unreachable, the call may return this peer's cached
@@ -102,9 +103,9 @@ export interface RunOnceOptions {
   readonly maxHold?: number | undefined;
   /**
    * Signal that cancels this caller's wait. It has no effect once this caller's own work has
-   * started. Use the signal to limit the total waiting time, because `maxHold` only limits a single
-   * run. If the work keeps failing, each caller ahead in the queue may run it in turn, so the wait
-   * can span several runs.
+   * started. Use the signal to limit the total waiting time. `maxHold` only limits a single run,
+   * and a wait can span several: if the work keeps failing, each caller ahead in the queue may run
+   * it in turn.
    */
   readonly signal?: AbortSignal | undefined;
 }
@@ -149,9 +150,9 @@ export type UntimedFire = { currentRun(): DateLike | null } | ((...args: never[]
  *
  * **With a scheduled time.** You can make the call at the scheduled time or later. Do not pass
  * `new Date()`, because it returns a different value on each instance. If you use an event's
- * timestamp as its ID, convert it to a string first. Timestamps close to the current time are only
- * compared approximately, so without the conversion, two events could be mistaken for the same
- * occurrence.
+ * timestamp as its ID, convert it to a string first. Otherwise, two events could be mistaken for
+ * the same occurrence, because timestamps close to the current time are only compared
+ * approximately.
  *
  * **Without a scheduled time.** lockmesh detects duplicates by counting calls. Each time another
  * instance runs the job, this instance skips one call made within `remember` milliseconds of that
@@ -165,18 +166,18 @@ export type UntimedFire = { currentRun(): DateLike | null } | ((...args: never[]
  * docs/internals/protocol.md.
  *
  * **Backfills.** You can pass past scheduled times in any order, even while the regular schedule is
- * running. To detect duplicates, the mesh stores the scheduled time of each run. These times can
- * take up to 768 kB per job. They are kept on the voters in as many as 16 extra records, which
- * count toward `limits.recordsMax`.
+ * running. To detect duplicates, the mesh stores the scheduled time of each run. The voters keep
+ * these times in up to 16 extra records per job (768 kB in total). The records count toward
+ * `limits.recordsMax`.
  *
  * Scheduled times take almost no space if they are evenly spaced and you pass them in ascending
- * order. Otherwise, each job can store 80,000 times that are about an hour apart, or more if they
- * are closer together. Stored times are deleted after 1.3 days or 1.3 × `remember`, whichever is
- * longer.
+ * order. Otherwise, each job has room for 80,000 of them if they are about an hour apart, or more
+ * if they are closer together. Stored times are deleted after 1.3 days or 1.3 × `remember`,
+ * whichever is longer.
  *
  * If the job or the voters run out of space, the mesh stops storing individual past times, and only
  * remembers the range that they cover. Calls made on the regular schedule keep working, but a call
- * rejects with `ERR_OVERLOADED` in the following cases:
+ * rejects with `ERR_OVERLOADED` in either of these cases:
  *
  * - You pass a time that is within that range but is not stored individually. The mesh cannot tell
  *   whether that occurrence has already run.
@@ -192,9 +193,8 @@ export type Fire = DateLike | number | string | { readonly date: DateLike } | Un
  * @throws any error thrown by the work
  * @throws {LockLostError} immediately if the lock is lost while the work is running
  * @throws {NoQuorumError} if there is no quorum for longer than one lease period
- * @throws {OverloadedError} if the voters have no room for the job's history. It is also thrown if
- * a backfill used up the available space, so that the mesh can no longer tell whether this
- * occurrence has already run
+ * @throws {OverloadedError} if the voters have no room for the job's history, or if the mesh cannot
+ * tell whether this occurrence has run because a backfill used up the available space
  * @throws {PeerClosedError} if the peer is closed
  * @throws `TypeError` if `fire` is invalid
  */
@@ -227,7 +227,7 @@ export interface RunCoordinator {
    * Reports that a run has finished. A closing peer waits for this call, just as it waits for a
    * lock callback to finish.
    *
-   * If overlapping runs are allowed (the default), a run also counts as finished in the following
+   * If overlapping runs are allowed (the default), a run also counts as finished in either of these
    * cases, even if this method is never called:
    *
    * - Its key does not contain a scheduled time, and `ttlMs` has passed.

@@ -21,8 +21,9 @@ export interface LockRequestOptions extends AcquireOptions {
    * You cannot combine this option with `ifAvailable`, `signal`, `timeout: 0` or `mode: 'shared'`.
    * Doing so causes a `NotSupportedError`.
    *
-   * The mesh must have `allowSteal` enabled. Otherwise, the call fails with a `NotSupportedError`,
-   * or with a `TypeError` if the peer only learns of the setting after you make the call.
+   * The mesh must have `allowSteal` enabled. Otherwise, the call fails with a `NotSupportedError`.
+   * If you make the call before the peer learns that `allowSteal` is disabled, the error is a
+   * `TypeError`.
    *
    * @default false
    */
@@ -46,9 +47,9 @@ export interface LockInfo {
   /**
    * The fencing token. Absent for a pending request.
    *
-   * A peer reserves a range of tokens when it uses `linger` or grants the lock to a batch of its
-   * callers. For a lock held by another peer, the query reports the highest token in that range,
-   * which can be higher than the holder's actual token.
+   * For a lock held by another peer, this value can be higher than the holder's actual token. A
+   * peer reserves a range of tokens when it uses `linger` or grants the lock to a batch of its
+   * callers, and the query reports the highest token in that range.
    */
   token?: number;
 }
@@ -129,11 +130,11 @@ export interface Locks {
    * pass `holding: []` to the inner request, or create the peer with
    * `deadlockProbeAfter: Infinity`.
    *
-   * Nested readers are an exception to this rule. A *nested reader* is a shared request made from a
-   * callback that already holds a shared lock on all of the requested names. If an exclusive
-   * request (a *writer*) is waiting, the nested reader skips ahead of it, because the writer is
-   * itself waiting for the callback to finish. Calls to `acquireAny` and `tryAcquireAny` never
-   * count as nested readers. The following rules apply while a writer is waiting:
+   * Nested readers are allowed, however. A *nested reader* is a shared request made from a callback
+   * that already holds a shared lock on all of the requested names. (Calls to `acquireAny` and
+   * `tryAcquireAny` never count as nested readers.) If an exclusive request (a *writer*) is
+   * waiting, the nested reader skips ahead of it, because the writer is itself waiting for the
+   * callback to finish. The following rules apply while a writer is waiting:
    *
    * - The nested reader gets the same `token` as the outer lock. If the outer lock is lost, for
    *   example because its `maxHold` expires, the nested reader's lock is lost too.

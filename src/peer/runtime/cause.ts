@@ -33,36 +33,33 @@ export interface FaultFacts {
   /** Short, human-readable description of the failure. The wording may change between releases. */
   readonly detail: string;
   /**
-   * If the code is `mesh`, this field contains the name of the first option that differs between
-   * the two sides, and each side's value for that option.
+   * The name of the first option that differs between the two sides, and each side's value for it.
+   * Applies to the `mesh` code.
    */
   readonly option?: { readonly name: string; readonly here: string; readonly there: string };
-  /**
-   * If the code is `version`, this field contains the highest protocol version that each side
-   * supports.
-   */
+  /** The highest protocol version that each side supports. Applies to the `version` code. */
   readonly versions?: { readonly here: number; readonly there: number };
   /**
-   * If the code is `duplicate`, this field contains the duplicate id and the addresses of the two
-   * processes that use it.
+   * The duplicate id and the addresses of the two processes that use it. Applies to the `duplicate`
+   * code.
    */
   readonly duplicate?: { readonly id: string; readonly addresses: readonly string[] };
   /**
-   * If the code is `clock-ahead`, this field shows how far ahead the other side's clock is, in
-   * milliseconds. A negative value means that the other side's clock is behind.
+   * How far ahead the other side's clock is, in milliseconds. The value is negative if that clock
+   * is behind. Applies to the `clock-ahead` code.
    */
   readonly aheadMs?: number;
   /**
-   * If the code is `other-service`, this field contains the HTTP status code that the web server
-   * returned.
+   * The HTTP status, if a web server responded instead of a peer. Applies to the `other-service`
+   * code.
    */
   readonly httpStatus?: number;
   /**
-   * If the code is `tls`, this field shows why the listening side refused the connection: the
-   * client certificate was either missing or rejected.
+   * Why the listening side refused the connection: the client certificate was either missing or
+   * rejected. Applies to the `tls` code.
    */
   readonly clientCertificate?: 'missing' | 'refused';
-  /** If the code is `secret` and one side has no secret at all, this field identifies that side. */
+  /** The side that has no secret at all, if there is one. Applies to the `secret` code. */
   readonly withoutSecret?: 'here' | 'there';
 }
 

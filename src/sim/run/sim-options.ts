@@ -118,9 +118,9 @@ export interface SimDiscoveryOptions {
    * Maximum delay before discovery lists a new instance or stops listing a removed one. Each delay
    * is a seeded random value up to this maximum.
    *
-   * If `source` is `kubernetes`, the `lag` option controls how long the Kubernetes API takes to
-   * report a pod's IP address or a change in its container status. For this source, the value may
-   * exceed the peers' `discoveryDelay` option.
+   * If `source` is `kubernetes`, `lag` controls how long the Kubernetes API takes to report a pod's
+   * IP address or a change in its container status. With this source, you can set `lag` higher than
+   * the peers' `discoveryDelay` option.
    *
    * @default 2_000
    */

@@ -43,9 +43,8 @@ const sampleEveryMs = 100;
  * Requires `prom-client` 13.2 or later, or its successor `@prometheus-io/client` (which requires
  * Node 22). If both are installed, lockmesh uses the one that created your registry.
  *
- * @throws `TypeError` if an argument is invalid, the peer is closed, or the registration is a
- * duplicate. A duplicate means that this peer is already registered, or that the registry has
- * another open peer with the same `mesh` and `id`
+ * @throws `TypeError` if an argument is invalid, if the peer is closed or already registered, or if
+ * the registry has another open peer with the same `mesh` and `id`
  * @throws `AggregateError` if neither package is installed
  * @example
  * ```ts
