@@ -83,11 +83,11 @@ export interface AcquireOptions extends TryAcquireOptions {
    */
   readonly steal?: boolean | undefined;
   /**
-   * Locks that the caller already holds on this peer and will keep holding while it waits. The peer
-   * uses this list to detect deadlocks. Pass `[]` if the caller holds no locks. When a deadlock
-   * occurs, the most recent call in the cycle fails with a {@link DeadlockError} after about
-   * `deadlockProbeAfter` milliseconds. Locks that are released or lost during the wait are ignored.
-   * Cycles of more than 32 calls are not detected.
+   * Locks that the caller already holds on this peer and will keep holding while it waits, or `[]`
+   * if it holds none. The peer uses this list to detect deadlocks. When a deadlock occurs, the most
+   * recent call in the cycle fails with a {@link DeadlockError} after about `deadlockProbeAfter`
+   * milliseconds. Locks that are released or lost during the wait are ignored. Cycles of more than
+   * 32 calls are not detected.
    *
    * By default, the peer infers the held locks from the call's async context. This inference can be
    * wrong. For example, if a lock callback starts a server or a background task without awaiting
@@ -100,8 +100,8 @@ export interface AcquireOptions extends TryAcquireOptions {
 }
 
 /**
- * Options for `peer.acquireAny()`. Because any one of the requested locks is enough, the `holding`
- * option affects deadlock detection only if the caller already holds all of them.
+ * Options for `peer.acquireAny()`. The `holding` option affects deadlock detection only if the
+ * caller already holds all of the requested locks, because any one of them can end the wait.
  */
 export type AcquireAnyOptions = Omit<AcquireOptions, 'steal'>;
 
@@ -184,9 +184,9 @@ export interface Lock extends AsyncDisposable {
    * call returns. Does nothing if the lock has already been released or lost. You can pass this
    * method directly as a callback, as in `.finally(lock.release)`.
    *
-   * In a loop, `void lock.release()` is faster than `await lock.release()`, because the release and
-   * the next request are then sent together. If your code is about to exit the process or block the
-   * event loop, await the last release to make sure that it has been sent.
+   * In a loop, `void lock.release()` is faster than `await lock.release()`, because it lets the
+   * peer send the release together with the next request. If your code is about to exit the process
+   * or block the event loop, await the last release to make sure that it has been sent.
    *
    * @returns a promise that resolves when the release has been sent to the other peers, after which
    * the process can safely exit. It never rejects

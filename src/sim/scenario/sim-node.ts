@@ -356,11 +356,11 @@ export class SimNode {
   /**
    * Runs a program on this node. A program is the part of your service that uses locks. It runs
    * from the beginning each time the process starts. If the process is paused, asynchronous calls
-   * on {@link SimProcess} do not return until it resumes. If the process crashes, they never
+   * on {@link SimProcess} do not return until it resumes. If the process crashes, those calls never
    * return.
    *
-   * The run fails if the program throws, or if a listener on a peer, an election or a signal
-   * throws. However, the following errors are allowed:
+   * The simulation run fails if the program throws, or if an event listener throws (on a peer, an
+   * election or a signal). However, the following errors do not fail the run:
    *
    * - `signal.reason` or a `PeerClosedError`, once the node is shutting down.
    * - Errors thrown by a singleton with `per: 'always'`, by a logger, or by a callback that has

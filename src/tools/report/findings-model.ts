@@ -43,8 +43,8 @@ export const findingKinds = [
    */
   'duplicate-id',
   /**
-   * Peers have different options. If you use discovery, one of the discovered peers has a different
-   * value for `mesh` or `discover`. Compare these options on both sides.
+   * Peers have different options. With discovery, this finding means that a discovered peer has a
+   * different value for `mesh` or `discover`. Compare these options on both sides.
    *
    * With fixed voters, this finding means that a peer's mesh-wide options differ from the ones in
    * effect. It is marked `✕` if the difference prevents the peer from working, and `!` otherwise.
@@ -61,9 +61,9 @@ export const findingKinds = [
    * because any client can claim any peer ID. Then correct the secret. If only one side is granting
    * locks, keep its secret and change the secret on the other side.
    *
-   * If you pass `--discover`, a mismatch could also mean that your own shell has the wrong
-   * settings. For this reason, `doctor` reports a peer's secret or options as wrong only if the
-   * peers that disagree with it have a quorum.
+   * If you pass `--discover`, `doctor` reports a peer's secret or options as wrong only if the
+   * peers that disagree with that peer have a quorum. Otherwise, the mistake could be in your own
+   * shell's settings.
    */
   'secret',
   /** Two peers have no protocol version in common. Upgrade the older peer. */
