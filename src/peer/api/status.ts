@@ -230,7 +230,7 @@ export interface PeerStatus {
   readonly replicas: number;
   /** The current lease period, in milliseconds. */
   readonly lease: number;
-  /** The groups of voters responsible for lock names, and which of them have a quorum. */
+  /** Quorum status of the voter groups. Each lock name is assigned to one group. */
   readonly groups: GroupsStatus;
   /**
    * The current voters, sorted by id. If you use `discover`, the list is empty while the peer is
