@@ -144,7 +144,7 @@ const describers: Record<RolloutCode, Describer> = {
     const [staying, leaving] = split(waitingFor, voters);
     const steps = [
       leaving.length > 0 && `stop ${listOf(leaving)}`,
-      staying.length > 0 && `restart ${listOf(staying)} with these options`,
+      staying.length > 0 && `restart ${listOf(staying)} with the new options`,
     ];
     const todo = steps.filter(Boolean).join(', and ');
     return {
@@ -172,9 +172,10 @@ export function cureOfRefusal({ name, here, there }: OptionDifference): string |
   const areDisjoint = name === 'voters' && !here.split(' ').some((id) => theirs.includes(id));
   return areDisjoint
     ? inTwoSteps
-    : `Before you change the "${name}" option, upgrade any peers that run an older lockmesh ` +
-        'version. Keep the old options during the upgrade. If all peers already run the same ' +
-        'version, check that they use the same voter URLs.';
+    : 'Older lockmesh versions cannot connect to peers that have different options. ' +
+        `Before you change the "${name}" option, upgrade any peers that run an older version. ` +
+        'Keep the old options during the upgrade. If all peers already run the same version, ' +
+        'check that they use the same voter URLs.';
 }
 
 /** An added voter cannot start with the options in force, because they do not list it. */

@@ -28,19 +28,18 @@ const weekdays = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Frida
 export function expressionOf(when: unknown): CronExpression {
   const pattern = typeof when === 'string' ? when.trim() : '';
   if (/^(CRON_)?TZ=/i.test(pattern)) {
-    refuse(
-      act,
-      'the schedule must not start with TZ= or CRON_TZ= (use the "timezone" option instead)',
-      when,
+    throw new TypeError(
+      `Cannot ${act}: the TZ= and CRON_TZ= prefixes are not supported ` +
+        `(received ${describeValue(when)}). Use the "timezone" option instead`,
     );
   }
   if (pattern.startsWith('cron('))
     refuse(act, 'an AWS expression must not be wrapped in cron(...)', when);
   if (!cronShape.test(pattern)) {
-    const what =
-      "a cron expression with five or six fields, such as '0 3 * * *', or an interval in " +
-      'milliseconds';
-    refuse(act, `the schedule must be ${what}`, when);
+    throw new TypeError(
+      `Cannot ${act}: ${describeValue(when)} is not a valid schedule. Use a cron expression with ` +
+        "five or six fields, such as '0 3 * * *', or an interval in milliseconds (as a number)",
+    );
   }
   const fields = pattern.split(/\s+/);
   return isAws(fields) ? fromAws(fields) : { pattern, sunday: 0 };
@@ -89,7 +88,7 @@ export function ambiguityOf(when: unknown): string | null {
   const quartz = numbers.includes(0) ? '' : `, or as ${withNames(field, 1)} to match Quartz`;
   return (
     `The weekday in ${describeValue(when)} is ambiguous: lockmesh follows Spring and reads ` +
-    `${reading}, but Quartz counts from Sunday as day 1. ` +
+    `${reading}, but in Quartz, day 1 is Sunday. ` +
     `Write the weekday as ${withNames(field, 0)} to keep the current schedule${quartz}.`
   );
 }

@@ -28,15 +28,20 @@ export function listenOf(value: unknown): ResolvedListen | null {
   const listen = optionGroupOf('listen', value, ['host', 'path', 'port', 'server']);
   if (listen.server !== undefined) return onServer(listen);
   if (listen.path !== undefined) {
-    return refuseOption('listen.path', 'used with listen.server', 'a path but no server');
+    const message =
+      'Cannot create peer: listen.path can only be used with listen.server. Remove listen.path, ' +
+      'or pass your HTTP server as listen.server';
+    throw new ConfigError(message, { field: 'listen.path' });
   }
   const port = numberOf('listen.port', listen.port, { min: 0, max: 65_535, whole: true });
   const { host } = listen;
   if (host === undefined) return { port };
   if (typeof host === 'string' && (isIPv6(host) || /^[^\s:/[\]]+$/.test(host)))
     return { host, port };
-  const wanted = "this host's name or IP address, without a scheme, port or brackets";
-  return refuseOption('listen.host', wanted, describeValue(host));
+  const message =
+    `Cannot create peer: listen.host is invalid (received ${describeValue(host)}). ` +
+    "Use this host's name or IP address, without a scheme, port or brackets";
+  throw new ConfigError(message, { field: 'listen.host' });
 }
 
 function onServer(listen: RawOptions): SharedServer {
@@ -48,8 +53,10 @@ function onServer(listen: RawOptions): SharedServer {
     return refuseOption('listen.server', 'an HTTP server', describeValue(server));
   const path = listen.path ?? '/';
   if (typeof path === 'string' && isPath(path)) return { server, path };
-  const wanted = 'a URL path that starts with / and contains no spaces, ? or #';
-  return refuseOption('listen.path', wanted, describeValue(path));
+  const message =
+    `Cannot create peer: listen.path is invalid (received ${describeValue(path)}). ` +
+    'Use a URL path that starts with "/" and does not contain spaces, "?" or "#"';
+  throw new ConfigError(message, { field: 'listen.path' });
 }
 
 /** Whether a url keeps `path` unchanged. No other path can reach the server. */
