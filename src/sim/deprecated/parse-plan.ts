@@ -268,5 +268,5 @@ function objectOf<Key extends string>(
   const given: object = record(value, path);
   const other = Object.keys(given).find((key) => keys.every((known) => known !== key));
   if (other === undefined) return { ...given };
-  throw new InvalidValue(`${path} may only have the fields ${keys.join(', ')}, received ${other}`);
+  throw new InvalidValue(`unknown field "${other}" in ${path}. Valid fields: ${keys.join(', ')}`);
 }

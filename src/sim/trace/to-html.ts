@@ -121,7 +121,7 @@ function headerOf(timeline: Timeline, title: string, report: TraceReport | undef
 <option value="-1">All resources</option>${names.join('')}
 </select>
 <button type="button" id="keepAlives" aria-pressed="false">Keep-alives</button>
-<button type="button" id="axis" aria-pressed="false">Time to scale</button>
+<button type="button" id="axis" aria-pressed="false">Proportional time</button>
 <button type="button" id="out" aria-label="Zoom out">−</button>
 <button type="button" id="in" aria-label="Zoom in">+</button>
 <button type="button" id="fit">Fit</button>
