@@ -182,7 +182,7 @@ function findOneZone(seekers: readonly Seeker[]): Finding[] {
   });
   if (count < 3 || together.length <= count / 2) return [];
   const ids = describeList(together.map(({ id }) => id).sort());
-  const what = `${together.length} of ${count} voters run in the same zone: ${ids}.`;
+  const what = `${together.length} of ${count} voters (${ids}) are in the same zone.`;
   const why =
     'If that zone fails, all locks will be lost, and locking will stop until a new mesh forms.';
   const mend = `${zoneCure}.`;
