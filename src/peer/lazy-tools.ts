@@ -31,10 +31,17 @@ export function lazyPage(peer: Peer, secrets: readonly string[], options: unknow
   const act = 'serve the dashboard';
   const { password, trustLoopback } = optionsOf(options, act, ['password', 'trustLoopback']);
   if (password !== undefined) {
-    if (typeof password !== 'string')
-      return refuse(act, 'the "password" option must be a string', typeof password);
-    if (password.length < 8)
-      refuse(act, 'the "password" option must be at least 8 characters long', password.length);
+    if (typeof password !== 'string') {
+      throw new TypeError(
+        `Cannot ${act}: the "password" option must be a string, received type ${typeof password}`,
+      );
+    }
+    if (password.length < 8) {
+      throw new TypeError(
+        `Cannot ${act}: the "password" option is too short (length ${password.length}). ` +
+          'Use at least 8 characters',
+      );
+    }
     if (isPlaceholder(password))
       refuse(act, 'the "password" option must not be a placeholder', password);
   }
@@ -42,10 +49,9 @@ export function lazyPage(peer: Peer, secrets: readonly string[], options: unknow
     return refuse(act, 'trustLoopback must be true or false', trustLoopback);
   }
   if (trustLoopback === false && password === undefined && secrets.length === 0) {
-    refuse(
-      act,
-      'with trustLoopback: false and no secret, the "password" option must be set',
-      password,
+    throw new TypeError(
+      `Cannot ${act}: trustLoopback is false, but there is no password or mesh secret to sign ` +
+        'in with. Set the "password" option',
     );
   }
   let loading: Promise<RequestListener> | undefined;

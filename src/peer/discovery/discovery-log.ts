@@ -119,9 +119,9 @@ export class DiscoveryLog {
       founding: 'it has no quorum',
       'newer-mesh': 'a newer mesh is running',
       pause:
-        'it was paused or its wall clock jumped forward. The gap was longer than both ' +
+        'it was paused or its wall clock jumped forward. The pause or jump was longer than both ' +
         'discoveryDelay and the lease period, so the other instances may have continued ' +
-        'without it. The peer is now looking for a mesh to join.',
+        'without this peer. It is now looking for a mesh to join.',
       hidden:
         `it cannot recreate its socket file in ${describeSource(this.#source)}. Without that ` +
         'file, other instances cannot find this peer. Check the directory. The peer will ' +

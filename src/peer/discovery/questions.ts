@@ -11,7 +11,7 @@ import type { Connection } from '../runtime/transport.ts';
 import { wait } from '../runtime/wait.ts';
 import { isMismatch } from './explanations.ts';
 import { ReportCodec, type Sender } from './messages.ts';
-import { compareServices } from './service.ts';
+import { compareServices, type Service } from './service.ts';
 
 /** A connection that this peer has dialled. */
 interface Line {
@@ -126,7 +126,7 @@ export class Questions {
     if (service === 'same') return { kind: 'answers', report: theirs, question: own };
     // Another service has the address now, so no instance of this service runs there.
     if (service === 'other') return { kind: 'refuses' };
-    const detail = `${theirs.id} is in ${theirs.service}, but this peer is in ${own.service}`;
+    const detail = `${theirs.id} ${describeService(theirs)}, but this peer ${describeService(own)}`;
     throw new DialError({ code: 'mesh', detail });
   }
 
@@ -173,6 +173,11 @@ export class Questions {
     this.#expiries.delete(dial);
     dial.connection.destroy('No more questions');
   }
+}
+
+function describeService({ service, serviceParts }: Service): string {
+  if (!serviceParts) return `is in ${service}`;
+  return `is in mesh ${serviceParts.mesh} and uses ${serviceParts.source} for discovery`;
 }
 
 const unreadable =

@@ -198,9 +198,9 @@ export function otherMeshWarning(peer: string): PeerWarning {
 
 export function certificateWarning(): PeerWarning {
   const message =
-    'Other peers reject the certificate in tls.cert when this peer connects to them, because its ' +
-    'extended key usage allows only server authentication. Use a certificate that also allows ' +
-    'client authentication. If the certificate is from a public CA, omit tls.ca and ' +
+    'The certificate in tls.cert allows only server authentication (extended key usage), so ' +
+    'other peers will reject it when this peer connects to them. Use a certificate that also ' +
+    'allows client authentication. If the certificate is from a public CA, omit tls.ca and ' +
     'authenticate peers with a secret instead.';
   return { type: 'certificate', message };
 }

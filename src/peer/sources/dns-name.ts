@@ -5,7 +5,6 @@ import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { ConfigError } from '../api/errors.ts';
 import { describeValue } from '../api/words.ts';
-import { refuseOption } from '../options/checks.ts';
 import { addressOf } from '../options/ip-addresses.ts';
 import { isLoopback } from '../options/resolve-access.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
@@ -39,19 +38,19 @@ export async function checkName({ name, port }: DnsName): Promise<void> {
   const received = describeValue(`${name}:${port}`);
   const own = hostname().toLowerCase();
   if ([own, own.split('.')[0]].includes(name.replace(/\.$/, ''))) {
-    refuseOption('discover', wanted, `${received}, which is this machine's own host name`);
+    refuseName(`${received} uses this machine's own host name`);
   }
   const answer = await inTime(lookUp(name), firstAnswerMs);
   if (!Array.isArray(answer)) return;
   const loopback = loopbackIn(answer);
-  if (loopback)
-    refuseOption(
-      'discover',
-      wanted,
-      `${received}, which resolves to a loopback address (${loopback})`,
-    );
+  if (loopback) refuseName(`${received} resolves to a loopback address (${loopback})`);
   const fault = faultOfHostsFile(name, answer);
   if (fault) throw new ConfigError(`Cannot create peer: ${fault}`, { field: 'discover' });
+}
+
+function refuseName(fault: string): never {
+  const message = `Cannot create peer: ${fault}. Set the "discover" option to ${wanted}`;
+  throw new ConfigError(message, { field: 'discover' });
 }
 
 /** musl returns at most 48 addresses, and Route 53 returns 8. So peers share lists (rule 13.3). */

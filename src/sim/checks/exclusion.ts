@@ -21,7 +21,7 @@ export class Exclusion extends Checker {
       this.violate(
         `two holders: ${describeClaim(claim)}, conflicts with ${describeClaim(rival)}. ` +
           `According to the clocks on node ${rival.core.host.name} (${clocks}), ` +
-          'the earlier lock has not expired yet',
+          'the earlier claim has not expired yet',
       );
     }
   }

@@ -83,7 +83,7 @@ export class ToldFirst extends Checker {
         `${describeClaim(claim)}, replaced ${describeClaim(rival)}. The previous holder was ` +
           'not notified in time that it had lost the lock, even though its process was running. ' +
           'That process was last active at ' +
-          `${msOf(steppedUs)} ms (${describeClocks(host)})`,
+          `${msOf(steppedUs)} ms. Its clocks now read: ${describeClocks(host)}`,
       );
     }
   }

@@ -7,7 +7,6 @@
 
 import { describeValue } from '../../peer/api/words.ts';
 import { coreVersion } from '../../protocol/wire/version.ts';
-import { refuse } from '../refusals.ts';
 
 /** With another core, the same seed gives another run, which may pass by chance. */
 const tokenVersion = coreVersion;
@@ -32,24 +31,28 @@ export function formatToken({ fingerprint, seed, kept }: SimRunName): string {
 
 /** @throws `TypeError` for an invalid token, or a token of another version */
 export function parseToken(token: unknown): SimRunName {
-  const act = 'replay';
   const text = typeof token === 'string' ? token.trim() : '';
   const match = tokenShape.exec(text);
-  const example = `sim1-v${tokenVersion}-0f3c9a21-7`;
-  const shape = `the token must come from a failure report and look like ${example}`;
-  if (match === null) return refuse(act, shape, token);
+  if (match === null) throw invalidToken(token);
   const [, version = '2', fingerprint = '', seed = '', bits] = match;
   if (Number(version) !== tokenVersion) {
     throw new TypeError(
-      `Cannot ${act}: the token is from a different version of lockmesh, so it cannot reproduce ` +
+      'Cannot replay: the token is from a different version of lockmesh, so it cannot reproduce ' +
         `the original run (expected the prefix sim1-v${tokenVersion}, received ` +
         `${describeValue(token)}). Either install that version, or rerun the simulation to get ` +
         'a new token',
     );
   }
   const number = Number.parseInt(seed, 36);
-  if (!Number.isSafeInteger(number)) return refuse(act, shape, token);
+  if (!Number.isSafeInteger(number)) throw invalidToken(token);
   return { fingerprint, seed: number, kept: bits === undefined ? null : indicesIn(bits) };
+}
+
+function invalidToken(token: unknown): TypeError {
+  return new TypeError(
+    `Cannot replay: invalid token (received ${describeValue(token)}). Copy the token from a ` +
+      `failure report. A valid token looks like sim1-v${tokenVersion}-0f3c9a21-7`,
+  );
 }
 
 function indicesIn(bits: string): readonly number[] {

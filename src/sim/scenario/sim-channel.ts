@@ -1,5 +1,6 @@
 /** Channels between the programs of nodes. They use the same simulated network as the peers. */
 
+import { describeValue } from '../../peer/api/words.ts';
 import type { Connection } from '../../peer/runtime/transport.ts';
 import { functionOf, refuse } from '../refusals.ts';
 import type { RunState } from '../run/run-state.ts';
@@ -156,7 +157,9 @@ export function connectTo(
   requireService('connect', service);
   if (!runState.world.hosts.has(node)) {
     const known = [...runState.world.hosts.keys()].join(', ');
-    return refuse('connect', `the node must be one of ${known}`, node);
+    throw new TypeError(
+      `Cannot connect: unknown node ${describeValue(node)}. Valid nodes: ${known}`,
+    );
   }
   const transport = runState.world.network.transport(process, '', true);
   const connection = transport.dial(urlOfService(node, service));

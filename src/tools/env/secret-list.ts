@@ -115,7 +115,7 @@ function faultInList(secret: string, list: string): string | undefined {
   if (!/,\s/.test(list) || !/\s/.test(secret)) return undefined;
   if (!/[\w+/=-]{32}/.test(list) && !/[.!?]$|(^|\s)#/.test(secret)) return undefined;
   const mend =
-    'If it is a comment, remove it. If it is a secret, remove the spaces after the commas ' +
-    'that separate the secrets';
+    'If it is a comment, remove it. If it is a secret, you can skip this check by removing the ' +
+    'spaces after the commas in the list';
   return `looks like a comment, but would be used as a secret. ${mend}`;
 }
