@@ -45,7 +45,7 @@ export function describeWait(wait: Wait, setting: Setting): string {
         'every instance (see the discoveryDelay option)' +
         (isFolder(setting)
           ? ''
-          : '. After that, this peer waits for one lease period so that any old locks expire') +
+          : '. After that, this peer will wait one lease period for any old locks to expire') +
         describeMissing(setting)
       );
     case 'old-locks':
@@ -107,7 +107,8 @@ function describeMissing({ addresses, list, unanswered }: Setting): string {
 }
 
 function describeUnlisted({ addresses, advertise, list, source }: Setting): string {
-  const lists = `discovery (${describeSource(source)}) lists ${fewOf(list)}, but not this`;
+  const missing = list.length === 0 ? 'not even one for this' : 'but not this';
+  const lists = `discovery (${describeSource(source)}) lists ${fewOf(list)}, ${missing}`;
   // `lockmesh run` has an address only if it is listed.
   if (addresses.length === 0) {
     return (
@@ -230,7 +231,10 @@ export function silentCure(cause: string | undefined, isInFolder: boolean, pid?:
       process.platform === 'win32'
         ? 'the handle list in Resource Monitor (resmon)'
         : 'the output of ss -xlp or lsof -U';
-    return `That process ${advice}. To identify it, look for the discovery directory in ${where}`;
+    return (
+      `The process at that address ${advice}. To find the process, search for the path of the ` +
+      `discovery directory in ${where}`
+    );
   }
   if (isMute) {
     return (

@@ -8,7 +8,7 @@ import { isValue, valueBytesMax } from '../../protocol/model/resources.ts';
 import type { Election, ElectOptions, Leader, LeaderWork } from '../api/election.ts';
 import { type LockmeshError, OverloadedError } from '../api/errors.ts';
 import type { RunningSingleton } from '../api/singleton.ts';
-import { describeNames } from '../api/words.ts';
+import { describeNames, describeValue } from '../api/words.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import type { Calls } from '../locks/calls.ts';
 import { acquireRequestOf } from '../locks/lock-request.ts';
@@ -64,7 +64,12 @@ export class Elections {
     const act = 'create a singleton';
     const given = Object.entries(options).filter(([, value]) => value !== undefined);
     const unknown = given.map(([option]) => option).find((option) => option !== 'per');
-    if (unknown !== undefined) refuse(act, "per: 'always' must be the only option", unknown);
+    if (unknown !== undefined) {
+      throw new TypeError(
+        `Cannot ${act}: the ${describeValue(unknown)} option is not allowed with per: 'always', ` +
+          'which takes no other options',
+      );
+    }
     const claim = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
     const standing = new StandingSingleton(this.#context, claim, work);
     this.#standing.add(standing);

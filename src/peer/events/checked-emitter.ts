@@ -4,7 +4,7 @@
  */
 
 import { EventEmitter } from 'node:events';
-import { describeList } from '../api/words.ts';
+import { describeValue } from '../api/words.ts';
 import { refuse } from '../options/checks.ts';
 import { runHoldingNothing } from '../runtime/reentrancy.ts';
 import type { Log } from './log.ts';
@@ -85,8 +85,10 @@ export class CheckedEmitter extends EventEmitter {
   /** @throws `TypeError` */
   #checked([event, listener]: Registration): Registration {
     if (event !== 'error' && !this.#events.some((known) => known === event)) {
-      const known = this.#events.map((name) => `'${name}'`);
-      refuse('listen', `the event must be ${describeList(known, 'or')}`, event);
+      const valid = this.#events.join(', ');
+      throw new TypeError(
+        `Cannot listen: unknown event ${describeValue(event)}. Valid events: ${valid}`,
+      );
     }
     if (typeof listener !== 'function') {
       refuse(`listen for ${String(event)}`, 'the listener must be a function', listener);

@@ -276,8 +276,8 @@ export class RunOnce {
 
   #oldVotersError(lock: HeldLock): NoQuorumError {
     const why =
-      'too many voters run an older lockmesh version that does not store results. Upgrade ' +
-      'those voters first';
+      'too many voters are running an older lockmesh version that does not store results. ' +
+      'Upgrade those voters first';
     return this.#context.records.noQuorumError(lock, why);
   }
 }

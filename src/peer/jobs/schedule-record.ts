@@ -11,8 +11,8 @@ import { unreadableWarning } from './schedule-warnings.ts';
 import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
 
 const oldVoters =
-  'too many voters run an older lockmesh version that does not store job history. Upgrade all ' +
-  'instances';
+  'too many voters are running an older lockmesh version that does not store job history. ' +
+  'Upgrade all instances';
 
 const saveAgainMsMax = 600_000;
 

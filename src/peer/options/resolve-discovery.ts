@@ -4,6 +4,7 @@ import { isIP } from 'node:net';
 import { folder, kubernetes, network, type Platform } from '../../protocol/discovery/platform.ts';
 import type { Wish } from '../../protocol/discovery/report.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
+import { ConfigError } from '../api/errors.ts';
 import type { ListAddresses } from '../api/options.ts';
 import { describeValue } from '../api/words.ts';
 import { numberOf, type RawOptions, refuseOption } from './checks.ts';
@@ -66,7 +67,13 @@ const excluded = {
   stateFile: 'With discovery, a restarted peer gets a new id and does not need its old state',
 } as const;
 
-const notInFolder = 'omitted when "discover" is a directory (peers connect through socket files)';
+const notInFolder =
+  'must be omitted when "discover" is a directory, because peers connect through socket files';
+
+/** For an option that is missing or not allowed, whatever its value. */
+function refuseUse(field: string, why: string): never {
+  throw new ConfigError(`Cannot create peer: ${field} ${why}`, { field });
+}
 
 /** @throws {ConfigError} for the first invalid option */
 export function discoveryOf(raw: RawOptions, zone: string): Omit<ResolvedDiscovery, 'wish'> {
@@ -94,7 +101,7 @@ export function discoveryOf(raw: RawOptions, zone: string): Omit<ResolvedDiscove
 function advertiseOf(value: unknown, source: Source): string | undefined {
   if (value === undefined) return undefined;
   const received = describeAddress(value);
-  if (source.kind === 'folder') return refuseOption('advertise', notInFolder, received);
+  if (source.kind === 'folder') return refuseUse('advertise', notInFolder);
   const address = typeof value === 'string' ? parseAddress(value) : null;
   if (address === null) {
     const hint =
@@ -169,22 +176,20 @@ function zoneOf(value: unknown): string {
 export function listenFor(source: Source, raw: RawOptions): ResolvedListen | null {
   if (source.kind === 'folder') {
     for (const name of ['listen', 'tls']) {
-      if (raw[name] !== undefined) refuseOption(name, notInFolder, 'an object');
+      if (raw[name] !== undefined) refuseUse(name, notInFolder);
     }
     return null;
   }
   const listen = listenOf(raw.listen) ?? ('port' in source ? { port: source.port } : null);
   if (listen === null) {
-    return refuseOption(
+    return refuseUse(
       'listen',
-      'set when "discover" is a function',
-      'no value. For example, use listen: { port: 7400 }',
+      'must be set when "discover" is a function. For example, use listen: { port: 7400 }',
     );
   }
   if ('server' in listen) {
-    const wanted = 'omitted when "discover" is set';
-    const received = 'a server. With discovery, each peer needs its own port';
-    return refuseOption('listen.server', wanted, received);
+    const why = 'must be omitted when "discover" is set, because each peer needs its own port';
+    return refuseUse('listen.server', why);
   }
   if (source.kind === 'function' || listen.port === source.port) return listen;
   // The platform maps the advertised port to this one.
@@ -200,6 +205,6 @@ export function listenFor(source: Source, raw: RawOptions): ResolvedListen | nul
 export function requireNoDiscovery(raw: RawOptions): void {
   for (const name of ['advertise', 'discoveryDelay', 'zone']) {
     if (raw[name] !== undefined)
-      refuseOption(name, 'used with the "discover" option', `"${name}" without "discover"`);
+      refuseUse(name, 'can only be used with the "discover" option, which is not set');
   }
 }

@@ -179,7 +179,10 @@ function deadlockProbeOf(raw: RawOptions): number {
 
 function idOf(raw: RawOptions): PeerId {
   if (raw.id === undefined && raw.voters !== undefined) {
-    return refuseOption('id', 'set when you use the "voters" option', `no id. Use ${idWanted}`);
+    const message =
+      'Cannot create peer: id must be set when you use the "voters" option. ' +
+      `An id consists of ${idWanted}`;
+    throw new ConfigError(message, { field: 'id' });
   }
   const id = raw.id ?? defaultId;
   return isPeerId(id) ? id : refuseOption('id', idWanted, describeValue(id));
@@ -205,7 +208,12 @@ function votersOf(raw: RawOptions, id: PeerId): ReadonlyMap<PeerId, string> {
   }
   const urls = new Map<PeerId, string>();
   for (const [voter, url] of entries) {
-    if (!isPeerId(voter)) return refuseOption('an id among voters', idWanted, describeValue(voter));
+    if (!isPeerId(voter)) {
+      const message =
+        `Cannot create peer: "voters" contains an invalid id, ${describeValue(voter)}. ` +
+        `An id consists of ${idWanted}`;
+      throw new ConfigError(message, { field: 'an id among voters' });
+    }
     urls.set(voter, voter === id && url === '' ? '' : voterUrlOf(`voters.${voter}`, url));
   }
   requireDistinct(urls);
@@ -255,7 +263,7 @@ function loggerOf({ logger }: RawOptions): Logger | false | null {
   if (logger === undefined) return null;
   if (isRecord(logger) && isWinston(logger)) return fromWinston(logger);
   if (logger === false || isLogger(logger)) return logger;
-  const wanted = 'false, or an object with the methods debug, info, warn and error';
+  const wanted = 'false or a logger object (with debug, info, warn and error methods)';
   return refuseOption('logger', wanted, describeValue(logger));
 }
 
@@ -305,7 +313,9 @@ function requireRole({ id, listen, mesh }: ResolvedOptions): void {
   }
   const isReached = members || voters.length > 1;
   if (isReached && listen === null) {
-    refuseOption('listen', 'set so that other peers can reach this voter', 'no value');
+    const message =
+      'Cannot create peer: listen must be set so that other peers can reach this voter';
+    throw new ConfigError(message, { field: 'listen' });
   }
 }
 

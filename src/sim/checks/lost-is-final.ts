@@ -25,8 +25,8 @@ export class LostIsFinal extends Checker {
   #object(claim: Claim, was: string): void {
     const { core, validForMs } = claim;
     this.violate(
-      `node ${core.host.name} did not report a lock as lost, even though the lock ${was}. ` +
-        `Affected lock: ${describeClaim(claim)}. Remaining validity: ${validForMs} ms ` +
+      `node ${core.host.name} did not report a claim as lost, even though the claim ${was}. ` +
+        `Affected claim: ${describeClaim(claim)}. Remaining validity: ${validForMs} ms ` +
         `(${describeClocks(core.host)})`,
     );
   }

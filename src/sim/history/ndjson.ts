@@ -80,7 +80,7 @@ function faultOf(value: unknown): string | null {
   if (!isRecord(value)) return `must be an object, received ${showValue(value)}`;
   const { client, hold, op, permits, token } = value;
   if (typeof client !== 'string') return wanted('client', 'a string', client);
-  if (!isAct(op)) return wanted('op', `one of ${acts.join(', ')}`, op);
+  if (!isAct(op)) return `${invalid('op', op)}. Valid values: ${acts.join(', ')}`;
   if (hold !== undefined && typeof hold !== 'string') return wanted('hold', 'a string', hold);
   if (permits !== undefined && !(Number.isSafeInteger(permits) && Number(permits) >= 1)) {
     return wanted('permits', 'an integer of at least 1', permits);
@@ -125,10 +125,10 @@ function faultOfResult(
 ): string | null {
   const lawful: readonly unknown[] = resultsOf[op];
   if (!lawful.includes(result)) {
-    return wanted('result', `one of ${lawful.join(', ')} when op is ${op}`, result);
+    return `${invalid('result', result)}. Valid values for op "${op}": ${lawful.join(', ')}`;
   }
   if (returned === null && result !== 'unknown') {
-    return wanted('result', 'unknown when return is null', result);
+    return wanted('result', '"unknown" when "return" is null', result);
   }
   const isGrant = result === 'ok' && (op === 'acquire' || op === 'try');
   return token === undefined || isGrant
@@ -138,6 +138,10 @@ function faultOfResult(
 
 function wanted(field: string, what: string, received: unknown): string {
   return `${field} must be ${what}, received ${showValue(received)}`;
+}
+
+function invalid(field: string, received: unknown): string {
+  return received === undefined ? `${field} is missing` : `invalid ${field} ${showValue(received)}`;
 }
 
 function isAct(value: unknown): value is HistoryAct {

@@ -122,9 +122,9 @@ function nameOf(token: string, { fingerprint }: ResolvedSim): SimRunName {
   const name = parseToken(token);
   if (name.fingerprint === fingerprint) return name;
   throw new TypeError(
-    `Cannot replay: the token is from a run with different options (expected ${fingerprint} in ` +
-      `the token, received ${describeValue(token)}). These options must match the original run: ` +
-      'nodes, peer, network, faults, cold and discovery',
+    `Cannot replay: the token ${describeValue(token)} is from a run with different options ` +
+      `(its fingerprint is ${name.fingerprint}, but this run's is ${fingerprint}). These options ` +
+      'must match the original run: nodes, peer, network, faults, cold and discovery',
   );
 }
 

@@ -358,7 +358,7 @@ function readOptions(value: unknown): NodeOptions {
     resolveOptions(peerOptionsOf(options));
   } catch (error) {
     throw new read.InvalidValue(
-      `"options" must be a valid peer configuration: ${(error as Error).message}`,
+      `"options" is not a valid peer configuration (${(error as Error).message})`,
     );
   }
   return options;

@@ -73,14 +73,18 @@ function resolve(raw: RawOptions): ObserverSetup {
   };
   if (raw.discover === undefined) {
     const given: readonly unknown[] = Array.isArray(raw.url) ? raw.url : [raw.url];
-    if (given.length === 0) refuseOption('url', 'at least one URL', 'none');
+    if (given.length === 0) refuseOption('url', 'at least one URL', 'an empty array');
     const urls = given.map((url) => urlOf(url, tls !== null));
     return { urls, ...dialling(new WebSocketTransport(access)) };
   }
-  if (raw.url !== undefined) refuseOption('url', 'omitted when "discover" is set', 'both');
+  if (raw.url !== undefined) {
+    const message = 'Cannot create observer: url must be omitted when "discover" is set';
+    throw new ConfigError(message, { field: 'url' });
+  }
   const source = sourceOf(raw.discover);
   if (source.kind === 'folder' && tls !== null) {
-    refuseOption('tls', 'omitted when "discover" is a directory', 'certificates');
+    const message = 'Cannot create observer: tls must be omitted when "discover" is a directory';
+    throw new ConfigError(message, { field: 'tls' });
   }
   const { discovery, transport } = openSource(source, access);
   const scheme = tls === null ? 'ws' : 'wss';
