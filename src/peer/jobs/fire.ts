@@ -1,7 +1,8 @@
 /** Tells what a scheduler has passed to a job: a time, a text, or nothing (rule 15.2). */
 
 import type { DateLike, Fire, UntimedFire } from '../api/singleton.ts';
-import { isRecord, refuse } from '../options/checks.ts';
+import { describeValue } from '../api/words.ts';
+import { isRecord } from '../options/checks.ts';
 
 export type JobFire =
   | { readonly kind: 'untimed' }
@@ -32,9 +33,10 @@ export function fireOf(fire: Fire | undefined, wall: number): JobFire {
       throw new TypeError(
         'Cannot run: the "fire" argument must be a valid date, received Invalid Date',
       );
-    const expected =
-      'a Date, a timestamp in milliseconds, a string, or an object with a date property';
-    return refuse('run', `the "fire" argument must be ${expected}`, fire);
+    throw new TypeError(
+      `Cannot run: invalid "fire" argument (received ${describeValue(fire)}). Pass a Date, ` +
+        'a timestamp in milliseconds, a string, or an object with a date property',
+    );
   }
   if (!Number.isInteger(value) || value < timeMin || value > timeMax)
     return { kind: 'text', value };

@@ -195,13 +195,13 @@ function timeoutError(report: WaitReport, context: FailureContext): LockTimeoutE
   const holders = report.holders.map((holder) => holderOf(holder, wallMs));
   const voters = votersOf(report, context);
   const within = timeoutMs > 0 ? `within ${timeoutMs} ms` : 'immediately';
-  const reasons = [describeHolders(report.holders), describeAhead(report)].filter(Boolean);
+  const reasons = [describeHolders(report.holders)].filter(Boolean);
   if (isBehindOlder(report)) reasons.push(behindOlder);
   const group = groupWithoutQuorum(report, quorum);
   const why = reasons.length === 0 ? '' : `, ${reasons.join(', ')}`;
   const missing = group ? `. No quorum: ${describeNoQuorum(group, report, context)}` : '';
   const what = `Cannot acquire ${describeRequest(request)}`;
-  const message = `${what}: not granted ${within}${why}${missing}`;
+  const message = `${what}: not granted ${within}${why}${describeAhead(report)}${missing}`;
   const { ahead } = report;
   return new LockTimeoutError(message, { names, timeout: timeoutMs, holders, ahead, voters });
 }
@@ -327,6 +327,7 @@ function describeHolders(holders: readonly KnownHolder[]): string {
 function describeAhead({ ahead, holders }: WaitReport): string {
   const count = ahead - holders.length;
   if (count <= 0) return '';
-  const claims = count === 1 ? 'request is holding or waiting' : 'requests are holding or waiting';
-  return `${count} ${holders.length > 0 ? 'more' : 'other'} ${claims}`;
+  const others = `${count} ${holders.length > 0 ? 'more' : 'other'}`;
+  const subject = `${others} ${count === 1 ? 'request is' : 'requests are'}`;
+  return `. ${subject} holding or waiting for the lock`;
 }

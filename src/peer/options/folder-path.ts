@@ -13,7 +13,7 @@ export function isFolderPath(text: string): boolean {
 /** Each of these slips names another folder than was meant, and so gives a second mesh. */
 export function folderOf(text: string): string {
   if (process.platform !== 'win32' && !/^~?\//.test(text)) {
-    const wanted = 'a POSIX path that starts with / or ~/, such as ~/.billing-locks';
+    const wanted = 'a POSIX path that starts with / or ~/ (such as ~/.billing-locks)';
     refuseOption('discover', wanted, `the Windows path ${describeValue(text)}`);
   }
   const path = text.replace(/^~/, () => homeFor(text));

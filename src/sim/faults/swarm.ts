@@ -1,5 +1,6 @@
 /** Random faults for scenarios, generated from the seed. The scenario supplies the operations. */
 
+import { describeValue } from '../../peer/api/words.ts';
 import { booleanOf, knownOptions, msOf, refuse } from '../refusals.ts';
 import { Stream, type Weighted, weighted } from '../world/random.ts';
 import type { FaultKind, FaultStep, PlanMesh } from './fault.ts';
@@ -121,7 +122,10 @@ export function swarm(options: SwarmOptions = {}): Swarm {
   booleanOf(act, guests, 'guests');
   if (!Array.isArray(kinds)) refuse(act, 'the "kinds" option must be a list', kinds);
   for (const kind of kinds) {
-    if (!all.includes(kind)) refuse(act, `each fault kind must be one of ${all.join(', ')}`, kind);
+    if (all.includes(kind)) continue;
+    throw new TypeError(
+      `Cannot ${act}: unknown fault kind ${describeValue(kind)}. Valid kinds: ${all.join(', ')}`,
+    );
   }
   const forMs = Math.round(msOf(act, options.for ?? 60_000, 'for'));
   const made = Object.freeze({

@@ -88,20 +88,22 @@ export function explain(
 }
 
 function reasonFor(history: readonly HistoryOperation[], { move, obstacle }: Stuck): string {
-  const who = obstacle.grants.map((grant) => describeHolder(history, grant)).join(', ');
+  // The grant with the higher token may have been released since.
+  const verb = obstacle.reason === 'token' ? 'had already acquired' : undefined;
+  const who = obstacle.grants.map((grant) => describeHolder(history, grant, verb)).join(' and ');
   switch (obstacle.reason) {
     case 'taken':
-      return `${who}, and that lock is still held`;
+      return `the lock was granted, but ${who}`;
     case 'held already':
-      return `${who}, and this operation reuses the same hold id while the lock is still held`;
+      return `the operation reuses a hold id that is still in use: ${who}`;
     case 'token':
-      return `${who}, and a later grant must have a higher token`;
+      return `the fencing token did not increase: ${who}`;
     case 'still held':
-      return `${who}, and that lock was neither released nor lost`;
+      return `the operation reports that the lock is no longer held, but ${who}`;
     case 'free':
       return who === ''
         ? 'the request was denied although no client holds the lock'
-        : `${who}, but that is no reason to deny the request`;
+        : `the request was denied although it does not conflict with any holder: ${who}`;
     case 'not held':
       return move.kind === 'end'
         ? 'the operation gives up a lock that was never granted, or was already released or lost'
@@ -109,13 +111,16 @@ function reasonFor(history: readonly HistoryOperation[], { move, obstacle }: Stu
   }
 }
 
-function describeHolder(history: readonly HistoryOperation[], grant: Move): string {
-  const holds = grant.isShared ? 'shares' : 'holds';
+function describeHolder(
+  history: readonly HistoryOperation[],
+  grant: Move,
+  verb = grant.isShared ? 'shares' : 'holds',
+): string {
   const { client, names } = holderOf(history, grant);
   const token = history[grant.index]?.token;
   const what = names.map((name) => JSON.stringify(name)).join(', ');
   const tokenText = token === undefined ? '' : ` with token ${token}`;
-  return `${client} ${holds} ${what}${tokenText} (operation ${grant.index + 1})`;
+  return `${client} ${verb} ${what}${tokenText} (operation ${grant.index + 1})`;
 }
 
 function holderOf(history: readonly HistoryOperation[], { index }: Move): HistoryHolder {

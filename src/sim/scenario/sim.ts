@@ -1,5 +1,6 @@
 /** A simulated mesh as the author of a scenario sees it. */
 
+import { describeValue } from '../../peer/api/words.ts';
 import type { Shape } from '../faults/fault.ts';
 import { knownOptions, msOf, refuse } from '../refusals.ts';
 import { outside } from '../run/resolve-sim.ts';
@@ -95,8 +96,11 @@ export class Sim {
    * @throws `TypeError` if the simulation does not use the `discovery` option
    */
   get deployment(): SimDeployment {
-    const wanted = 'the "discovery" option must be set (use {} for the defaults)';
-    return this.#deployment ?? refuse('use sim.deployment', wanted, undefined);
+    if (this.#deployment !== null) return this.#deployment;
+    throw new TypeError(
+      'Cannot use sim.deployment: the "discovery" option is not set. ' +
+        'Set it to {} to use the defaults',
+    );
   }
 
   /**
@@ -426,10 +430,9 @@ export class Sim {
     const found = this.nodes.find(({ id, index }) => which === id || which === index);
     if (found !== undefined) return found;
     const ids = this.nodes.map(({ id }) => id).join(', ');
-    return refuse(
-      act,
-      `a node must be one of ${ids}, or an index from 0 to ${this.nodes.length - 1}`,
-      which,
+    throw new TypeError(
+      `Cannot ${act}: unknown node ${describeValue(which)}. ` +
+        `Use a node id (${ids}) or an index from 0 to ${this.nodes.length - 1}`,
     );
   }
 
@@ -440,8 +443,10 @@ export class Sim {
     const known = new Set<number>();
     for (const which of order) {
       const { index } = this.#find('partition', which);
-      if (known.has(index))
-        refuse('partition', 'the "order" option must list each node only once', which);
+      if (known.has(index)) {
+        const node = `node ${describeValue(which)}`;
+        throw new TypeError(`Cannot partition: ${node} is already listed in the "order" option`);
+      }
       known.add(index);
     }
     return [...known];
@@ -454,7 +459,12 @@ export class Sim {
       if (!Array.isArray(group)) refuse('partition', 'a group must be a list of nodes', group);
       return group.map((which) => {
         const { index } = this.#find('partition', which);
-        if (known.has(index)) refuse('partition', 'a node cannot be in more than one group', which);
+        if (known.has(index)) {
+          throw new TypeError(
+            `Cannot partition: node ${describeValue(which)} is listed more than once. ` +
+              'Each node can be in only one group',
+          );
+        }
         known.add(index);
         return index;
       });

@@ -165,7 +165,7 @@ function requireArguments(defaults: unknown, env: unknown): void {
   if (isRecord(env) && isRecord(defaults) && !Object.keys(defaults).some(isVariable)) return;
   const wanted =
     'the default options first and the environment second, as in optionsFromEnv({}, process.env)';
-  throw new TypeError(`Cannot read options: pass ${wanted}`);
+  throw new TypeError(`Cannot read options: invalid arguments. Pass ${wanted}`);
 }
 
 function readOptions(env: Environment, parsers: Record<string, Parser>, path = ''): RawOptions {

@@ -72,7 +72,7 @@ function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
   }
   const { kind, peer } = holder;
   if (kind === 'cached') {
-    return `${peer} has cached the lock after releasing it. It is free for the next caller.`;
+    return `${peer} has released the lock but still has it cached. The next caller can acquire it.`;
   }
   if (kind === 'remembered') {
     return (
@@ -92,7 +92,7 @@ function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
     );
   }
   const lease = formatDuration(report.mesh.lease);
-  return `${peer} is not responding. If it has stopped, the lock expires within ${lease}.`;
+  return `${peer} is not responding. If it has stopped, the lock will expire within ${lease}.`;
 }
 
 function whyItStays(row: LockRow): string {
@@ -117,7 +117,10 @@ function findDeadlock(row: LockRow, { locks, at }: LocksReport, lease: number): 
     const theirs = holderThatWaits(other, row);
     if (ours === undefined || theirs === undefined || ours === theirs) continue;
     const name = printableName(other.name);
-    return `This may be a deadlock: ${ours} is waiting for ${name}, which ${theirs} holds.`;
+    return (
+      `This may be a deadlock: ${ours} is waiting for ${name}, which ${theirs} holds. ` +
+      `Meanwhile, ${theirs} is waiting for this lock.`
+    );
   }
   return null;
 }

@@ -155,8 +155,8 @@ function describeWrongAddress({ first, witnesses }: Case): Description {
   const { address, answeredAs, target } = first;
   const status = first.facts.httpStatus;
   const isOtherPeer = answeredAs !== null && answeredAs !== target;
-  const other = isOtherPeer ? `peer ${answeredAs} responds instead` : clauseOf(first);
-  const answer = status === undefined ? other : `a web server responds with HTTP ${status}`;
+  const other = isOtherPeer ? `peer ${answeredAs} responded instead` : clauseOf(first);
+  const answer = status === undefined ? other : `a web server responded with HTTP ${status}`;
   const proxy =
     ' If the URL points to a proxy, check that the proxy forwards WebSocket connections and ' +
     `that ${target} is running.`;
@@ -169,10 +169,12 @@ function describeWrongAddress({ first, witnesses }: Case): Description {
 function describeCertificate({ first, witnesses, targets }: Case): Description {
   const { clientCertificate } = first.facts;
   if (clientCertificate !== undefined) {
-    const state = clientCertificate === 'missing' ? 'was not presented to' : 'was rejected by';
     return {
       peer: witnesses === first.witness ? first.witness : first.target,
-      what: `The client certificate of ${witnesses} ${state} ${targets}.`,
+      what:
+        clientCertificate === 'missing'
+          ? `${witnesses} did not present a client certificate to ${targets}.`
+          : `The client certificate of ${witnesses} was rejected by ${targets}.`,
       mend:
         `Set tls.cert on ${witnesses} to a valid certificate that allows client ` +
         `authentication and is signed by a CA trusted by ${targets}.`,
@@ -207,7 +209,7 @@ function describeRefused({ first, witnesses }: Case): Description {
       code === 'crowded'
         ? 'Raise limits.membersMax or limits.strangersMax on the voters. Alternatively, reduce ' +
           'the number of processes that connect to them.'
-        : `Check the "id" and "voters" options and the clock on ${target}.`,
+        : `On ${target}, check the "id" and "voters" options and the system clock.`,
   };
 }
 
@@ -248,7 +250,7 @@ function describeSecret(found: Case): Description {
     // Without the secret, a client can claim any id.
     mend: isKnown
       ? mend
-      : 'That peer may belong to a different environment, such as staging. ' +
+      : `${found.first.target} may belong to a different environment, such as staging. ` +
         `Before you change anything, check that you recognize its address. ${mend}`,
   };
 }
