@@ -63,7 +63,9 @@ export function wordOf<Word extends string>(
   { what, of }: { readonly what: string; readonly of: readonly Word[] },
 ): Word {
   if (of.includes(value)) return value;
-  return refuse(act, `${subjectOf(what)} must be one of ${of.join(', ')}`, value);
+  const words = of.map((word) => (word.includes(',') ? `"${word}"` : word));
+  const wanted = `${subjectOf(what)} must be one of ${words.join(', ')}`;
+  throw new TypeError(`Cannot ${act}: invalid value ${describeValue(value)}; ${wanted}`);
 }
 
 /** An object that has none but the `known` members. */
@@ -73,6 +75,8 @@ export function knownOptions(act: string, value: unknown, known: readonly string
     refuse(act, 'options must be an object', value);
   }
   const unknown = Object.keys(value).find((name) => !known.includes(name));
-  if (unknown !== undefined)
-    refuse(act, `each option name must be one of ${known.join(', ')}`, unknown);
+  if (unknown === undefined) return;
+  throw new TypeError(
+    `Cannot ${act}: unknown option ${describeValue(unknown)}. Valid options: ${known.join(', ')}`,
+  );
 }

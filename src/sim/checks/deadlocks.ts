@@ -35,7 +35,7 @@ export class Deadlocks extends Checker {
   readonly #spans = new ClaimSpans(this.model);
   readonly #now = (): number => this.#spans.now;
   readonly #searches = new Searches(this.model, this.#now, (core, { round, origin, attempt }) => {
-    const what = `peer ${origin}, request ${round}, attempt ${attempt}`;
+    const what = `peer ${origin}, round ${round}, attempt ${attempt}`;
     this.violate(`${describeCore(core)} forwarded the same deadlock probe twice (${what})`);
   });
   /** The locks of the caller whose claim fails in this step. */
@@ -52,7 +52,7 @@ export class Deadlocks extends Checker {
       for (const { asked } of this.#holding) {
         if (core.core.holds(asked.claim)) continue;
         this.violate(
-          `claim ${asked.claim} silently lost its lock when a nested request ` +
+          `claim ${asked.claim} silently lost its lock when a nested claim ` +
             'failed with a deadlock error',
         );
       }
@@ -65,7 +65,7 @@ export class Deadlocks extends Checker {
     if (why !== null) {
       const way = cycle.map(
         ({ peer, round, via }) =>
-          `peer ${peer} (blocking request: ${via}, waiting request: ${round})`,
+          `peer ${peer} (round ${via} is blocking, round ${round} is waiting)`,
       );
       this.violate(
         `false deadlock: ${describeClaim(claim)} failed with a deadlock error, but ${why}. ` +
@@ -91,7 +91,7 @@ export class Deadlocks extends Checker {
     let waiter = origin;
     for (const hop of cycle) {
       const next: ClaimSpan | undefined = hop === last ? origin : this.#find(hop, hop.round);
-      if (next === undefined) return `peer ${hop.peer} has no request ${hop.round}`;
+      if (next === undefined) return `peer ${hop.peer} has no claim for round ${hop.round}`;
       const isYounger = next !== origin && isOlder(agedOf(next), agedOf(origin)) === false;
       if (isYounger)
         return `a newer claim should have failed instead (${describeClaim(next.claim)})`;
@@ -99,8 +99,8 @@ export class Deadlocks extends Checker {
       const target = inBetween ? next : this.#find(hop, hop.via, next.claim);
       if (target === undefined)
         return (
-          `peer ${hop.peer} was not holding the lock for its request ${hop.via} ` +
-          `while its request ${hop.round} was waiting`
+          `peer ${hop.peer} was not holding the lock from round ${hop.via} ` +
+          `while it was waiting in round ${hop.round}`
         );
       during = both(during, waitOf(next));
       const known = this.#known(hop.voter, searches, during);
@@ -108,8 +108,8 @@ export class Deadlocks extends Checker {
       during = both(during, inBetween ? { ...kept, from: 0 } : kept);
       if (isEmpty(during))
         return (
-          `request ${hop.via} on peer ${hop.peer} and the other requests in the cycle ` +
-          'were never blocking each other at the same time'
+          'the claims in the cycle were never all blocked at the same time ' +
+          `(see round ${hop.via} on peer ${hop.peer})`
         );
       waiter = next;
     }

@@ -208,9 +208,8 @@ export class Player<Held> {
   ): Promise<Granted | null> {
     const [outcome, held] = await outcomeOf(call);
     if (allowed.has(outcome)) return held;
-    throw new Error(
-      `${line}: expected the outcome to be ${[...allowed].join(' or ')}, but got ${outcome}`,
-    );
+    const expected = [...allowed].map((each) => `"${each}"`).join(' or ');
+    throw new Error(`${line}: expected the outcome to be ${expected}, but it was "${outcome}"`);
   }
 
   #grant(attempt: Attempt, held: Held): void {

@@ -60,8 +60,8 @@ export function rulesOf(name: HistoryModelName, isStrict: boolean): LockRules {
   const permits = /^semaphore:([1-9]\d{0,8})$/.exec(name)?.[1];
   if (name !== 'exclusive' && !isFenced && !shares && permits === undefined) {
     throw new HistoryError(
-      'Cannot check history: the model must be exclusive, fenced, shared, shared-fenced, ' +
-        `tokens or semaphore:N, received ${JSON.stringify(name)}`,
+      `Cannot check history: invalid model ${JSON.stringify(name)}. Valid models: exclusive, ` +
+        'fenced, shared, shared-fenced, tokens, semaphore:N',
     );
   }
   const capacity = shares ? sharersMax : Number(permits ?? 1);

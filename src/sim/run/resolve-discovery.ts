@@ -16,16 +16,20 @@ export function discoveryOf(options: SimDiscoveryOptions): DiscoverySetting {
   const source = wordOf(act, options.source ?? 'dns', sources);
   const isFolder = source === 'folder';
   const misplaced = ofNames.find((name) => isFolder && options[name] !== undefined);
-  if (misplaced !== undefined)
-    refuse(act, "all other options must be omitted with source: 'folder'", misplaced);
+  if (misplaced !== undefined) {
+    throw new TypeError(
+      `Cannot ${act}: the "${misplaced}" option cannot be used with source: 'folder', which ` +
+        'takes no other options',
+    );
+  }
   const isExact = isFolder || source === 'kubernetes';
   const unused = ofDns.find((name) => isExact && options[name] !== undefined);
-  if (unused !== undefined)
-    refuse(
-      act,
-      `source: 'kubernetes' only supports the "lag", "reuse" and "zones" options`,
-      unused,
+  if (unused !== undefined) {
+    throw new TypeError(
+      `Cannot ${act}: the "${unused}" option cannot be used with source: 'kubernetes', which ` +
+        'only supports the "lag", "reuse" and "zones" options',
     );
+  }
   const { cache = isExact ? 0 : 30_000, cachePerZone = false, lag = 2_000, reuse = 0 } = options;
   if (typeof cachePerZone !== 'boolean') {
     refuse(act, 'the cachePerZone option must be true or false', cachePerZone);
