@@ -1,7 +1,7 @@
 /** `lockmesh trace`: draws and checks traces, and checks histories. */
 
 import { basename } from 'node:path';
-import { describeList, messageOf } from '../../peer/api/words.ts';
+import { describeList, describeValue, messageOf } from '../../peer/api/words.ts';
 import { traceToShiviz } from '../../sim/deprecated/to-shiviz.ts';
 import { checkHistory } from '../../sim/history/check-history.ts';
 import type { HistoryModelName } from '../../sim/history/lock-rules.ts';
@@ -112,7 +112,9 @@ function showTrace(input: ReadTrace, paths: readonly string[], flags: TraceFlags
   const { events, notes } = input;
   const without = (flags.without?.match(/[^,]+/g) ?? []).map((name) => {
     if (name === 'exclusion' || name === 'tokens') return name;
-    throw new Error(`--without accepts only "exclusion" and "tokens", received ${name}`);
+    throw new Error(
+      `--without cannot skip ${describeValue(name)}. Valid values: exclusion, tokens`,
+    );
   });
   const files = filesOf(flags);
   const isChecked = flags.check || files.length === 0;

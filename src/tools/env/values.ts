@@ -99,8 +99,8 @@ export function parseTime(text: string, variable: string): number {
   const number = parseNumber(amount, variable);
   // 1.1 * 3600000 is not whole in floating point.
   if (typeof number === 'number') return Number((number * (msByUnit[unit] ?? 1)).toPrecision(15));
-  const wanted = 'a duration such as 5000, 500ms, 10s, 2m or 1h';
-  return refuseVariable(variable, `the value must be ${wanted}, received ${describeValue(text)}`);
+  const mend = 'Use a value such as 5000, 500ms, 10s, 2m or 1h';
+  return refuseVariable(variable, `invalid duration ${describeValue(text)}. ${mend}`);
 }
 
 export function parseSwitch(text: string): boolean | string {

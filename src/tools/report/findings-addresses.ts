@@ -62,7 +62,7 @@ export function addressResultsOf(
   const ours = chooseService(all, source);
   return sightings.map(({ address, answer }): AddressResult => {
     if (!('status' in answer)) {
-      const detail = answer.facts?.detail ?? 'it did not send a report';
+      const detail = answer.facts?.detail ?? 'no status report was received';
       const cause = answer.fault ?? (answer.code === 'too-old' ? 'mesh' : answer.code);
       return { kind: troubleOf(answer), address, id: answer.peer, detail, cause };
     }
@@ -155,7 +155,8 @@ export function addressFindingsOf(listing: Listing): Finding[] {
   const blocking = silent.filter(({ address }) => !listing.stopped?.includes(address));
   if (blocking[0] !== undefined) {
     const { address, cause, detail } = blocking[0];
-    const what = `No peer responds at ${formatPeers(blocking.map((it) => it.address))}: ${detail}.`;
+    const where = formatPeers(blocking.map((it) => it.address));
+    const what = `Could not reach a peer at ${where} (${detail}).`;
     const pod = podAt(address, listing.pods);
     const cure = pod
       ? silentPodCure(pod, cause)
@@ -181,7 +182,8 @@ export function findSilentAddresses(report: MeshReport, { results }: Listing): F
   if (silent[0] === undefined) return [];
   const { cause, detail } = silent[0];
   const where = formatPeers(silent.map(({ address }) => address));
-  const what = `No peer of this mesh responds at ${where}: ${detail}.`;
+  const state = silent.length === 1 ? 'is not responding as a peer' : 'are not responding as peers';
+  const what = `${where} ${state} in this mesh (${detail}).`;
   const mend = `${silentCure(cause, isFolder(askedStatus(report)?.discovery?.source ?? ''))}.`;
   const code = 'silent-address';
   return [{ code, peer: null, urgent: false, what, why: harms[code], mend }];

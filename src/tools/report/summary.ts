@@ -125,7 +125,8 @@ export function describeLoad({ peers }: MeshReport): string {
     return peers.reduce((total, { report }) => total + (report?.counts[key] ?? 0), 0);
   };
   const held = formatCount(sum('held'), 'lock is held', 'locks are held');
-  const scope = peers.some(({ report }) => report === null) ? ' on the peers that responded' : '';
+  const isPartial = peers.some(({ report }) => report === null);
+  const scope = isPartial ? ' (counting only the peers that responded)' : '';
   return `${held}, and ${countWaiters(sum('waiting'))}${scope}.`;
 }
 
