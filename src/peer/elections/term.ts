@@ -17,6 +17,12 @@ export type CampaignKind = 'election' | 'singleton';
 /** The time before each of the first warnings. */
 const warnAfterMs = [1_000, 60_000, 600_000];
 
+/** The calls that wait for the work. `peer.close()` does not. */
+const blockedCalls: Readonly<Record<CampaignKind, string>> = {
+  election: "the election's current run() call and any call to its resign() or close() method",
+  singleton: "any call to the singleton's stop() method",
+};
+
 export class Term {
   readonly lock: HeldLock;
   /** Resolves once the work has finished and the lock is released. */
@@ -24,6 +30,7 @@ export class Term {
   /** The campaigns of this name that wait for the work, because it has outlasted its lock. */
   readonly settled: Waiters = new Waiters();
   readonly #context: PeerContext;
+  readonly #kind: CampaignKind;
   readonly #title: string;
   readonly #end = createController();
   #isWorking = true;
@@ -32,6 +39,7 @@ export class Term {
   constructor(context: PeerContext, lock: HeldLock, kind: CampaignKind) {
     this.lock = lock;
     this.#context = context;
+    this.#kind = kind;
     this.#title = `the ${kind} ${describeNames(lock.names)}`;
     lock.grant.whenEnded((error) => {
       this.abort(error);
@@ -74,7 +82,7 @@ export class Term {
     const message =
       `The work function of ${this.#title} is still running ${describeMs(lastedMs)} after its ` +
       `signal was aborted (${messageOf(reason)}). Until the function returns, this peer cannot ` +
-      'become the leader again, and any call that is waiting for it will hang. ' +
+      `become the leader again, and ${blockedCalls[this.#kind]} will hang. ` +
       (this.lock.held
         ? 'This peer still holds the lock, so no other peer can become the leader. '
         : '') +
