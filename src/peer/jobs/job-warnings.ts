@@ -2,7 +2,7 @@
 
 import { OverloadedError } from '../api/errors.ts';
 import type { PeerWarning } from '../api/events.ts';
-import { describeNames, describeValue, messageOf, truncate } from '../api/words.ts';
+import { describeList, describeNames, describeValue, messageOf, truncate } from '../api/words.ts';
 import { dateOf, isoOf } from '../runtime/iso-time.ts';
 import { pageBytesMax, pagesMax } from './due-times.ts';
 import type { JobFire } from './fire.ts';
@@ -29,9 +29,9 @@ export function skippedWarning(job: string, fire: JobFire, reason: Skip): PeerWa
 
 export function lateWarning(job: string, fire: JobFire, ms: number): PeerWarning {
   const message =
-    `Started ${describeFire(job, fire)} ${ms} ms after it was triggered. If this keeps ` +
-    'happening, the job will fall behind. Check the load on the instances and the network, or ' +
-    'schedule the job less often.';
+    `Job ${describeNames([job])} started late, ${ms} ms after it was ` +
+    `triggered${noteFire(fire)}. If this keeps happening, the job will fall behind. Check the ` +
+    'load on the instances and the network, or schedule the job less often.';
   return { type: 'job-late', message, ...fieldsOf(job, fire) };
 }
 
@@ -48,9 +48,10 @@ export function noRoomError(job: string, fire: JobFire): OverloadedError {
 
 export function futureWarning(job: string, fire: JobFire): PeerWarning {
   const message =
-    `This instance was asked to run ${describeFire(job, fire)}, which is more than an hour in ` +
-    'the future. When that time arrives, the scheduled run may be skipped as a duplicate. Pass ' +
-    'the scheduled time of the occurrence, in milliseconds since the Unix epoch.';
+    `Job ${describeNames([job])} was called on this instance with a time that is more than an ` +
+    `hour in the future${noteFire(fire)}. When that time arrives, the scheduled run may be ` +
+    'skipped as a duplicate. Pass the scheduled time of the occurrence, in milliseconds since ' +
+    'the Unix epoch.';
   return { type: 'job-time', message, ...fieldsOf(job, fire) };
 }
 
@@ -93,7 +94,7 @@ export function resultRoomWarning(load: number): PeerWarning {
 
 export function recordsWarning(missing: readonly string[]): PeerWarning {
   const message =
-    `This voter could not copy the job history from ${missing.join(', ')} within one lease ` +
+    `This voter could not copy the job history from ${describeList(missing)} within one lease ` +
     'period, and is continuing with the history from the other peers. A recent scheduled run or ' +
     'runOnce call may be repeated. To reduce this risk, restart a voter only when all other ' +
     'voters are ready.';
@@ -102,9 +103,9 @@ export function recordsWarning(missing: readonly string[]): PeerWarning {
 
 export function forgottenWarning(voters: readonly string[]): PeerWarning {
   const message =
-    `The mesh may have lost job history when ${voters.join(', ')} restarted. A recent scheduled ` +
-    'run or runOnce call may be repeated. To reduce this risk, use three or more voters, and ' +
-    'restart them one at a time.';
+    `The mesh may have lost job history when ${describeList(voters)} restarted. A recent ` +
+    'scheduled run or runOnce call may be repeated. To reduce this risk, use three or more ' +
+    'voters, and restart them one at a time.';
   return { type: 'records', message };
 }
 
@@ -113,8 +114,15 @@ function fieldsOf(job: string, fire: JobFire): Pick<PeerWarning, 'due' | 'job'> 
 }
 
 function describeFire(job: string, fire: JobFire): string {
-  const of = `of job ${describeNames([job])}`;
-  if (fire.kind === 'untimed') return `an occurrence ${of}`;
-  const isTime = fire.kind === 'time';
-  return `occurrence ${isTime ? isoOf(fire.value) : describeValue(fire.value)} ${of}`;
+  return `${nameFire(fire)} of job ${describeNames([job])}`;
+}
+
+/** The occurrence in parentheses, if it has a time or an ID. */
+function noteFire(fire: JobFire): string {
+  return fire.kind === 'untimed' ? '' : ` (${nameFire(fire)})`;
+}
+
+function nameFire(fire: JobFire): string {
+  if (fire.kind === 'untimed') return 'an occurrence';
+  return `occurrence ${fire.kind === 'time' ? isoOf(fire.value) : describeValue(fire.value)}`;
 }

@@ -81,14 +81,16 @@ export function recordOf(value: unknown, kind: RecordKind): RawOptions {
   return value;
 }
 
-function refuseMember(name: string, { act, known, options, what = 'options' }: RecordKind): never {
+function refuseMember(name: string, { act, known, options, what }: RecordKind): never {
   const close = nearest(name, known);
-  const meant = close === undefined ? '' : `. Did you mean ${close}?`;
-  const hint = options?.includes(name) ? ', which belongs in the options argument' : meant;
-  const received = `${describeValue(name)}${hint}`;
-  throw new TypeError(
-    `Cannot ${act}: ${what} may only contain ${known.join(', ')}, received ${received}`,
-  );
+  const meant = close === undefined ? '' : ` Did you mean ${close}?`;
+  const hint = options?.includes(name) ? ' Move it to the options argument.' : meant;
+  const shown = describeValue(name);
+  const fault =
+    what === undefined
+      ? `unknown option ${shown}.${hint} Valid options`
+      : `unknown property ${shown} in ${what}.${hint} Valid properties`;
+  throw new TypeError(`Cannot ${act}: ${fault}: ${known.join(', ')}`);
 }
 
 /**
