@@ -29,10 +29,10 @@ export function votersFromEnv(env: Environment, options: RawOptions): RawOptions
   if (options.voters !== undefined) return {};
   // If the variables got lost, each instance would be a mesh of one, and grant every lock.
   const message =
-    'Set LOCKMESH_DISCOVER so that the instances can find each other. Use a DNS name such as ' +
-    'billing-peers:7400, or a directory such as ~/.billing-locks. Did you mean to use fixed ' +
-    'voters? Check LOCKMESH_VOTERS: the variable is not set. Set it to a list such as ' +
-    `${example}, or to "alone" for a single-process mesh`;
+    'Neither LOCKMESH_DISCOVER nor LOCKMESH_VOTERS is set. Set LOCKMESH_DISCOVER so that the ' +
+    'instances can find each other. Use a DNS name such as billing-peers:7400, or a directory ' +
+    'such as ~/.billing-locks. To use fixed voters instead, set LOCKMESH_VOTERS to a list such ' +
+    `as ${example}, or to "alone" for a single-process mesh`;
   throw new ConfigError(message, { field: 'LOCKMESH_VOTERS' });
 }
 
@@ -110,7 +110,7 @@ function readPort(env: Environment, listen: RawOptions): unknown {
 function readDnsName(env: Environment, variable: string): string {
   const text = readVariable(env, variable);
   if (text !== undefined && /^[a-z\d][a-z\d-]*(\.[a-z\d][a-z\d-]*)*$/.test(text)) return text;
-  return refuseValue(variable, 'a lowercase DNS name, such as billing', text);
+  return refuseValue(variable, 'a lowercase DNS name (such as billing)', text);
 }
 
 function readCount(env: Environment, variable: string, max: number): number {
@@ -120,6 +120,6 @@ function readCount(env: Environment, variable: string, max: number): number {
 }
 
 function refuseValue(variable: string, wanted: string, text: string | undefined): never {
-  const received = text === undefined ? 'none' : describeValue(text);
-  return refuseVariable(variable, `the value must be ${wanted}, received ${received}`);
+  if (text === undefined) refuseVariable(variable, `the variable is not set. Set it to ${wanted}`);
+  return refuseVariable(variable, `the value must be ${wanted}, received ${describeValue(text)}`);
 }
