@@ -65,10 +65,13 @@ function requireDrawOptions(options: unknown): asserts options is DrawOptions {
     if (value === undefined) continue;
     const check = checks.find(([known]) => known === name);
     if (check === undefined) {
-      refuse('the option name', `one of ${checks.map(([known]) => known).join(', ')}`, name);
+      const names = checks.map(([known]) => known).join(', ');
+      throw planError(`unknown option ${show(name)}. Valid options: ${names}`);
     }
     const [, wanted, isRight] = check;
-    if (!isRight(value)) refuse(name, wanted, value);
+    if (isRight(value)) continue;
+    if (name !== 'strategy') refuse(name, wanted, value);
+    throw planError(`unknown strategy ${show(value)}. Use ${wanted}`);
   }
 }
 
@@ -101,8 +104,15 @@ function isKind(value: unknown): boolean {
 }
 
 function refuse(what: string, wanted: string, value: unknown): never {
-  const shown = JSON.stringify(value) ?? typeof value;
-  throw new TypeError(`Cannot generate plan: ${what} must be ${wanted}, received ${shown}`);
+  throw planError(`${what} must be ${wanted}, received ${show(value)}`);
+}
+
+function planError(why: string): TypeError {
+  return new TypeError(`Cannot generate plan: ${why}`);
+}
+
+function show(value: unknown): string {
+  return JSON.stringify(value) ?? typeof value;
 }
 
 /** For how many leases the steps of a plan begin. */

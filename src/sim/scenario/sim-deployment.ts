@@ -1,5 +1,6 @@
 /** The instances of a service with `discover`, as an orchestrator adds and removes them. */
 
+import { describeValue } from '../../peer/api/words.ts';
 import { hostsMax } from '../deprecated/parse-plan.ts';
 import { booleanOf, functionOf, knownOptions, msOf, numberOf, refuse } from '../refusals.ts';
 import { hostOf, instanceOf, nameAt, peerOptionsOf } from '../run/resolve-sim.ts';
@@ -423,13 +424,17 @@ export class SimDeployment {
     const usual = Array.from({ length }, (_, at) => `zone-${at + 1}`);
     const known = [...new Set([...usual, ...this.#setup.nodes.map((node) => node.zone)])];
     const found = known.find((each) => each === zone);
-    return found ?? refuse(act, `a zone must be one of ${known.join(', ')}`, zone);
+    if (found !== undefined) return found;
+    throw new TypeError(
+      `Cannot ${act}: ${describeValue(zone)} is not a known zone. Valid zones: ${known.join(', ')}`,
+    );
   }
 
   #hostOf({ id, index }: SimNode): Host {
-    return (
-      this.#runState.hosts[index] ??
-      refuse('find the node', 'the node must belong to the current simulation run', id)
+    const host = this.#runState.hosts[index];
+    if (host) return host;
+    throw new TypeError(
+      `Cannot find node ${describeValue(id)}: it does not belong to the current simulation run`,
     );
   }
 }
