@@ -89,7 +89,8 @@ export class OneMesh extends Checker {
       `split brain: ${describeCore(one)} and ${describeCore(other)} are in different meshes, and ` +
         'both meshes can hold locks. Check that discovery lists each new instance within the ' +
         'time set by the discoveryDelay option, and keeps listing the instance while it runs. ' +
-        'Also check that no running peer refuses connections.',
+        'Also check that no running peer refuses connections, because a bootstrapping peer ' +
+        'assumes that such a peer has exited.',
     );
   }
 

@@ -150,7 +150,7 @@ export class Records extends Checker {
     const { name, promised, token } = question;
     if (token < promised) {
       this.violate(
-        `${sends} that accepts token ${token} for ${name}, ` +
+        `${describeCore(core)} accepted token ${token} for ${name} in a reply to ${link.peer}, ` +
           `breaking its promise to reject tokens below ${promised}`,
       );
     }

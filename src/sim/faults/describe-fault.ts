@@ -24,46 +24,49 @@ function describeWhen(when: When, name: Name): string {
 }
 
 export function describeFault(fault: Fault, name: Name): string {
-  const what = describeHurt(fault, name);
-  // A fault that the scenario ends has the duration 0.
-  return 'forMs' in fault && fault.forMs > 0 ? `${what}, for ${fault.forMs} ms` : what;
-}
-
-function describeHurt(fault: Fault, name: Name): string {
+  const lasting = duration(fault, 'for');
+  const restart = duration(fault, 'and restarts after');
   switch (fault.do) {
     case 'crash':
-      return `${name(fault.host)} crashes (${fault.network}; ${fault.disk})`;
+      return `${name(fault.host)} crashes (${fault.network}; ${fault.disk})${restart}`;
     case 'stop':
-      return `${name(fault.host)} shuts down gracefully (drain: ${fault.drainMs} ms)`;
+      return `${name(fault.host)} shuts down gracefully (drain: ${fault.drainMs} ms)${restart}`;
     case 'pause':
-      return `${name(fault.host)} is paused`;
+      return `${name(fault.host)} is paused${lasting}`;
     case 'suspend':
-      return `${name(fault.host)} is suspended (its monotonic clock stops)`;
+      return `${name(fault.host)} is suspended${lasting} (its monotonic clock stops)`;
     case 'slow':
-      return `${name(fault.host)} takes ${fault.turnUs} µs per event loop turn`;
+      return `${name(fault.host)} runs slowly${lasting} (${fault.turnUs} µs per event loop turn)`;
     case 'jump':
       return `${name(fault.host)}'s wall clock jumps by ${fault.ms} ms`;
     case 'strobe': {
       const clock = `${name(fault.host)}'s wall clock`;
-      return `${clock} jumps back and forth by ${fault.ms} ms ${every(fault)}`;
+      return `${clock} jumps back and forth${lasting} (by ${fault.ms} ms ${every(fault)})`;
     }
     case 'drift':
       return `${name(fault.host)}'s monotonic clock drifts by ${fault.ppm} ppm`;
     case 'storm':
-      return `all connections of ${name(fault.host)} are reset`;
+      return `all of ${name(fault.host)}'s connections are reset`;
     case 'disk':
       return fault.fails
-        ? `writes to ${name(fault.host)}'s disk fail`
-        : `writes to ${name(fault.host)}'s disk take ${fault.extraMs} ms longer`;
+        ? `writes to ${name(fault.host)}'s disk fail${lasting}`
+        : `writes to ${name(fault.host)}'s disk are slow${lasting} (+${fault.extraMs} ms each)`;
     case 'duplicate':
-      return `a second process called ${name(fault.host)} starts`;
-    case 'join':
-      return `a member joins and later ${fault.leaves === 'close' ? 'leaves' : 'crashes'}`;
+      return `a second process with ${name(fault.host)}'s id runs${lasting}`;
+    case 'join': {
+      const leaves = fault.leaves === 'close' ? 'leaves' : 'crashes';
+      return `a member joins, then ${leaves}${duration(fault, 'after')}`;
+    }
     case 'misfit':
-      return 'a peer with different mesh-wide options tries to connect';
+      return `a peer with different mesh-wide options tries to connect${lasting}`;
     default:
       return describeCut(fault, name);
   }
+}
+
+/** A fault that the scenario ends has the duration 0, which is not shown. */
+function duration(fault: Fault, lead: string): string {
+  return 'forMs' in fault && fault.forMs > 0 ? ` ${lead} ${fault.forMs} ms` : '';
 }
 
 function every({ everyMs }: { readonly everyMs: number }): string {
@@ -76,9 +79,10 @@ type Cut = Extract<
 >;
 
 function describeCut(fault: Cut, name: Name): string {
+  const lasting = duration(fault, 'for');
   switch (fault.do) {
     case 'hold':
-      return `traffic from ${name(fault.from)} to ${name(fault.to)} is blocked`;
+      return `traffic from ${name(fault.from)} to ${name(fault.to)} is blocked${lasting}`;
     case 'reset': {
       const [a, b] = [name(fault.a), name(fault.b)];
       const delays = `${a} notices after ${fault.toldMs[0]} ms, ${b} after ${fault.toldMs[1]} ms`;
@@ -89,20 +93,21 @@ function describeCut(fault: Cut, name: Name): string {
       return `${name(fault.a)} and ${name(fault.b)} lose their connection, but ${notified} notices`;
     }
     case 'refuse':
-      return `connections between ${name(fault.a)} and ${name(fault.b)} are refused`;
+      return `connections between ${name(fault.a)} and ${name(fault.b)} are refused${lasting}`;
     case 'lag': {
-      const much = `${fault.factor} times slower, with an extra delay of ${fault.extraMs} ms`;
-      return `messages from ${name(fault.from)} to ${name(fault.to)} are ${much}`;
+      const much = `${fault.factor}x the usual latency, plus ${fault.extraMs} ms`;
+      return `traffic from ${name(fault.from)} to ${name(fault.to)} is slow${lasting} (${much})`;
     }
     case 'hostile': {
       const often = `${fault.ppm / 10_000}% of the messages from ${name(fault.from)} to`;
-      return `${often} ${name(fault.to)} are ${fault.mishap}`;
+      return `${often} ${name(fault.to)} are ${fault.mishap}${duration(fault, 'over the next')}`;
     }
     case 'partition': {
       const parts = fault.order.map(name).join(', ');
-      const breaks = fault.breaks ? ', and connections break' : '';
-      const period = fault.periodMs > 0 ? `, on and off every ${fault.periodMs} ms` : '';
-      return `partition (${fault.shape}) of ${parts}${breaks}${period}`;
+      const breaks = fault.breaks ? '; connections break' : '';
+      const period = fault.periodMs > 0 ? `; on and off every ${fault.periodMs} ms` : '';
+      const details = `shape: ${fault.shape}; nodes: ${parts}${breaks}${period}`;
+      return `the network is partitioned${lasting} (${details})`;
     }
   }
 }

@@ -1,6 +1,7 @@
 /** Validates the peer options of a restart, and merges them with those of the last start. */
 
 import type { PeerOptions } from '../../peer/api/options.ts';
+import { describeValue } from '../../peer/api/words.ts';
 import { refuse } from '../refusals.ts';
 import { type Host, urlOf } from '../world/host.ts';
 import { peerOptionsOf } from './resolve-sim.ts';
@@ -46,9 +47,14 @@ function portsOf(act: string, names: unknown, hosts: readonly Host[]): Map<strin
     const parts = typeof name === 'string' ? /^([^:]+)(?::([1-9]\d{0,4}))?$/.exec(name) : null;
     const [, id = '', port = '7400'] = parts ?? [];
     if (!ids.includes(id) || Number(port) > 65_535) {
-      refuse(act, `each voter must be one of ${ids.join(', ')}, with or without a port`, name);
+      throw new TypeError(
+        `Cannot ${act}: invalid voter ${describeValue(name)}. ` +
+          `Use a node id (${ids.join(', ')}), optionally followed by a port`,
+      );
     }
-    if (ports.has(id)) refuse(act, 'peer.voters must list each node only once', name);
+    if (ports.has(id)) {
+      throw new TypeError(`Cannot ${act}: peer.voters lists node "${id}" more than once`);
+    }
     ports.set(id, Number(port));
   }
   return ports;

@@ -169,7 +169,9 @@ const noLimits = { endingsMax: 1, idleResourcesMax: 1, lookAhead: 1, waitersMax:
 function nodesOf({ nodes = 3, peer = {} }: SimOptions): readonly ResolvedNode[] {
   const all = typeof nodes === 'number' ? countedNodes(nodes) : listedNodes(nodes);
   const voters = all.filter(({ spare, votes = !spare }) => votes).map(({ id }) => id);
-  if (voters.length === 0) refuse(act, 'at least one node must vote', all.length);
+  if (voters.length === 0) {
+    throw new TypeError(`Cannot ${act}: there are no voters. At least one node must vote`);
+  }
   const shared = {
     insecure: true,
     members: voters.length < all.filter(({ spare }) => !spare).length,
@@ -277,11 +279,17 @@ export function peerOptionsOf(act: string, own: SimPeerOptions = {}): SimPeerOpt
     'voters',
   ];
   if ('discover' in own) {
-    refuse(act, 'peer.discover must be omitted (use "discovery" instead)', own.discover);
+    throw new TypeError(
+      `Cannot ${act}: peer.discover is not supported in a simulation. ` +
+        'Use the "discovery" option instead',
+    );
   }
   const taken = Object.keys(own).find((name) => set.includes(name));
-  const why = 'the "peer" option must not include settings that the simulator manages';
-  if (taken !== undefined) refuse(act, why, taken);
+  if (taken !== undefined) {
+    throw new TypeError(
+      `Cannot ${act}: peer.${taken} is managed by the simulator. Remove it from the "peer" option`,
+    );
+  }
   return own;
 }
 
@@ -310,9 +318,14 @@ function listedNodes(nodes: readonly (string | SimNodeOptions)[]): readonly SimN
       const wanted = 'a node id must be 1 to 32 characters (a-z, 0-9, -) and start with a letter';
       refuse(act, wanted, node.id);
     }
-    if (node.id === outside)
-      refuse(act, `a node id must not be the reserved name '${outside}'`, node.id);
-    if (known.has(node.id)) refuse(act, 'node ids must be unique', node.id);
+    if (node.id === outside) {
+      throw new TypeError(
+        `Cannot ${act}: the node id "${outside}" is reserved. Use a different id`,
+      );
+    }
+    if (known.has(node.id)) {
+      throw new TypeError(`Cannot ${act}: duplicate node id "${node.id}". Node ids must be unique`);
+    }
     flagOf('votes', node.votes, true);
     flagOf('disk', node.disk, false);
     if (flagOf('spare', node.spare, false) && node.votes) {
@@ -373,7 +386,9 @@ function faultsOf(faults: unknown, nodes: readonly ResolvedNode[]): Swarm | Plan
   const plan = parsePlan(faults);
   const hosts = plan.mesh.voters + plan.mesh.members;
   if (hosts <= nodeCount) return plan;
-  return refuse(act, `the fault plan must use at most ${nodeCount} nodes`, hosts);
+  throw new TypeError(
+    `Cannot ${act}: the fault plan needs ${hosts} nodes, but the simulation has only ${nodeCount}`,
+  );
 }
 
 function seedsOf(seeds: unknown): readonly number[] {

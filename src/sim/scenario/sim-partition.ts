@@ -1,7 +1,7 @@
 /** Partitions as the author of a scenario sees them. */
 
 import type { Fault, Shape } from '../faults/fault.ts';
-import { booleanOf, msOf, refuse, wordOf } from '../refusals.ts';
+import { booleanOf, msOf, wordOf } from '../refusals.ts';
 import type { RunState } from '../run/run-state.ts';
 
 /** Options for {@link Sim.partition}. */
@@ -73,8 +73,10 @@ export function beginPartition(
   const faults: Fault[] = [];
   if (groups !== null) {
     if (periodMs > 0) {
-      const wanted = 'the "every" option must be omitted if you pass a list of groups';
-      refuse('partition', wanted, every);
+      throw new TypeError(
+        'Cannot partition: the "every" option cannot be used with a list of groups. ' +
+          'Remove the option, or pass a named shape instead',
+      );
     }
     faults.push(...faultsBetween(groups, breaks));
   } else if (shape !== null) {
