@@ -101,7 +101,7 @@ export function lackOfSecret(withoutSecret: 'here' | 'there', peer: PeerId | nul
   const detail =
     withoutSecret === 'here'
       ? `${other} uses a secret, but none is set on this side`
-      : `${other} uses no secret, but one is set on this side`;
+      : `${other} does not use a secret, but one is set on this side`;
   return { code: 'secret', detail, withoutSecret };
 }
 

@@ -51,8 +51,11 @@ function quorumOf(raw: RawOptions, voterCount: number): number {
   if (isEnough && Number.isInteger(quorum)) return quorum;
   const numbers =
     majority === voterCount ? `${majority}` : `a number from ${majority} to ${voterCount}`;
-  const of = raw.replicas === undefined ? countOf(voterCount) : `replicas: ${voterCount}`;
-  const wanted = `'majority', 'unanimous' or ${numbers} for a mesh with ${of}`;
+  const scope =
+    raw.replicas === undefined
+      ? `for a mesh with ${countOf(voterCount)}`
+      : `when "replicas" is ${voterCount}`;
+  const wanted = `'majority', 'unanimous' or ${numbers} ${scope}`;
   return refuseOption('quorum', wanted, describeValue(quorum));
 }
 

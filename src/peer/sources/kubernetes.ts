@@ -88,7 +88,7 @@ function whyUnlisted(self: Pod | undefined, selector: string, port: number): str
     return `this pod does not declare TCP port ${port}, ${so} add containerPort: ${port}`;
   }
   const [address] = self.addresses;
-  const cure = 'Remove the "listen.host" and "advertise" options';
+  const cure = `Remove the "listen.host" and "advertise" options to use the pod's address`;
   return (
     address && `this pod is listed at ${address}, but this peer has a different address. ${cure}`
   );
