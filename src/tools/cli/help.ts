@@ -82,9 +82,9 @@ Listing locks:
   - Names that start with lockmesh: are used by jobs and runOnce.
 
 Inspecting one lock:
-  - The second line explains why calls are waiting. For example, the holder
-    may be unresponsive, or two peers may have been waiting for each other for
-    more than one lease period.
+  - The second line of the output explains why calls are waiting. For example,
+    the holder may be unresponsive, or two peers may have been waiting for each
+    other for more than one lease period.
   - The holder's process ID is shown only if the holder responds. To find the
     process, use a tool such as pm2 list on the holder's host or container.
   - A lock is reported as free only if all of its voters responded.
@@ -213,7 +213,7 @@ The secret consists of 256 random bits, printed as 64 hexadecimal digits.`;
 
 export const trace = `
 Exit codes:
-  0  no problems were found, or a file was written without running the checks
+  0  no problems were found, or you wrote an output file without --check
   1  problems were found
   2  a flag or file is invalid, or the input is too large
   3  inconclusive: records are missing, or --budget was exhausted
@@ -242,10 +242,10 @@ Joining a service's existing mesh:
     uses the mesh's current value. If run has to bootstrap the mesh itself, it
     uses the option's default value.
   - If you use --discover with the wrong secret or mesh name, the service cannot
-    bootstrap a mesh while run is trying to join. After a refused connection,
-    run therefore exits with code 69 unless an instance accepts it within 3 s
-    (8 s if other run processes are present). It waits longer if an address is
-    unresponsive.
+    bootstrap a mesh while run is trying to join. For this reason, once an
+    instance refuses the connection, run exits with code 69 unless it can
+    connect within 3 s (8 s if other run processes are present). It waits longer
+    if an address is unresponsive.
 
 When run can become a voter:
   --voters     never. It joins as a member, so set members: true on the voters

@@ -48,7 +48,9 @@ async function printChanges(view: MeshView, { json, search }: WatchFlags): Promi
       }
     } catch (error) {
       if (!(error instanceof ObserverError)) throw error;
-      if (isAnswering) note(`The mesh is not responding. Retrying every second. ${error.message}`);
+      if (isAnswering) {
+        note(`The mesh is not responding. Retrying every second. Cause: ${error.message}`);
+      }
       isAnswering = false;
     }
   }
