@@ -20,7 +20,7 @@ test.each([
   ['other-service', /proxy/, /is (powered )?off/],
   ['secret', /secret.*Either side/, /unresponsive|remove|restart/i],
   ['mesh', /"mesh" and "discover".*Either side/, /unresponsive|remove|restart/i],
-  ['tls', /tls option/, /remove/i],
+  ['tls', /"tls" option/, /remove/i],
   ['version', /Upgrade/, /remove/i],
   [undefined, /Check the log/, /remove/i],
 ])('a silent address with the cause %s', (cause, advice, harm) => {

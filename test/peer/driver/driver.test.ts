@@ -289,7 +289,7 @@ describe('with a state file', () => {
     await expect(damaged).rejects.toThrow(/a corrupt file/);
     disk.bytes = new Uint8Array();
     const empty = openPeer(new World(), {}, { storage: disk });
-    await expect(empty).rejects.toThrow(/received an empty file\. .* mount its directory/);
+    await expect(empty).rejects.toThrow(/points to an empty file\. .* mount its directory/);
   });
 
   test('that cannot be written at the start, a peer does not start', async () => {

@@ -74,8 +74,8 @@ describe('a state file', () => {
       code: 'ERR_CONFIG',
       field: 'stateFile',
       message:
-        `Cannot create peer: stateFile must be the state file of peer ${id} of mesh ${mesh}, ` +
-        'received the state file of peer a of mesh orders. Give each peer its own file. If you ' +
+        'Cannot create peer: the state file belongs to peer a of mesh orders, but this is ' +
+        `peer ${id} of mesh ${mesh}. Give each peer its own file. If you ` +
         'renamed the peer or the mesh, delete the file',
     });
   });

@@ -171,9 +171,9 @@ test.each([
   ['0 25-2 * * ? *', 'larger'],
   ['60/5 * * * *', 'minute: 60'],
   ['cron(0 9 * * ? *)', 'must not be wrapped in cron(...)'],
-  ['TZ=Europe/Berlin 0 9 * * *', 'the timezone option'],
-  [' CRON_TZ=UTC 0 0 9 * * *', 'the timezone option'],
-  ['CRON_TZ=UTC @daily', 'the timezone option'],
+  ['TZ=Europe/Berlin 0 9 * * *', 'the "timezone" option'],
+  [' CRON_TZ=UTC 0 0 9 * * *', 'the "timezone" option'],
+  ['CRON_TZ=UTC @daily', 'the "timezone" option'],
 ])('%j is rejected: %s', (when, words) => {
   const call = () => timetableOf(when, undefined, 0);
   expect(call).toThrow(TypeError);

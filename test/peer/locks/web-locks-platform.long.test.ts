@@ -88,8 +88,8 @@ describe.each(['alone', 'of three'])('the locks of a peer %s', (kind) => {
       ],
       ['x', { steal: 1, ifAvailable: 1 }, '"steal" option cannot be combined with ifAvailable'],
       ['x', { steal: true, timeout: 0 }, '"steal" option cannot be combined with ifAvailable'],
-      ['x', { steal: true, mode: 'shared' }, "requires mode 'exclusive'"],
-      ['x', { steal: 'yes', mode: 'shared' }, "requires mode 'exclusive'"],
+      ['x', { steal: true, mode: 'shared' }, '"steal" option cannot be used with a shared lock'],
+      ['x', { steal: 'yes', mode: 'shared' }, '"steal" option cannot be used with a shared lock'],
       ['x', { steal: true, signal: new AbortController().signal }, 'signal'],
       ['x', { steal: true, signal: AbortSignal.abort() }, 'signal'],
     ])('does not support %j with %j', async (name, options, why) => {

@@ -100,7 +100,7 @@ describe('a normal rollout', () => {
     await mesh.roll('ab', 'abc', { ...options, lease: 1_000 });
     await mesh.outcome();
     for (const id of 'abc') {
-      const change = 'the voters are a, b, c. The lease option is now 1000.';
+      const change = 'the voters are a, b, c. The "lease" option is now 1000.';
       const line = `${id}: Configuration epoch 1: ${change}`;
       expect(infos).toContain(line);
     }
@@ -214,7 +214,7 @@ describe('a peer that cannot work', () => {
     );
     expect(await faultsAt(mesh, 'a')).toEqual([
       expect.stringContaining('a cannot acquire any locks'),
-      expect.stringMatching(/^✕ The lease option .* same options\. a is process /),
+      expect.stringMatching(/^✕ The "lease" option .* same options\. a is process /),
     ]);
   });
 

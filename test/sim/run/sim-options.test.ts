@@ -25,8 +25,12 @@ describe('runSim() refuses', () => {
       { node: 3 },
       'each option name must be one of checks, cold, discovery, faults',
     ],
-    ['no nodes', { nodes: 0 }, 'nodes must be an integer from 1 to 256, received 0'],
-    ['half a node', { nodes: 1.5 }, 'nodes must be an integer from 1 to 256, received 1.5'],
+    ['no nodes', { nodes: 0 }, 'the "nodes" option must be an integer from 1 to 256, received 0'],
+    [
+      'half a node',
+      { nodes: 1.5 },
+      'the "nodes" option must be an integer from 1 to 256, received 1.5',
+    ],
     ['a bad id', { nodes: ['A 1'] }, 'start with a letter, received "A 1"'],
     ['an id twice', { nodes: ['a', 'a'] }, 'node ids must be unique, received "a"'],
     [
@@ -42,15 +46,27 @@ describe('runSim() refuses', () => {
       { nodes: ['a', undefined] },
       'a node must be an id or an object, received undefined',
     ],
-    ['a word as a vote', { nodes: [{ id: 'a', votes: 'no' }] }, 'votes must be true or false'],
-    ['a word as a disk', { nodes: [{ id: 'a', disk: 'ssd' }] }, 'disk must be true or false'],
+    [
+      'a word as a vote',
+      { nodes: [{ id: 'a', votes: 'no' }] },
+      'the "votes" option must be true or false',
+    ],
+    [
+      'a word as a disk',
+      { nodes: [{ id: 'a', disk: 'ssd' }] },
+      'the "disk" option must be true or false',
+    ],
     [
       'nodes that do not vote',
       { nodes: [{ id: 'a', votes: false }] },
       'at least one node must vote',
     ],
     ['an impossible rate', { nodes: [{ id: 'a', clock: { drift: 1e9 } }] }, "drift of a's clock"],
-    ['a negative time', { timeout: -1 }, 'timeout must be a number of milliseconds from 0 to'],
+    [
+      'a negative time',
+      { timeout: -1 },
+      'the "timeout" option must be a number of milliseconds from 0 to',
+    ],
     [
       'an unknown network',
       { network: 'moon' },
@@ -63,7 +79,11 @@ describe('runSim() refuses', () => {
       'seeds must be a number or a non-empty list, received an array of length 0',
     ],
     ['a negative seed', { seeds: [-1] }, 'a seed must be an integer from 0 to'],
-    ['a word as a flag', { cold: 'yes' }, 'cold must be true or false, received "yes"'],
+    [
+      'a word as a flag',
+      { cold: 'yes' },
+      'the "cold" option must be true or false, received "yes"',
+    ],
     [
       'an odd check',
       { checks: 'yes' },
@@ -118,7 +138,7 @@ describe('runSim() refuses', () => {
 describe('swarm() refuses', () => {
   test.each([
     [{ kinds: ['crush'] }, 'each fault kind must be one of crash, disk, '],
-    [{ for: -1 }, 'for must be a number of milliseconds'],
+    [{ for: -1 }, 'the "for" option must be a number of milliseconds'],
     [{ since: 1 }, 'each option name must be one of for, guests, kinds, received "since"'],
   ])('%j', (options, message) => {
     expect(() => Reflect.apply(swarm, undefined, [options])).toThrow(message);
@@ -142,7 +162,7 @@ describe('a scenario is refused', () => {
       'a fun',
     ],
     ['a faster link', (sim) => sim.link('a', 'b').slow(0.5), 'the factor must be a number from 1'],
-    ['half a drop', (sim) => sim.link('a', 'b').drop().times(0.5), 'times must be an integer'],
+    ['half a drop', (sim) => sim.link('a', 'b').drop().times(0.5), 'the count must be an integer'],
     [
       'a wrong chance',
       (sim) => sim.random.chance(2),
@@ -188,7 +208,8 @@ describe('a scenario is refused', () => {
     await runSim({}, (sim) => {
       const node = sim.node('a');
       expect(() => Reflect.apply(node.crash, node, [{ network: 'loud' }])).toThrow(
-        'Cannot crash a: network must be one of reset, reset, tail lost, silent, received "loud"',
+        'Cannot crash a: the "network" option must be one of reset, reset, tail lost, silent, ' +
+          'received "loud"',
       );
       expect(node.isUp).toBe(true);
     });

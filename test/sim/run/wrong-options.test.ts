@@ -27,15 +27,15 @@ test.each(Object.entries(calls))('%s refuses an unknown option', async (_, call)
 });
 
 test.each([
-  ['checkHistory', { strict: 'false' }, 'strict must be true or false'],
-  ['checkHistory', { searchesAll: 1 }, 'searchesAll must be true or false'],
-  ['checkHistory', { budget: Number.NaN }, 'budget must be a number'],
+  ['checkHistory', { strict: 'false' }, 'the "strict" option must be true or false'],
+  ['checkHistory', { searchesAll: 1 }, 'the "searchesAll" option must be true or false'],
+  ['checkHistory', { budget: Number.NaN }, 'the "budget" option must be a number'],
   ['checkTrace', { clockSkew: '5' }, 'clockSkew must be a non-negative number of milliseconds'],
   ['checkTrace', { without: 'tokens' }, 'the "without" option must be an array'],
   ['checkTrace', { without: ['exclusive'] }, 'must be one of exclusion, told-first'],
-  ['partition', { breaks: 'no' }, 'breaks must be true or false'],
-  ['toJepsen', { model: 'mutx' }, 'model must be one of mutex, cas-register'],
-  ['traceToMermaid', { last: 'all' }, 'last must be a number'],
+  ['partition', { breaks: 'no' }, 'the "breaks" option must be true or false'],
+  ['toJepsen', { model: 'mutx' }, 'the "model" option must be one of mutex, cas-register'],
+  ['traceToMermaid', { last: 'all' }, 'the "last" option must be a number'],
 ] as const)('%s refuses %o', async (name, options, message) => {
   await expect(async () => calls[name](options as never)).rejects.toThrow(message);
 });

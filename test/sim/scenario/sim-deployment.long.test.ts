@@ -110,10 +110,13 @@ describe('invalid input', () => {
   test.each<[unknown, string]>([
     [{ discovery: true }, 'options must be an object, received true'],
     [{ discovery: { ttl: 5 } }, 'each option name must be one of cache, cachePerZone, lag'],
-    [{ discovery: { cache: -1 } }, 'cache must be a number of milliseconds'],
-    [{ discovery: { records: 0 } }, 'records must be an integer from 1 to 256'],
-    [{ discovery: { reuse: true } }, 'reuse must be a number from 0 to 1'],
-    [{ discovery: { source: 'consul' } }, 'source must be one of dns, cluster-ip, folder'],
+    [{ discovery: { cache: -1 } }, 'the "cache" option must be a number of milliseconds'],
+    [{ discovery: { records: 0 } }, 'the "records" option must be an integer from 1 to 256'],
+    [{ discovery: { reuse: true } }, 'the "reuse" option must be a number from 0 to 1'],
+    [
+      { discovery: { source: 'consul' } },
+      'the "source" option must be one of dns, cluster-ip, folder',
+    ],
     [
       { discovery: { source: 'folder', cache: 5 } },
       "all other options must be omitted with source: 'folder'",
@@ -142,11 +145,17 @@ describe('invalid input', () => {
 
   test.each<[string, (sim: Sim) => unknown]>([
     ['an integer from 0 to 256, received 1.5', (sim) => sim.deployment.scale(1.5)],
-    ['boot must be a number of milliseconds', (sim) => sim.deployment.add({ boot: -1 })],
+    [
+      'the "boot" option must be a number of milliseconds',
+      (sim) => sim.deployment.add({ boot: -1 }),
+    ],
     ['lease must be', (sim) => sim.deployment.roll({ peer: { lease: -1 } })],
     ['a node must be one of a', (sim) => sim.deployment.remove('z')],
     ['a zone must be one of zone-1, zone-2, zone-3', (sim) => sim.deployment.isolate('a')],
-    ['for must be a number of milliseconds', (sim) => sim.deployment.failAnswers({ for: -1 })],
+    [
+      'the "for" option must be a number of milliseconds',
+      (sim) => sim.deployment.failAnswers({ for: -1 }),
+    ],
   ])('in a call is refused: %s', async (message, call) => {
     const run = runSim({ cold: true, discovery: {}, nodes: 1 }, async (sim) => {
       await call(sim);

@@ -300,7 +300,7 @@ test('a conflict between a variable and an option of the code names both', () =>
     'Check LOCKMESH_DISCOVER: the id option is also set',
   );
   expect(() => optionsFromEnv({ discover: locks }, prefixed(voter))).toThrow(
-    'Check LOCKMESH_VOTERS: the discover option is also set',
+    'Check LOCKMESH_VOTERS: the "discover" option is also set',
   );
 });
 

@@ -43,7 +43,7 @@ test.each<[string, Parameters<typeof reportBeside>]>([
     'The "lease" option is 5000 on c, but 10000 in the active configuration.',
     ['c', { lease: 5_000 }],
   ],
-  ['The lease option is 5000 on c, but 10000 on a and b.', ['c', { lease: 5_000 }, cannotFollow]],
+  ['The "lease" option is 5000 on c, but 10000 on a and b.', ['c', { lease: 5_000 }, cannotFollow]],
   [
     'The clock on c is 1 h 59 min ahead of the clock on a and b',
     ['c', {}, { wallOffsetMs: 7_200_000 }],

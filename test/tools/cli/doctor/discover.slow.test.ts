@@ -31,7 +31,7 @@ function finds(discover: PeerOptions['discover'], wanted: string[], words: strin
     expect(text).not.toMatch(
       new RegExp(
         'state ?file|stop all peers|in (the )?"?voters|' +
-          'the "?voters"? option|its "?voters|its own id|id option',
+          'the "?voters"? option|its "?voters|its own id|\\bid"? option',
         'i',
       ),
     );
@@ -46,7 +46,7 @@ describe('a healthy mesh', { timeout: 120_000 }, () => {
     const { codes, text } = await examine(service.discover, { secret, timeout: 40_000 });
     expect(codes, text).toEqual([]);
     expect(text).toMatch(new RegExp(`^No problems found. ${count} of ${count} peers? responded`));
-    expect(text).not.toMatch(/^\?|state ?file|its voters/im);
+    expect(text).not.toMatch(/^\?|state ?file|its "?voters/im);
   });
 
   test('in a folder has no fault, although it has one zone', async () => {
@@ -140,7 +140,7 @@ describe('beside a running mesh, doctor reports', () => {
       `${id} accepts connections from this command but cannot grant locks, ` +
         'possibly because of a configuration error',
     );
-    expect(text).not.toMatch(/restart|other side/i);
+    expect(text).not.toMatch(/restart|(?<!granting locks, fix the options on the )other side/i);
     const asking = examine(service.discover, { secret: 'a third secret', timeout: 40_000 });
     await expect(asking).rejects.toMatchObject({ code: 'secret' });
   });

@@ -59,7 +59,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
 
   test.for([
     ['secret', { secret: 'another secret' }, 'has a different secret'],
-    ['options', { mesh: 'other' }, 'mesh option is other on c, but lockmesh on a and b'],
+    ['options', { mesh: 'other' }, '"mesh" option is other on c, but lockmesh on a and b'],
   ] as const)('finds a voter with other %s: %j', async ([code, options, what], { mesh }) => {
     await mesh.startReady('a', 'b');
     await mesh.start('c', { options });
