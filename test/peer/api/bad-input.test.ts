@@ -89,10 +89,7 @@ const badQueries: readonly Row[] = [
   [[{ name: '' }], 'Cannot query: a name must be 1 to 1024 bytes in UTF-8, received 0'],
   [[5], 'Cannot query: options must be an object, received 5'],
   [[{ scope: null }], `Cannot query: the "scope" option must be 'local' or 'mesh', received null`],
-  [
-    [{ scop: 'mesh' }],
-    'options may only contain name, scope, received "scop". Did you mean scope?',
-  ],
+  [[{ scop: 'mesh' }], 'unknown option "scop". Did you mean scope? Valid options: name, scope'],
 ];
 
 testRejected('query', callOf('query'), badQueries);
@@ -101,7 +98,7 @@ testRejected('locks.query', (peer, options) => peer.locks.query(options as objec
 testRejected('election.run', runOf, [
   [[], 'Cannot run: the "work" argument must be a function, received undefined'],
   [[noop, 5], 'Cannot run: options must be an object, received 5'],
-  [[noop, { signals: [] }], 'may only contain signal, received "signals". Did you mean signal?'],
+  [[noop, { signals: [] }], 'unknown option "signals". Did you mean signal? Valid options: signal'],
   [
     [noop, { signal: {} }],
     'Cannot run: the "signal" option must be an AbortSignal, received an object',
@@ -111,13 +108,13 @@ testRejected('election.run', runOf, [
 testRejected('a fire', (peer, at) => peer.singleton('x', noop, fire)(at as number), [
   [
     [null],
-    'Cannot run: the "fire" argument must be a Date, a timestamp in milliseconds, a string, ' +
-      'or an object',
+    'Cannot run: invalid "fire" argument (received null). Pass a Date, a timestamp in ' +
+      'milliseconds, a string, or an object with a date property',
   ],
-  [[Number.NaN], 'with a date property, received NaN'],
+  [[Number.NaN], 'invalid "fire" argument (received NaN)'],
   [[new Date(Number.NaN)], 'the "fire" argument must be a valid date, received Invalid Date'],
-  [[{}], 'with a date property, received an object'],
-  [[{ date: 5n }], 'with a date property, received an object'],
+  [[{}], 'invalid "fire" argument (received an object)'],
+  [[{ date: 5n }], 'invalid "fire" argument (received an object)'],
   [
     ['\ud800'],
     'Cannot run: the combined job name and occurrence ID must not contain lone surrogates, ' +
@@ -151,10 +148,7 @@ testRejected(
 
 testRejected('ready', callOf('ready'), [
   [[5], 'Cannot wait until ready: options must be an object, received 5'],
-  [
-    [{ timeout: 5 }],
-    'Cannot wait until ready: options may only contain signal, received "timeout"',
-  ],
+  [[{ timeout: 5 }], 'Cannot wait until ready: unknown option "timeout". Valid options: signal'],
   [
     [{ signal: {} }],
     'Cannot wait until ready: the "signal" option must be an AbortSignal, received an object',
@@ -163,7 +157,7 @@ testRejected('ready', callOf('ready'), [
 
 testRejected('close', callOf('close'), [
   [[5], 'Cannot close: options must be an object, received 5'],
-  [[{ drian: 5 }], 'options may only contain drain, received "drian". Did you mean drain?'],
+  [[{ drian: 5 }], 'unknown option "drian". Did you mean drain? Valid options: drain'],
   [
     [{ drain: Number.NaN }],
     'Cannot close: the "drain" option must be a non-negative number of milliseconds, received NaN',
@@ -195,7 +189,7 @@ testThrown('elect', callOf('elect'), [
   ...badNames.map(([args, why]): Row => [args, why]),
   [[''], 'Cannot elect: a name must be 1 to 1024 bytes'],
   [['x', null], 'Cannot elect: options must be an object, received null'],
-  [['x', { valu: 'y' }], 'options may only contain value, received "valu". Did you mean value?'],
+  [['x', { valu: 'y' }], 'unknown option "valu". Did you mean value? Valid options: value'],
   [['x', { value: 5 }], 'Cannot elect: the "value" option must be a string, received 5'],
   [['x', { value: null }], 'Cannot elect: the "value" option must be a string, received null'],
   [
@@ -207,7 +201,7 @@ testThrown('elect', callOf('elect'), [
 ]);
 
 testThrown('election.on', onOf, [
-  [['changes', noop], `Cannot listen: the event must be 'change', received "changes"`],
+  [['changes', noop], 'Cannot listen: unknown event "changes". Valid events: change'],
   [['change', 5], 'Cannot listen for change: the listener must be a function, received 5'],
 ]);
 
@@ -237,12 +231,12 @@ testThrown('singleton', callOf('singleton'), [
   [['x', noop, { ...fire, remember: null }], 'milliseconds, received null'],
   [
     ['x', noop, { ...always, remember: 5 }],
-    `per: 'always' must be the only option, received "remember"`,
+    `the "remember" option is not allowed with per: 'always', which takes no other options`,
   ],
 ]);
 
 testThrown('on', callOf('on'), [
-  [['closed', noop], `must be 'close', 'configuration', 'lost', 'ready', 'unready', 'voter' or 'w`],
+  [['closed', noop], 'Valid events: close, configuration, lost, ready, unready, voter, warning'],
   [['lost', 5], 'Cannot listen for lost: the listener must be a function, received 5'],
 ]);
 
@@ -276,11 +270,17 @@ const badRequests: readonly Row[] = [
   ],
   [[{ name: 'x', mode: 'Shared' }], `mode must be 'exclusive' or 'shared', received "Shared"`],
   [[['x', { name: 'y', mode: null }]], `mode must be 'exclusive' or 'shared', received null`],
-  [[{ nam: 'x' }], 'a request may only contain mode, name, received "nam". Did you mean name?'],
-  [[{ name: 'x', modes: 'shared' }], 'received "modes". Did you mean mode?'],
-  [[{ name: 'x', steal: true }], 'received "steal", which belongs in the options argument'],
-  [[['y', { name: 'x', timeout: 0 }]], 'received "timeout", which belongs in the options argument'],
-  [[{ name: 'x', colour: 'red' }], 'a request may only contain mode, name, received "colour"'],
+  [
+    [{ nam: 'x' }],
+    'unknown property "nam" in a request. Did you mean name? Valid properties: mode, name',
+  ],
+  [[{ name: 'x', modes: 'shared' }], 'unknown property "modes" in a request. Did you mean mode?'],
+  [[{ name: 'x', steal: true }], '"steal" in a request. Move it to the options argument'],
+  [[['y', { name: 'x', timeout: 0 }]], '"timeout" in a request. Move it to the options argument'],
+  [
+    [{ name: 'x', colour: 'red' }],
+    'unknown property "colour" in a request. Valid properties: mode, name',
+  ],
 ];
 
 /** For whatever takes a lock, and says how long it may be had. */
@@ -288,7 +288,7 @@ const badTryOptions: readonly Row[] = [
   [['x', 5], 'options must be an object, received 5'],
   [['x', null], 'options must be an object, received null'],
   [['x', ['shared']], 'options must be an object, received an array of length 1'],
-  [['x', { maxhold: 5 }], 'received "maxhold". Did you mean maxHold?'],
+  [['x', { maxhold: 5 }], 'unknown option "maxhold". Did you mean maxHold?'],
   [['x', { mode: 'write' }], `mode must be 'exclusive' or 'shared', received "write"`],
   [['x', { mode: null }], `mode must be 'exclusive' or 'shared', received null`],
   [
@@ -344,8 +344,8 @@ const badAlternatives: readonly Row[] = [
   [[[]], 'the array must contain 1 to 32 lock names, received 0'],
   [[Array.from({ length: 33 }, (_, at) => `n${at}`)], 'the array must contain 1 to 32 lock names'],
   [[['x', 5]], 'a name must be a string, received 5'],
-  [[['x', { name: 'y', maxHold: 5 }]], 'received "maxHold", which belongs in the options argument'],
-  [[['x'], { steal: true }], 'received "steal"'],
+  [[['x', { name: 'y', maxHold: 5 }]], '"maxHold" in a request. Move it to the options argument'],
+  [[['x'], { steal: true }], 'unknown option "steal"'],
 ];
 
 /** Those of a lock, for what takes an array of names. */
@@ -366,19 +366,16 @@ const noMode: Row = [
 
 testRejected('acquire', callOf('acquire'), [
   ...[badRequests, badTryOptions, badTimeouts, badHoldings, badSteals].flat(),
-  [['x', { timout: 5 }], 'received "timout". Did you mean timeout?'],
-  [['x', { ifAvailable: true }], 'received "ifAvailable"'],
+  [['x', { timout: 5 }], 'unknown option "timout". Did you mean timeout?'],
+  [['x', { ifAvailable: true }], 'unknown option "ifAvailable"'],
 ]);
 
 testRejected('tryAcquire', callOf('tryAcquire'), [
   ...badRequests,
   ...badTryOptions,
-  [
-    ['x', { timeout: 0 }],
-    'options may only contain linger, maxHold, mode, signal, received "timeout"',
-  ],
-  [['x', { steal: true }], 'received "steal"'],
-  [['x', { holding: [] }], 'received "holding"'],
+  [['x', { timeout: 0 }], 'unknown option "timeout". Valid options: linger, maxHold, mode, signal'],
+  [['x', { steal: true }], 'unknown option "steal"'],
+  [['x', { holding: [] }], 'unknown option "holding"'],
 ]);
 
 testRejected(
@@ -390,7 +387,7 @@ testRejected(
 testRejected('tryAcquireAny', callOf('tryAcquireAny'), [
   ...badAlternatives,
   ...ofAny(badTryOptions),
-  [[['x'], { timeout: 5 }], 'received "timeout"'],
+  [[['x'], { timeout: 5 }], 'unknown option "timeout"'],
 ]);
 
 testRejected(
@@ -399,8 +396,8 @@ testRejected(
   [
     noMode,
     ...ofPermit([...badTryOptions, ...badTimeouts]),
-    [[{ steal: true }], 'received "steal"'],
-    [[{ permits: 2 }], 'received "permits"'],
+    [[{ steal: true }], 'unknown option "steal"'],
+    [[{ permits: 2 }], 'unknown option "permits"'],
   ],
 );
 
@@ -414,7 +411,7 @@ testRejected(
     ...withMore([noMode, ...ofPermit([...badTryOptions, ...badTimeouts])], noop),
     [[], 'the last argument must be a function, received undefined'],
     [[{}, 'y'], 'the last argument must be a function, received "y"'],
-    [[{ ifAvailable: true }, noop], 'received "ifAvailable"'],
+    [[{ ifAvailable: true }, noop], 'unknown option "ifAvailable"'],
   ],
 );
 

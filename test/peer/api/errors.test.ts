@@ -81,8 +81,8 @@ describe('errorOf()', () => {
     };
     const error = errorOf({ reason: 'timeout', standing: held }, context);
     expect(error.message).toBe(
-      'Cannot acquire "x": not granted within 500 ms, held by c for 12 s, ' +
-        '2 more requests are holding or waiting',
+      'Cannot acquire "x": not granted within 500 ms, held by c for 12 s. ' +
+        '2 more requests are holding or waiting for the lock',
     );
     expect(error).toMatchObject({ holders: [{ peer: 'c', since: 1_699_999_987_655 }], ahead: 3 });
   });

@@ -103,14 +103,14 @@ describe('no mesh forms', () => {
     service.listed.clear();
     await service.world.advance(2 * foundingMs);
     expect(a.status().discovery?.waiting?.message).toMatch(
-      /no addresses, but not this peer \(a:7400/,
+      /no addresses, not even one for this peer \(a:7400/,
     );
   });
 
   test.each([
     ['secret', { secret: 'another secret' }, /a1 uses a different secret/],
-    ['source', { discover: 'others:7400' }, /a1 is in mesh lockmesh of peers:7400/],
-    ['first label', { discover: 'peers-old:7400' }, /a1 is in mesh lockmesh of peers:7400/],
+    ['source', { discover: 'others:7400' }, /a1 is in mesh lockmesh and uses peers:7400/],
+    ['first label', { discover: 'peers-old:7400' }, /a1 is in mesh lockmesh and uses peers:7400/],
     ['mesh name', { mesh: 'other' }, /but this peer is in mesh other/],
   ])('beside a peer with another %s', async (_what, options, why) => {
     const service = new Service();

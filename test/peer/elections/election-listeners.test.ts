@@ -112,6 +112,8 @@ test.each(['on', 'once', 'addListener', 'prependListener', 'prependOnceListener'
     const election = (await onePeer()).peer.elect('chief');
     const add = (event: string) => Reflect.apply(election[method], election, [event, () => {}]);
     expect(add('error')).toBe(election);
-    expect(() => add('leader')).toThrow(`Cannot listen: the event must be 'change'`);
+    expect(() => add('leader')).toThrow(
+      'Cannot listen: unknown event "leader". Valid events: change',
+    );
   },
 );

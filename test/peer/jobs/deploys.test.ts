@@ -158,5 +158,7 @@ test('a quorum that restarts together warns, although no voter is missing', asyn
     next.on('warning', (warning) => job.warnings.push(warning));
   }
   await job.world.advance(2_000);
-  expect(job.warningsOf('records')).toContainEqual(expect.stringContaining('when b, c restarted'));
+  expect(job.warningsOf('records')).toContainEqual(
+    expect.stringContaining('when b and c restarted'),
+  );
 });

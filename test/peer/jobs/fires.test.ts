@@ -55,7 +55,7 @@ describe('a fire with a due time', () => {
     const { a, b, job } = await threeWithJob();
     for (let at = 1; at <= 70; at++) expect(await job.fire([a, b], 2 * due + at ** 3)).toBe(1);
     expect(job.warningsOf('job-time')[0]).toMatch(
-      / of job "job", which is more than an hour in the future/,
+      /^Job "job" .* more than an hour in the future \(occurrence /,
     );
     expect(await job.fire([b, a], due)).toBe(1);
     expect(await job.fire([b, a], due + 1_000)).toBe(1);

@@ -51,7 +51,7 @@ describe('a lock that lingers', () => {
       {
         reason: {
           code: 'ERR_LOCK_TIMEOUT',
-          message: `${why(40)}, 1 more request is holding or waiting`,
+          message: `${why(40)}. 1 more request is holding or waiting for the lock`,
           ahead: 2,
         },
       },

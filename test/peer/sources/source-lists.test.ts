@@ -72,7 +72,7 @@ describe('a DNS name', () => {
   test.each(['', '.'])('is refused if it is the host name, followed by %j', async (end) => {
     answerLookUps(() => 'ENOTFOUND');
     const created = createPeer({ discover: `${hostname()}${end}:7400`, insecure: true });
-    await expect(created).rejects.toThrow("which is this machine's own host name");
+    await expect(created).rejects.toThrow("uses this machine's own host name");
   });
 });
 

@@ -152,7 +152,7 @@ describe('running-voters', () => {
 
   test('restarts a voter that stays', async () => {
     const mesh = await withoutQuorum('abf');
-    const cure = 'If they are permanently gone, restart b with these options.';
+    const cure = 'If they are permanently gone, restart b with the new options.';
     expectWait(mesh, 'a', ['running-voters', 'b', cure]);
     await mesh.roll('b', 'abf');
     expect(await mesh.outcome()).toMatchObject({ voters: 'abf' });

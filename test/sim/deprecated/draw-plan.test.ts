@@ -5,9 +5,9 @@ import { type DrawOptions, drawPlan } from '../../../src/sim/deprecated/draw-pla
 
 test.each<[unknown, RegExp]>([
   [null, /the options must be an object, received null/],
-  [{ voter: 3 }, /the option name must be one of .*voters, received "voter"/],
+  [{ voter: 3 }, /unknown option "voter"\. Valid options: .*voters/],
   [{ voters: 0 }, /voters must be an integer from 1 to \d+, received 0/],
-  [{ strategy: 'toString' }, /strategy must be one of .*, received "toString"/],
+  [{ strategy: 'toString' }, /unknown strategy "toString"\. Use one of calm, /],
   [{ faults: ['acquire'] }, /faults must be a list of fault kinds/],
 ])('the options %j are refused', (options, message) => {
   const draw = () => drawPlan(1, options as DrawOptions);

@@ -44,14 +44,18 @@ describe('parsePlan()', () => {
     ['mesh.latency.leastUs', '1', 'mesh.latency.leastUs must be an integer'],
     ['mesh.limits.lookAhead', 0, 'mesh.limits.lookAhead must be an integer from 1'],
     ['mesh.deadlockProbeMs', 0, 'mesh.deadlockProbeMs must be an integer from 1'],
-    ['mesh.peers', 3, 'mesh may only have the fields voters, members, quorum, leaseMs'],
+    [
+      'mesh.peers',
+      3,
+      'unknown field "peers" in mesh. Valid fields: voters, members, quorum, leaseMs',
+    ],
     ['healAtMs', -5, 'healAtMs must be an integer from 0 to 86400000, received -5'],
     ['steps', 'none', 'steps must be a list, received "none"'],
     ['steps.0.when', { atMs: -1 }, 'steps[0].when.atMs must be an integer from 0'],
     [
       'steps.0.when',
       { atMs: 1, nth: 1 },
-      'steps[0].when may only have the fields atMs, received nth',
+      'unknown field "nth" in steps[0].when. Valid fields: atMs',
     ],
     ['steps.1.when.point', 'noon', 'steps[1].when.point must be one of abort sent'],
     ['steps.1.when.host', 3, 'steps[1].when.host must be an integer from 0 to 2, received 3'],
@@ -60,7 +64,11 @@ describe('parsePlan()', () => {
     ['steps.0.act.host', 7, 'steps[0].act.host must be a host index from 0 to 2, received 7'],
     ['steps.0.act.names', ['x', 'x'], 'steps[0].act.names must be a list of distinct names'],
     ['steps.0.act.mode', 'mine', "steps[0].act.mode must be 'exclusive' or 'shared'"],
-    ['steps.0.act.colour', 'red', 'steps[0].act may only have the fields do, host, names'],
+    [
+      'steps.0.act.colour',
+      'red',
+      'unknown field "colour" in steps[0].act. Valid fields: do, host, names',
+    ],
     ['steps.1.act.forMs', -20, 'steps[1].act.forMs must be an integer from 0 to 86400000'],
     ['steps.1.act.forMs', undefined, 'steps[1].act.forMs must be an integer from 0'],
   ])('refuses a wrong %s: %j', (path, value, message) => {

@@ -109,7 +109,7 @@ test.each([
   ['semaphore:2', 'operation 1 uses a shared lock', downgrade('a', 0)],
   ['exclusive', 'operation 1 uses a shared lock', share('a', 0)],
   ['exclusive', 'operation 1: return must be at least 5', grant('a', 5, { return: 3 })],
-  ['semaphore:0', 'model must be exclusive, fenced', grant('a', 0)],
+  ['semaphore:0', 'invalid model "semaphore:0". Valid models: exclusive, fenced', grant('a', 0)],
 ] as const)('the model %s throws: %s', (model, message, operation) => {
   expect(() => checkHistory([operation], { model })).toThrow(message);
 });
@@ -136,7 +136,7 @@ test('an illegal verdict shows only the operations that matter', () => {
     message: `\
 The history violates the fenced model: operation 103 is invalid in every possible ordering
   103: b acquire "x" (304 to 305): ok, token 61
-  Reason: a holds "x" with token 60 (operation 101), and that lock is still held
+  Reason: the lock was granted, but a holds "x" with token 60 (operation 101)
 Operations that show the problem (2):
   101: a acquire "x" (300 to 301): ok, token 60
   103: b acquire "x" (304 to 305): ok, token 61`,
@@ -152,7 +152,7 @@ test('the verdict is unknown if the budget is spent', () => {
 
 test('a grant with a stale token is not named as its own obstacle', () => {
   const reason =
-    'a holds "x" with token 5 (operation 1), and a later grant must have a higher token';
+    'the fencing token did not increase: a had already acquired "x" with token 5 (operation 1)';
   const history = [...released, grant('b', 6, { ...both, token: 4 })];
   expect(checkHistory(history)).toMatchObject({ reason });
 });

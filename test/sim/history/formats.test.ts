@@ -31,7 +31,7 @@ describe('parseHistory()', () => {
   const faults: readonly (readonly [Record<string, unknown>, string])[] = [
     [
       { op: 'steal' },
-      'op must be one of acquire, try, downgrade, release, lost, look, received "steal"',
+      'invalid op "steal". Valid values: acquire, try, downgrade, release, lost, look',
     ],
     [{ names: [] }, 'names must be a non-empty array of strings or { name, mode } objects'],
     [{ names: ['x', { name: 'x' }] }, 'names must be unique'],
@@ -40,8 +40,11 @@ describe('parseHistory()', () => {
     [{ call: '1' }, 'call must be a number, received "1"'],
     [{ return: 0 }, 'return must be at least 1 (the time of the call), received 0'],
     [{ return: 'soon' }, 'return must be a number or null, received "soon"'],
-    [{ return: null }, 'result must be unknown when return is null, received "ok"'],
-    [{ result: 'held' }, 'result must be one of ok, busy, timeout, failed, unknown when op is try'],
+    [{ return: null }, 'result must be "unknown" when "return" is null, received "ok"'],
+    [
+      { result: 'held' },
+      'invalid result "held". Valid values for op "try": ok, busy, timeout, failed, unknown',
+    ],
     [{ op: 'release', token: 3 }, 'token must be omitted unless the lock was granted, received 3'],
     [{ token: 'x' }, 'token must be an integer no greater than 2^53 - 1, received "x"'],
     [{ token: 1.5 }, 'token must be an integer no greater than 2^53 - 1, received 1.5'],

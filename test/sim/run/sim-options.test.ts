@@ -23,7 +23,7 @@ describe('runSim() refuses', () => {
     [
       'an unknown option',
       { node: 3 },
-      'each option name must be one of checks, cold, discovery, faults',
+      'unknown option "node". Valid options: checks, cold, discovery, faults',
     ],
     ['no nodes', { nodes: 0 }, 'the "nodes" option must be an integer from 1 to 256, received 0'],
     [
@@ -32,13 +32,9 @@ describe('runSim() refuses', () => {
       'the "nodes" option must be an integer from 1 to 256, received 1.5',
     ],
     ['a bad id', { nodes: ['A 1'] }, 'start with a letter, received "A 1"'],
-    ['an id twice', { nodes: ['a', 'a'] }, 'node ids must be unique, received "a"'],
-    [
-      'an id that is taken',
-      { nodes: ['outside'] },
-      'a node id must not be the reserved name \'outside\', received "outside"',
-    ],
-    ['an unknown node option', { nodes: [{ id: 'a', disc: true }] }, 'received "disc"'],
+    ['an id twice', { nodes: ['a', 'a'] }, 'duplicate node id "a"'],
+    ['an id that is taken', { nodes: ['outside'] }, 'the node id "outside" is reserved'],
+    ['an unknown node option', { nodes: [{ id: 'a', disc: true }] }, 'unknown option "disc"'],
     ['options that are none', undefined, 'options must be an object, received undefined'],
     ['a list as options', [3], 'options must be an object, received an array of length 1'],
     [
@@ -59,7 +55,7 @@ describe('runSim() refuses', () => {
     [
       'nodes that do not vote',
       { nodes: [{ id: 'a', votes: false }] },
-      'at least one node must vote',
+      'there are no voters. At least one node must vote',
     ],
     ['an impossible rate', { nodes: [{ id: 'a', clock: { drift: 1e9 } }] }, "drift of a's clock"],
     [
@@ -93,13 +89,13 @@ describe('runSim() refuses', () => {
     [
       'an option of its own',
       { peer: { listen: { port: 1 } } },
-      'the simulator manages, received "listen"',
+      'peer.listen is managed by the simulator',
     ],
     ['a plan of another version', { faults: { ...plan, version: 99 } }, 'version must be 2'],
     [
       'a plan for more nodes',
       { faults: plan, nodes: 2 },
-      'the fault plan must use at most 2 nodes, received 3',
+      'the fault plan needs 3 nodes, but the simulation has only 2',
     ],
     [
       'faults that only disks can have, without any',
@@ -108,7 +104,7 @@ describe('runSim() refuses', () => {
         "Set disk: true on each voter, as in nodes: [{ id: 'a', disk: true }]",
     ],
     ['faults that are none', { faults: 'many' }, 'plan must be an object, received "many"'],
-    ['a token that is none', { replay: 'seed 7' }, 'the token must come from a failure report'],
+    ['a token that is none', { replay: 'seed 7' }, 'Copy the token from a failure report'],
     ['a token of 0.1.0 (4c293409)', { replay: 'sim1-v3-00000000-1' }, 'a different version'],
     [
       'a token of another version',
@@ -137,9 +133,9 @@ describe('runSim() refuses', () => {
 
 describe('swarm() refuses', () => {
   test.each([
-    [{ kinds: ['crush'] }, 'each fault kind must be one of crash, disk, '],
+    [{ kinds: ['crush'] }, 'unknown fault kind "crush". Valid kinds: crash, disk, '],
     [{ for: -1 }, 'the "for" option must be a number of milliseconds'],
-    [{ since: 1 }, 'each option name must be one of for, guests, kinds, received "since"'],
+    [{ since: 1 }, 'unknown option "since". Valid options: for, guests, kinds'],
   ])('%j', (options, message) => {
     expect(() => Reflect.apply(swarm, undefined, [options])).toThrow(message);
   });
@@ -150,7 +146,7 @@ describe('a scenario is refused', () => {
     [
       'an unknown node',
       (sim) => sim.node('z'),
-      'a node must be one of a, b, c, or an index from 0 to 2',
+      'unknown node "z". Use a node id (a, b, c) or an index from 0 to 2',
     ],
     ['a negative sleep', (sim) => sim.sleep(-1), 'Cannot sleep: the duration must be a number of'],
     ['a negative pause', (sim) => sim.node('a').pause(-1), 'Cannot pause a: the duration must be'],
@@ -186,7 +182,7 @@ describe('a scenario is refused', () => {
     [
       'a node twice in an order',
       (sim) => sim.partition('halves', { order: ['a', 'b', 0] }),
-      'Cannot partition: the "order" option must list each node only once, received 0',
+      'Cannot partition: node 0 is already listed in the "order" option',
     ],
     [
       'a goal without a name',

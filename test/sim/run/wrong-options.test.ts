@@ -22,7 +22,7 @@ const calls = {
 
 test.each(Object.entries(calls))('%s refuses an unknown option', async (_, call) => {
   await expect(async () => call({ stict: true } as never)).rejects.toThrow(
-    /each option name must be one of .*stict/,
+    /unknown option "stict"\. Valid options: /,
   );
 });
 

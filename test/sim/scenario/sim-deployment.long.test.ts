@@ -109,7 +109,7 @@ describe('discovery', () => {
 describe('invalid input', () => {
   test.each<[unknown, string]>([
     [{ discovery: true }, 'options must be an object, received true'],
-    [{ discovery: { ttl: 5 } }, 'each option name must be one of cache, cachePerZone, lag'],
+    [{ discovery: { ttl: 5 } }, 'unknown option "ttl". Valid options: cache, cachePerZone, lag'],
     [{ discovery: { cache: -1 } }, 'the "cache" option must be a number of milliseconds'],
     [{ discovery: { records: 0 } }, 'the "records" option must be an integer from 1 to 256'],
     [{ discovery: { reuse: true } }, 'the "reuse" option must be a number from 0 to 1'],
@@ -119,7 +119,7 @@ describe('invalid input', () => {
     ],
     [
       { discovery: { source: 'folder', cache: 5 } },
-      "all other options must be omitted with source: 'folder'",
+      'the "cache" option cannot be used with source: \'folder\'',
     ],
     [
       { discovery: { source: 'kubernetes', cache: 5 } },
@@ -137,7 +137,7 @@ describe('invalid input', () => {
     ],
     [
       { peer: { discover: 'peers:7400' } },
-      'peer.discover must be omitted (use "discovery" instead)',
+      'peer.discover is not supported in a simulation. Use the "discovery" option instead',
     ],
   ])('in the options %j is refused', async (options, message) => {
     await expect(runSim(options as SimOptions, () => {})).rejects.toThrow(message);
@@ -150,8 +150,11 @@ describe('invalid input', () => {
       (sim) => sim.deployment.add({ boot: -1 }),
     ],
     ['lease must be', (sim) => sim.deployment.roll({ peer: { lease: -1 } })],
-    ['a node must be one of a', (sim) => sim.deployment.remove('z')],
-    ['a zone must be one of zone-1, zone-2, zone-3', (sim) => sim.deployment.isolate('a')],
+    ['unknown node "z". Use a node id (a', (sim) => sim.deployment.remove('z')],
+    [
+      '"a" is not a known zone. Valid zones: zone-1, zone-2, zone-3',
+      (sim) => sim.deployment.isolate('a'),
+    ],
     [
       'the "for" option must be a number of milliseconds',
       (sim) => sim.deployment.failAnswers({ for: -1 }),
@@ -165,7 +168,7 @@ describe('invalid input', () => {
 
   test('includes a deployment without discovery', async () => {
     const run = runSim({ nodes: 1 }, (sim) => sim.deployment.scale(2));
-    await expect(run).rejects.toThrow('the "discovery" option must be set');
+    await expect(run).rejects.toThrow('the "discovery" option is not set');
   });
 });
 

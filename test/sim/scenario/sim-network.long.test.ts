@@ -111,8 +111,8 @@ describe('sim.partition()', () => {
   });
 
   test.each([
-    [[['a', 'z']], 'a node must be one of a, b, c, or an index from 0 to 2, received "z"'],
-    [[['a'], ['a']], 'a node cannot be in more than one group, received "a"'],
+    [[['a', 'z']], 'unknown node "z". Use a node id (a, b, c) or an index from 0 to 2'],
+    [[['a'], ['a']], 'node "a" is listed more than once. Each node can be in only one group'],
     ['thirds', 'the shape must be one of bridge, halves, '],
     [7, 'expected a shape or groups of nodes, received 7'],
     ['swizzle', 'the swizzle shape requires a duration in the "for" option'],

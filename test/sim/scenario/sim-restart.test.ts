@@ -54,9 +54,9 @@ test('nodes restart with other voters and other ports', async () => {
 
 test.each<[SimChangedOptions, string]>([
   [{ voters: [] }, 'voters must be a non-empty list of ids'],
-  [{ voters: ['a', 'x'] }, 'each voter must be one of a, b, c, with or without a port'],
-  [{ voters: ['a:70000'] }, 'each voter must be one of a, b, c, with or without a port'],
-  [{ voters: ['a', 'a:7500'] }, 'voters must list each node only once'],
+  [{ voters: ['a', 'x'] }, 'Use a node id (a, b, c), optionally followed by a port'],
+  [{ voters: ['a:70000'] }, 'Use a node id (a, b, c), optionally followed by a port'],
+  [{ voters: ['a', 'a:7500'] }, 'voters lists node "a" more than once'],
   [{ voters: ['b', 'c'], members: false }, 'id must be one of the voters'],
 ])('restart() refuses %j, and leaves the node up', async (changed, message) => {
   await runSim({ peer }, async (sim) => {
@@ -72,9 +72,7 @@ test('a spare node has no vote of its own, and no place with discovery', async (
   await runSim({ nodes: 1, discovery: {} }, async (sim) => {
     await expect(sim.node('a').remove()).rejects.toThrow('use sim.deployment.remove()');
     const changed = sim.node('a').restart({ peer: { voters: ['a'] } });
-    await expect(changed).rejects.toThrow(
-      'the "peer" option must not include settings that the simulator manages',
-    );
+    await expect(changed).rejects.toThrow('peer.voters is managed by the simulator');
   });
 });
 

@@ -133,7 +133,7 @@ describe('sim.stepwise()', () => {
   test('refuses a node that there is not', async () => {
     await runSim({}, async (sim) => {
       const steps = sim.stepwise();
-      expect(() => steps.cut('a', 'z')).toThrow(/^Cannot step: a node must be one of a, b, c/);
+      expect(() => steps.cut('a', 'z')).toThrow(/^Cannot step: unknown node "z".*\(a, b, c\)/);
       await expect(steps.hear('z', 'a')).rejects.toThrow(TypeError);
     });
   });

@@ -81,7 +81,7 @@ describe('sim.at()', () => {
       await Reflect.apply(sim.at, sim, [point]);
     });
     expect(failure.message).toContain('the point must be one of abort sent, ');
-    expect(failure.message).toContain('received "comit sent"');
+    expect(failure.message).toContain('invalid value "comit sent"');
   });
 });
 

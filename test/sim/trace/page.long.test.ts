@@ -69,7 +69,7 @@ test('the page draws a trace, and its controls select, filter and zoom', async (
 
     await press('Fit');
     const fitted = await drawn();
-    for (const control of ['Zoom in', 'Time to scale']) {
+    for (const control of ['Zoom in', 'Proportional time']) {
       expect(await drawn()).toEqual(fitted);
       await press(control);
       expect(await drawn()).not.toEqual(fitted);

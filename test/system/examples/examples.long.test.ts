@@ -125,7 +125,7 @@ describe('the examples', () => {
       '  every seed passes',
     ]);
     expect(fails).toMatch(/^ {2}seed \d+ fails: Error: \d+ deposits, \d+ left$/);
-    expect(takes).toMatch(/^ {2}the fault: .*[abc] is paused, for \d+ ms$/);
+    expect(takes).toMatch(/^ {2}the fault: .*[abc] is paused for \d+ ms$/);
     expect(repeat).toMatch(/^ {2}to reproduce it: runSim\({ …, replay: 'sim1-[0-9a-z-]+' }, …\)$/);
   });
 

@@ -29,7 +29,7 @@ export const superseded: readonly Difference[] = [
     ...firstWording,
     file: 'test/examples.integration.test.ts',
     tests: ['simulate finds'],
-    edits: [['stands still, for', 'is paused, for']],
+    edits: [['stands still, for', 'is paused for']],
   },
   {
     ...secondWording,

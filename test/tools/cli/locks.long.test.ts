@@ -55,7 +55,9 @@ test('locks tells leaders, readers, permits and cached locks apart', async () =>
   expect(stdout).toMatch(/^smtp +a and b \(2 of 3 permits\)/m);
   expect(stdout).toMatch(/^scheduler +c \(leader\)/m);
   expect((await run(['locks', 'smtp'], env)).stdout).toMatch(/^a and b /);
-  expect((await run(['locks', 'kept'], env)).stdout).toMatch(/c has cached .* after releasing/);
+  expect((await run(['locks', 'kept'], env)).stdout).toMatch(
+    /c has released .* still has it cached/,
+  );
 });
 
 test('a large semaphore is one thing for locks, status and steal', async () => {
@@ -196,7 +198,7 @@ test('locks says that the lock of a crashed holder expires', async () => {
   };
   await explains('m keeps renewing the lock');
   holder.child.kill('SIGKILL');
-  await explains('m is not responding. If it has stopped, the lock expires within 10 s.');
+  await explains('m is not responding. If it has stopped, the lock will expire within 10 s.');
 });
 
 test('a name that is copied with its escapes is not called free', async () => {

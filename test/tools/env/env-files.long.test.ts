@@ -95,6 +95,6 @@ describe.each([
 // Docker refuses such a file by itself.
 test('a file in UTF-16, as Windows PowerShell writes it, is refused', () => {
   const env = loadByNode(Buffer.from(`\uFEFF${clean}`, 'utf16le'));
-  expect(outcomeOf(env)).toMatch(/the file is encoded as UTF-16|VOTERS: the variable is not set/);
+  expect(outcomeOf(env)).toMatch(/the file is encoded as UTF-16|nor LOCKMESH_VOTERS is set/);
   expect(outcomeOf({ '\uFFFD\uFFFDL': '', LOCKMESH_VOTERS: 'alone' })).toMatch('UTF-16');
 });

@@ -101,7 +101,7 @@ const noSecret = { SECRET: undefined };
 // The last variable of a row is the wrong one.
 test.each<[Environment, string]>([
   [{ LEASE: '5' }, 'integer from 100 to 3,600,000, received 5'],
-  [{ LEASE: '5 days' }, 'a duration such as 5000, 500ms, 10s'],
+  [{ LEASE: '5 days' }, 'invalid duration "5 days". Use a value such as 5000, 500ms, 10s'],
   [{ LEASE: '1.500s' }, 'ambiguous'],
   [{ LINGER: '1.000' }, 'ambiguous'],
   [{ LIMITS_CLAIMS_MAX: '100.000' }, 'the number "100.000" is ambiguous'],
@@ -127,7 +127,7 @@ test.each<[Environment, string]>([
   [{ VOTERS: 'a=ws://a/b=ws://b/' }, 'entry 1 has an invalid separator'],
   [{ VOTERS: 'a=ws://a,b=ws://b c=ws://c' }, 'entry 2 has an invalid separator'],
   [{ VOTERS: 'a=ws://$HOST:1' }, 'voters.a must be a URL'],
-  [{ LEASE: '0x1000' }, 'received "0x1000"'],
+  [{ LEASE: '0x1000' }, 'invalid duration "0x1000"'],
   [{ PREPARE_TIMEOUT: '6000' }, 'more than twice prepareTimeout'],
   [{ MEMBERS: 'maybe' }, 'true or false'],
   [{ QUORUM: '1' }, 'a number from 2 to 3 for a mesh with 3 voters'],
@@ -135,7 +135,6 @@ test.each<[Environment, string]>([
   [{ ID: undefined }, 'set when you use the "voters" option'],
   [{ ID: 'd' }, 'one of the voters'],
   [{ LISTEN_PORT: undefined }, 'other peers can reach'],
-  [{ VOTERS: undefined }, 'not set'],
   [{ VOTERS: '' }, 'empty'],
   [{ VOTERS: 'a=ws://a,ws://me:hush@b?x=1' }, 'entry 2 must have the form id=url'],
   [{ VOTERS: 'a=http://me:hush@a' }, 'voters.a must be a URL'],
@@ -289,7 +288,7 @@ test.each<[Environment, string]>([
     'LISTEN_PORT: listen.port must be the same as the port in the "discover" option (7400)',
   ],
   [{ SECRET: undefined }, 'SECRET: the listener on all addresses would accept any client'],
-  [{ DISCOVER: undefined, VOTERS: 'alone', ZONE: 'a' }, 'ZONE: zone must be used with'],
+  [{ DISCOVER: undefined, VOTERS: 'alone', ZONE: 'a' }, 'ZONE: zone can only be used with'],
 ])('discovery refuses %j', (env, message) => {
   const read = () => optionsFromEnv({}, prefixed({ ...named, ...env }));
   expect(read).toThrow(`Check LOCKMESH_${message}`);
@@ -328,5 +327,8 @@ test('docs/options.md has every variable, or a page that it links to', () => {
 });
 
 test('without any variable, the first advice is discover', () => {
-  expect(() => optionsFromEnv({}, {})).toThrow(/^Set LOCKMESH_DISCOVER/);
+  const read = () => optionsFromEnv({}, {});
+  expect(read).toThrow(/^Neither .* is set\. Set LOCKMESH_DISCOVER/);
+  expect(read).toThrow(ConfigError);
+  expect(read).toThrow(expect.objectContaining({ field: 'LOCKMESH_VOTERS' }));
 });

@@ -141,13 +141,16 @@ test('refuses writes and other sites, and says when the peer is closed', async (
 });
 
 test.each([
-  [{ password: 'short' }, 'the "password" option must be at least 8 characters long, received 5'],
+  [
+    { password: 'short' },
+    'the "password" option is too short (length 5). Use at least 8 characters',
+  ],
   [{ password: 'undefined' }, 'the "password" option must not be a placeholder'],
-  [{ password: 12345678 }, 'the "password" option must be a string, received "number"'],
+  [{ password: 12345678 }, 'the "password" option must be a string, received type number'],
   [{ trustLoopback: 'false' }, 'trustLoopback must be true or false, received "false"'],
   [
     { trustLoopback: false },
-    'with trustLoopback: false and no secret, the "password" option must be set',
+    'trustLoopback is false, but there is no password or mesh secret to sign in with',
   ],
   [{ pasword: 'for the page' }, 'Did you mean password?'],
 ])('rejects the options %j', async (options, message) => {

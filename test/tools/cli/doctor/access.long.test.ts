@@ -128,7 +128,12 @@ test('a command names the flags for a refused certificate, even beside a dead ur
 
 test.each([
   [secret, undefined, 'a uses a secret, but none is set on this side.', 'Set LOCKMESH_SECRET'],
-  [undefined, secret, 'a uses no secret, but one is set on this side.', 'remove LOCKMESH_SECRET'],
+  [
+    undefined,
+    secret,
+    'a does not use a secret, but one is set on this side.',
+    'remove LOCKMESH_SECRET',
+  ],
   [secret, `${secret}!`, 'a uses a different secret.', 'Set LOCKMESH_SECRET'],
 ])('a command says which side lacks the secret: %s, %s', async (ofPeer, own, what, mend) => {
   const { url } = await start({ secret: ofPeer });

@@ -88,7 +88,7 @@ describe('without a mesh, doctor reports', () => {
     const service = new Service();
     const port = await service.addSilent();
     await service.start();
-    const words = `No peer responds at 127.0.0.1:${port}`;
+    const words = `Could not reach a peer at 127.0.0.1:${port}`;
     await finds(service.discover, ['✕ no-quorum', '✕ silent-address'], words);
   });
 

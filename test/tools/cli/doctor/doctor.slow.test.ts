@@ -162,7 +162,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     onTestFinished(() => void server.close());
     await once(server.listen(mesh.portOf('c'), '127.0.0.1'), 'listening');
     await mesh.startReady('a', 'b');
-    await mesh.finds(['✕ wrong-address c', 'what', 'a web server responds with HTTP 200']);
+    await mesh.finds(['✕ wrong-address c', 'what', 'a web server responded with HTTP 200']);
     server.close();
     await mesh.start('c');
     await mesh.finds();

@@ -55,7 +55,7 @@ test('a frozen instance of three shows on each peer, until it resumes', async ()
   const { stdout } = await run(['doctor', '--discover', discover]);
   expect(stdout).toContain('2 of 3 peers responded');
   expect(stdout).toContain(`pid ${child.pid}`);
-  expect(stdout.match(/No peer responds/g)).toHaveLength(1);
+  expect(stdout.match(/Could not reach a peer/g)).toHaveLength(1);
   expect(stdout).not.toMatch(/✓ (Secrets|No peer has paused)/);
 
   child.kill('SIGCONT');
