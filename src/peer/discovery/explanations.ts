@@ -185,7 +185,7 @@ export const zoneCure: string =
 
 const eitherSide =
   'Either side may be misconfigured. If only one side is granting locks, fix the options on ' +
-  'the other side';
+  'the side that is not';
 
 /** By the code of the fault. A peer cannot tell which side has the intended options. */
 const mismatchCures: ReadonlyMap<unknown, string> = new Map([

@@ -59,7 +59,7 @@ export interface FaultFacts {
    * rejected. Applies to the `tls` code.
    */
   readonly clientCertificate?: 'missing' | 'refused';
-  /** The side that has no secret at all, if there is one. Applies to the `secret` code. */
+  /** For the `secret` code, which side has no secret configured. Omitted if both have one. */
   readonly withoutSecret?: 'here' | 'there';
 }
 

@@ -73,7 +73,7 @@ export class AtRest extends Checker {
     let isComplete = true;
     for (const core of cores) {
       if (core.isVoter && !core.isVoting) {
-        this.violate(`${notIdle} voter ${describeCore(core)} is not voting yet`);
+        this.violate(`${notIdle} ${describeCore(core)} is a voter, but is not voting yet`);
       }
       for (const other of cores) {
         if (other === core || !(core.isVoter || other.isVoter)) continue;

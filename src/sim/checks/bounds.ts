@@ -25,10 +25,10 @@ export class Bounds extends Checker {
     model.keptAlive.push((core, link) => this.#onKeptAlive(core, link));
     model.sent.push((core, link, message) => {
       if (message.type !== 'vote' || message.after.length <= core.mesh.limits.lookAhead) return;
-      const after = `a vote that depends on ${message.after.length} other claims`;
+      const sent = `${describeCore(core)} sent a vote to peer ${link.peer}`;
       const { lookAhead } = core.mesh.limits;
       this.violate(
-        `${describeCore(core)} sent peer ${link.peer} ${after}, but the limit is ${lookAhead}`,
+        `${sent} that depends on ${message.after.length} other claims (the limit is ${lookAhead})`,
       );
     });
   }
@@ -43,7 +43,7 @@ export class Bounds extends Checker {
     if (this.#stepsAtOnce === stepsAtOnceMax) {
       this.violate(
         `possible infinite loop: ${stepsAtOnceMax} steps ran without virtual time advancing. ` +
-          `The last step ran on peer ${describeCore(core)}`,
+          `The last step ran on ${describeCore(core)}`,
       );
     }
     this.#steps += 1;
@@ -81,7 +81,7 @@ export class Bounds extends Checker {
     const silentMs = core.time.now - sentAt;
     const dueMs = Math.min(Math.floor(core.mesh.leaseMs / 6), 3_000);
     if (silentMs >= dueMs || receivedStamp - echoed >= core.mesh.leaseMs / 12) return;
-    const who = `${describeCore(core)} sent a keep-alive to ${peer}`;
+    const who = `${describeCore(core)} sent a keep-alive to peer ${peer}`;
     this.violate(
       `${who} too early: ${silentMs} ms after its previous message, instead of ${dueMs} ms`,
     );

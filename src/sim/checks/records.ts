@@ -135,7 +135,7 @@ export class Records extends Checker {
 
   #onSent(core: CoreView, link: LinkView, message: Message): void {
     if (!isRecordMessage(message)) return;
-    const sends = `${describeCore(core)} sent a ${message.type} message to ${link.peer}`;
+    const sends = `${describeCore(core)} sent a ${message.type} message to peer ${link.peer}`;
     if (link.version < 3)
       this.violate(
         `${sends}, but their connection uses protocol version ${link.version}, ` +
@@ -150,7 +150,7 @@ export class Records extends Checker {
     const { name, promised, token } = question;
     if (token < promised) {
       this.violate(
-        `${describeCore(core)} accepted token ${token} for ${name} in a reply to ${link.peer}, ` +
+        `${describeCore(core)} accepted token ${token} for ${name} in a reply to peer ${link.peer}, ` +
           `breaking its promise to reject tokens below ${promised}`,
       );
     }

@@ -7,10 +7,10 @@ import type { Host } from '../world/host.ts';
 /** Names a peer, and also its host if the names differ. Two hosts may run the same id. */
 export function describeCore({ host, core }: CoreView): string {
   const { peer } = core;
-  return peer === host.name ? peer : `${peer} on ${host.name}`;
+  return peer === host.name ? `peer ${peer}` : `peer ${peer} on ${host.name}`;
 }
 
-/** `a's claim 4 on x, y (shared)`, and since when it is held, with what token. */
+/** `peer a's claim 4 on x, y (shared)`, and since when it is held, with what token. */
 export function describeClaim({ core, asked, grant }: Claim): string {
   const what = `${describeCore(core)}'s claim ${asked.claim} on ${describeNames(asked.resources)}`;
   if (grant === null) return what;

@@ -122,8 +122,8 @@ export function parsePath(text: string, variable: string): string {
   }
   if (/[\p{Cc}\p{Cf}\uFFFD]/u.test(text)) {
     const mend =
-      'Retype the path and save it as UTF-8. If it contains backslashes, use forward slashes ' +
-      'instead, because \\n inside double quotes can become a line break';
+      'Retype the path with forward slashes (\\n inside double quotes can become a line break). ' +
+      'If you set the variable in a file, save that file as UTF-8';
     refuseVariable(variable, `the path contains a line break or non-printing character. ${mend}`);
   }
   if (parseSwitch(text) !== text || /^(null|none|stdout|stderr|-)$/i.test(text)) {

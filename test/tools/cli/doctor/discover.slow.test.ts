@@ -140,7 +140,7 @@ describe('beside a running mesh, doctor reports', () => {
       `${id} accepts connections from this command but cannot grant locks, ` +
         'possibly because of a configuration error',
     );
-    expect(text).not.toMatch(/restart|(?<!granting locks, fix the options on the )other side/i);
+    expect(text).not.toMatch(/restart|other side/i);
     const asking = examine(service.discover, { secret: 'a third secret', timeout: 40_000 });
     await expect(asking).rejects.toMatchObject({ code: 'secret' });
   });
