@@ -470,8 +470,8 @@ export interface PeerOptions {
    * form a quorum. A voter that crashed while holding or waiting for a lock cannot skip the wait,
    * because it never hears from its old process.
    *
-   * Voters never skip the wait after a cold start, in a mesh with one or two voters, or in a mesh
-   * that uses a unanimous quorum.
+   * Voters cannot skip the wait in three cases: after a cold start, if the mesh has only one or two
+   * voters, and if it uses a unanimous quorum.
    *
    * Do not rely on `members: false` for access control. When you change the set of voters, the mesh
    * allows members regardless of this option for as long as a peer is running before it has been

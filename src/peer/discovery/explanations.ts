@@ -244,9 +244,9 @@ export function silentCure(cause: string | undefined, isInFolder: boolean, pid?:
   }
   return (
     'Another program, such as a proxy or a sidecar, may be responding at that address. It is ' +
-    'also possible that the "tls" option is set on only one side. If you use a sidecar, configure ' +
-    'it not to intercept the lockmesh port. If no instance runs at that address, remove the ' +
-    'address from discovery'
+    'also possible that the "tls" option is set on only one side. If you use a sidecar, ' +
+    'configure it not to intercept the lockmesh port. If no instance runs at that address, ' +
+    'remove the address from discovery'
   );
 }
 

@@ -19,8 +19,8 @@ const warnAfterMs = [1_000, 60_000, 600_000];
 
 /** The calls that wait for the work. `peer.close()` does not. */
 const blockedCalls: Readonly<Record<CampaignKind, string>> = {
-  election: "the election's current run() call and any call to its resign() or close() method",
-  singleton: "any call to the singleton's stop() method",
+  election: "the election's current run() call and any outside call to resign() or close()",
+  singleton: "any outside call to the singleton's stop() method",
 };
 
 export class Term {

@@ -119,8 +119,9 @@ function whyShared(listed: readonly string[]): string | undefined {
   const repeated = listed.find((address, at) => listed.indexOf(address) < at);
   if (repeated === undefined) return undefined;
   return (
-    `lists this peer's address (${repeated}) more than once, so several hosts may share it. List ` +
-    'each instance once, at an address that the other hosts can reach'
+    `lists this peer's address (${repeated}) more than once, which suggests that several hosts ` +
+    'are using the same address. List each instance once, at an address that the other hosts ' +
+    'can reach'
   );
 }
 

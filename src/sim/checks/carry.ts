@@ -62,7 +62,8 @@ export class Carry extends Checker {
 }
 
 function faultOf(claim: Claim, old: Claim | undefined): string | null {
-  if (claim.core.steps > 1) return 'the peer was already active in the new mesh';
+  if (claim.core.steps > 1)
+    return 'this happened too late, after the peer had started taking part in that mesh';
   if (old?.state !== 'held') return 'the peer did not hold the lock in the previous mesh';
   if (termsOf(claim) !== termsOf(old))
     return `it changed from (${termsOf(old)}) to (${termsOf(claim)})`;

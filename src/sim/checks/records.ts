@@ -150,8 +150,8 @@ export class Records extends Checker {
     const { name, promised, token } = question;
     if (token < promised) {
       this.violate(
-        `${describeCore(core)} accepted token ${token} for ${name} in a reply to peer ${link.peer}, ` +
-          `breaking its promise to reject tokens below ${promised}`,
+        `${describeCore(core)} accepted token ${token} for ${name} in a reply to ` +
+          `peer ${link.peer}, breaking its promise to reject tokens below ${promised}`,
       );
     }
     const promises = this.#promises.get(core) ?? new Map<string, Question>();

@@ -53,7 +53,9 @@ function portsOf(act: string, names: unknown, hosts: readonly Host[]): Map<strin
       );
     }
     if (ports.has(id)) {
-      throw new TypeError(`Cannot ${act}: peer.voters lists node "${id}" more than once`);
+      throw new TypeError(
+        `Cannot ${act}: peer.voters lists node "${id}" more than once. List each node once`,
+      );
     }
     ports.set(id, Number(port));
   }

@@ -387,7 +387,8 @@ function faultsOf(faults: unknown, nodes: readonly ResolvedNode[]): Swarm | Plan
   const hosts = plan.mesh.voters + plan.mesh.members;
   if (hosts <= nodeCount) return plan;
   throw new TypeError(
-    `Cannot ${act}: the fault plan needs ${hosts} nodes, but the simulation has only ${nodeCount}`,
+    `Cannot ${act}: the fault plan needs ${hosts} nodes, but the simulation has only ` +
+      `${nodeCount}. Add nodes with the "nodes" option`,
   );
 }
 

@@ -445,7 +445,9 @@ export class Sim {
       const { index } = this.#find('partition', which);
       if (known.has(index)) {
         const node = `node ${describeValue(which)}`;
-        throw new TypeError(`Cannot partition: ${node} is already listed in the "order" option`);
+        throw new TypeError(
+          `Cannot partition: ${node} is already listed in the "order" option. List each node once`,
+        );
       }
       known.add(index);
     }

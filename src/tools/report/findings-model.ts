@@ -96,19 +96,18 @@ export const findingKinds = [
    * Discovery lists an address that neither responds nor refuses the connection, so a new mesh
    * cannot form. See docs/api/warnings.md#silent-address.
    *
-   * If a mesh is already running, the finding is marked `!`. It can appear temporarily after a
-   * scale-down, because a DNS cache can keep returning the address of a removed instance for as
-   * long as `discoveryDelay`. Such an address may be unresponsive, or it may refuse connections.
+   * If a mesh is already running, this finding is only a warning (`!`). You may see it briefly
+   * after a scale-down, because a DNS cache can keep returning a removed instance's address for up
+   * to `discoveryDelay`. The same can happen with `refusing-addresses`.
    */
   'silent-address',
   /**
    * Too many of the addresses that discovery lists are refusing connections. A new mesh can form
    * only if more addresses respond than refuse. See docs/api/warnings.md#refusing-addresses.
    *
-   * If a mesh is already running, the finding is marked `!`. If only a few addresses refuse
-   * connections and a new mesh could still form, `doctor` lists them in a note marked `?` and does
-   * not report this finding. In Kubernetes, the note also lists the addresses of stopped
-   * containers.
+   * If a mesh is already running, this finding is only a warning (`!`). If so few addresses refuse
+   * connections that a new mesh could still form, `doctor` lists them in a note (`?`) instead. In
+   * Kubernetes, the note also lists the addresses of stopped containers.
    */
   'refusing-addresses',
   /**

@@ -79,7 +79,7 @@ export function verdictOf(report: MeshReport): Verdict {
       return { ...granted, tone: 'warning', text: `${alone} ${who} not participating.` };
     }
     const advice = isDiscovered(report)
-      ? 'With three or more instances, the mesh uses three voters.'
+      ? 'Run at least three instances to get three voters.'
       : 'Run three instances in production.';
     return { ...granted, text: `${alone} ${advice}` };
   }

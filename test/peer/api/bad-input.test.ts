@@ -168,7 +168,8 @@ testRejected('close', callOf('close'), [
   ],
   [
     [{ drain: '5' }],
-    'Cannot close: the "drain" option must be a non-negative number of milliseconds, received "5"',
+    'Cannot close: the "drain" option must be a non-negative number of milliseconds, ' +
+      'received "5"',
   ],
 ]);
 
@@ -301,7 +302,8 @@ const badTryOptions: readonly Row[] = [
   ],
   [
     ['x', { linger: '5' }],
-    'Cannot acquire: the "linger" option must be a non-negative number of milliseconds, received "5"',
+    'Cannot acquire: the "linger" option must be a non-negative number of milliseconds, ' +
+      'received "5"',
   ],
   [['x', { maxHold: 0 }], 'maxHold must be a positive number of milliseconds, received 0'],
   [['x', { maxHold: '9' }], 'maxHold must be a positive number of milliseconds, received "9"'],

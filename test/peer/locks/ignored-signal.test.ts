@@ -120,8 +120,8 @@ test('work that blocks resign() is reported with the reason and the cure', async
   expect(ignored()).toEqual([
     'The work function of the election "x" is still running 1 s after its signal was aborted ' +
       '(Resigned from "x"). Until the function returns, this peer cannot become the leader ' +
-      "again, and the election's current run() call and any call to its resign() or close() " +
-      'method will hang. This peer still holds the lock, ' +
+      "again, and the election's current run() call and any outside call to resign() or close() " +
+      'will hang. This peer still holds the lock, ' +
       'so no other peer can become the leader. To make the function return promptly, pass the ' +
       'signal to every call it awaits. To recover now, restart this process.',
   ]);

@@ -204,8 +204,8 @@ describe('a scenario is refused', () => {
     await runSim({}, (sim) => {
       const node = sim.node('a');
       expect(() => Reflect.apply(node.crash, node, [{ network: 'loud' }])).toThrow(
-        'Cannot crash a: the "network" option must be one of reset, reset, tail lost, silent, ' +
-          'received "loud"',
+        'Cannot crash a: invalid value "loud"; the "network" option must be one of reset, ' +
+          '"reset, tail lost", silent',
       );
       expect(node.isUp).toBe(true);
     });

@@ -14,7 +14,7 @@ test('each command finds the mesh in a folder', async () => {
   await untilSettled([holder, other]);
   await holder.acquire('invoice');
   const status = await run(['status', '--discover', discover]);
-  expect(status.stdout).toContain('With three or more instances, the mesh uses three voters');
+  expect(status.stdout).toContain('Run at least three instances to get three voters');
   expect(status.stdout).toContain(`${discover} lists 2 addresses. The mesh was bootstrapped`);
   expect(status.stdout).toMatch(new RegExp(`\\.sock +answers +${other.id}`));
   expect(status.code).toBe(0);

@@ -81,7 +81,7 @@ test.each([
   const m = await openPeer(world, { ...optionsOf('m'), listen: undefined, ...ofM });
   await world.advance(11_000);
   expect(findingsOf(await answered(world, observePeer(a).report()))).toMatchObject([{ what }]);
-  expect(m.status().voters[0]?.reason).toMatch(/a uses (a|no) secret/);
+  expect(m.status().voters[0]?.reason).toMatch(/a (uses|does not use) a secret/);
 });
 
 test('no other file than foreign-text.ts searches a reason or a message', () => {
