@@ -559,10 +559,10 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Shuts down the peer and leaves the mesh. For a graceful shutdown, call this method on `SIGTERM`
    * and set `options.drain`.
    *
-   * When you call it, the {@link Peer.closing} signal aborts, and new lock requests reject
-   * immediately. During the `drain` period, holders and waiting calls can finish, and code that
-   * holds a lock can acquire more locks. After that, the peer aborts the signals of any remaining
-   * locks and releases them. Locks obtained with `acquire` are released immediately, even if your
+   * Calling it aborts the {@link Peer.closing} signal and starts the `drain` period. During this
+   * period, holders and waiting calls can finish, but new lock requests are rejected unless they
+   * come from code that already holds a lock. When the period ends, the peer aborts the signals of
+   * any remaining locks. Locks obtained with `acquire` are released at that point, even if your
    * code is still using them.
    *
    * Locks that are held by a callback (a `locks.request` or semaphore callback, a job, or a

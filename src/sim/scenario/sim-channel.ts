@@ -132,7 +132,7 @@ export class SimChannel implements AsyncIterable<unknown> {
   }
 
   #closedError(): Error {
-    return new Error(`Cannot receive: the channel to ${this.remote} is closed: ${this.#reason}`);
+    return new Error(`Cannot receive: the channel to ${this.remote} is closed (${this.#reason})`);
   }
 }
 

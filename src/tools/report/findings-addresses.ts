@@ -182,8 +182,7 @@ export function findSilentAddresses(report: MeshReport, { results }: Listing): F
   if (silent[0] === undefined) return [];
   const { cause, detail } = silent[0];
   const where = formatPeers(silent.map(({ address }) => address));
-  const state = silent.length === 1 ? 'is not responding as a peer' : 'are not responding as peers';
-  const what = `${where} ${state} in this mesh (${detail}).`;
+  const what = `Could not reach a peer of this mesh at ${where} (${detail}).`;
   const mend = `${silentCure(cause, isFolder(askedStatus(report)?.discovery?.source ?? ''))}.`;
   const code = 'silent-address';
   return [{ code, peer: null, urgent: false, what, why: harms[code], mend }];

@@ -160,8 +160,8 @@ describe('channels between programs', () => {
       await sim.sleep(100);
       sim.node('b').crash();
       expect(await ends).toEqual([
-        'Cannot receive: the channel to b:7400 is closed: Connection lost',
-        'Cannot receive: the channel to b:7400 is closed: connect ECONNREFUSED ws://b:80/nothing',
+        'Cannot receive: the channel to b:7400 is closed (Connection lost)',
+        'Cannot receive: the channel to b:7400 is closed (connect ECONNREFUSED ws://b:80/nothing)',
       ]);
     });
   });
