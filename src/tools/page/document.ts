@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 
-/** bundle.js builds these from the folder `browser`. They exist only in the package. */
+/** scripts/bundle.js builds these from the folder `browser`. They exist only in the package. */
 declare const PAGE_SCRIPT: string;
 declare const PAGE_STYLE: string;
 

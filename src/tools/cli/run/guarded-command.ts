@@ -9,7 +9,7 @@ import { printNotice } from './notice.ts';
 import { blockUntilEnded, killAll } from './processes.ts';
 
 /**
- * bundle.js builds this from guard.ts. The guard receives it as its first message, because a new
+ * scripts/bundle.js builds this from guard.ts. The guard receives it as its first message, because a new
  * process may be unable to read the package: Yarn keeps it in a zip file.
  */
 declare const GUARD_SCRIPT: string;

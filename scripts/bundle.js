@@ -138,7 +138,7 @@ async function writeTracePage() {
   });
   const style = readFileSync(`${folder}/browser/style.css`, 'utf8');
   const lines = [
-    '// bundle.js writes this file. Edit the folder `browser`.',
+    '// scripts/bundle.js writes this file. Edit the folder `browser`.',
     `export const script = ${JSON.stringify(output[0].code)};`,
     `export const style = ${JSON.stringify(style)};`,
   ];
