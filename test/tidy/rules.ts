@@ -1,9 +1,17 @@
 /**
- * The numbered rules of protocol.md, and where code and traces cite them.
+ * The numbered rules of the protocol specification, and where code and traces cite them.
  *
  * A rule begins a paragraph, a list item or a table row with its number in bold: `**4.2**`. Code
  * cites it as `rule 4.2` or `rules 4.2 and 4.3`; a trace in its header, as `# Rules: 4.2, 5.1`.
  */
+
+import { filesIn, textOf } from '../support/sources.ts';
+
+/** All pages of the specification, in the order of their sections. */
+export const specification: string = filesIn('docs/internals/protocol', '.md')
+  .toSorted()
+  .map(textOf)
+  .join('\n');
 
 /** A file as far as it matters here. */
 interface Text {

@@ -24,7 +24,7 @@ import {
   section,
   tableKeys,
 } from './readme.ts';
-import { citedIn, inSections, namedInTraces, repeated, rulesOf } from './rules.ts';
+import { citedIn, inSections, namedInTraces, repeated, rulesOf, specification } from './rules.ts';
 import { importsOf, matches, suspensions } from './syntax.ts';
 
 const protocolSources = sourcesIn('src/protocol');
@@ -126,8 +126,7 @@ test('a line has at most 100 characters', () => {
 });
 
 describe('the rules of the protocol', () => {
-  const protocol = textOf('docs/internals/protocol.md');
-  const rules = rulesOf(protocol);
+  const rules = rulesOf(specification);
   const traces = filesIn('test/protocol/traces', '.txt').map((path) => ({
     path,
     text: textOf(path),
@@ -240,9 +239,8 @@ describe('documents', () => {
     expect(named.filter((page) => !exists(page))).toEqual(none);
   });
 
-  test('protocol.md names traces that exist', () => {
-    const protocol = textOf('docs/internals/protocol.md');
-    const named = [...protocol.matchAll(/traces? ((?:`[a-z-]+`(?:, )?)+)/g)];
+  test('the specification names traces that exist', () => {
+    const named = [...specification.matchAll(/traces? ((?:`[a-z-]+`(?:, )?)+)/g)];
     const traces = named.flatMap((match) => match[1]?.match(/[a-z-]+/g) ?? []);
     expect(traces).not.toEqual([]);
     const missing = traces.filter((trace) => !exists(`test/protocol/traces/${trace}.txt`));
@@ -300,12 +298,13 @@ describe('the pages for look-up', () => {
   });
 });
 
-describe('protocol.md', () => {
+describe('the specification', () => {
   test('has a row for every message of the protocol', () => {
     const text = textOf('src/protocol/model/message.ts');
     const types = [...text.matchAll(/readonly type: '([a-z-]+)'/g)].map((match) => match[1]);
     expect(types).not.toEqual([]);
-    const rows = tableKeys(section(textOf('docs/internals/protocol.md'), '3. Messages'));
+    const page = textOf('docs/internals/protocol/03-messages.md');
+    const rows = tableKeys(section(page, 'Message types'));
     expect(rows.map((row) => row.toLowerCase()).toSorted()).toEqual(types.toSorted());
   });
 });

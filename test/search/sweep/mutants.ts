@@ -1,9 +1,9 @@
 /** Measures the strength of the sweep by running it against mutants. */
 
-import { type Bug, bugs } from '../bugs/bugs.ts';
-import { plant } from '../bugs/plant.ts';
-import { stale } from '../bugs/search.ts';
-import { Thread } from '../bugs/thread.ts';
+import { type Bug, bugs } from '../mutation/bugs.ts';
+import { plant } from '../mutation/plant.ts';
+import { stale } from '../mutation/search.ts';
+import { Thread } from '../mutation/thread.ts';
 import { play } from './play.ts';
 import type { FailedRun } from './sweep.ts';
 

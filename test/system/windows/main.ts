@@ -4,9 +4,9 @@
  */
 
 import assert from 'node:assert/strict';
-import { bugs, onWindows } from '../../search/bugs/bugs.ts';
-import { plant } from '../../search/bugs/plant.ts';
-import { withBuild } from '../../search/bugs/real-processes.ts';
+import { bugs, onWindows } from '../../search/mutation/bugs.ts';
+import { plant } from '../../search/mutation/plant.ts';
+import { withBuild } from '../../search/mutation/real-processes.ts';
 import { type Cases, readFlags, runCases } from '../../support/run-cases.ts';
 import { cases } from './cases.ts';
 import { secondMesh } from './ends.ts';

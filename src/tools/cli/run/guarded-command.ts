@@ -9,8 +9,8 @@ import { printNotice } from './notice.ts';
 import { blockUntilEnded, killAll } from './processes.ts';
 
 /**
- * scripts/bundle.js builds this from guard.ts. The guard receives it as its first message, because a new
- * process may be unable to read the package: Yarn keeps it in a zip file.
+ * scripts/bundle.js builds this from guard.ts. The guard receives it as its first message,
+ * because a new process may be unable to read the package: Yarn keeps it in a zip file.
  */
 declare const GUARD_SCRIPT: string;
 const loader = "process.once('message', (script) => vm.runInThisContext(script))";

@@ -3,9 +3,9 @@
  */
 
 import { expect, onTestFinished, test } from 'vitest';
-import { bugNamed } from '../bugs/bugs.ts';
-import { plant } from '../bugs/plant.ts';
-import { Thread } from '../bugs/thread.ts';
+import { bugNamed } from '../mutation/bugs.ts';
+import { plant } from '../mutation/plant.ts';
+import { Thread } from '../mutation/thread.ts';
 import { Cores } from './cores.ts';
 import type { Mesh } from './mesh.ts';
 import { change, claim, recordClaims, type Scope, scope } from './scope.ts';
@@ -22,7 +22,7 @@ test.each([
   ['stolen-without-its-holder', 'steal', 'are both valid'],
   ['shared-below-the-writer', 'downgrade-later', 'a token that is not greater'],
 ])('finds the planted bug %s in %s', async (bug, name, failure) => {
-  const thread = new Thread('test/search/explore/search.ts', plant(bugNamed(bug)));
+  const thread = new Thread('test/search/model-checker/search.ts', plant(bugNamed(bug)));
   onTestFinished(() => thread.close());
   const searched = releaseScopes.find((each) => each.name === name);
   const result = await thread.call<Result>('search', [searched]);

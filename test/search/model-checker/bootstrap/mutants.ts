@@ -1,6 +1,6 @@
 /** The mutants of bootstrap that the model checker kills, each with a scope that does so. */
 
-import { type Bug, bugNamed, parseBug } from '../../bugs/bugs.ts';
+import { type Bug, bugNamed, parseBug } from '../../mutation/bugs.ts';
 import type { BootstrapScope } from './scope.ts';
 import { bootstrapScopes } from './scopes.ts';
 

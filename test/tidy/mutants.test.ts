@@ -3,13 +3,13 @@
  */
 
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { type Bug, bugs, parseBug } from '../search/bugs/bugs.ts';
-import { applyEdit } from '../search/bugs/edit.ts';
-import { plant } from '../search/bugs/plant.ts';
-import { type Run, search } from '../search/bugs/search.ts';
-import { Thread } from '../search/bugs/thread.ts';
+import { type Bug, bugs, parseBug } from '../search/mutation/bugs.ts';
+import { applyEdit } from '../search/mutation/edit.ts';
+import { plant } from '../search/mutation/plant.ts';
+import { type Run, search } from '../search/mutation/search.ts';
+import { Thread } from '../search/mutation/thread.ts';
 import { textOf } from '../support/sources.ts';
-import { inSections, rulesOf } from './rules.ts';
+import { inSections, rulesOf, specification } from './rules.ts';
 
 describe('the planted bugs', () => {
   test('have unique names', () => {
@@ -17,9 +17,8 @@ describe('the planted bugs', () => {
   });
 
   test('cite rules that exist, and every row of section 11', () => {
-    const protocol = textOf('docs/internals/protocol.md');
-    const rules = rulesOf(protocol);
-    const known = [...rules, ...(protocol.match(/(?<=^## )\d+/gm) ?? [])];
+    const rules = rulesOf(specification);
+    const known = [...rules, ...(specification.match(/(?<=^# )\d+/gm) ?? [])];
     const cited = bugs.flatMap((bug) => bug.rules);
     expect(cited.filter((rule) => !known.includes(rule))).toEqual([]);
     expect(inSections(rules, 11).filter((row) => !cited.includes(row))).toEqual([]);

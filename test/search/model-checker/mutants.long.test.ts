@@ -3,9 +3,9 @@
  */
 
 import { expect, onTestFinished, test } from 'vitest';
-import { bugNamed, bugs } from '../bugs/bugs.ts';
-import { plant } from '../bugs/plant.ts';
-import { Thread } from '../bugs/thread.ts';
+import { bugNamed, bugs } from '../mutation/bugs.ts';
+import { plant } from '../mutation/plant.ts';
+import { Thread } from '../mutation/thread.ts';
 import { mutants } from './mutants.ts';
 import { search } from './search.ts';
 import type { Result } from './traverse.ts';
@@ -17,7 +17,7 @@ test('each bug that is planted for the explorer has a scope', () => {
 
 test.each(mutants)('$scope.name fails only with its bug', async ({ scope, failure }) => {
   expect(search(scope)).toMatchObject({ failure: null, path: [] });
-  const thread = new Thread('test/search/explore/search.ts', plant(bugNamed(scope.name)));
+  const thread = new Thread('test/search/model-checker/search.ts', plant(bugNamed(scope.name)));
   onTestFinished(() => thread.close());
   const result = await thread.call<Result>('search', [scope]);
   expect(result.failure).toContain(failure);

@@ -33,9 +33,9 @@ const { values: flags, positionals: names } = parseArgs({
   },
 });
 if (flags.help) printAndExit([usage]);
-const campaign = 'test/search/bugs/failing-run.ts';
-const traces = 'test/search/bugs/failing-trace.ts';
-const seedsFile = join(projectRoot(), 'test/search/bugs/seeds.json');
+const campaign = 'test/search/mutation/failing-run.ts';
+const traces = 'test/search/mutation/failing-trace.ts';
+const seedsFile = join(projectRoot(), 'test/search/mutation/seeds.json');
 const searchedCount = flags.search ? countOf('seeds') : 0;
 const chosen = select(names.length > 0 ? names.map(bugNamed) : bugs.filter(isPlayedHere), flags);
 const queue = chosen.values();
@@ -99,7 +99,7 @@ function seedsOf(bug: Bug): readonly string[] {
   return recorded === undefined ? searched : [recorded, ...searched];
 }
 
-/** test/search/explore/mutants.long.test.ts and test/system/windows run the other bugs. */
+/** test/search/model-checker/mutants.long.test.ts and test/system/windows run the other bugs. */
 function isPlayedHere({ check }: Bug): boolean {
   return check !== 'explorer' && !check.startsWith(onWindows);
 }

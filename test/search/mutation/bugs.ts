@@ -28,7 +28,7 @@ export interface Bug {
 /** Begins a check that is a case of test/system/windows. */
 export const onWindows = 'on Windows, ';
 
-const folder = join(projectRoot(), 'test/search/bugs/planted');
+const folder = join(projectRoot(), 'test/search/mutation/mutants');
 
 export const bugs: readonly Bug[] = readdirSync(folder)
   .flatMap((file) => readFileSync(join(folder, file), 'utf8').trim().split(/\n\n+/))
@@ -44,7 +44,9 @@ export function parseBug(text: string): Bug {
   const shape = /^([a-z-]+): check (.+), rules (.+)\n(.+)((?:\n@ .+(?:\n- .+)+(?:\n\+ .+)*)+)$/;
   const [, name, check, rules, description, edits] = shape.exec(text) ?? [];
   if (!name || !check || !rules || !description || !edits) {
-    throw new Error(`Cannot read this bug. See test/search/bugs/bugs.ts for the format.\n${text}`);
+    throw new Error(
+      `Cannot read this bug. See test/search/mutation/bugs.ts for the format.\n${text}`,
+    );
   }
   const [, ...parts] = edits.split('\n@ ');
   return { name, check, rules: rules.split(' '), description, edits: parts.map(parseEdit) };
