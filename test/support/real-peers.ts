@@ -1,6 +1,6 @@
 /**
  * Real peers, in a folder or on loopback, for one test. Of `src`, this file imports only an entry:
- * `npm run test:promises` leaves out the tests of a release that reach an inner file.
+ * `npm run test:compat` leaves out the tests of a release that reach an inner file.
  */
 
 import { createServer, type Socket } from 'node:net';

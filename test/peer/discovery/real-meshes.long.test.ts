@@ -64,7 +64,7 @@ test('a peer with a wrong secret founds no second mesh in a folder', async () =>
   expect([lock.held, foundedAt(odd)]).toEqual([true, null]);
 });
 
-// More peers need a process each, as in `npm run faults -- --suite crowd`.
+// More peers need a process each, as in `npm run test:faults -- --suite crowd`.
 test('20 peers that start at once in a folder all get a lock, and refuse none', async () => {
   const discover = temporaryFolder();
   const all = await Promise.all(times(20, () => start({ discover })));

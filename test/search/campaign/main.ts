@@ -1,4 +1,4 @@
-/** `npm run sim`: runs many seeds of the campaign, or explains one. */
+/** `npm run test:sim`: runs many seeds of the campaign, or explains one. */
 
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -22,8 +22,8 @@ import { ofDiscovery, ofFixedVoters, parseRun, runsOf } from './stories.ts';
 import type { Outcome } from './worker.ts';
 
 const usage = `\
-Usage: npm run sim -- [--list] [--only TEXT]… [--discovery] [--seeds N] [--from N] [--twice]
-       npm run sim -- --seed STORY/SEED [--twice] [--trace FILE] [--html FILE]`;
+Usage: npm run test:sim -- [--list] [--only TEXT]… [--discovery] [--seeds N] [--from N] [--twice]
+       npm run test:sim -- --seed STORY/SEED [--twice] [--trace FILE] [--html FILE]`;
 
 /** From so many seeds on, the campaign must reach every goal, and grant enough under faults. */
 const goalSeeds = 2_000;
@@ -48,7 +48,7 @@ async function explain(name: string): Promise<readonly string[]> {
     return summarize([await playRun(name, { trace, twice: flags.twice })]);
   } catch (error) {
     if (!(error instanceof SimFailure)) return [String(error)];
-    return [error.message.replace(error.repeat, `npm run sim -- --seed "${name}"`)];
+    return [error.message.replace(error.repeat, `npm run test:sim -- --seed "${name}"`)];
   }
 }
 
@@ -91,7 +91,7 @@ async function campaign(): Promise<readonly string[]> {
   const needsGoals = flags.only === undefined && !flags.discovery;
   const missed = summarize(reports, needsGoals);
   console.log(`seeds: ${reports.length} passed, ${failed.length} failed`);
-  return failed.length === 0 ? missed : [`To see why: npm run sim -- --seed "${failed[0]}"`];
+  return failed.length === 0 ? missed : [`To see why: npm run test:sim -- --seed "${failed[0]}"`];
 }
 
 /** Prints what happened. @returns what so many seeds should have reached, and have not */

@@ -1,5 +1,5 @@
 /**
- * `npm run explore` searches the named scopes, or all release scopes.
+ * `npm run test:model` searches the named scopes, or all release scopes.
  * It exits with 1 if a search fails.
  */
 

@@ -1,4 +1,4 @@
-/** `npm run bugs`: shows that a simulation, a trace or real processes find each planted bug. */
+/** `npm run test:mutation`: shows that a simulation, a trace or real processes kill each mutant. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,8 +14,8 @@ import { playCase, withBuild } from './real-processes.ts';
 import { type Finding, type Run, search } from './search.ts';
 import { Thread } from './thread.ts';
 
-const usage = `Usage: npm run bugs -- [--list] [--only TEXT]… [--workers N] [NAME…]
-       npm run bugs -- --search [--seeds N] [--story TEXT] NAME…`;
+const usage = `Usage: npm run test:mutation -- [--list] [--only TEXT]… [--workers N] [NAME…]
+       npm run test:mutation -- --search [--seeds N] [--story TEXT] NAME…`;
 
 process.once('uncaughtException', ({ message }) => {
   console.error(`${message}\n${usage}`);

@@ -1,4 +1,4 @@
-/** `npm run sweep`: injects each kind of fault at each step of a bootstrap, in the simulator. */
+/** `npm run test:sweep`: injects each kind of fault at each step of a simulated bootstrap. */
 
 import { parseArgs } from 'node:util';
 import { printAndExit, select, selectionFlags } from '../../support/run-cases.ts';
@@ -7,9 +7,9 @@ import { findKiller, safetyMutants } from './mutants.ts';
 import { play } from './play.ts';
 import { allSeries, faultPairs, singleFaults } from './sweep.ts';
 
-const usage = `Usage: npm run sweep -- [--list] [--only TEXT]… [--pairs N [--seed N]]
-       npm run sweep -- --run SCOPE[/FAULT@STEP]…
-       npm run sweep -- --mutants [--only TEXT]… [NAME…]`;
+const usage = `Usage: npm run test:sweep -- [--list] [--only TEXT]… [--pairs N [--seed N]]
+       npm run test:sweep -- --run SCOPE[/FAULT@STEP]…
+       npm run test:sweep -- --mutants [--only TEXT]… [NAME…]`;
 
 process.once('uncaughtException', ({ message }) => {
   console.error(`${message}\n${usage}`);
@@ -56,7 +56,7 @@ async function sweep(): Promise<void> {
   }
   console.log(`\n${failed} of ${total} runs failed.`);
   if (failed === 0) return;
-  console.log('Replay one with: npm run sweep -- --run NAME');
+  console.log('Replay one with: npm run test:sweep -- --run NAME');
   process.exitCode = 1;
 }
 
@@ -69,7 +69,7 @@ async function replay(run: string): Promise<void> {
   if (failure !== null) process.exitCode = 1;
 }
 
-/** A miss is no error, because `npm run bugs` has a different killer for that mutant. */
+/** A miss is no error, because `npm run test:mutation` has a different killer for that mutant. */
 async function tryMutants(): Promise<void> {
   for (const bug of names.length > 0 ? names.map(bugNamed) : safetyMutants) {
     const killer = await findKiller(bug, selected);

@@ -1,4 +1,4 @@
-/** What `npm run faults` lists, selects and runs. */
+/** What `npm run test:faults` lists, selects and runs. */
 
 export interface Case {
   readonly name: string;

@@ -12,7 +12,7 @@ test.each([
   ['--only nothing', 'matches no name'],
   ['--fast', "Unknown option '--fast'"],
   ['60', '"60" is not a Node program'],
-])('npm run faults refuses %s', (flags, message) => {
+])('npm run test:faults refuses %s', (flags, message) => {
   const args = ['dist/test/system/processes/main.js', ...flags.split(' ')];
   const result = spawnSync(process.execPath, args, { encoding: 'utf8' });
   expect(result).toMatchObject({ status: 2, stderr: expect.stringContaining(message) });

@@ -1,4 +1,4 @@
-/** `npm run faults`: real processes under faults. See docs/internals/faults.md. */
+/** `npm run test:faults`: real processes under faults. See docs/internals/faults.md. */
 
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
@@ -22,7 +22,7 @@ import { crowd, scenarios } from './scenarios.ts';
 import { soak } from './soak/soak.ts';
 
 const usage = `\
-Usage: npm run faults -- [FLAG…] [NODE…]
+Usage: npm run test:faults -- [FLAG…] [NODE…]
 
   --suite NAME    random: all kinds of lock under random faults (the default)
                   kinds: all kinds of lock, without faults
@@ -43,7 +43,7 @@ Usage: npm run faults -- [FLAG…] [NODE…]
   --little        runs changes, scale and crowd in sizes that take seconds
   --defaults      runs discovery with the default lease and discoveryDelay
   --verbose       prints the log of each peer of discovery, ordinary-day and crowd
-  --trace FOLDER  where real peers without discover record their steps, for npm run trace
+  --trace FOLDER  where real peers without discover record their steps, for lockmesh trace
   NODE            up to five Node programs, which the processes take in turn
 
 The suites from discovery to crowd make network namespaces, so they need root on Linux.`;

@@ -1,5 +1,5 @@
 /**
- * `npm run test:promises`: the examples and the public tests of each release run against today's
+ * `npm run test:compat`: the examples and the public tests of each release run against today's
  * package. `--file TEXT` runs only the release's files that have the text in their paths.
  */
 

@@ -1,5 +1,5 @@
 /**
- * `npm run explore:mutants` runs each mutant of bootstrap against the scope that kills it.
+ * `npm run test:model:mutation` runs each mutant of bootstrap against the scope that kills it.
  * With names, it tries those planted bugs in all scopes. It exits with 1 if a mutant survives.
  */
 

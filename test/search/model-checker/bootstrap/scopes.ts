@@ -1,4 +1,4 @@
-/** The scopes of bootstrap that `npm run explore` searches. */
+/** The scopes of bootstrap that `npm run test:model` searches. */
 
 import type { BootstrapScope } from './scope.ts';
 

@@ -1,4 +1,4 @@
-/** The model of bootstrap still fits `Discovery`. `npm run explore` does the full searches. */
+/** The model of bootstrap still fits `Discovery`. `npm run test:model` does the full searches. */
 
 import { expect, test } from 'vitest';
 import { bugNamed } from '../../mutation/bugs.ts';
