@@ -5,12 +5,13 @@
 import { pid, versions } from 'node:process';
 import type { LinkStatus } from '../../peer/connections/remote.ts';
 import { redactUrl } from '../../peer/options/voter-url.ts';
+import manifest from '../../../package.json' with { type: 'json' };
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import { protocolVersions } from '../../protocol/wire/version.ts';
 import type { LinkReport, PeerCounts, PeerReport } from './report.ts';
 
-/** A test compares this with package.json, which a user's bundle cannot read. */
-export const packageVersion = '0.4.0';
+/** The build inlines this, because an application's bundle cannot read package.json at run time. */
+export const packageVersion: string = manifest.version;
 
 export function ownReport(parts: PeerParts): PeerReport {
   const { core, durable, journal, options, peer, runtime } = parts;
