@@ -9,6 +9,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import type { End, Limits, News, Order, Program } from './messages.ts';
+import { isMissingFromPath } from './path-search.ts';
 import { hasEnded, killAll, send, signalAll } from './processes.ts';
 
 const pollMs = 50;
@@ -37,7 +38,10 @@ function start({ file, args, env }: Program, limits: Limits): void {
   if (Date.now() >= limits.termAt) return finish({ type: 'cut-short' });
   const fail = (error: unknown): void => {
     const code = error instanceof Error && 'code' in error ? error.code : error;
-    finish({ type: 'unstarted', code: String(code) });
+    finish({
+      type: 'unstarted',
+      code: isMissingFromPath(file, env.PATH) ? 'ENOENT' : String(code),
+    });
   };
   try {
     command = spawn(file, args, { env, stdio: 'inherit' }).on('error', fail);

@@ -1,7 +1,7 @@
 /** `lockmesh run` takes its call, joins a mesh, and runs a command under a lock. */
 
 import { once } from 'node:events';
-import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { joinMesh } from '../../../../src/tools/cli/run/join-mesh.ts';
@@ -88,6 +88,24 @@ test('a command that cannot start has the exit code of a shell, and frees the lo
   expect(results.map(({ code }) => code)).toEqual([127, 126, 126]);
   expect(results[0]?.stderr).toMatch(/^Cannot start echo hello: ENOENT.*sh -c/);
   expect(await peer.tryAcquire('job')).not.toBeNull();
+});
+
+test('a missing command exits with 127, even if PATH has an unreadable directory', async () => {
+  const directory = temporaryFolder();
+  mkdirSync(join(directory, 'unreadable'), { mode: 0 });
+  mkdirSync(join(directory, 'a-directory'));
+  writeFileSync(join(directory, 'not-executable'), '');
+  const PATH = [join(directory, 'unreadable'), directory, process.env.PATH].join(':');
+  // These capabilities would let root search the directory.
+  const prefix =
+    process.getuid?.() === 0 ? 'setpriv --bounding-set -dac_override,-dac_read_search' : '';
+  const exitCodeOf = async (command: string) => {
+    const line = `exec ${prefix} "$NODE" dist/package/cli.cjs run job -- ${command}`;
+    const env = { ...inFolder(), PATH, NODE: process.execPath };
+    return (await new Running('sh', ['-c', line], env).ended).code;
+  };
+  const commands = ['missing', 'a-directory', 'not-executable', 'true'];
+  expect(await Promise.all(commands.map(exitCodeOf))).toEqual([127, 127, 126, 0]);
 });
 
 test('beside a reader, only a call with --shared runs', async () => {
