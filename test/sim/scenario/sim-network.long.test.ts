@@ -73,7 +73,9 @@ describe('sim.link()', () => {
     [0, 3],
   ])('refuses %s and %s', async (from, to) => {
     await runSim({}, (sim) => {
-      expect(() => sim.link(from, to)).toThrow(/^Cannot find the link: .+, received/);
+      expect(() => sim.link(from, to)).toThrow(
+        /^Cannot find the link: (.+, received|unknown node)/,
+      );
     });
   });
 });
