@@ -1,8 +1,9 @@
 /**
- * The records of a mesh (protocol.md, section 14). This file answers READ and WRITE, and routes the
- * other messages to the parts.
+ * Manages a peer's records: small replicated values that outlive their writer (protocol
+ * section 14). This file serves READ and WRITE, and routes the other record messages to their
+ * handlers.
  *
- *     holder ─▶ requests ──READ, WRITE──▶ table ──▶ transfers ──COPY──▶ restoration of a voter
+ *     holder ─▶ Requests ──READ, WRITE──▶ RecordTable ──▶ Transfers ──COPY──▶ Restoration
  *
  * A mesh that never uses a record sends none of these messages (rule 14.11).
  */
@@ -33,20 +34,23 @@ export interface RecordsSnapshot {
   readonly restoration: RestorationSnapshot | null;
 }
 
-/** A voter that decides alone passes its records on to so many peers (rule 14.7). */
+/** Maximum number of backup peers, which a voter needs if one vote decides (rule 14.7). */
 const heirsMax = 2;
 
 export class Records {
-  /** Whether this peer has heard of any record. */
+  /** Whether this peer knows that the mesh uses records. */
   isInUse = false;
   readonly table: RecordTable;
   readonly #parts: RecordParts;
   readonly #requests: Requests;
   readonly #peeks: Peeks;
   readonly #transfers: Transfers;
-  /** The unlinked voters that decide alone, each with the incarnation that had the records. */
+  /**
+   * If one vote decides: the unlinked voters, each with the incarnation that stored the records.
+   * Used to detect a restart that may have lost records (rule 14.13).
+   */
   #keepers = new Map<PeerId, Incarnation>();
-  /** `null` once this peer is complete: it has all records that it must have. */
+  /** The copying in progress; `null` once this peer has all the records that it must store. */
   #restoration: Restoration | null;
 
   constructor(node: NodeParts & { readonly roles: VoterRoles }) {
@@ -62,7 +66,10 @@ export class Records {
     return this.isInUse ? (this.#restoration?.dueAt ?? Infinity) : Infinity;
   }
 
-  /** A carried lock keeps its token, so only the serial puts its writes in order (rule 13.17). */
+  /**
+   * The last request number. A lock keeps its token when it is carried over to a new mesh, so only
+   * this number orders its writes (rule 13.17).
+   */
   get serial(): number {
     return this.#requests.lastNumber;
   }
@@ -75,7 +82,10 @@ export class Records {
     return this.#parts.oldPeers.isAny;
   }
 
-  /** Whether this voter may accept the target, as far as records go (rule 14.6). */
+  /**
+   * Whether the record handoff is done or unnecessary, so that this voter may accept the target
+   * configuration (rule 14.6).
+   */
   get hasHandedOver(): boolean {
     return !this.isInUse || (this.#restoration === null && this.#transfers.hasHandedOver);
   }
@@ -84,7 +94,7 @@ export class Records {
     this.#use(true);
     if (call.type === 'peek') return this.#peeks.begin(call, ++this.#requests.lastNumber);
     if (call.type !== 'inherit') return this.#requests.begin(call);
-    // A clock that was set back (rule 7.6) must not meet the tokens of the old clock again.
+    // After a clock reset, drop the slots whose tokens exceed the new clock (rule 7.6).
     const { last } = this.#parts.context.clock;
     for (const slot of call.slots) if (slot.promised <= last) this.table.copy(slot);
   }
@@ -127,7 +137,7 @@ export class Records {
     }
   }
 
-  /** OFFER goes before SETTLED, so a voter knows of the records when its recovery ends. */
+  /** Sends OFFER before SETTLED, so that a voter knows of the records when its recovery ends. */
   beforeHello(link: Link): void {
     this.#parts.oldPeers.onHello(link);
     if (this.isInUse) this.#parts.links.postState(link, { type: 'offer', isFirst: false });
@@ -139,7 +149,8 @@ export class Records {
     const hasRestarted = (this.#keepers.get(peer) ?? incarnation) !== incarnation;
     if (hasRestarted && recovering) return;
     this.#keepers.delete(peer);
-    // The voter cannot know that it has done without this peer's copy (rule 14.13).
+    // The restarted voter cannot know that it recovered without this peer's copy, so this peer
+    // reports the possible loss (rule 14.13).
     if (hasRestarted && this.table.hasRecordBefore(Infinity)) {
       this.#parts.context.emit({ type: 'forgotten', voters: [peer] });
     }
@@ -157,10 +168,10 @@ export class Records {
     this.#restoration?.onUnlinked(peer);
   }
 
-  /** This peer has adopted a newer state, and has sent it (rule 14.6). */
+  /** Restarts requests and transfers after this peer adopts and sends a newer state (rule 14.6). */
   onState(): void {
     const { context, roles } = this.#parts;
-    // A peer with fixed ids may learn only now that it has been a voter (rule 16.5).
+    // With fixed voters, a peer may learn only from this state that it was a voter (rule 16.5).
     if (roles.isRecoveringVoter && this.#restoration === null) {
       this.#restoration = new Restoration(this.#parts);
       if (this.isInUse) context.emit({ type: 'records', state: 'copying', missing: [] });
@@ -173,7 +184,7 @@ export class Records {
     this.review();
   }
 
-  /** Takes the steps that have become possible. The node calls this at the end of each step. */
+  /** Runs expiry and advances pending work. The node calls this at the end of each step. */
   review(): void {
     const { options, voters } = this.#parts.context;
     this.table.expire();
@@ -197,13 +208,17 @@ export class Records {
     this.#requests.askAgain(options.id);
   }
 
-  /** @param isFirst whether the mesh begins to use records now (rule 14.11) */
+  /**
+   * Marks records as in use, and announces this with OFFER (rule 14.11).
+   *
+   * @param isFirst whether this is the mesh's first use of records
+   */
   #use(isFirst: boolean): void {
     if (this.isInUse) return;
     const { context, roles } = this.#parts;
     this.isInUse = true;
     if (roles.isRecoveringVoter) context.emit({ type: 'records', state: 'copying', missing: [] });
-    // This voter had no link with a peer that knew. Its other links may be about to come.
+    // Older records may exist, but no link reported them during recovery. Wait for more links.
     else if (!isFirst) this.#restoration?.wait();
     else if (this.#restoration?.dueAt === Infinity) return this.#complete([], true);
     this.#offer(isFirst);
@@ -214,7 +229,10 @@ export class Records {
     for (const peer of this.#parts.links.recordTakers()) post(peer, { type: 'offer', isFirst });
   }
 
-  /** A peer that must not answer still keeps a write. OFFER repeats the request (rule 14.3). */
+  /**
+   * Applies a READ or WRITE (rule 14.3). Only a complete voter replies, but other peers still store
+   * a write. The holder repeats an unanswered request when it receives OFFER.
+   */
   #serve(peer: PeerId, message: Read | Write): void {
     const { context, oldPeers, roles } = this.#parts;
     const { name, request } = message;
@@ -245,7 +263,10 @@ export class Records {
     return 'ok';
   }
 
-  /** This voter may crash in the work that this write allows, so it sends at once (rule 14.7). */
+  /**
+   * Forwards a write to the backup peers. A write that must be retained is sent immediately,
+   * because this voter may crash during the work that follows it (rule 14.7).
+   */
   #passOn(writer: PeerId, write: Write): void {
     const { context } = this.#parts;
     if (!context.voters.decidesAlone) return;

@@ -1,6 +1,7 @@
 /**
- * The reads and writes of this peer's holders (rules 14.2, 14.4). A request has no timer. It ends
- * with its result, with its claim, or with the next request of that claim.
+ * Reads and writes records at a quorum of voters, for this peer's lock holders
+ * (rules 14.2 and 14.4). A request has no timeout. It ends when it has a result, when its claim
+ * ends, or when the same claim makes another request.
  *
  *     read ──a quorum has the latest record──▶ recorded
  *       └──otherwise──▶ write ──a quorum has it──▶ recorded
@@ -26,7 +27,7 @@ import {
 import { isExclusive } from '../model/resources.ts';
 import type { RecordParts } from './record-table.ts';
 
-/** A voter's answer on its present link. `version` is that of the record that a reader got. */
+/** A voter's response on its current link. `version` identifies the record that a READ returned. */
 export interface CountedAnswer {
   readonly voter: PeerId;
   readonly isFull: boolean;
@@ -37,10 +38,10 @@ export interface RequestSnapshot {
   readonly claim: ClaimId;
   readonly name: string;
   readonly token: Stamp;
-  /** Each new start has a new number, so no earlier answer counts. */
+  /** The request number. It changes on each restart, so that earlier responses do not count. */
   number: number;
   phase: 'read' | 'write';
-  /** The latest record of the answers, or the record to write. */
+  /** The newest record read so far, or the record to write. */
   record: StoredRecord | null;
   answers: readonly CountedAnswer[];
   hasOldPeer: boolean;
@@ -56,26 +57,26 @@ export interface RequestsSnapshot {
 }
 
 export class Requests {
-  /** A write takes the number of its request as its serial. */
+  /** The last request number issued. A write uses its request number as the record's `serial`. */
   lastNumber = 0;
   readonly #parts: RecordParts;
   readonly #byClaim = new Table<ClaimId, Request>();
   readonly #byNumber = new Table<number, Request>();
-  /** The requests with an answer that is too old. The next echo may let it count (rule 14.4). */
+  /** Requests with a response that is too old to count until the next echo (rule 14.4). */
   readonly #stalled = new Set<Request>();
 
   constructor(parts: RecordParts) {
     this.#parts = parts;
   }
 
-  /** Ignores a claim that is not held, because its caller gets the output `lost`. */
+  /** Starts a request. Ignores a claim that is not held, whose caller gets the `lost` output. */
   begin(call: ReadRecord | WriteRecord): void {
     const { coordinator, context, table } = this.#parts;
     const { claim, name } = call;
     const held = coordinator.claims.held(claim);
     if (!held?.round) return;
     this.drop(claim);
-    // Shared readers must not refuse each other, so they ask for no promise (rule 14.3).
+    // Shared readers must not make each other stale, so they request no promise (rule 14.3).
     const isShared = call.type === 'read' && !held.resources.some(isExclusive);
     const token = isShared ? noStamp : grantedToken(held.round);
     const own = call.type === 'read' && table.get(name)?.record;
@@ -112,7 +113,7 @@ export class Requests {
     const request = this.#byNumber.get(answer.request);
     if (request === undefined || hasAnswered(request, voter)) return;
     if (outcome === 'stale') return this.#finish(request, 'stale');
-    // A copy has passed no promise, so it does not show that a quorum took the write (rule 14.2).
+    // A COPY bypasses promises, so it does not prove that a quorum accepted the write (rule 14.2).
     const version =
       record && outcome === 'ok' ? { token: record.token, serial: record.serial } : null;
     request.answers = [...request.answers, { voter, isFull: outcome === 'full', version }];
@@ -121,7 +122,7 @@ export class Requests {
     this.#review(request);
   }
 
-  /** A peer has linked, or answers from now on. */
+  /** Resends unanswered requests to a peer that has just linked or become able to respond. */
   askAgain(peer: PeerId): void {
     for (const request of [...this.#byClaim.values()]) {
       const isOfGroup = this.#parts.context.voters.votersOf(request.name).includes(peer);
@@ -130,7 +131,7 @@ export class Requests {
     }
   }
 
-  /** The voter may restart, and forget what it has answered (rule 14.4). */
+  /** Discards the peer's responses, because it may restart and forget them (rule 14.4). */
   onUnlinked(peer: PeerId): void {
     for (const request of [...this.#byClaim.values()]) {
       request.answers = request.answers.filter(({ voter }) => voter !== peer);
@@ -138,7 +139,7 @@ export class Requests {
     }
   }
 
-  /** Only answers in the present state count (rule 14.6). */
+  /** Restarts all requests, because responses from an earlier state do not count (rule 14.6). */
   onState(): void {
     for (const request of [...this.#byClaim.values()]) this.#start(request);
   }
@@ -192,17 +193,18 @@ export class Requests {
     const latest = counted.filter(({ version }) => compareVersions(version, record) === 0);
     if (this.#isQuorum(groups, latest)) this.#finish(request, 'ok');
     else if (record.token > token) this.#finish(request, 'stale');
-    // Every later holder must read this record, or a later one (rule 14.2).
+    // Write the record back, so that every later holder reads it or a newer one (rule 14.2).
     else this.#write(request, record);
   }
 
-  /** Why the linked voters of a group cannot be a quorum, if waiting does not mend that. */
+  /** Returns why a group cannot provide a quorum, or `null` if the request should keep waiting. */
   #failureIn(group: Group, { answers }: Request): 'full' | 'old-voters' | null {
     const { context, oldPeers } = this.#parts;
     const voters = group.indexes.map((index) => context.voters.voterAt(index));
     const hasOld = voters.some((voter) => oldPeers.has(voter));
     const isFull = (peer: PeerId): boolean => answers.some((it) => it.voter === peer && it.isFull);
-    // The lock of an old peer may end while the request waits for a recovery (rule 14.10).
+    // Do not count on a recovering voter if the group has a version 2 peer, whose lock could end
+    // while the request waits (rule 14.10).
     const mayAnswer = (peer: PeerId): boolean =>
       this.#parts.links.takesRecords(peer) && !(hasOld && context.stateOf(peer) === 'recovering');
     if (context.voters.hasQuorumIn(group, (voter) => mayAnswer(voter) && !isFull(voter)))
@@ -217,7 +219,7 @@ export class Requests {
     return groups.every((it) => answers.length >= it.quorum && voters.hasQuorumIn(it, hasAnswer));
   }
 
-  /** An answer counts as long as a vote does (rule 14.4). */
+  /** Returns whether a voter's response still counts. It expires like a vote (rule 14.4). */
   #counts(voter: PeerId): boolean {
     const { coordinator, context } = this.#parts;
     const session = coordinator.rounds.leases.currentOf(context.voters.indexOf(voter));

@@ -1,16 +1,16 @@
 /**
- * A voter that has just started may have forgotten records. It copies them from other peers, and
- * answers no read or write until then (rules 14.5, 14.7).
+ * Copies records from other peers to a voter that has just started and may have forgotten them. The
+ * voter responds to no READ or WRITE until it is complete (rules 14.5 and 14.7).
  *
  *     recovery ends ─▶ FETCH ──enough complete copies──────────────────────────▶ complete
- *                        └──all have answered, or are missing ─▶ FETCH again ─▶ complete
+ *                        └──all have responded or are missing ─▶ FETCH again ─▶ complete
  */
 
 import type { Groups } from '../model/groups.ts';
 import type { PeerId } from '../model/ids.ts';
 import type { RecordParts } from './record-table.ts';
 
-/** `partial`: the peer has sent what it has, and is not complete itself. */
+/** Progress of a FETCH. `partial` means that the peer has sent its records, but is incomplete. */
 export type CopyState = 'asked' | 'partial' | 'complete';
 
 export interface RestorationSnapshot {
@@ -23,11 +23,11 @@ export interface RestorationSnapshot {
 
 export class Restoration {
   readonly #parts: RecordParts;
-  /** The peers that may bring records of an earlier mesh to its founder. */
+  /** For a bootstrapping peer: the peers that may have records from an earlier mesh. */
   #survivors: readonly PeerId[] = [];
   #copies = new Map<PeerId, CopyState>();
   #isSecondRound = false;
-  /** Until when this voter waits for an unlinked peer. Recovery has waited for it already. */
+  /** When to stop waiting for unlinked peers. Initially in the past, because recovery waits too. */
   #waitsUntil = -Infinity;
   #startedAt: number;
 
@@ -62,7 +62,11 @@ export class Restoration {
     this.wait();
   }
 
-  /** Asks for copies. @returns `null` while it waits, and then the peers that it did without */
+  /**
+   * Requests the copies that are still needed.
+   *
+   * @returns `null` while waiting, or else the peers whose copies this voter proceeds without
+   */
   review(): readonly PeerId[] | null {
     const { context, roles } = this.#parts;
     if (!roles.isVoter) return [];
@@ -76,13 +80,17 @@ export class Restoration {
     if (missing.length > 0 && context.at.now < this.#waitsUntil) return null;
     const partial = sources.filter((peer) => this.#copies.get(peer) === 'partial');
     if (partial.length === 0 || this.#isSecondRound) return missing;
-    // Only two partial copies from each show that these voters were incomplete at one time.
+    // The voters may have restarted one after another. Only a second partial copy from each proves
+    // that they were all incomplete at the same time.
     this.#isSecondRound = true;
     for (const peer of partial) this.#ask(peer);
     return null;
   }
 
-  /** The voters that have restarted together, if a write may have reached only them (14.13). */
+  /**
+   * Returns the voters that restarted together, if a write may have reached only those voters
+   * (rule 14.13).
+   */
   failedQuorum(): PeerId[] {
     const { context, table } = this.#parts;
     const { inForce } = context.voters;
@@ -90,22 +98,27 @@ export class Restoration {
       voter === context.options.id || this.#copies.get(voter) === 'partial';
     const failed = inForce.voters.filter(hasFailed);
     if (failed.length < 2 || inForce.meetsEachQuorum((voter) => !hasFailed(voter))) return [];
-    // In a cold start, the first voters are complete at once, and all records are new.
+    // Exclude a cold start, in which the first voters are complete immediately and all records are
+    // new.
     const isRestart =
       failed.length === inForce.voters.length || table.hasRecordBefore(this.#startedAt);
     return isRestart ? failed : [];
   }
 
-  /** Whether each quorum has a voter whose complete copy has arrived. */
+  /** Returns whether every quorum includes a voter whose complete copy has arrived. */
   #isCovered(groups: Groups | null): boolean {
     return groups?.meetsEachQuorum((voter) => this.#copies.get(voter) === 'complete') ?? true;
   }
 
-  /** If one voter decides, no other voter needs to have its records. So all peers are asked. */
+  /**
+   * Returns the peers to fetch from. If one vote decides, these include all linked peers, because
+   * no other voter needs to have this voter's records.
+   */
   #sources(): PeerId[] {
     const { context, oldPeers } = this.#parts;
     const others = context.voters.decidesAlone ? this.#parts.links.recordTakers() : [];
-    // A founder has forgotten no write, so it must not wait for a later voter that has ended.
+    // A bootstrapping peer has forgotten no write, so it must not wait for a voter that was added
+    // later and has exited.
     const voters = context.options.discovery?.gathers ? [] : context.voters.all;
     const all = new Set([...voters, ...this.#survivors, ...others]);
     return [...all].filter((peer) => peer !== context.options.id && !oldPeers.has(peer)).sort();
@@ -117,7 +130,7 @@ export class Restoration {
     this.#parts.context.post(peer, { type: 'fetch' });
   }
 
-  /** Gives each unlinked peer a lease from now. */
+  /** Restarts the wait for unlinked peers, which lasts one lease. */
   wait(): void {
     const { at, options } = this.#parts.context;
     this.#waitsUntil = at.now + options.leaseMs;

@@ -1,16 +1,16 @@
 /**
- * Sends all records of this peer to another peer: to a voter that has asked (rule 14.5), to the
- * voters of a target (rule 14.6), or to an heir (rule 14.7). Only one COPY is under way on a link,
- * so votes do not wait.
+ * Sends all of this peer's records to a voter that has sent FETCH (rule 14.5), to the voters of a
+ * target configuration (rule 14.6), or to a backup peer (rule 14.7). A link has at most one COPY in
+ * flight, so that records do not delay votes.
  */
 
 import type { PeerId } from '../model/ids.ts';
 import { copySlotsMax, type RecordSlot, sizeOf } from '../model/record.ts';
 import type { RecordParts } from './record-table.ts';
 
-/** A transfer always has one COPY that waits for its COPIED. */
+/** A running transfer. It always has one COPY that COPIED has not yet acknowledged. */
 export interface Transfer {
-  /** The names that are not sent yet, last first; `null` once the last COPY has left. */
+  /** The names still to send, in reverse order; `null` once the last COPY has been sent. */
   names: string[] | null;
   readonly isAsked: boolean;
   /** Whether this peer had all its records when the transfer began. */
@@ -22,20 +22,23 @@ export interface TransfersSnapshot {
   readonly served: readonly PeerId[];
 }
 
-/** A COPY takes no further slot beyond this size. */
+/** Size in bytes at which no more slots are added to a COPY. */
 const copyBytes = 256 * 1_024;
 
 export class Transfers {
   readonly #parts: RecordParts;
   readonly #running = new Map<PeerId, Transfer>();
-  /** The peers whose transfer began in the present state, on the present link. */
+  /** Peers to which a transfer has started in the current state and on the current link. */
   #served = new Set<PeerId>();
 
   constructor(parts: RecordParts) {
     this.#parts = parts;
   }
 
-  /** Whether a quorum of the target has all that this voter had when it entered joint. */
+  /**
+   * Whether a quorum of the target configuration has every record that this voter had when it
+   * entered joint consensus.
+   */
   get hasHandedOver(): boolean {
     const { options, voters } = this.#parts.context;
     const has = (it: PeerId): boolean => this.#served.has(it) && !this.#running.has(it);
@@ -52,7 +55,7 @@ export class Transfers {
     }
   }
 
-  /** Replaces a running transfer to that peer, and answers its FETCH too. */
+  /** Starts a transfer. If one to that peer is running, replaces it and also answers its FETCH. */
   start(peer: PeerId, { isAsked, isComplete }: Omit<Transfer, 'names'>): void {
     const before = this.#running.get(peer);
     const isOwed = before?.isAsked === true && before.names !== null;
