@@ -1,4 +1,7 @@
-/** Answers each entry with VOTE, QUEUED or REFUSE, and again when that changes (rule 4.2). */
+/**
+ * Decides whether a voter replies to a round with VOTE, QUEUED or REFUSE, and sends a new reply
+ * when the queue changes (rule 4.2).
+ */
 
 import { Deadlines } from '../collections/deadlines.ts';
 import { greater, noStamp } from '../model/clock.ts';
@@ -31,7 +34,7 @@ import type { QueueTable } from './queue-table.ts';
 import type { Post } from './sessions.ts';
 import { WaitGraph } from './wait-graph.ts';
 
-/** The most holders that an answer names, and how many entries at the front it searches. */
+/** Maximum number of holders listed in a reply, and of entries searched to find them. */
 const holdersMax = 8;
 const holdersSearchMax = 16;
 
@@ -43,17 +46,17 @@ interface AnswersContext {
 }
 
 export class Answers {
-  /** While true, every answer is QUEUED (rule 7.1). */
+  /** Whether the voter is in recovery, during which every reply is QUEUED (rule 7.1). */
   recovering = true;
   readonly mark: DurableMark;
   /** Entries whose votes wait for the state file (rule 7.5). */
   readonly uncovered: Set<Entry> = new Set();
-  /** Holders, by the time at which they may pass the rounds ahead (rule 4.11). */
+  /** Holders, keyed by the time at which they may bypass the stale votes ahead (rule 4.11). */
   readonly passing: Deadlines<Entry> = new Deadlines(isStillWaiting);
   readonly #lookAhead: number;
   readonly #table: QueueTable;
   readonly #context: AnswersContext;
-  /** The `tries` of all queues. */
+  /** The non-blocking claims that the voter may still have to refuse, across all queues. */
   readonly #tries = new Set<Entry>();
   readonly #toReview: Entry[] = [];
 
@@ -64,7 +67,7 @@ export class Answers {
     this.#context = context;
   }
 
-  /** Sends the answer that is due for `entry`, unless its coordinator has it already. */
+  /** Sends the current reply for `entry`, unless it has already been sent. */
   update(entry: Entry, now: TimeMs): void {
     // An earlier step of the same review may have refused and removed the entry.
     if (!entry.isKept) return;
@@ -72,16 +75,17 @@ export class Answers {
       this.#refuse(entry, now);
       if (!isRanked(entry)) return;
     }
-    // On a new link, a vote could grant the round before INQUIRE arrives again (rule 4.11).
+    // An inquired round gets no vote: on a new link, the vote could grant the round before the
+    // repeated INQUIRE arrives (rule 4.11).
     if (isYielding(entry)) return;
-    // A vote fixes the entry's place, so the entries ahead get theirs first (rule 4.2).
+    // A vote fixes the entry's position, so the entries ahead must be ranked first (rule 4.2).
     if (!this.recovering && (isRanked(entry) || !isBlocked(entry))) {
       const ahead = isCommitted(entry)
         ? grantableAhead(entry, now, this.#lookAhead + 1)
         : conflictsAhead(entry, this.#lookAhead + 1);
-      // The vote names all rounds ahead. Far back, the entry waits, to keep that list short.
+      // A vote lists the rounds ahead. To keep that list short, an entry far back gets no vote yet.
       if (ahead.length <= this.#lookAhead && (isRanked(entry) || !awaitsYield(entry, ahead))) {
-        // After a restart, the clock must start above each token that has had a vote (rule 7.5).
+        // The clock restarts from the mark, which must cover every token voted for (rule 7.5).
         this.mark.askFor(entry.token);
         if (this.mark.covers(entry.token)) {
           this.#vote(entry, ahead, now);
@@ -94,8 +98,9 @@ export class Answers {
   }
 
   /**
-   * Updates the entries behind an entry that committed, moved or ended. `token` is what that entry
-   * adds to their floors. An update may start another review, so a work list replaces recursion.
+   * Updates the entries behind an entry that was committed, moved or removed. `token` is that
+   * entry's contribution to their floors. An update may trigger another review, so this uses a work
+   * list instead of recursion.
    */
   review(behind: readonly Entry[], token: Stamp, now: TimeMs): void {
     if (behind.length === 0) return;
@@ -110,7 +115,7 @@ export class Answers {
     this.review(conflictsBehind(entry, this.#lookAhead), token, now);
   }
 
-  /** For a stealing claim, the floor is the greatest committed token ahead (rule 8.8). */
+  /** Sends QUEUED. A stealing round gets the greatest committed token ahead as floor (rule 8.8). */
   sendQueued(entry: Entry, now: TimeMs): void {
     const floor = isStealing(entry) ? committedFloor(rankedAhead(entry, isCommitted)) : noStamp;
     entry.answer = 'queued';
@@ -120,7 +125,7 @@ export class Answers {
     this.#context.post(entry, { type: 'queued', round: entry.round, ahead, holders, floor });
   }
 
-  /** Remembers a holder that may pass the rounds ahead if they do not yield (rule 4.11). */
+  /** Schedules a holder's update for when the inquired votes ahead become stale (rule 4.11). */
   watchHolder(holder: Entry, now: TimeMs): void {
     let at = now;
     for (const { staleAt } of grantableAhead(holder, now)) {
@@ -129,13 +134,13 @@ export class Answers {
     if (at > now) this.passing.add(at, holder);
   }
 
-  /** Votes for the holders that may pass now. */
+  /** Votes for the holders that may now bypass the stale votes ahead. */
   passStale(now: TimeMs): void {
     const { passing } = this;
     for (let due = passing.takeDue(now); due; due = passing.takeDue(now)) this.update(due, now);
   }
 
-  /** Remembers a non-blocking claim that `refuseBehind` may have to refuse later. */
+  /** Tracks a non-blocking claim that `refuseBehind` may have to refuse later. */
   watchTry(entry: Entry): void {
     if (!isTrying(entry) || !entry.isKept || (isRanked(entry) && isFirst(entry))) return;
     this.#tries.add(entry);
@@ -153,7 +158,10 @@ export class Answers {
     }
   }
 
-  /** `entry` is new, moved or held. Refuses the non-blocking claims that now wait (section 8). */
+  /**
+   * Refuses the non-blocking claims that wait for a holder now that `entry` has been added, has
+   * moved or is held (protocol section 8).
+   */
   refuseBehind(entry: Entry, now: TimeMs): void {
     for (let place = entry.place; place !== null && isHeld(entry); place = place.sibling) {
       queueOf(place).isUnheld = false;
@@ -167,7 +175,10 @@ export class Answers {
     }
   }
 
-  /** The `tries` of the queues of `entry`, or all if another entry leads to further queues. */
+  /**
+   * Returns the non-blocking claims that `entry` may affect: those in its own queues, or all of
+   * them if a different entry connects these queues to others.
+   */
   #triesNear(entry: Entry): readonly Entry[] {
     const itself = entry.resources.length > 1 ? 1 : 0;
     const found: Entry[] = [];
@@ -184,7 +195,7 @@ export class Answers {
     return new WaitGraph().waitsForHolder(entry);
   }
 
-  /** A refusal takes no vote back: a ranked entry stays until its coordinator ends it. */
+  /** Refuses a round as busy. Its vote is not withdrawn, so a ranked entry stays in the queue. */
   #refuse(entry: Entry, now: TimeMs): void {
     entry.notices |= notice.refuse;
     this.unwatchTry(entry);
@@ -194,13 +205,13 @@ export class Answers {
   }
 
   /**
-   * Reserves the names for the time after the rounds ahead. So a waiter has its votes early, and
-   * the RELEASE of the holder grants it with one message (rule 4.2).
+   * Sends a vote that takes effect once the rounds ahead have ended. A waiter thus collects its
+   * votes early, and needs only the holder's RELEASE to be granted (rule 4.2).
    */
   #vote(entry: Entry, ahead: readonly Entry[], now: TimeMs): void {
     const { round, token } = entry;
     const floor = greater(this.#table.endedFloor(entry), committedFloor(ahead));
-    // The coordinator receives each RELEASE and ABORT directly. So it needs a new vote only if no
+    // The coordinator receives each RELEASE and ABORT directly, so it needs a new vote only if no
     // round is left ahead, or if it must raise its token.
     if (hasVote(entry)) {
       const becameFirst = ahead.length === 0 && entry.answer === 'voted-after';
@@ -224,14 +235,17 @@ export function hasVote({ answer }: Entry): boolean {
 }
 
 /**
- * Makes the next update repeat these votes. If a round ahead leaves without RELEASE or ABORT, only
- * a new vote stops their coordinators from waiting for it (rule 4.2).
+ * Makes the next update resend these entries' votes. If a round ahead leaves without RELEASE or
+ * ABORT, the coordinators behind it keep waiting until they get a new vote (rule 4.2).
  */
 export function outdateVotes(entries: readonly Entry[]): void {
   for (const entry of entries) if (hasVote(entry)) entry.answer = 'nothing';
 }
 
-/** Counts the whole queue, which takes no walk. Returns 0 if no conflicting entry is ahead. */
+/**
+ * Estimates the number of entries ahead from the size of the longest queue, which avoids a
+ * traversal. Returns 0 if no conflicting entry is ahead.
+ */
 function estimateAhead(entry: Entry): number {
   if (isFirst(entry)) return 0;
   let ahead = 0;
@@ -241,7 +255,7 @@ function estimateAhead(entry: Entry): number {
   return ahead;
 }
 
-/** The committed rounds ahead of `entry`, for errors that name the holders. */
+/** Returns the committed rounds ahead of `entry`, so that an error can name the holders. */
 export function holdersAhead(entry: Entry, now: TimeMs): Holder[] {
   const holders: Holder[] = [];
   for (const other of conflictsAhead(entry, holdersSearchMax)) {
@@ -253,8 +267,8 @@ export function holdersAhead(entry: Entry, now: TimeMs): Holder[] {
 }
 
 /**
- * The rounds ahead of a holder that this voter's vote may still grant. The vote for the holder
- * waits only for these (rules 4.10, 4.11).
+ * Returns the rounds ahead of a holder that could still be granted with this voter's vote. The
+ * holder's vote waits only for these rounds (rules 4.10 and 4.11).
  */
 function grantableAhead(holder: Entry, now: TimeMs, max?: number): readonly Entry[] {
   return rankedAhead(holder, (other) => !isCommitted(other) && other.staleAt > now, max);
@@ -274,13 +288,16 @@ function committedFloor(ahead: readonly Entry[]): Stamp {
   return floor;
 }
 
-/** Whether a new answer may be due, given that only `token` can have raised the floor. */
+/** Returns whether `entry` may need a new reply, if only `token` can have raised its floor. */
 function mayHaveChanged(entry: Entry, token: Stamp): boolean {
   if (!hasVote(entry) || entry.patience === 'try' || token >= entry.token) return true;
   return entry.answer === 'voted-after' && (isCommitted(entry) || isFirst(entry));
 }
 
-/** Whether an entry with higher priority is about to yield. `entry` would have to yield next. */
+/**
+ * Returns whether a higher-priority entry ahead is about to yield. If `entry` got a vote now, it
+ * would have to yield next.
+ */
 function awaitsYield(entry: Entry, ahead: readonly Entry[]): boolean {
   for (const other of ahead) if (isYielding(other) && isBefore(other, entry)) return true;
   return false;

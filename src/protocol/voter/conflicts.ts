@@ -1,4 +1,4 @@
-/** Finds the entries that conflict with an entry, along the queues of its resources. */
+/** Searches a voter's queues for the entries that conflict with a given entry. */
 
 import { nextAgainst, type Place, queueOf } from '../queue/queue.ts';
 import {
@@ -15,7 +15,7 @@ import {
 
 const none: readonly Entry[] = [];
 
-/** Whether no conflicting entry is ahead. */
+/** Returns whether no conflicting entry is ahead. */
 export function isFirst(entry: Entry): boolean {
   for (let place = entry.place; place !== null; place = place.sibling) {
     const first = queueOf(place).firstAgainst(place);
@@ -24,7 +24,7 @@ export function isFirst(entry: Entry): boolean {
   return true;
 }
 
-/** Whether an unranked conflicting entry is ahead of this unranked entry (rule 4.2). */
+/** Returns whether an unranked conflicting entry is ahead of this unranked entry (rule 4.2). */
 export function isBlocked(entry: Entry): boolean {
   for (let place = entry.place; place !== null; place = place.sibling) {
     const first = queueOf(place).firstUnrankedAgainst(place);
@@ -33,7 +33,7 @@ export function isBlocked(entry: Entry): boolean {
   return false;
 }
 
-/** Whether any entry, conflicting or not, is behind. */
+/** Returns whether any entry, conflicting or not, is behind. */
 export function isFollowed(entry: Entry): boolean {
   for (let place = entry.place; place !== null; place = place.sibling) {
     if (place.next !== null) return true;
@@ -41,7 +41,7 @@ export function isFollowed(entry: Entry): boolean {
   return false;
 }
 
-/** Whether a conflicting entry is behind (rule 8.3). */
+/** Returns whether a conflicting entry is behind (rule 8.3). */
 export function isContended(entry: Entry): boolean {
   for (let place = entry.place; place !== null; place = place.sibling) {
     if ((place.isExclusive ? place.next : exclusiveBehind(place)) !== null) return true;
@@ -49,7 +49,7 @@ export function isContended(entry: Entry): boolean {
   return false;
 }
 
-/** At most `max` conflicting entries ahead, in list order. */
+/** Returns up to `max` conflicting entries ahead, in queue order. */
 export function conflictsAhead(entry: Entry, max: number): readonly Entry[] {
   if (isFirst(entry)) return none;
   const found: Entry[] = [];
@@ -64,7 +64,10 @@ export function conflictsAhead(entry: Entry, max: number): readonly Entry[] {
   return isLone ? found : inListOrder(found);
 }
 
-/** At most `max` ranked conflicting entries ahead that pass `test`. Waiters add no cost. */
+/**
+ * Returns up to `max` ranked conflicting entries ahead that pass `test`. The search stops at the
+ * first unranked entry, so a long queue does not slow it down.
+ */
 export function rankedAhead(
   entry: Entry,
   test: (other: Entry, entry: Entry) => boolean,
@@ -84,7 +87,10 @@ export function rankedAhead(
   return found === undefined ? none : [...found];
 }
 
-/** The stealing claims behind. They are exclusive, and first among the unranked (rule 8.8). */
+/**
+ * Yields the stealing entries behind. They are always exclusive and precede all other unranked
+ * entries, so the search can stop early (rule 8.8).
+ */
 export function* stealingBehind(entry: Entry): IterableIterator<Entry> {
   for (let place = entry.place; place !== null; place = place.sibling) {
     for (let other = exclusiveBehind(place); other !== null; other = other.nextExclusive) {
@@ -95,8 +101,8 @@ export function* stealingBehind(entry: Entry): IterableIterator<Entry> {
 }
 
 /**
- * The conflicting entries behind whose votes may depend on this entry, in list order.
- * This also works for an entry that has just been removed.
+ * Returns the conflicting entries behind whose votes may depend on this entry, in queue order. Also
+ * works for an entry that has just been removed.
  */
 export function conflictsBehind(entry: Entry, lookAhead: number): readonly Entry[] {
   if (!isFollowed(entry)) return none;
@@ -110,7 +116,7 @@ export function conflictsBehind(entry: Entry, lookAhead: number): readonly Entry
   return entry.place?.sibling === null && !isInquired ? found : inListOrder([...new Set(found)]);
 }
 
-/** A holder may have a vote however far back it stands (rule 4.10). */
+/** Adds the holders behind, which may have a vote even beyond `lookAhead` (rule 4.10). */
 function addHoldersBehind(place: EntryPlace, found: Entry[]): void {
   let other = place.isExclusive ? place.next : exclusiveBehind(place);
   for (; other !== null && isRanked(other.item); other = nextAgainst(other, place)) {
@@ -118,7 +124,10 @@ function addHoldersBehind(place: EntryPlace, found: Entry[]): void {
   }
 }
 
-/** Stops after the first exclusive entry that is unranked, or has `lookAhead` others ahead. */
+/**
+ * Adds the entries behind `place` to `found`, up to and including the first exclusive entry that is
+ * unranked or has `lookAhead` exclusive entries ahead.
+ */
 export function addBehindExclusive(place: EntryPlace, lookAhead: number, found: Entry[]): void {
   let end = queueOf(place).firstExclusive;
   for (let ahead = 0; ahead < lookAhead && end !== null && isRanked(end.item); ahead += 1) {

@@ -1,6 +1,7 @@
 /**
- * The high-water mark of tokens that a state file covers (rule 7.5). A vote is sent only once a
- * durable mark covers its token. Marks are written ahead in blocks, so few votes wait for the disk.
+ * Tracks the high-water mark in the state file, an upper bound on the tokens that this voter has
+ * voted for (rule 7.5). A vote is sent only once the saved mark covers its token. Marks are written
+ * ahead in blocks, so few votes wait for the disk.
  */
 
 import { greater, noStamp, stampAfter } from '../model/clock.ts';
@@ -9,7 +10,6 @@ import type { Stamp } from '../model/ids.ts';
 /** How far ahead of a token a mark is written, in milliseconds of the hybrid clock. */
 const blockMs = 1_000;
 
-/** Plain data. */
 export interface DurableMarkSnapshot {
   readonly durable: Stamp | null;
   readonly asked: Stamp;
@@ -17,11 +17,11 @@ export interface DurableMarkSnapshot {
 }
 
 export class DurableMark {
-  /** Tokens up to here are covered; `null` if there is no state file. */
+  /** The saved mark; `null` if there is no state file. */
   #durable: Stamp | null;
-  /** The greatest mark that should be made durable. */
+  /** The greatest mark requested so far, which may not be saved yet. */
   asked: Stamp;
-  /** The floor after recovery: no further mark is below it. */
+  /** The floor after recovery, a lower bound for new marks. */
   #floor: Stamp = noStamp;
 
   constructor(durable: Stamp | null) {
@@ -30,25 +30,25 @@ export class DurableMark {
   }
 
   /**
-   * Sets the floor after recovery. If the clock was set back, the next mark replaces a greater
-   * mark, so it must also cover the clocks of the other voters (rule 7.6).
+   * Sets the floor after recovery. After a clock reset, the next mark replaces a greater one, so it
+   * must also cover the other voters' clocks (rule 7.6).
    */
   startFrom(floor: Stamp): void {
     this.#floor = floor;
   }
 
-  /** Asks for a new mark if the token is near the last, so that the write ends in time. */
+  /** Requests a new mark when `token` nears the last one, so that the write finishes in time. */
   askFor(token: Stamp): void {
     if (this.#durable === null || stampAfter(token, blockMs / 2) <= this.asked) return;
     this.asked = stampAfter(greater(token, this.#floor), blockMs);
   }
 
-  /** Whether a vote for `token` may be sent. */
+  /** Returns whether a vote for `token` may be sent. */
   covers(token: Stamp): boolean {
     return this.#durable === null || token <= this.#durable;
   }
 
-  /** Returns whether the durable mark has increased. */
+  /** Records that `mark` has been saved. Returns whether the saved mark has increased. */
   raise(mark: Stamp): boolean {
     if (this.#durable === null || mark <= this.#durable) return false;
     this.#durable = mark;

@@ -1,7 +1,7 @@
 /**
- * The greatest tokens of ended rounds (rules 4.7, 4.8). Names are hashed into a fixed number of
- * buckets, so memory is bounded without eviction. Names in one bucket share a floor, which is never
- * too small for any of them.
+ * Stores the greatest tokens of ended rounds, which later rounds must exceed (rules 4.7 and 4.8).
+ * Names are hashed into a fixed number of buckets, so memory is bounded without eviction. Names in
+ * one bucket share a floor, which is never too small for any of them.
  */
 
 import { greater, noStamp } from '../model/clock.ts';
@@ -9,7 +9,7 @@ import { hashOfText } from '../model/hash.ts';
 import type { Stamp } from '../model/ids.ts';
 import type { Mode } from '../model/message.ts';
 
-/** Plain data: the floors of one bucket, for shared claims and for exclusive ones. */
+/** One bucket's floors for shared and for exclusive claims. */
 export interface EndedBucket {
   readonly bucket: number;
   readonly shared: Stamp;
@@ -21,9 +21,9 @@ const pageSize = 64;
 
 export class EndedFloors {
   readonly #count: number;
-  /** Two floors for each bucket: for shared claims, and for exclusive ones. */
+  /** Pages by number. Each bucket takes two elements: its shared floor, then its exclusive one. */
   readonly #pages = new Map<number, Stamp[]>();
-  /** How many buckets hold a token. */
+  /** Number of buckets that contain a token. */
   used = 0;
 
   constructor(count: number) {
@@ -34,14 +34,14 @@ export class EndedFloors {
     return (hashOfText(name) >>> 0) % this.#count;
   }
 
-  /** The token that a claim in this mode must exceed. */
+  /** Returns the token that a claim in this mode must exceed. */
   floorOf(bucket: number, mode: Mode): Stamp {
     const page = this.#pages.get(Math.floor(bucket / pageSize));
     const at = 2 * (bucket % pageSize);
     return page?.[mode === 'shared' ? at : at + 1] ?? noStamp;
   }
 
-  /** A round in this mode has ended with `token`. A shared round bounds only exclusive claims. */
+  /** Records an ended round's token. A shared round raises only the floor for exclusive claims. */
   raise(bucket: number, mode: Mode, token: Stamp): void {
     if (token === noStamp) return;
     const page = this.#pageOf(bucket);

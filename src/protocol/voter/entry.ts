@@ -1,4 +1,4 @@
-/** What a voter keeps for each round, and the order of these entries (protocol.md, section 4). */
+/** Defines a voter's entry for each round, and the order of its queue (protocol section 4). */
 
 import { noStamp } from '../model/clock.ts';
 import {
@@ -18,18 +18,18 @@ import type { Patience, Prepare, Resource } from '../model/message.ts';
 import { isBefore } from '../model/resources.ts';
 import { Place, Queue } from '../queue/queue.ts';
 
-/** The last answer sent for an entry. `voted-after` is a vote that names rounds to wait for. */
+/** The last reply sent for an entry. `voted-after` is a vote that lists rounds to wait for. */
 export type LastAnswer = 'nothing' | 'queued' | 'voted' | 'voted-after';
 
-/** The messages that a voter sends only once for an entry, as bits of `Entry.notices`. */
+/** Bit flags for `Entry.notices`, which records the messages already sent to avoid repeats. */
 export const notice = { inquire: 1, refuse: 2, contended: 4, revoke: 8 } as const;
 
 export const never: TimeMs = timeMs(Infinity);
 
-/** The data of an entry. Times are relative to the time of the snapshot. */
+/** An entry as plain data. Times are relative to the time of the snapshot. */
 export interface EntrySnapshot
   extends Readonly<Omit<Entry, 'id' | 'isKept' | 'mayBeCached' | 'place' | 'snapshot'>> {
-  /** The released name of `Entry.mayBeCached`. */
+  /** `Entry.mayBeCached`, under the name that this type was released with. */
   readonly lingers: boolean;
 }
 
@@ -37,7 +37,7 @@ export class Entry {
   readonly round: RoundNumber;
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
-  /** A downgrade makes them all shared (rule 8.9). */
+  /** The requested resources. A downgrade makes them all shared (rule 8.9). */
   resources: readonly Resource[];
   readonly ticket: Stamp;
   readonly patience: Patience;
@@ -46,17 +46,20 @@ export class Entry {
   mayBeCached = false;
   /** The leader's value, if the round is for an election (rule 8.7). */
   readonly value: string | null;
-  /** The registered token. If the round has several, this is the last (rule 8.1). */
+  /** The registered token. If the round reserves a range, this is its last token (rule 8.1). */
   token: Stamp;
-  /** `null` while the round is undecided. */
+  /** When the voter learned of the grant; `null` while the round is undecided. */
   committedAt: TimeMs | null = null;
-  /** Identifies the vote and ranks the entry: greater is further behind. 0 means unranked. */
+  /** The vote's number and the entry's rank. Greater is further back, and 0 means unranked. */
   generation: Generation = generation(0);
-  /** For a stealing claim: when to assume that a quorum has recorded it; then `null` (rule 8.8). */
+  /**
+   * For a stealing round: when to assume that a quorum has recorded it. `null` once that is known
+   * or assumed, and for all other rounds (rule 8.8).
+   */
   recordedBy: TimeMs | null = null;
-  /** From this time on, the inquired vote cannot grant the round (rule 4.11). */
+  /** When the inquired vote becomes too old to grant the round (rule 4.11). */
   staleAt: TimeMs = never;
-  /** The voter resets this to `nothing` when it must answer again. */
+  /** The last reply sent. The voter resets it to `nothing` to force a new reply. */
   answer: LastAnswer = 'nothing';
   answerFloor: Stamp = noStamp;
   notices = 0;
@@ -80,7 +83,7 @@ export class Entry {
     this.token = of.token;
   }
 
-  /** Built on first use, because votes name few entries. */
+  /** The round ID. It is built on first use, because few entries ever appear in a vote. */
   get id(): RoundId {
     this.#id ??= roundId(this.peer, this.incarnation, this.round);
     return this.#id;
@@ -118,13 +121,13 @@ export class Entry {
 
 /** A voter's queue for one resource. */
 export class EntryQueue extends Queue<Entry> {
-  /** How many of its entries are in other queues too. */
+  /** Number of entries that are also in other queues. */
   joint = 0;
-  /** Its non-blocking claims that the voter may still have to refuse. */
+  /** Non-blocking claims that the voter may still have to refuse. */
   tries: Set<Entry> | null = null;
-  /** Whether a search has found no holder in it, and no entry has become a holder since. */
+  /** Whether a search found no holder in this queue, and no entry has become a holder since. */
   isUnheld = false;
-  /** Its committed entries that may be cached, and have had no CONTENDED yet (rule 8.3). */
+  /** Committed entries that may be cached and have not been sent CONTENDED yet (rule 8.3). */
   cacheable: Set<Entry> | null = null;
   /** The resource's bucket in `EndedFloors`. */
   bucket = 0;
@@ -133,13 +136,13 @@ export class EntryQueue extends Queue<Entry> {
   floorExclusive: Stamp = noStamp;
 }
 
-/** Only narrows the types. */
+/** An entry's position in one queue. This subclass only narrows the field types. */
 export class EntryPlace extends Place<Entry> {
   declare readonly sibling: EntryPlace | null;
   declare queue: EntryQueue | null;
 }
 
-/** Whether the entry has a vote or is committed. No other entry passes it unless it yields. */
+/** Returns whether the entry has a vote or is committed. If so, only YIELD can move it back. */
 export function isRanked(entry: Entry): boolean {
   return entry.generation > 0;
 }
@@ -148,12 +151,12 @@ export function isCommitted(entry: Entry): boolean {
   return entry.committedAt !== null;
 }
 
-/** Whether the round is known to have a holder. A lock that may be cached is not (rule 8.3). */
+/** Returns whether the round is known to have a holder. A cached lock has none (rule 8.3). */
 export function isHeld(entry: Entry): boolean {
   return isCommitted(entry) && !entry.mayBeCached;
 }
 
-/** Whether the voter waits for the YIELD of this round (rule 4.3). */
+/** Returns whether the voter has sent INQUIRE and is waiting for the round's YIELD (rule 4.3). */
 export function isYielding(entry: Entry): boolean {
   return wasSent(entry, notice.inquire) && !isCommitted(entry);
 }
@@ -166,7 +169,7 @@ export function wasSent(entry: Pick<Entry, 'notices'>, noticeBit: number): boole
   return (entry.notices & noticeBit) !== 0;
 }
 
-/** The list order: ranked entries by generation, then the others by priority. */
+/** Defines the queue order: ranked entries by generation, then unranked entries by priority. */
 export function isAhead(one: Entry, other: Entry): boolean {
   const rank = one.generation;
   const otherRank = other.generation;

@@ -1,4 +1,4 @@
-/** Reports the leader of an election to its observers: the committed entry's peer (rule 8.7). */
+/** Reports each election's leader to the peers that observe that election (rule 8.7). */
 
 import { Table } from '../collections/table.ts';
 import { noStamp } from '../model/clock.ts';
@@ -7,20 +7,19 @@ import type { Leader } from '../model/message.ts';
 import type { Entry } from './entry.ts';
 import type { Sender } from './sessions.ts';
 
-/** Plain data. */
 export interface ObserversSnapshot {
-  /** The names that each peer observes, in the order asked. */
+  /** The election names that each peer observes, in subscription order. */
   readonly names: readonly (readonly [Sender, readonly string[]])[];
   readonly leading: readonly LeadingEntry[];
 }
 
-/** Which entry leads in an election. */
+/** Identifies the entry of an election's leader. */
 export interface LeadingEntry extends Sender {
   readonly name: string;
   readonly round: RoundNumber;
 }
 
-/** One peer, on its present link, and what it observes. */
+/** The elections that one peer observes over its current link. */
 interface Subscription {
   readonly to: Sender;
   readonly names: Set<string>;
@@ -31,7 +30,10 @@ export class LeaderReports {
   readonly #post: (to: Sender, message: Leader) => void;
   readonly #observers = new Map<PeerId, Subscription>();
   readonly #byName = new Table<string, Set<Subscription>>();
-  /** The committed entry with the greatest token. A later grant proves that the others ended. */
+  /**
+   * Each election's committed entry with the greatest token. A later grant proves that the earlier
+   * ones have ended.
+   */
   readonly #leading = new Table<string, Entry>();
 
   constructor(namesMax: number, post: (to: Sender, message: Leader) => void) {
@@ -39,14 +41,14 @@ export class LeaderReports {
     this.#post = post;
   }
 
-  /** How many names are observed, by all peers together. */
+  /** Number of observed names, summed over all peers. */
   get size(): number {
     let size = 0;
     for (const { names } of this.#observers.values()) size += names.size;
     return size;
   }
 
-  /** Reports the current leader at once. Ignores a name beyond the limit of the peer. */
+  /** Subscribes a peer and sends it the current leader. Ignores names beyond the per-peer limit. */
   observe(from: Sender, name: string): void {
     const observer = this.#observerFor(from);
     if (!observer.names.has(name) && observer.names.size >= this.#namesMax) return;
@@ -59,7 +61,7 @@ export class LeaderReports {
     if (observer?.names.delete(name)) this.#remove(observer, name);
   }
 
-  /** The link is gone. The peer sends OBSERVE again on its next link. */
+  /** Drops an unlinked peer's subscriptions. The peer repeats OBSERVE on its next link. */
   forget(peer: PeerId): void {
     const observer = this.#observers.get(peer);
     this.#observers.delete(peer);
@@ -80,7 +82,10 @@ export class LeaderReports {
     }
   }
 
-  /** `token` is `null` if the coordinator has not confirmed the end. */
+  /**
+   * Reports that a leader's entry was removed. `token` is `null` if the coordinator has not
+   * confirmed that the round ended.
+   */
   onEnd(entry: Entry, token: Stamp | null): void {
     if (entry.value === null || entry.committedAt === null) return;
     for (const { name } of entry.resources) {

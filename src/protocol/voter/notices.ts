@@ -1,9 +1,9 @@
 /**
- * Asks ranked rounds to make way for the rounds behind them.
+ * Sends the messages with which a voter asks a round to make way for the rounds behind it.
  *
- *     INQUIRE    to an undecided round: yield the vote to a higher priority    rule 4.3
+ *     INQUIRE    to an undecided round: yield to a higher-priority round       rule 4.3
  *     CONTENDED  to a committed round: release the lock if it is only cached   rule 8.3
- *     REVOKE     to both kinds: give way to a stealing claim                   rule 8.8
+ *     REVOKE     to either kind: give way to a stealing claim                  rule 8.8
  *
  * INQUIRE and YIELD prevent deadlock between partial quorums, as in Maekawa, "A √N algorithm for
  * mutual exclusion in decentralized systems" (1985).
@@ -36,7 +36,7 @@ export class Notices {
     this.#answers = answers;
   }
 
-  /** Inquires the rounds of lower priority ahead of an unranked entry (rule 4.3). */
+  /** Sends INQUIRE to the lower-priority rounds ahead of an unranked entry (rule 4.3). */
   inquireAhead(entry: Entry): void {
     const ticket = entry.patience === 'steal' ? -Infinity : entry.ticket;
     let found: Set<Entry> | undefined;
@@ -51,7 +51,10 @@ export class Notices {
     if (found !== undefined) for (const other of inListOrder([...found])) this.inquire(other);
   }
 
-  /** A holder needs this voter's vote, to keep its lock if another voter crashes (rule 4.5). */
+  /**
+   * Sends INQUIRE to the undecided rounds ahead of a holder, which needs this voter's vote to keep
+   * its lock if another voter crashes (rule 4.5).
+   */
   inquireForHolder(holder: Entry): void {
     for (const other of inListOrder(rankedAhead(holder, yieldsToHolder))) this.inquire(other);
   }
@@ -69,7 +72,7 @@ export class Notices {
     this.revokeAhead(entry);
   }
 
-  /** Remembers a committed round that needs CONTENDED when a conflicting entry arrives. */
+  /** Tracks a committed round that must be sent CONTENDED when a conflicting entry arrives. */
   watchCacheable(entry: Entry): void {
     if (!needsContended(entry)) return;
     for (let place = entry.place; place !== null; place = place.sibling) {
@@ -81,12 +84,12 @@ export class Notices {
 
   revokeAhead(entry: Entry): void {
     if (!isStealing(entry) || entry.recordedBy !== null) return;
-    // Revoke the waiters before the holder. Otherwise a waiter is granted for a moment.
+    // Revoke the waiters before the holder. Otherwise, a waiter would briefly get the lock.
     const ahead = inListOrder(rankedAhead(entry, needsRevoke));
     for (const other of ahead.toReversed()) this.#revoke(other, entry);
   }
 
-  /** Sends CONTENDED and REVOKE to a committed round, for the entries behind it. */
+  /** Sends CONTENDED and REVOKE to a committed round, if the entries behind it require them. */
   notifyHolder(entry: Entry, now: TimeMs): void {
     this.watchCacheable(entry);
     if (!isCommitted(entry) || !isFollowed(entry)) return;
@@ -113,7 +116,10 @@ export class Notices {
   }
 }
 
-/** The rounds ahead that need CONTENDED. A writer takes them from a list, and reads no other. */
+/**
+ * Returns the rounds ahead that need CONTENDED. An exclusive entry drains the queue's `cacheable`
+ * set, which avoids scanning the other entries.
+ */
 function takeCacheableAhead(entry: Entry): readonly Entry[] {
   const found = new Set<Entry>();
   for (let place = entry.place; place !== null; place = place.sibling) {

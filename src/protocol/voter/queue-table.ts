@@ -1,4 +1,4 @@
-/** A voter's queues by resource name, with their token floors (rules 4.1, 4.6 to 4.8). */
+/** Stores a voter's queues and token floors by resource name (rules 4.1 and 4.6 to 4.8). */
 
 import { Table } from '../collections/table.ts';
 import { greater, noStamp } from '../model/clock.ts';
@@ -10,7 +10,7 @@ import { addBehindExclusive, conflictsBehind } from './conflicts.ts';
 import { type EndedBucket, EndedFloors } from './ended-floors.ts';
 import { type Entry, EntryPlace, EntryQueue, inListOrder, isAhead, isRanked } from './entry.ts';
 
-/** Plain data: see `Node.snapshot`. */
+/** The floors and the last generation, as part of `Node.snapshot`. */
 export interface QueueTableSnapshot {
   readonly ended: readonly EndedBucket[];
   /** The floors of the resources that have entries. */
@@ -22,11 +22,11 @@ export interface QueueTableSnapshot {
 /** `unrank`, `share` and `remove` return the entries behind, which may now get a vote. */
 export class QueueTable {
   readonly ended: EndedFloors;
-  /** No queue in this table is empty. */
+  /** The queues by resource name. Empty queues are removed. */
   readonly queues: Table<string, EntryQueue> = new Table();
   /** The number of entries. */
   size = 0;
-  /** The least floor of every entry, set when recovery ends (rule 7.5). */
+  /** Lower bound for every entry's floor, set when recovery ends (rule 7.5). */
   leastFloor: Stamp = noStamp;
   readonly #lookAhead: number;
   #lastGeneration = 0;
@@ -36,7 +36,7 @@ export class QueueTable {
     this.ended = new EndedFloors(idleResourcesMax);
   }
 
-  /** Adds an entry in list order. */
+  /** Inserts an entry into the queue of each of its resources, in queue order. */
   add(entry: Entry): void {
     entry.isKept = true;
     this.size += 1;
@@ -83,7 +83,10 @@ export class QueueTable {
     return inListOrder([...new Set(found)]);
   }
 
-  /** `token` raises the floors. It is `null` if the round was never granted (rule 4.6). */
+  /**
+   * Removes an entry and raises the floors to `token`, which is `null` if the round was never
+   * granted (rule 4.6).
+   */
   remove(entry: Entry, token: Stamp | null): readonly Entry[] {
     entry.isKept = false;
     this.size -= 1;
@@ -100,7 +103,7 @@ export class QueueTable {
     return behind;
   }
 
-  /** The greatest token of the ended rounds that conflict with `entry` (rules 4.2, 4.7). */
+  /** Returns the greatest token of the conflicting rounds that have ended (rules 4.2 and 4.7). */
   endedFloor(entry: Entry): Stamp {
     let floor = this.leastFloor;
     for (let place = entry.place; place !== null; place = place.sibling) {
@@ -118,7 +121,7 @@ export class QueueTable {
     return { ended: ended.snapshot(), floors, leastFloor, lastGeneration: this.#lastGeneration };
   }
 
-  /** Fills an empty table. `entries` must be in list order. */
+  /** Fills an empty table. `entries` must be in queue order. */
   restore(snapshot: QueueTableSnapshot, entries: readonly Entry[]): void {
     for (const [name, floorShared, floorExclusive] of snapshot.floors) {
       Object.assign(this.#open(name), { floorShared, floorExclusive });

@@ -1,8 +1,9 @@
 /**
- * Decides when a restarted voter may vote again: when no peer counts a vote that it forgot (rules
- * 7.1, 7.3, 7.4). Either every other voter has sent SETTLED, or one lease has passed. Recovery
- * takes longer if the clock was set back (rule 7.6), or if another voter is refused for its mesh
- * options (rule 7.7). Only discovery ends the recovery of a founder that gathers (rule 13.17).
+ * Decides when a restarted voter may vote again without contradicting a vote that it has forgotten
+ * (rules 7.1, 7.3 and 7.4). Recovery ends when every other voter has sent SETTLED, or after one
+ * lease. It takes longer after a clock reset (rule 7.6), or if a voter with incompatible mesh
+ * options was refused (rule 7.7). If a bootstrapping peer is gathering carried-over locks, only
+ * discovery ends its recovery (rule 13.17).
  */
 
 import { type HybridClock, stampAt } from '../model/clock.ts';
@@ -20,38 +21,39 @@ import type { OptionsDiffer } from '../model/input.ts';
 import type { CoreOptions } from '../model/options.ts';
 import type { VoterSet } from '../model/voter-set.ts';
 
-/** Plain data. Times are relative to the time of the snapshot. */
+/** The state of a recovery. Times are relative to the time of the snapshot. */
 export interface RecoverySnapshot {
   /** The other voters that have not sent SETTLED; `null` if SETTLED cannot end the recovery. */
   readonly unsettled: readonly PeerId[] | null;
-  /** The peers that have sent SETTLED to a founder that gathers; `null` for any other voter. */
+  /** The peers that have sent SETTLED; `null` unless this peer gathers locks for a bootstrap. */
   readonly gathered: readonly PeerId[] | null;
   readonly endsAt: TimeMs;
   readonly setBack: SetBackSnapshot | null;
-  /** The longest lease of this peer, and of all peers that it has refused for their options. */
+  /** The longest lease among this peer and the peers that it refused for incompatible options. */
   readonly longestLeaseMs: number;
-  /** The voters with other mesh options to which this voter gives way. */
+  /** The voters with incompatible mesh options to which this voter gives way. */
   readonly rivals: readonly PeerId[];
   readonly givesWayUntil: TimeMs | null;
-  /** Whether a peer that cannot link may count forgotten votes. */
+  /** Whether a peer was refused for its options. It cannot link, but may count forgotten votes. */
   readonly hasRefused: boolean;
 }
 
 /**
- * A voter whose clock was set back may have voted for tokens beyond its new clock. A quorum knows
- * each granted token. So the voter waits for the clocks of enough voters to meet every quorum.
+ * The recovery state after a clock reset. The voter may have voted for tokens beyond its new clock.
+ * A quorum knows each granted token, so the voter waits until it has received the clocks of enough
+ * voters to intersect every quorum.
  */
 export interface SetBackSnapshot {
   /** The clock before it was set back. */
   readonly from: Stamp;
-  /** Whether the clock covers all tokens of the earlier votes now. */
+  /** Whether the new clock has passed the tokens of the earlier votes. */
   readonly isCovered: boolean;
   readonly received: readonly PeerId[];
-  /** The lease clock at the first frame after the lease; `null` until then. */
+  /** Lease clock time of the first frame received after the lease wait; `null` until then. */
   readonly since: LeaseTimeMs | null;
 }
 
-/** The sender of a frame and its echo, with the clocks of this peer. */
+/** A received frame's sender and echo, together with this peer's clocks and voter set. */
 interface FrameClocks {
   readonly peer: PeerId;
   readonly recovering: boolean;
@@ -84,13 +86,13 @@ export class Recovery {
     });
   }
 
-  /** The latest end of recovery; Infinity if only messages of other voters can end it. */
+  /** The time by which recovery ends; Infinity if no timer can end it. */
   get endsAt(): TimeMs {
     if (this.#state.setBack !== null) return timeMs(Number.POSITIVE_INFINITY);
     return timeMs(Math.max(this.#state.endsAt, this.#state.givesWayUntil ?? 0));
   }
 
-  /** Whether this voter waits for voters with other mesh options (rule 7.7). */
+  /** Whether this voter is waiting for voters with incompatible mesh options (rule 7.7). */
   get givesWay(): boolean {
     return this.#state.givesWayUntil !== null;
   }
@@ -107,12 +109,15 @@ export class Recovery {
     return this.#state.unsettled?.length === 0;
   }
 
-  /** Whether only the linked peers keep this voter waiting (rule 16.12). */
+  /** Whether fast recovery is possible: no clock reset, and no refused peer (rule 16.12). */
   get maySkipLease(): boolean {
     return this.#state.setBack === null && !this.#state.hasRefused;
   }
 
-  /** This peer has adopted a state. `before` are the voters that it knew (rules 12.8, 16.11). */
+  /**
+   * Updates the lease and the voters to wait for, after this peer has adopted a new state. `before`
+   * is the previous voter list (rules 12.8 and 16.11).
+   */
   follow(options: CoreOptions, voters: VoterSet, before: readonly PeerId[]): void {
     const { unsettled } = this.#state;
     const isUnsettled = (voter: PeerId) => unsettled?.includes(voter) || !before.includes(voter);
@@ -121,7 +126,10 @@ export class Recovery {
     this.#state.unsettled = isVoid ? null : voters.all.filter(isUnsettled);
   }
 
-  /** A peer with other mesh options may count votes that this voter forgot, for its own lease. */
+  /**
+   * Extends recovery to cover the lease of a peer that was refused for incompatible options,
+   * because that peer may still count forgotten votes.
+   */
   differ({ leaseMs }: OptionsDiffer): void {
     this.#lastAtLeast(leaseMs);
     this.#state.hasRefused = true;
@@ -135,13 +143,13 @@ export class Recovery {
     this.#state.endsAt = later(this.#state.endsAt, longerMs);
   }
 
-  /** This voter does not vote while `peer` runs with other mesh options. */
+  /** Keeps this voter in recovery while `peer` runs with incompatible mesh options. */
   giveWay({ peer, againInMs }: OptionsDiffer, now: TimeMs): void {
     this.#state.rivals = [...new Set(this.#state.rivals).add(peer)];
     this.#state.givesWayUntil = later(now, againInMs + this.#state.longestLeaseMs);
   }
 
-  /** `peer` has linked, so it has the same mesh options now. */
+  /** Records that `peer` has linked, which shows that its mesh options are now compatible. */
   agree(peer: PeerId, now: TimeMs): void {
     const state = this.#state;
     if (!state.rivals.includes(peer)) return;
@@ -149,13 +157,13 @@ export class Recovery {
     if (state.rivals.length === 0) state.givesWayUntil = later(now, state.longestLeaseMs);
   }
 
-  /** `peer` counts no forgotten vote, except for the held claims that it has reported. */
+  /** Records SETTLED: `peer` counts forgotten votes only for the held rounds that it has resent. */
   settle(peer: PeerId): void {
     this.#state.unsettled &&= this.#state.unsettled.filter((voter) => voter !== peer);
     this.#state.gathered &&= [...new Set(this.#state.gathered).add(peer)];
   }
 
-  /** Counts the frame of another voter, if it was sent after the lease (rule 7.6). */
+  /** After a clock reset, counts a voter's frame if it was sent after the lease wait (rule 7.6). */
   onFrame({ peer, recovering, echo, lease, wall, clock, voters }: FrameClocks, now: TimeMs): void {
     if (this.#state.setBack === null || now < this.#state.endsAt) return;
     let { from, isCovered, received, since } = this.#state.setBack;
@@ -190,8 +198,11 @@ export class Recovery {
 }
 
 /**
- * SETTLED is not enough in three cases. A voter cannot know all members. If it decides alone, no
- * other voter may know its last token (rule 10.3). And a peer without a vote keeps no rounds.
+ * Returns whether recovery must last a full lease, because SETTLED is not enough:
+ *
+ * - The mesh allows members, and a voter cannot know them all.
+ * - One vote decides, so this voter may have been the only one to know a token (rule 10.3).
+ * - This peer is not a voter, so it stores no rounds.
  */
 function needsLease({ id, members }: CoreOptions, voters: VoterSet): boolean {
   const decidesAlone = voters.decidesAlone && voters.all.length > 1;

@@ -1,7 +1,8 @@
 /**
- * A session is one lease for all entries of one incarnation of a coordinator (rules 6.1, 6.3, 6.8).
+ * Tracks a voter's sessions. A session keeps all entries from one incarnation of a coordinator
+ * under a single lease (rules 6.1, 6.3 and 6.8).
  *
- *     link-up ──▶ open ──▶ renewed by every frame ──▶ one lease of silence: expired
+ *     link-up ──▶ open ──▶ renewed by every frame ──▶ no frame for one lease: expired
  *                  ▲ └── the session outlives its link, and a new link continues it
  */
 
@@ -29,7 +30,7 @@ export interface Sender {
   readonly incarnation: Incarnation;
 }
 
-/** Sends only to that incarnation, because another one reuses its round numbers (rule 4.9). */
+/** Sends only to the given incarnation, because others reuse its round numbers (rule 4.9). */
 export type Post = (to: Sender, message: VoterMessage) => void;
 
 /** A peer at the other end of a new link. */
@@ -37,18 +38,18 @@ export type Linked = Omit<LinkUp, 'type'>;
 
 interface Session extends Sender {
   readonly number: SessionNumber;
-  /** The version of the wire on the links of this session. */
+  /** The wire version of this session's links. */
   readonly version: number;
-  /** Infinity for the voter's own peer. */
+  /** When the session expires; Infinity for the voter's own peer. */
   expiresAt: TimeMs;
   /** The time from the last frame to `expiresAt`. */
   leaseMs: number;
   readonly entries: Table<RoundNumber, Entry>;
-  /** The sorted numbers of its rounds, some of which may have ended; `null` until LIVE needs it. */
+  /** Cached, sorted round numbers, which may include ended rounds; `null` until LIVE needs them. */
   numbers: readonly RoundNumber[] | null;
 }
 
-/** Plain data. Times are relative to the time of the snapshot. */
+/** The sessions without their entries. Times are relative to the time of the snapshot. */
 export interface SessionsSnapshot {
   readonly lastNumber: number;
   readonly sessions: readonly (Sender & {
@@ -62,9 +63,9 @@ export interface SessionsSnapshot {
 export class Sessions {
   #leaseMs = 0;
   #staleMs = 0;
-  /** One session per incarnation. An older session only waits to expire (rule 4.9). */
+  /** Each peer's sessions, one per incarnation. Older ones remain until they expire (rule 4.9). */
   readonly #sessions = new Map<PeerId, Session[]>();
-  /** The last session found, because messages of one sender arrive together. */
+  /** The result of the last lookup, cached because a sender's messages arrive together. */
   #found: Session | undefined;
   #lastNumber = 0;
 
@@ -72,7 +73,10 @@ export class Sessions {
     this.setOptions(options);
   }
 
-  /** A longer lease extends each session at once. No frame shortens a session (rule 12.8). */
+  /**
+   * Applies new options. A longer lease extends every session immediately, but a shorter lease
+   * never moves an expiry earlier (rule 12.8).
+   */
   setOptions(options: CoreOptions): void {
     this.#leaseMs = options.leaseMs;
     this.#staleMs = staleMs(options);
@@ -80,7 +84,7 @@ export class Sessions {
       this.#renew(session, later(session.expiresAt, -session.leaseMs));
   }
 
-  /** The peers whose sessions have entries. */
+  /** Returns the peers whose sessions have entries. */
   withEntries(): readonly Sender[] {
     return this.#all().filter(({ entries }) => entries.size > 0);
   }
@@ -103,7 +107,7 @@ export class Sessions {
     return number;
   }
 
-  /** Each frame restarts the lease (rule 6.3). */
+  /** Restarts the session's lease when a frame arrives (rule 6.3). */
   renew({ peer, incarnation }: Sender, now: TimeMs): void {
     const session = this.#find(peer, incarnation);
     if (session !== undefined) this.#renew(session, now);
@@ -120,15 +124,15 @@ export class Sessions {
   }
 
   /**
-   * When a vote is stale at the latest, if it gets no echo of a later frame (rule 4.11). A peer of
-   * version 2 also grants a round with stale votes.
+   * Returns the time by which the sender's votes are stale, unless the voter echoes a later frame
+   * (rule 4.11). Returns `never` for a version 2 peer, which also grants with stale votes.
    */
   staleAt(sender: Sender): TimeMs {
     const { expiresAt, leaseMs } = this.#sessionOf(sender);
     return this.isOld(sender) ? never : later(expiresAt, this.#staleMs - leaseMs);
   }
 
-  /** Whether the links of the session have version 2 of the wire. */
+  /** Returns whether the session's links use wire version 2. */
   isOld(sender: Sender): boolean {
     return this.#sessionOf(sender).version < 3;
   }
@@ -148,8 +152,8 @@ export class Sessions {
   }
 
   /**
-   * The entries with round numbers from `first` to `last`. The caller may delete them.
-   * LIVE arrives in many ranges, so the sorted numbers are cached.
+   * Yields the entries with round numbers from `first` to `last`. The caller may delete them while
+   * iterating. LIVE may arrive as many ranges, so the sorted numbers are cached.
    */
   *entriesBetween(sender: Sender, first: number, last: number): IterableIterator<Entry> {
     const session = this.#sessionOf(sender);
@@ -167,12 +171,12 @@ export class Sessions {
     return this.#find(peer, incarnation)?.entries.get(round);
   }
 
-  /** In no particular order. */
+  /** Yields all entries, in no particular order. */
   *entries(): IterableIterator<Entry> {
     for (const { entries } of this.#all()) yield* entries.values();
   }
 
-  /** Infinity if no session will expire. */
+  /** Returns the earliest expiry time, or Infinity if no session will expire. */
   firstExpiry(): TimeMs {
     let at = timeMs(Number.POSITIVE_INFINITY);
     for (const { expiresAt } of this.#all()) if (expiresAt < at) at = expiresAt;
@@ -200,7 +204,7 @@ export class Sessions {
     return { lastNumber: this.#lastNumber, sessions };
   }
 
-  /** Replaces all sessions. The voter adds the entries afterwards. */
+  /** Replaces all sessions. The voter adds the entries afterward. */
   restore(snapshot: SessionsSnapshot, now: TimeMs): void {
     this.#sessions.clear();
     this.#found = undefined;
@@ -242,7 +246,7 @@ export class Sessions {
   }
 }
 
-/** How many of the sorted numbers are smaller than `number`. */
+/** Returns how many of the sorted numbers are smaller than `number`. */
 function countBelow(sorted: readonly number[], number: number): number {
   let from = 0;
   let to = sorted.length;

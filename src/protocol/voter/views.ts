@@ -1,17 +1,17 @@
-/** Lists a voter's entries for a query, in messages of bounded size (rule 10.5). */
+/** Builds the VIEW messages that list a voter's entries in reply to a query (rule 10.5). */
 
 import type { TimeMs } from '../model/ids.ts';
 import type { Look, RoundInfo, View } from '../model/message.ts';
 import { type Entry, isStealing } from './entry.ts';
 
-/** The most names in an answer. */
+/** Maximum number of resource names in a reply. */
 const namesMax = 10_000;
 
-/** The most estimated bytes in one message, and in the whole answer. */
+/** Maximum estimated size in bytes of one VIEW, and of the whole reply. */
 const viewBytesMax = 64 * 1_024;
 const allBytesMax = 4 * 1_024 * 1_024;
 
-/** Returns at least one message. */
+/** Splits the entries into one or more VIEW messages, and truncates the reply at the limits. */
 export function viewsOf(entries: Iterable<Entry>, asked: Look, now: TimeMs): readonly View[] {
   const batches: RoundInfo[][] = [];
   let names = 0;
@@ -39,7 +39,7 @@ export function viewsOf(entries: Iterable<Entry>, asked: Look, now: TimeMs): rea
   });
 }
 
-/** An upper estimate of the encoded size. */
+/** Returns an upper estimate of a round's encoded size in a VIEW, in bytes. */
 export function bytesOfSight({ resources }: RoundInfo): number {
   return resources.reduce((sum, { name }) => sum + 3 * name.length + 6, 128);
 }

@@ -1,13 +1,14 @@
 /**
- * The voter keeps an entry for each round, from PREPARE until the round ends (protocol.md, sections
- * 4, 6 and 7). This file changes the entries. answers.ts and notices.ts send what follows.
+ * Implements the voter, which queues an entry for each round from PREPARE until the round ends
+ * (protocol sections 4, 6 and 7). This file updates the entries, and answers.ts and notices.ts send
+ * the resulting messages.
  *
  *            PREPARE                 its turn          ranked
  *     (none) ───────▶ recorded: queued ───────▶ voted: after, floor
  *                        │   ▲                      │   ▲
  *                        │   └──────── YIELD ───────┘   └── again when after, floor or token change
  *                        ▼
- *     (none): ABORT · RELEASE · session expired · LIVE does not name it · held too long
+ *     (none): ABORT · RELEASE · session expired · omitted from LIVE · maxHold exceeded
  */
 
 import { assert } from '../model/assert.ts';
@@ -63,7 +64,7 @@ import {
 import { viewsOf } from './views.ts';
 import { WaitGraph } from './wait-graph.ts';
 
-/** Plain data. Times are relative to the time of the snapshot. */
+/** A voter's state as plain data. Times are relative to the time of the snapshot. */
 export interface VoterSnapshot {
   readonly sessions: SessionsSnapshot;
   readonly table: QueueTableSnapshot & { readonly entries: readonly EntrySnapshot[] };
@@ -75,7 +76,7 @@ export interface VoterSnapshot {
 const noSenders: readonly Sender[] = [];
 
 export class Voter {
-  /** Nothing expires before this time. `expire` updates it; a renewal does not. */
+  /** Lower bound on the next expiry. `expire` recomputes it, but renewing a session does not. */
   expiryAt: TimeMs = timeMs(Number.POSITIVE_INFINITY);
   readonly table: QueueTable;
   readonly sessions: Sessions;
@@ -112,13 +113,16 @@ export class Voter {
     return this.#answers.recovering;
   }
 
-  /** In joint, the sessions get the longer lease, which a holder may still count (12.8). */
+  /**
+   * Applies new options. In joint consensus, these have the longer lease, because a holder may
+   * still rely on it (rule 12.8).
+   */
   setOptions(options: CoreOptions): void {
     this.#options = options;
     this.sessions.setOptions(options);
   }
 
-  /** This peer is no voter any more. It ends all sessions, and sends nothing (rule 12.14). */
+  /** Silently ends all sessions when this peer stops being a voter (rule 12.14). */
   retire(): void {
     this.leaderReports.forgetAll();
     for (const entry of this.sessions.takeExpired(timeMs(Infinity)).entries) {
@@ -134,13 +138,16 @@ export class Voter {
     return this.sessions.open(from, expiresAt);
   }
 
-  /** An ended process holds no lock, so its sessions need not last their lease (rule 13.16). */
+  /** Expires a peer's sessions early, because an exited process holds no lock (rule 13.16). */
   endSessions(peer: PeerId, now: TimeMs): void {
     this.sessions.expireAt(peer, now);
     this.#expireBy(now);
   }
 
-  /** Ends the expired sessions and holds. Returns the peers of those sessions (rules 4.6, 6.3). */
+  /**
+   * Removes expired sessions, and entries that have exceeded `maxHold`. Returns the peers whose
+   * sessions expired (rules 4.6 and 6.3).
+   */
   expire(now: TimeMs): readonly Sender[] {
     if (now < this.expiryAt) return noSenders;
     const { senders, entries } = this.sessions.takeExpired(now);
@@ -161,7 +168,7 @@ export class Voter {
     return senders;
   }
 
-  /** Queues a round by its priority, and answers with VOTE, QUEUED or REFUSE (rule 4.1). */
+  /** Queues a round by priority, and replies with VOTE, QUEUED or REFUSE (rule 4.1). */
   onPrepare(from: Sender, message: Prepare, now: TimeMs): void {
     const known = this.sessions.entriesOf(from).get(message.round);
     if (known !== undefined) {
@@ -190,8 +197,8 @@ export class Voter {
   }
 
   /**
-   * The coordinator no longer counts the vote, so other rounds may pass (rule 4.4). A YIELD for an
-   * earlier generation, or for a committed round, is late.
+   * Moves an entry back in the queue, because its coordinator has returned the vote (rule 4.4).
+   * Ignores an outdated YIELD, which names an earlier generation or a committed round.
    */
   onYield(from: Sender, { round, generation }: Yield, now: TimeMs): void {
     const entry = this.sessions.entriesOf(from).get(round);
@@ -209,7 +216,10 @@ export class Voter {
     this.#answers.refuseBehind(entry, now);
   }
 
-  /** The round is granted. It yields no more, and later rounds must exceed its token (4.5). */
+  /**
+   * Marks a round as granted. It can no longer yield, and later rounds must exceed its token
+   * (rule 4.5).
+   */
   onCommit(from: Sender, { round, token }: Commit, now: TimeMs): void {
     const entry = this.sessions.entriesOf(from).get(round);
     if (entry === undefined) return;
@@ -218,17 +228,17 @@ export class Voter {
       if (hasVote(entry)) entry.answer = 'nothing';
     }
     if (wasSent(entry, notice.contended) && entry.mayBeCached) {
-      // This COMMIT answers CONTENDED: the lock has a holder (rule 8.3).
+      // This COMMIT is the reply to CONTENDED: the lock is held, not cached (rule 8.3).
       entry.mayBeCached = false;
       this.#answers.refuseBehind(entry, now);
     }
     this.#commit(entry, now);
-    // A holder waits for fewer rounds (rule 4.10).
+    // A holder's vote bypasses committed rounds, so a new vote may be due (rule 4.10).
     if (entry.answer !== 'voted') this.#answers.update(entry, now);
     this.#answers.reviewBehind(entry, entry.token, now);
   }
 
-  /** An aborted round was never granted, so it raises no floor (rule 4.6). */
+  /** Removes a round. An aborted round was never granted, so it raises no floor (rule 4.6). */
   onEnd(from: Sender, message: Release | Abort, now: TimeMs): void {
     const entry = this.sessions.entriesOf(from).get(message.round);
     if (entry === undefined) return;
@@ -236,7 +246,10 @@ export class Voter {
     this.#answers.review(this.#end(entry, token), token ?? noStamp, now);
   }
 
-  /** A round that LIVE omits has ended, and may have been held (rule 4.6). */
+  /**
+   * Removes the rounds that LIVE omits. They have ended, but may have been held, so their tokens
+   * raise the floors (rule 4.6).
+   */
   onLive(from: Sender, { first, last, rounds }: Live, now: TimeMs): void {
     const live = new Set(rounds);
     for (const entry of this.sessions.entriesBetween(from, first, last)) {
@@ -245,14 +258,18 @@ export class Voter {
       outdateVotes(behind);
       this.#answers.review(behind, noStamp, now);
     }
-    // A round may have been granted while its answer was lost with the last link (rule 3.5).
+    // A reply may have been lost with the previous link. Make the next PREPARE repeat it, even if
+    // that PREPARE only announces a grant (rule 3.5).
     for (const round of rounds) {
       const entry = this.sessions.entryOf(from, round);
       if (entry !== undefined && !isCommitted(entry)) entry.answer = 'nothing';
     }
   }
 
-  /** Call before `onLive` if an omitted round may only have left this voter (rule 12.6). */
+  /**
+   * Reports the leaders that LIVE omits as unknown, rather than ended. Call this before `onLive` if
+   * a round may be omitted only because this voter has left its groups (rule 12.6).
+   */
   forgetLeaders(from: Sender, { first, last, rounds }: Live): void {
     for (const entry of this.sessions.entriesBetween(from, first, last)) {
       if (entry.value !== null && !rounds.includes(entry.round))
@@ -268,7 +285,7 @@ export class Voter {
     for (const view of viewsOf(entries, asked, now)) this.#post(from, view);
   }
 
-  /** Starts or stops the reports of an election's leader (rule 8.7). */
+  /** Starts or stops reporting an election's leader to the sender (rule 8.7). */
   onObserve(from: Sender, { name, isOn }: Observe): void {
     if (isOn) this.leaderReports.observe(from, name);
     else this.leaderReports.unobserve(from, name);
@@ -295,7 +312,7 @@ export class Voter {
     for (const entry of waiting) if (!hasVote(entry)) this.#answers.update(entry, now);
   }
 
-  /** Starts to vote (rules 7.3, 7.5). Until now, only committed entries were ranked. */
+  /** Starts voting (rules 7.3 and 7.5). During recovery, only committed entries were ranked. */
   leaveRecovery(floor: Stamp, now: TimeMs): void {
     assert(this.#answers.recovering, 'recovery is left once');
     this.#answers.recovering = false;
@@ -307,11 +324,15 @@ export class Voter {
     }
   }
 
-  /** Repeats the answer and all notices, because they may have been lost with a link. */
+  /**
+   * Handles PREPARE for a known round. Resends the reply and all notices, because they may have
+   * been lost with a link.
+   */
   #prepareAgain(entry: Entry, message: Prepare, now: TimeMs): void {
-    // The news of a grant crosses the answer. A second one would cost a frame per lock (rule 3.5).
+    // If this PREPARE only announces the grant, the first reply is already on its way. Repeating it
+    // would add a frame per lock (rule 3.5).
     const isGrant = message.committed && !isCommitted(entry) && message.token === entry.token;
-    // A refusal does not apply to a held lock, so a new answer replaces it.
+    // A refusal does not apply to a held lock, so a new reply must replace it.
     if (!isGrant || wasSent(entry, notice.refuse)) entry.answer = 'nothing';
     entry.token = greater(entry.token, message.token);
     // Only a YIELD clears INQUIRE.
@@ -332,7 +353,10 @@ export class Voter {
     if (message.committed) this.#answers.reviewBehind(entry, entry.token, now);
   }
 
-  /** The entries behind that no longer conflict get new votes (rule 8.9). */
+  /**
+   * Makes an entry shared, and sends new votes for the entries behind it that no longer conflict
+   * (rule 8.9).
+   */
   #downgrade(entry: Entry, now: TimeMs): void {
     const behind = this.table.share(entry);
     outdateVotes(behind.filter(({ resources }) => !conflicts(resources, entry.resources)));
@@ -358,13 +382,16 @@ export class Voter {
     this.#answers.refuseBehind(entry, now);
   }
 
-  /** Without `allowSteal`, a stealing claim waits like any other claim. */
+  /** Treats a stealing claim as an ordinary waiting claim unless `allowSteal` is set. */
   #allowed(message: Prepare): Prepare {
     if (message.patience !== 'steal' || this.#options.allowSteal) return message;
     return { ...message, patience: 'wait' };
   }
 
-  /** A peer of version 2 may not report that a quorum has the claim, so half a lease must do. */
+  /**
+   * Delays REVOKE until the coordinator reports that a quorum has recorded the stealing round. A
+   * version 2 peer may never report this, so the voter assumes it after half a lease.
+   */
   #delaySteal(entry: Entry, now: TimeMs): void {
     const isOld = entry.peer !== this.#options.id && this.sessions.isOld(entry);
     entry.recordedBy ??= isOld ? later(now, Math.ceil(this.#options.leaseMs / 2)) : never;
@@ -377,7 +404,10 @@ export class Voter {
     if (this.#unrecorded.delete(entry)) this.#notices.revokeAhead(entry);
   }
 
-  /** The entry must outlast `maxHold` on the slowest clock that a holder may have (rule 6.6). */
+  /**
+   * Schedules the removal of an entry with `maxHold`. The entry must outlast that limit on the
+   * slowest clock that a holder may have (rule 6.6).
+   */
   #limitHold(entry: Entry): void {
     if (entry.committedAt === null || entry.maxHoldMs === Number.POSITIVE_INFINITY) return;
     const { maxClockDrift } = this.#options;
@@ -387,7 +417,10 @@ export class Voter {
     this.#expireBy(deadline);
   }
 
-  /** Ends a round, with its last token if it may have been held. Returns the entries behind. */
+  /**
+   * Ends a round and returns the entries behind it. `token` is the round's last token, or `null` if
+   * it was never granted.
+   */
   #end(entry: Entry, token: Stamp | null): readonly Entry[] {
     this.sessions.entriesOf(entry).delete(entry.round);
     this.leaderReports.onEnd(entry, token);
@@ -403,8 +436,9 @@ export class Voter {
   }
 
   /**
-   * Returns whether `entry` fits (rule 4.1). It evicts the last entry of a full queue, if that is
-   * unranked and has lower priority. So all voters keep the same rounds, and these reach a quorum.
+   * Returns whether `entry` fits (rule 4.1). Evicts the last entry of a full queue if it is
+   * unranked and has lower priority, so that all voters keep the same rounds and these can reach a
+   * quorum.
    */
   #makeRoom(entry: Entry, now: TimeMs): boolean {
     const { entriesMax, waitersMax } = this.#options.limits;
@@ -423,7 +457,7 @@ export class Voter {
     return true;
   }
 
-  /** Refuses an entry for lack of room. A non-blocking claim with a conflict is just `busy`. */
+  /** Refuses an entry as `overloaded`, or as `busy` if it is non-blocking and would wait. */
   #turnAway(entry: Entry, now: TimeMs): void {
     const reason = entry.patience === 'try' && !isFirst(entry) ? 'busy' : 'overloaded';
     const holders = reason === 'busy' ? holdersAhead(entry, now) : [];
@@ -475,8 +509,9 @@ export class Voter {
 }
 
 /**
- * One bit of PREPARE has two meanings. For an undecided stealing round, it says that a quorum has
- * recorded the round (rule 8.8). For all other rounds, it asks for CONTENDED (rule 8.3).
+ * Decodes the `lingers` flag of PREPARE, which has two meanings. For an undecided stealing round,
+ * it reports that a quorum has recorded the round (rule 8.8). For all other rounds, it requests
+ * CONTENDED (rule 8.3).
  */
 function decodeLingers(message: Prepare): { asksForWaiters: boolean; isStealRecorded: boolean } {
   const isStealRecorded = message.lingers && message.patience === 'steal' && !message.committed;
@@ -487,7 +522,7 @@ function isVia({ peer, incarnation, round }: Entry, hop: Hop): boolean {
   return peer === hop.peer && incarnation === hop.incarnation && round === hop.via;
 }
 
-/** A PREPARE can make an exclusive entry shared, but never the reverse (rule 8.9). */
+/** Returns whether PREPARE makes an exclusive entry shared. There is no upgrade (rule 8.9). */
 function isDowngrade({ resources }: Entry, message: Prepare): boolean {
   return resources.some(isExclusive) && !message.resources.some(isExclusive);
 }

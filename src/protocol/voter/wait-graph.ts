@@ -1,4 +1,7 @@
-/** Searches the wait-for graph: an entry waits for its conflicts ahead, and for theirs in turn. */
+/**
+ * Searches a voter's wait-for graph for the holders that block an entry. An entry waits for the
+ * conflicting entries ahead of it, and transitively for the entries that those wait for.
+ */
 
 import { isBefore } from '../model/resources.ts';
 import { nextAgainst, type Place, queueOf } from '../queue/queue.ts';
@@ -13,22 +16,26 @@ import {
   isStealing,
 } from './entry.ts';
 
-/** How many entries a deadlock probe visits, and how many it returns (rule 9.2). */
+/** Maximum number of entries that a deadlock probe visits, and that it returns (rule 9.2). */
 const seenMax = 1_000;
 const foundMax = 256;
 
-/** Remembers the visited places, so a search is linear. Valid only while no entry moves. */
+/** Remembers visited places so that a search takes linear time. Invalid once an entry moves. */
 export class WaitGraph {
   readonly #seen = new Set<Entry>();
   /** The last visited place of each queue: among all places, and among the exclusive ones. */
   readonly #last = new Map<EntryQueue, Place<Entry>>();
   readonly #lastExclusive = new Map<EntryQueue, Place<Entry>>();
 
-  /** Whether `entry` waits for a held lock. A further call skips the entries that led to none. */
+  /**
+   * Returns whether `entry` waits for a held lock. Later calls skip the entries from which an
+   * earlier search reached no holder.
+   */
   waitsForHolder(entry: Entry): boolean {
     const { place } = entry;
     if (place === null || queueOf(place).joint > 0) return this.#findsHolder(entry);
-    // Otherwise each non-blocking writer would read all readers that are not known to hold yet.
+    // Without this cached result, each non-blocking writer would scan all readers that are not yet
+    // known to hold the lock.
     if (queueOf(place).isUnheld) return false;
     if (this.#findsHolder(entry)) return true;
     queueOf(place).isUnheld = place.isExclusive && !isRanked(entry);
@@ -51,8 +58,8 @@ export class WaitGraph {
   }
 
   /**
-   * The committed entries that `entry` waits for (rule 9.2). In a divided mesh the undecided
-   * entries count too, because they may wait at other voters.
+   * Returns the committed entries that `entry` waits for (rule 9.2). In a mesh with several groups
+   * (`isDivided`), also returns the undecided entries, because they may be waiting at other voters.
    */
   blockersOf(entry: Entry, isDivided: boolean): readonly Entry[] {
     const found: Entry[] = [];
@@ -74,7 +81,7 @@ export class WaitGraph {
     return found;
   }
 
-  /** The places of `entry`, then those of each entry that the caller pushes on `open`. */
+  /** Yields the places of `entry`, then those of each entry that the caller pushes onto `open`. */
   *#placesFrom(entry: Entry): IterableIterator<[place: EntryPlace, open: Entry[]]> {
     const open = [entry];
     this.#seen.add(entry);
@@ -83,7 +90,7 @@ export class WaitGraph {
     }
   }
 
-  /** The unvisited conflicts of `place` that are ranked or ahead of it. */
+  /** Yields the unvisited entries that conflict with `place` and are ranked or ahead of it. */
   *#unvisited(place: EntryPlace, needsAllWaiters: boolean): IterableIterator<Entry> {
     const queue = queueOf(place);
     const visited = place.isExclusive ? this.#last : this.#lastExclusive;
@@ -92,7 +99,7 @@ export class WaitGraph {
     while (other !== null && (isRanked(other.item) || isAhead(other.item, place.item))) {
       yield other.item;
       visited.set(queue, other);
-      // Further waiters that are in no other queue lead to no new holder.
+      // If no entry is also in another queue, the remaining waiters lead to no new holder.
       if (!needsAllWaiters && queue.joint === 0 && !isRanked(other.item)) return;
       other = nextAgainst(other, place);
     }
@@ -100,8 +107,9 @@ export class WaitGraph {
 }
 
 /**
- * A committed entry blocks from any position, because other voters voted for it (rule 4.5). An
- * undecided entry with lower priority does not block, because it will yield (rule 4.3).
+ * Returns whether `other` blocks `waiter`. A committed entry blocks from any position, because
+ * other voters have granted it (rule 4.5). An undecided entry with lower priority does not block,
+ * because it will yield (rule 4.3).
  */
 function blocks(other: Entry, waiter: Entry): boolean {
   return isCommitted(other) || (isAhead(other, waiter) && isBefore(other, waiter));
