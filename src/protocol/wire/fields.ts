@@ -1,47 +1,47 @@
 /**
- * The kinds of value in a frame. Each kind has its reader and its writer in one place.
+ * Defines the field types from which wire messages are built, each with its reader and writer.
  *
- * After the first invalid value, every reader returns a meaningless result, and none throws. So
- * only loops and the end of `readFrame` check `fault`.
+ * Readers never throw. After the first invalid value, they return meaningless results, so only
+ * loops and the end of `readFrame` need to check `fault`.
  */
 
 import { assert } from '../model/assert.ts';
 
-/** Gives the values of a frame in order, and never throws. `name` is for the text of a fault. */
+/** Reads a frame's values in order, and never throws. `name` labels a value in errors. */
 export interface FieldSource {
-  /** The first fault. Values that are read after it are meaningless. */
+  /** The first decoding error. Values that are read after it are meaningless. */
   readonly fault: string | undefined;
   /** Whether an array comes next. */
   readonly isAtArray: boolean;
-  /** Returns `min` after a fault. */
+  /** Reads an integer from `min` to `max`. Returns `min` after an error. */
   integer(name: string, min: number, max: number): number;
-  /** Well-formed text of at most `bytesMax` bytes of UTF-8; `''` after a fault. */
+  /** Reads a well-formed UTF-8 string of at most `bytesMax` bytes. Returns `''` after an error. */
   text(name: string, bytesMax: number): string;
-  /** The length of the array that follows; 0 after a fault. */
+  /** Reads the length of the array that follows. Returns 0 after an error. */
   array(name: string, min: number, max: number): number;
-  /** Records a fault: a value that was read is invalid. */
+  /** Records an error for a value that was read but is invalid. */
   refuse(name: string, wanted: string, got: string): void;
 }
 
-/** Takes the values of a frame in order. */
+/** Writes a frame's values in order. */
 export interface FieldSink {
-  /** A safe integer, at least 0. */
+  /** Writes a non-negative safe integer. */
   integer(value: number): void;
   text(value: string): void;
-  /** The next `length` values form an array. */
+  /** Starts an array that consists of the next `length` values. */
   array(length: number): void;
 }
 
-/** One value on the wire: an integer, a text, or an array. */
+/** The reader and writer for one value on the wire: an integer, a string or an array. */
 export interface Field<Value> {
   readonly read: (from: FieldSource, name: string) => Value;
   readonly write: (value: Value, to: FieldSink) => void;
 }
 
-/** A field for each property. Their order in the source is their order on the wire. */
+/** A field for each property. The order in the source code determines the order on the wire. */
 export type Fields<Shape> = { readonly [Key in keyof Shape]: Field<Shape[Key]> };
 
-/** The properties of an object as `length` values, without an array around them. */
+/** Encodes an object's properties as `length` consecutive values, without an enclosing array. */
 export interface Row<Shape> {
   readonly length: number;
   read(from: FieldSource): Shape;
@@ -50,7 +50,7 @@ export interface Row<Shape> {
 
 export const integerMax: number = Number.MAX_SAFE_INTEGER;
 
-/** @param brand gives a number in the range its type */
+/** @param brand converts the decoded number to its branded type */
 export function integer<Value extends number>(
   brand: (value: number) => Value,
   min: number,
@@ -62,7 +62,7 @@ export function integer<Value extends number>(
   };
 }
 
-/** The index of each value is its number on the wire. */
+/** Encodes one of `values` as its index. */
 export function oneOf<const Value>(...values: readonly [Value, ...Value[]]): Field<Value> {
   return {
     read: (from, name) => values[from.integer(name, 0, values.length - 1)] ?? values[0],
@@ -74,7 +74,10 @@ export function text(bytesMax: number): Field<string> {
   return { read: (from, name) => from.text(name, bytesMax), write: (value, to) => to.text(value) };
 }
 
-/** `wanted` describes a valid text in the fault. `placeholder` stands for an invalid one. */
+/**
+ * Encodes a string that must pass `isValid`. For an invalid string, the reader records an error
+ * that names `wanted`, and returns `placeholder`.
+ */
 export function checkedText<Value extends string>(
   bytesMax: number,
   isValid: (text: unknown) => text is Value,
@@ -96,7 +99,7 @@ export function list<Item>(item: Field<Item>, lengthMax: number): Field<readonly
     read(from, name) {
       const length = from.array(name, 0, lengthMax);
       if (length === 0) return [];
-      // A push to an empty array reserves memory for many items, and most lists have one.
+      // Pushing onto an empty array would allocate room for many items, but most lists have one.
       const items = [item.read(from, name)];
       while (items.length < length && from.fault === undefined) items.push(item.read(from, name));
       return items;
@@ -108,7 +111,7 @@ export function list<Item>(item: Field<Item>, lengthMax: number): Field<readonly
   };
 }
 
-/** An array with the value, or an empty array for `null`. */
+/** Encodes a value as a one-element array, and `null` as an empty array. */
 export function optional<Value>(field: Field<Value>): Field<Value | null> {
   return {
     read: (from, name) => (from.array(name, 0, 1) === 1 ? field.read(from, name) : null),
@@ -119,7 +122,7 @@ export function optional<Value>(field: Field<Value>): Field<Value | null> {
   };
 }
 
-/** @param label names the object in a fault */
+/** @param label the object's name in error messages */
 export function row<Shape>(label: string, fields: Fields<Shape>): Row<Shape> {
   const columns: { key: keyof Shape; name: string; field: Field<Shape[keyof Shape]> }[] = [];
   const add = (key: keyof Shape, name: string) => columns.push({ key, name, field: fields[key] });
@@ -139,7 +142,7 @@ export function row<Shape>(label: string, fields: Fields<Shape>): Row<Shape> {
   };
 }
 
-/** An object as an array of its properties. */
+/** Encodes an object as an array of its property values. */
 export function tuple<Shape>(label: string, fields: Fields<Shape>): Field<Shape> {
   const { length, read, write } = row(label, fields);
   return {
@@ -154,7 +157,7 @@ export function tuple<Shape>(label: string, fields: Fields<Shape>): Field<Shape>
   };
 }
 
-/** Quotes only the start, because the sender chooses the length. */
+/** Quotes a string for an error message. Truncates it, because the sender controls its length. */
 export function quoted(value: string): string {
   return JSON.stringify(value.slice(0, 32));
 }

@@ -1,5 +1,6 @@
 /**
- * Writes and reads a frame, value by value. On the wire, it is nested arrays of integers and texts:
+ * Encodes and decodes frames. On the wire, a frame consists of nested arrays of integers and
+ * strings:
  *
  *     [sequence, stamp, echo, clock, [[tag, field, …], …]]
  */
@@ -20,7 +21,7 @@ const byType = new Map<string, Layout<Message>>(Object.entries(layouts));
 const byTag: { readonly type: string; readonly layout: Layout<Message> }[] = [];
 for (const [type, layout] of byType) byTag[layout.tag] = { type, layout };
 
-/** The most values in a message, with its tag. */
+/** Maximum number of values in a message, including its tag. */
 const lengthMax = 1 + Math.max(...Object.values(layouts).map(({ length }) => length));
 
 export function writeFrame(frame: Frame, to: FieldSink): void {
@@ -39,7 +40,7 @@ export function writeFrame(frame: Frame, to: FieldSink): void {
   }
 }
 
-/** Never throws. The caller must check that no bytes follow the frame. */
+/** Decodes a frame, and never throws. The caller must check that no bytes follow the frame. */
 export function readFrame(from: FieldSource): ParseResult {
   from.array('frame', 5, 5);
   const sequence = from.integer('frame: sequence', 1, integerMax);
@@ -57,7 +58,7 @@ export function readFrame(from: FieldSource): ParseResult {
   return { ok: true, frame: { sequence, stamp, echo, clock, messages } };
 }
 
-/** After a fault, the result is `undefined` or meaningless. */
+/** Decodes one message. After an error, the result is `undefined` or meaningless. */
 function readMessage(from: FieldSource): Message | undefined {
   const length = from.array('message', 1, lengthMax);
   const known = byTag[from.integer('message: tag', 1, byTag.length - 1)];

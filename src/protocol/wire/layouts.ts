@@ -1,4 +1,4 @@
-/** The tag and the fields of each message. The table `layouts` has them all. */
+/** Defines the wire format of each message type: its numeric tag and its fields. */
 
 import * as ids from '../model/ids.ts';
 import type { Holder, Hop, Leading, Message, Resource, RoundInfo } from '../model/message.ts';
@@ -40,7 +40,7 @@ type Type = Message['type'];
 type MessageOf<Of extends Type> = Extract<Message, { type: Of }>;
 type BodyOf<Of extends Type> = Omit<MessageOf<Of>, 'type'>;
 
-/** A message on the wire is an array: the tag, and then the row. */
+/** A message's wire format: an array that contains the tag, followed by the fields. */
 export interface Layout<Of> extends Row<Of> {
   readonly tag: number;
 }
@@ -48,10 +48,10 @@ export interface Layout<Of> extends Row<Of> {
 const roundsMax = 10_000;
 const holdersMax = 64;
 
-/** An age is added to other times, and the sum must still be a safe integer. */
+/** Maximum record age. An age is added to other times, and the sum must remain a safe integer. */
 const ageMsMax = 2 ** 50;
 
-/** Up to this many names are compared in pairs to find a repeat. More names go into a set. */
+/** Maximum number of names that are checked for duplicates pairwise. Longer lists use a set. */
 const comparedMax = 8;
 
 const count = integer(Number, 0);
@@ -76,7 +76,7 @@ const holders = list(tuple<Holder>('holder', { peer, heldForMs: count }), holder
 const value = text(valueBytesMax);
 const optionalValue = optional(value);
 
-/** The empty text stands for all names. */
+/** A name, or `null` for all names, which is encoded as the empty string. */
 const nameOrAll: Field<string | null> = {
   read(from, label) {
     const given = from.text(label, nameBytesMax);
@@ -86,7 +86,7 @@ const nameOrAll: Field<string | null> = {
   write: (given, to) => to.text(given ?? ''),
 };
 
-/** One more than the time, so that 0 can stand for a round that waits. */
+/** A hold duration, encoded as its value plus 1, so that 0 can mean a waiting round (`null`). */
 const heldForMs: Field<number | null> = {
   read(from, label) {
     const held = count.read(from, label);
@@ -139,8 +139,9 @@ const slots = list(tuple<RecordSlot>('copy', { name, promised: stamp, record }),
 const outcome = oneOf('ok', 'stale', 'full', 'copy');
 
 /**
- * Never reuse a tag for another message. Every lock needs PREPARE, VOTE, COMMIT and RELEASE, so
- * they are written out, which is faster. VIEW and STATE pack several properties into one value.
+ * The layout of every message type. Never reuse a tag for a different message. PREPARE, VOTE,
+ * COMMIT and RELEASE have their own readers and writers for speed, because every lock needs them.
+ * VIEW and STATE have their own because they pack several properties into one value.
  */
 export const layouts: { readonly [Of in Type]: Layout<MessageOf<Of>> } = {
   hello: layout(1, 'hello', { incarnation, session, recovering: flag }),
@@ -184,7 +185,7 @@ function layout<Of extends Type>(
   return { tag, length, read: (from) => Object.assign({ type }, read(from)), write };
 }
 
-/** Refuses a probe that has passed more claims than its path has. */
+/** Adds a check that rejects a probe whose position (`passed`) is beyond the end of its path. */
 function withinPath<Of extends MessageOf<'probe' | 'chase'>>(unchecked: Layout<Of>): Layout<Of> {
   const read = (from: FieldSource): Of => {
     const message = unchecked.read(from);
@@ -309,7 +310,7 @@ function readResource(from: FieldSource, label: string): Resource {
   return { name: name.read(from, label), mode: isShared ? 'shared' : 'exclusive' };
 }
 
-/** A shared name is wrapped in an array. An exclusive name is bare, because it is more common. */
+/** Writes a shared name as a one-element array, and the more common exclusive name as a string. */
 function writeResources(resources: readonly Resource[], to: FieldSink): void {
   to.array(resources.length);
   for (const resource of resources) {
