@@ -1,12 +1,13 @@
 /**
- * The old voters agree on the next configuration, by single-decree Paxos (rules 12.9 to 12.12).
- * Each peer's latest STATE stands for all its messages, so a new link repairs every loss.
+ * Runs single-decree Paxos among the old voters to decide the next configuration (rules 12.9 to
+ * 12.12). A peer's latest STATE message supersedes its earlier ones, so resending it on a new link
+ * makes up for any lost message.
  *
  *     open a ballot ─▶ a quorum promises ─▶ propose ─▶ a quorum accepts ─▶ the next epoch
  *
  * A *ballot* numbers one attempt. A voter *promises* to accept no smaller ballot. A proposal names
- * a *target*, the next configuration. A voter that has accepted the target is *bound*, and says so
- * with each later promise. So no proposer replaces a target that a quorum may have accepted.
+ * a *target*, the next configuration. A voter that has accepted the target is *bound*, and reports
+ * this with each later promise, so no proposer replaces a target that a quorum may have accepted.
  */
 
 import type { NodeContext } from '../coordinator/node-context.ts';
@@ -25,40 +26,52 @@ import type { Groups } from '../model/groups.ts';
 import { type PeerId, stamp } from '../model/ids.ts';
 import type { State } from '../model/message.ts';
 
-/** What the agreement needs to know of other peers. */
+/** The information about other peers that the agreement needs. */
 export interface Reports {
-  /** The latest STATE on the present link to another peer. */
+  /** Returns the latest STATE received on the current link to a peer. */
   stateOf(peer: PeerId): State | undefined;
-  /** Whether a peer could vote at once: it is this peer, or is linked and not in recovery. */
+  /**
+   * Checks whether a peer could vote immediately: it is this peer, or is linked and not in
+   * recovery.
+   */
   isLinked(peer: PeerId): boolean;
   /**
-   * When a voter that votes last proved its link, by the clock that skips this peer's stalls
-   * (rule 5.7); else -Infinity.
+   * Returns the listening time at which a voter's last new echo arrived (rule 5.7). Returns
+   * -Infinity if the voter is not voting, and otherwise Infinity for this peer.
    */
   heardAt(voter: PeerId): number;
-  /** The peers that have entries at this voter, and have not acknowledged the proposal. */
+  /** Returns the peers that have entries at this voter and have not acknowledged the proposal. */
   unacknowledged(): readonly PeerId[];
-  /** Whether a quorum of the target has the records of this voter (rule 14.6). */
+  /** Checks whether this voter has handed off its records to a quorum of the target (rule 14.6). */
   hasHandedOver(): boolean;
-  /** The linked peers that speak version 2 of the wire. */
+  /** Returns the linked peers that use wire version 2. */
   ofVersion2(): readonly PeerId[];
-  /** Whether a peer has saved all that it reports, or has no state file (rule 16.9). */
+  /** Checks whether a peer has saved what it reports, or has no state file (rule 16.9). */
   isSaved(peer: PeerId): boolean;
-  /** Whether a peer's report is so recent that its process cannot have been replaced (16.4). */
+  /**
+   * Checks whether a peer's report is so recent that its process cannot have been replaced since
+   * (rule 16.4).
+   */
   isFresh(peer: PeerId): boolean;
 }
 
-/** Plain Paxos needs voters that never forget. These rules differ if a voter's id can restart. */
+/**
+ * The rules that differ between fixed and unique ids. Plain Paxos assumes that voters never forget,
+ * but a voter with a fixed id can restart and lose its promises.
+ */
 export interface BallotRules {
-  /** Whether the first acceptance needs all voters of the target, and not a quorum (rule 16.4). */
+  /** Whether the first acceptance needs all target voters rather than a quorum (rule 16.4). */
   readonly needsWholeTarget: boolean;
-  /** Whether a voter in recovery may open a ballot, to have its votes dropped (rule 16.12). */
+  /**
+   * Whether a recovering voter may open a ballot to make coordinators drop its forgotten votes
+   * (rule 16.12).
+   */
   readonly mayAskToDrop: boolean;
-  /** The greatest ballot in which a new core takes no part (rule 16.8). */
+  /** Returns the greatest ballot in which a new core must not take part (rule 16.8). */
   floorOf(kept: AgreementState): number;
-  /** Takes a number that the next ballot must exceed; 0 if there is none (rule 16.8). */
+  /** Returns a number that the next ballot must exceed, or 0. May advance the clock (rule 16.8). */
   takeLeastBallot(context: NodeContext): number;
-  /** What the next epoch keeps of the ballot that has decided it (rule 16.2). */
+  /** Returns the fields in which the next epoch records its deciding ballot (rule 16.2). */
   stampOf(ballot: number): Pick<MeshState, 'decidedAt'>;
 }
 
@@ -69,23 +82,23 @@ export interface AgreementSnapshot extends AgreementState {
   readonly floor: number;
 }
 
-/** One millisecond of stamps. */
+/** Limit on how far a ballot may advance the hybrid clock, in stamps (one millisecond). */
 const ballotLeadMax = 4_096;
 
 export class Agreement implements AgreementState {
   state: MeshState;
   promised: number;
   isBound: boolean;
-  /** Whether this voter has accepted the proposal of `state`. */
+  /** Whether this voter has accepted the proposal in `state`. */
   hasAccepted = false;
-  /** What this voter proposes with its open ballot, if it may choose. */
+  /** The target to propose with this voter's open ballot, if Paxos leaves it the choice. */
   nextTarget: Configuration | null = null;
   readonly #context: NodeContext;
   readonly #reports: Reports;
   readonly #rules: BallotRules;
-  /** The last change of the state or the promise, by the clock that skips this peer's stalls. */
+  /** Listening time at which the state or the promise last changed. */
   #movedAt: number;
-  /** With fixed ids: an earlier process may have had a part in the ballots up to here (16.8). */
+  /** With fixed ids, the greatest ballot that an earlier process may have seen (rule 16.8). */
   #floor: number;
 
   constructor(
@@ -103,14 +116,20 @@ export class Agreement implements AgreementState {
     this.#floor = rules.floorOf(kept);
   }
 
-  /** Whether this peer takes part: it is an old voter that votes (rules 12.9, 12.13). */
+  /**
+   * Whether this peer takes part: it is an old voter, is voting, and has no link to a version 2
+   * peer (rules 12.9 and 12.13).
+   */
   get isActive(): boolean {
     const { options, stateOf, voters } = this.#context;
     if (!voters.inForce.voters.includes(options.id)) return false;
     return stateOf(options.id) === 'voting' && this.#reports.ofVersion2().length === 0;
   }
 
-  /** A voter stays bound across ballots, because its acceptance may have decided (12.11). */
+  /**
+   * Adopts a newer state. A voter stays bound while the epoch and target are unchanged, because its
+   * acceptance may already have decided the change (rule 12.11).
+   */
   adopt(state: MeshState): void {
     const isNewEpoch = !isSameEpoch(state, this.state);
     if (isNewEpoch || state.ballot >= this.promised) this.nextTarget = null;
@@ -121,32 +140,39 @@ export class Agreement implements AgreementState {
     this.#movedAt = this.#context.at.listened;
   }
 
-  /** The remainder of a ballot names its owner, so no two voters open the same one (12.9). */
+  /**
+   * Opens a new ballot. The ballot modulo `votersMax` is this voter's index, so no two voters open
+   * the same one (rule 12.9).
+   */
   open(above: number = 0): void {
     const { clock } = this.#context;
     const now = this.#rules.takeLeastBallot(this.#context);
     const last = Math.max(this.promised, lastChangeOf(this.state), this.#floor, above, now);
     this.#promise(last - (last % votersMax) + votersMax + this.#position);
-    // A ballot far ahead comes from a wrong clock, which must not move this one (rule 2.1).
+    // A ballot far ahead comes from a wrong clock, so do not merge it into this clock (rule 2.1).
     if (now > 0 && this.promised - now < ballotLeadMax) clock.merge(stamp(this.promised));
   }
 
   /**
-   * The last process may have promised any ballot up to the clock. Unless it has saved its state,
-   * it may also have accepted the target (rule 16.8).
+   * Assumes that the previous process promised every ballot up to the current clock value. Without
+   * a saved state, also assumes that it accepted the target (rule 16.8).
    */
   onRecovered(wasSaved: boolean): void {
     this.#floor = Math.max(this.promised, this.#context.clock.last);
     if (!wasSaved && this.state.target !== null) this.isBound = true;
   }
 
-  /** Takes every step that the reports allow. @returns the state to adopt next, if there is one */
+  /**
+   * Promises, accepts, decides or proposes, as far as the other peers' reports allow.
+   *
+   * @returns the state to adopt next, or `null`
+   */
   review(): MeshState | null {
-    // A voter in recovery proposes only to have its forgotten votes dropped (rule 16.12).
+    // A recovering voter proposes only to make coordinators drop its forgotten votes (rule 16.12).
     if (this.state.target === null && this.#asksToDrop(this.#context.options.id))
       return this.#proposal();
     if (!this.isActive) return this.#decision();
-    // A greater promise of another voter is the request to promise that ballot too (rule 12.9).
+    // Another voter's greater promise acts as a request to promise that ballot too (rule 12.9).
     for (const voter of this.state.configuration.voters) {
       const report = this.#reports.stateOf(voter);
       if (!this.#isOfThisEpoch(report)) continue;
@@ -154,36 +180,39 @@ export class Agreement implements AgreementState {
     }
     const { ballot, target } = this.state;
     const isPending = target !== null || this.promised > ballot;
-    // This voter must stay out of such a ballot, so it answers with a greater one (rule 16.8).
+    // This voter must not take part in ballots up to its floor, so open a greater one (rule 16.8).
     if (isPending && Math.max(ballot, this.promised) <= this.#floor) this.open();
     this.#accept();
     return this.#decision() ?? this.#proposal();
   }
 
-  /** When `wake` is due, by the clock that skips this peer's stalls (rules 5.7, 12.9, 12.12). */
+  /** Listening time at which `wake` is next due (rules 5.7, 12.9 and 12.12). */
   get dueAt(): number {
     const { target, ballot } = this.state;
     if ((target === null && this.nextTarget === null) || !this.isActive) return Infinity;
     if (this.#isOpen) return this.#isOutOfPatience ? Infinity : this.#movedAt + this.#patienceMs;
     const isBlocked = this.promised > ballot;
     const since = isBlocked ? this.#movedAt : Math.max(this.#movedAt, this.#targetHeardAt());
-    // Each voter waits for another time, so that two of them seldom open a ballot together.
+    // Each voter waits for a different time, so that ballots seldom compete.
     const delayMs = (this.#patienceMs * this.#position) / this.state.configuration.voters.length;
     return since + Math.floor(this.#silenceMs + delayMs);
   }
 
-  /** A stuck change blocks all grants. A new ballot can finish or abandon it (rule 12.12). */
+  /** Opens a new ballot to finish or abandon a stuck change, which blocks grants (rule 12.12). */
   wake(): void {
     if (this.#context.at.listened >= this.dueAt && !this.#isOpen) this.open();
   }
 
-  /** A target that lacks an ended process blocks all grants, so its time is up (rule 13.16). */
+  /**
+   * Skips the timeout if the target lacks enough voters after one has exited, because such a target
+   * blocks all grants (rule 13.16).
+   */
   onPeerEnded(peer: PeerId): void {
     if (!this.state.target?.voters.includes(peer) || this.promised > this.state.ballot) return;
     if (this.#targetHeardAt() === -Infinity) this.#movedAt -= Math.ceil(this.#silenceMs);
   }
 
-  /** The peers for which the change waits, as far as this peer knows. */
+  /** Returns the peers that the configuration change is waiting for, as far as this peer knows. */
   awaited(): readonly PeerId[] {
     const { inForce, target } = this.#context.voters;
     if (target === null) return [];
@@ -200,30 +229,37 @@ export class Agreement implements AgreementState {
     this.#movedAt = this.#context.at.listened;
   }
 
-  /** Accepts the target once the mesh can do without the old voters (rule 12.11). */
+  /** Accepts the target once the mesh no longer needs the old voters (rule 12.11). */
   #accept(): void {
     const { target } = this.#context.voters;
     if (this.hasAccepted || target === null || this.promised > this.state.ballot) return;
     if (!this.#isSupported(target)) return;
-    // A lock with only old votes has an entry in every quorum, so it delays the decision here.
+    // A lock that relies on old votes has an entry in every quorum, so it delays the decision here.
     if (this.#reports.unacknowledged().length > 0) return;
-    // After the decision, no reader asks the old voters for records (rule 14.6).
+    // After the decision, records are no longer read from the old voters (rule 14.6).
     if (!this.#reports.hasHandedOver()) return;
     this.promised = this.state.ballot;
     this.hasAccepted = true;
     this.isBound = true;
   }
 
-  /** Whether the target can take over. A decision cannot be taken back (rules 12.11, 16.4). */
+  /**
+   * Checks whether enough target voters are ready to take over, because a decision is final
+   * (rules 12.11 and 16.4).
+   */
   #isSupported(target: Groups): boolean {
     if (!target.hasQuorum(this.#supports)) return false;
     if (!this.#rules.needsWholeTarget) return true;
-    // Otherwise one crash after the first acceptance would block the change (rule 16.4).
+    // Once one voter has accepted, a quorum is enough. Otherwise, one crash would block the change
+    // (rule 16.4).
     if (this.state.configuration.voters.some(this.#accepts)) return true;
     return target.voters.every((voter) => this.#supports(voter) && this.#reports.isFresh(voter));
   }
 
-  /** The next epoch, if a quorum has accepted this ballot. Any peer may see that (12.12). */
+  /**
+   * Returns the next epoch's state if a quorum has accepted the current ballot. Any peer may detect
+   * the decision (rule 12.12).
+   */
   #decision(): MeshState | null {
     const { ballot, epoch, target } = this.state;
     if (target === null || !this.#context.voters.inForce.hasQuorum(this.#accepts)) return null;
@@ -232,8 +268,8 @@ export class Agreement implements AgreementState {
   }
 
   /**
-   * What this voter proposes, once a quorum has promised its ballot. Each promise has come with a
-   * state, so this peer has adopted the newest proposal of them all (rule 12.10).
+   * Returns this voter's proposal once a quorum has promised its ballot. Each promise came with a
+   * state, so this peer has already adopted the newest proposal in that quorum (rule 12.10).
    */
   #proposal(): MeshState | null {
     const { inForce } = this.#context.voters;
@@ -243,22 +279,26 @@ export class Agreement implements AgreementState {
     const mayBeDecided = inForce.hasQuorum((voter) => this.#promiseOf(voter) !== 'unbound');
     const isMissing = (voter: PeerId): boolean =>
       this.#promiseOf(voter) === null && this.#context.stateOf(voter) === 'voting';
-    // Further promises may show that the target is not decided, so wait a moment for them.
+    // Further promises may show that the target is not decided, so wait briefly for them.
     if (mayBeDecided && !this.#isOutOfPatience && inForce.voters.some(isMissing)) return null;
     const target = mayBeDecided ? this.state.target : this.#wanted();
-    // A proposal without a target only serves to end joint, or to drop votes (12.3, 16.12).
+    // A proposal without a target is useful only to end joint consensus, or to make coordinators
+    // drop forgotten votes (rules 12.3 and 16.12).
     if (target === null && this.state.target === null && !inForce.voters.some(this.#asksToDrop))
       return null;
     return { ...this.state, ballot: this.promised, target };
   }
 
-  /** Without a next target, this voter keeps a target that answers, and abandons any other. */
+  /**
+   * Returns `nextTarget` if it is set. Otherwise, returns the current target if its voters are
+   * responding, or `null` to abandon it.
+   */
   #wanted(): Configuration | null {
     const answers = this.#targetHeardAt() + this.#silenceMs > this.#context.at.listened;
     return this.nextTarget ?? (answers ? this.state.target : null);
   }
 
-  /** What a voter says with its promise of this voter's ballot; `null` without that promise. */
+  /** Returns whether a voter is bound, or `null` if it has not promised this voter's ballot. */
   #promiseOf(voter: PeerId): 'bound' | 'unbound' | null {
     const report = this.#reports.stateOf(voter);
     // A restart would forget a promise that is not saved (rule 16.9).
@@ -275,7 +315,7 @@ export class Agreement implements AgreementState {
     return report?.epoch === this.state.epoch && isSameFounding(report, this.state);
   }
 
-  /** Whether a voter in recovery waits for any new proposal (rule 16.12). */
+  /** Checks whether a recovering voter has opened a ballot and awaits a proposal (rule 16.12). */
   readonly #asksToDrop = (voter: PeerId): boolean => {
     if (!this.#rules.mayAskToDrop || this.#context.stateOf(voter) !== 'recovering') return false;
     return (this.#reports.stateOf(voter) ?? this).promised > this.state.ballot;
@@ -286,7 +326,7 @@ export class Agreement implements AgreementState {
     return !!own?.hasAccepted && this.#reports.isSaved(voter);
   };
 
-  /** Whether a voter votes, and reports the proposal. */
+  /** Checks whether a voter is voting, and has saved and reported the current proposal. */
   readonly #supports = (voter: PeerId): boolean => {
     if (this.#context.stateOf(voter) !== 'voting' || !this.#reports.isSaved(voter)) return false;
     return voter === this.#context.options.id || this.#sameStateOf(voter) !== undefined;
@@ -297,7 +337,10 @@ export class Agreement implements AgreementState {
     return report && compareStates(report, this.state) === 0 ? report : undefined;
   }
 
-  /** The latest time since which enough of the target has been heard. Rule 16.4 may need all. */
+  /**
+   * Returns the latest listening time since which a quorum of the target has responded. With fixed
+   * ids, an unbound voter requires all target voters instead (rule 16.4).
+   */
   #targetHeardAt(): number {
     const { target } = this.#context.voters;
     const { heardAt } = this.#reports;
@@ -308,7 +351,7 @@ export class Agreement implements AgreementState {
     return times.find((at) => target?.hasQuorum((voter) => heardAt(voter) >= at)) ?? -Infinity;
   }
 
-  /** Whether this voter owns the greatest ballot that it knows, and has not proposed with it. */
+  /** Whether this voter owns the greatest ballot that it knows, and has yet to propose with it. */
   get #isOpen(): boolean {
     const isNew = this.promised > Math.max(this.state.ballot, this.#floor);
     return isNew && this.promised % votersMax === this.#position;
@@ -318,12 +361,15 @@ export class Agreement implements AgreementState {
     return this.state.configuration.voters.indexOf(this.#context.options.id);
   }
 
-  /** Holders have three quarters of a lease, so a change must not block them for long. */
+  /**
+   * Timeout for a stuck change. It must be short, because holders can count on only three quarters
+   * of a lease.
+   */
   get #silenceMs(): number {
     return this.#context.options.leaseMs / 3;
   }
 
-  /** How long a proposer waits for the promises beyond a quorum. */
+  /** How long a proposer waits for further promises, beyond those of a quorum. */
   get #patienceMs(): number {
     return Math.ceil(this.#context.options.leaseMs / 12);
   }
@@ -338,7 +384,7 @@ export class Agreement implements AgreementState {
     return { state, promised, isBound, hasAccepted, nextTarget, quietForMs, floor: this.#floor };
   }
 
-  /** The constructor has taken the other fields. */
+  /** Restores the fields that the constructor did not receive. */
   restore({ floor, hasAccepted, nextTarget, quietForMs }: AgreementSnapshot): void {
     this.#floor = floor;
     this.hasAccepted = hasAccepted;

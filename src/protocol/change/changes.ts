@@ -1,16 +1,18 @@
 /**
- * Changes the configuration of a running mesh (protocol.md, section 12). This file exchanges STATE
- * with the other peers, and moves the parts of its node to each new state.
+ * Changes the configuration of a running mesh (protocol section 12). Exchanges STATE messages with
+ * the other peers, and applies each new state to this node's voter, coordinator, links and records.
  *
- *     epoch 0 ──proposal──▶ joint: both configurations count ──a quorum accepts──▶ epoch 1
+ *     epoch 0 ──proposal──▶ joint consensus ──a quorum accepts──▶ epoch 1
  *        ▲                    │
  *        └──── abandoned ─────┘
  *
- * In *joint*, a grant needs a quorum of the old voters and of the new ones. So it shares a voter
- * with each grant before and after the change (rule 12.4). A peer *acknowledges* the proposal once
- * its held locks have such votes too. Only then do the old voters accept it (agreement.ts).
+ * In joint consensus, a grant needs quorums of both the old and the new voters, so it shares a
+ * voter with every grant before and after the change (rule 12.4). A peer *acknowledges* the
+ * proposal once its held locks have both quorums too. Only then do the old voters accept it
+ * (agreement.ts).
  *
- * With fixed ids, fixed-ids.ts adds its rules. Otherwise, a mesh that never changes sends no STATE.
+ * fixed-ids.ts adds the rules for fixed ids. With unique ids, a mesh that never changes sends no
+ * STATE.
  */
 
 import type { Link } from '../links/link.ts';
@@ -54,21 +56,21 @@ export interface ChangeParts extends NodeParts {
 }
 
 export class Changes {
-  /** All that depends on whether a voter can return with its id, and without its memory. */
+  /** The behavior that depends on whether a voter can lose its state but keep its id. */
   readonly ids: FixedIds | UniqueIds;
   readonly #parts: ChangeParts;
   readonly #agreement: Agreement;
   readonly #proposer: Proposer;
   /** The state before a decision that no other peer has reported yet (rule 12.16). */
   #beforeDecision: AgreementState | null = null;
-  /** The changing fields of the last STATE that was sent. */
+  /** The mutable fields of the last STATE sent, joined into a string to detect changes. */
   #published = '';
-  /** The peers that have acknowledged the proposal. A closed link takes nothing back. */
+  /** The peers that have acknowledged the proposal. An acknowledgment outlasts its link. */
   #acknowledged = new Map<PeerId, Incarnation>();
-  /** Whether `review` has anything to look at. */
+  /** Whether `review` may have work to do. */
   #isAwake = false;
 
-  /** @param wish the configuration in this peer's own options */
+  /** @param wish the desired configuration, from this peer's own options */
   constructor(parts: ChangeParts, kept: AgreementState, wish: Configuration) {
     const { context } = parts;
     const Ids = context.options.fixedIds ? FixedIds : UniqueIds;
@@ -121,12 +123,12 @@ export class Changes {
     return this.#agreement.state;
   }
 
-  /** The peers for which a change waits, as far as this peer knows. */
+  /** The peers that the configuration change is waiting for, as far as this peer knows. */
   get awaited(): readonly PeerId[] {
     return this.#agreement.awaited();
   }
 
-  /** What the next core of this process must start with (rule 12.16). */
+  /** The state that the next core in this process must start with (rule 12.16). */
   get kept(): AgreementState | undefined {
     return this.#isUntouched || !this.ids.isInformed ? undefined : this.#kept;
   }
@@ -136,14 +138,15 @@ export class Changes {
     return { state, promised, isBound };
   }
 
-  /** By the clock that skips this peer's stalls (rule 5.7). */
+  /** Listening time at which `wake` is next due (rule 5.7). */
   get dueAt(): number {
     return this.#isAwake ? Math.min(this.#agreement.dueAt, this.#proposer.dueAt) : Infinity;
   }
 
   /**
-   * Whether the peer has the state of this peer. Only then do its echoes count, because another
-   * state may have another lease (rule 12.5). An old peer links only with equal options (12.13).
+   * Checks whether a linked peer has the same state as this peer. Its echoes count only then,
+   * because a different state may have a different lease (rule 12.5). A version 2 peer always
+   * agrees, because it links only with equal options (rule 12.13).
    */
   agrees(link: Link): boolean {
     const { report } = link;
@@ -151,12 +154,15 @@ export class Changes {
     return link.isOld || isFirstState(this.state);
   }
 
-  /** Whether another voter has founded the same options, and only the stamp differs (16.2). */
+  /**
+   * Checks whether `other` is a *twin* of this peer's state: a concurrent bootstrap of the same
+   * options, which differs only in its stamp (rule 16.2).
+   */
   #isTwin(other: MeshState): boolean {
     return isFirstState(other) && isFirstState(this.state) && isSameEpoch(other, this.state);
   }
 
-  /** Lets this peer vote once its forgotten votes can do no harm (rule 7.3). */
+  /** Ends this peer's recovery if its forgotten votes can no longer do harm (rule 7.3). */
   reviewRecovery(): void {
     if (this.#parts.roles.recovery !== null) this.ids.reviewRecovery();
   }
@@ -175,27 +181,28 @@ export class Changes {
     this.#proposer.propose(target);
   }
 
-  /** STATE follows HELLO in the first frame (rule 12.2). */
+  /** Sends STATE on a new link, after HELLO in the first frame (rule 12.2). */
   onLinkUp(link: Link): void {
     if (this.#isUntouched) return;
     this.#isAwake = true;
     this.#send(link);
   }
 
-  /** Adopts a newer state from any peer. This is how proposals and decisions spread (12.2). */
+  /** Adopts a peer's STATE if it is newer, which spreads proposals and decisions (rule 12.2). */
   onState(link: Link, report: State): void {
     this.#isAwake = true;
     link.report = report;
     link.session = report.session;
     if (report.fixed) this.#parts.roles.setRecovering(link, report.fixed.isRecovering);
-    // The state of a starting peer is only its wish, which no other peer adopts (rule 16.2).
+    // A starting peer reports only its desired configuration, which no peer adopts (rule 16.2).
     const order = isFounded(report) ? compareStates(report, this.state) : 0;
     if (order > 0) {
       const state = this.ids.stateToAdopt(report);
       if (state === null) return this.#parts.links.close(link.peer, 'mesh');
       this.#adopt(state);
     }
-    // A new stamp alone was not published, and a promise counts only within one founding.
+    // The sender needs this peer's newer stamp, because a promise counts only within one bootstrap.
+    // `#publish` sends nothing if only the stamp has changed.
     if (order < 0 && report.promised > 0 && this.#isTwin(report)) this.#send(link);
     if (isSameEpoch(report, this.state)) this.#beforeDecision = null;
     if (report.hasAcknowledged && this.agrees(link)) {
@@ -204,7 +211,7 @@ export class Changes {
     this.#parts.roles.followSession(link);
   }
 
-  /** Judges silence (rule 5.7). */
+  /** Checks the timeouts, which must wait until all pending input has been read (rule 5.7). */
   wake(): void {
     this.ids.reviewStart();
     if (!this.#isAwake) return;
@@ -212,7 +219,7 @@ export class Changes {
     this.#proposer.wake();
   }
 
-  /** Takes the steps that have become possible. The node calls this at the end of each step. */
+  /** Advances the configuration change as far as possible. Called at the end of each step. */
   review(): void {
     if (!this.#isAwake) return;
     const agreement = this.#agreement;
@@ -222,12 +229,13 @@ export class Changes {
       const next = agreement.review();
       if (next === null) break;
       const { state, promised, isBound } = agreement;
-      // A new core would lack the clocks of the accepting voters, so it decides again (12.16).
+      // A new core would not have merged the accepting voters' clocks, so keep the previous state,
+      // from which it can decide again (rule 12.16).
       if (next.epoch > state.epoch) this.#beforeDecision ??= { state, promised, isBound };
       this.#adopt(next);
       this.#parts.receiveOwn();
     }
-    // STATE says whether its steps are saved, so the save is asked for first (rule 16.9).
+    // STATE reports whether the state is saved, so request the save first (rule 16.9).
     this.ids.save();
     this.#publish();
     this.#closeIdleLinks();
@@ -236,7 +244,7 @@ export class Changes {
     this.#isAwake = isMoving || isAsked;
   }
 
-  /** Moves all parts of the node to a newer state (rules 12.4 to 12.8). */
+  /** Applies a newer state to all parts of the node (rules 12.4 to 12.8). */
   #adopt(state: MeshState): void {
     const before = this.state;
     if (this.#isTwin(state)) {
@@ -249,7 +257,7 @@ export class Changes {
     this.#resume(before, freed);
   }
 
-  /** Does all that still needs the old voters and the old lease. */
+  /** Runs the steps of an adoption that still need the old voters and the old lease. */
   #leave(before: MeshState, state: MeshState): void {
     const { coordinator, context, receiveOwn } = this.#parts;
     // These messages belong to this peer's own session, which the new state may end (rule 12.14).
@@ -258,18 +266,18 @@ export class Changes {
     context.emit({ type: 'configuration', ...fields });
     if (!isSameFounding(state, before)) {
       this.#beforeDecision = null;
-      // No agreement joins the two meshes, so the other may have granted the same locks (16.2).
+      // The two meshes are independent, so the other may have granted the same locks (rule 16.2).
       if (!isSameOptions(state.configuration, before.configuration)) coordinator.loseAll();
     }
-    // The new voters have not voted yet. Without its old deadline, a held lock is lost (12.5).
+    // The new voters have not voted yet, so a held lock must keep its old deadline (rule 12.5).
     coordinator.rounds.keepDeadlines();
   }
 
-  /** Takes the new voters and options. @returns the slots that have lost their voter */
+  /** Switches to the new voters and options. @returns the slots that removed voters have freed */
   #enter(before: MeshState, state: MeshState): readonly number[] {
     const { context, links, roles, voter } = this.#parts;
     this.#agreement.adopt(state);
-    // An acknowledgement is about one proposal (rule 12.6).
+    // An acknowledgment applies to only one proposal (rule 12.6).
     this.#acknowledged.clear();
     const { all: votersBefore } = context.voters;
     const freed = context.voters.change(state, (peer) => roles.isCounted(peer));
@@ -287,26 +295,26 @@ export class Changes {
     return freed;
   }
 
-  /** Continues the rounds and the requests for records with the new voters. */
+  /** Resumes the rounds and record requests with the new voters. */
   #resume(before: MeshState, freed: readonly number[]): void {
     const { coordinator, records, roles } = this.#parts;
     // STATE goes first, so a late peer learns of the change before it can use a vote (rule 12.2).
     this.#publish();
     const asked = coordinator.onVoterSet(freed);
     roles.followSessions(asked);
-    // New voters do not know the old tokens, so the raise comes before any grant (rule 12.7).
+    // New voters do not know the old tokens, so raise the tokens before any grant (rule 12.7).
     if (!isSameEpoch(this.state, before)) coordinator.rounds.raiseUndecided();
     coordinator.decideChanged();
-    // Open requests begin again, so they need the new sessions (rule 14.6).
+    // Pending record requests restart, so the new sessions must be set up first (rule 14.6).
     records.onState();
   }
 
-  /** Sends STATE on all links if it has changed. That is the only message of the agreement. */
+  /** Sends STATE on all links if it has changed. The agreement uses no other message. */
   #publish(): void {
     if (this.#isUntouched) return;
     const { state, promised, isBound, hasAccepted } = this.#agreement;
     const { wish: _, ...flags } = this.ids.report.fixed ?? {};
-    // The stamp of a twin changes nothing for other peers (rule 16.2).
+    // Omit the bootstrap stamp of a first state, because other peers treat twins alike (rule 16.2).
     const mesh = [state.origin, isFirstState(state) || state.foundedAt, state.epoch, state.ballot];
     const own = [promised, isBound, hasAccepted, this.#isAcknowledged];
     const fields = [...mesh, ...own, ...Object.values(flags)].join();
@@ -322,7 +330,10 @@ export class Changes {
     this.#parts.links.postState(link, { type: 'state', ...fields });
   }
 
-  /** Whether no lock of this peer still rests on the votes of an earlier state (rule 12.6). */
+  /**
+   * Whether this peer acknowledges the proposal, because none of its locks still relies on votes
+   * from an earlier state (rule 12.6).
+   */
   get #isAcknowledged(): boolean {
     return this.ids.awaitsAcknowledgement && !this.#parts.coordinator.rounds.leases.isKeeping;
   }
@@ -332,7 +343,7 @@ export class Changes {
     return this.#acknowledged.get(peer) === incarnation;
   }
 
-  /** Two members need no link once both know that they are members (rule 12.14). */
+  /** Closes unneeded links, such as one between two members whose states match (rule 12.14). */
   #closeIdleLinks(): void {
     const { context, links, roles } = this.#parts;
     if (this.state.target !== null) this.#closeVersion2();
@@ -344,13 +355,13 @@ export class Changes {
     }
   }
 
-  /** Such a peer would never learn of other voters or options (rule 12.13). */
+  /** Closes the links to version 2 peers, which cannot learn of a change (rule 12.13). */
   #closeVersion2(): void {
     const { links } = this.#parts;
     for (const peer of links.oldPeers()) links.close(peer, 'version');
   }
 
-  /** Whether this peer has nothing to say in a STATE. */
+  /** Whether this peer has nothing to report in a STATE. */
   get #isUntouched(): boolean {
     return !this.ids.hasWish && isFirstState(this.state) && this.#agreement.promised === 0;
   }

@@ -1,6 +1,6 @@
 /**
- * What a peer with fixed `voters` adds to a change (protocol.md, section 16). This file joins the
- * wishes, the start and the state file to the agreement.
+ * Adds the rules for fixed `voters` to configuration changes (protocol section 16). Connects the
+ * desired configurations (wishes.ts), startup (start.ts) and the state file to the Paxos agreement.
  */
 
 import type { NodeContext } from '../coordinator/node-context.ts';
@@ -26,27 +26,30 @@ export interface FixedIdsParts extends NodeParts {
   readonly roles: VoterRoles;
   readonly agreement: Agreement;
   readonly reports: Reports;
-  /** What this peer must not forget (rule 12.16). */
+  /** Returns the state that must survive a core replacement or restart (rule 12.16). */
   readonly kept: () => AgreementState;
   readonly adopt: (state: MeshState) => void;
   /** Makes `Changes` review the agreement at the end of this step. */
   readonly awaken: () => void;
 }
 
-/** What a peer with fixed ids wishes, and what it waits for. */
+/** The desired configuration of a peer with fixed ids, and what the peer is waiting for. */
 export interface WishView {
   readonly wish: Configuration;
-  /** The wishes of this peer and of the linked peers. */
+  /** The desired configurations of this peer and the linked peers. */
   readonly wishes: ReadonlyMap<PeerId, Configuration>;
-  /** On the monotonic clock. Until then, `start` may have the reason `lease`. */
+  /** Monotonic time until which `start` may have the reason `lease`. */
   readonly leaseEndsAt: number;
-  /** Why this peer stays in recovery; `null` if it has left, or is only a member. */
+  /** Why this peer is still in recovery, or `null` if it has recovered or is only a member. */
   readonly start: StartWait | null;
-  /** Why no voter proposes the wish; `null` if the mesh has it, or is about to change. */
+  /**
+   * Why no voter proposes the desired configuration, or `null` if it is in force or the mesh is
+   * about to change.
+   */
   readonly obstacle: Obstacle | null;
-  /** The peers that keep `members` on against the wish (rule 16.10). */
+  /** The non-voters that keep `members` on although this peer wants it off (rule 16.10). */
   readonly outsiders: readonly PeerId[];
-  /** Why the mesh cannot turn `members` on for this peer; `null` if it need not. */
+  /** Why the mesh cannot turn `members` on to admit this peer, or `null` if nothing blocks it. */
   readonly exclusion: Obstacle | null;
 }
 
@@ -68,27 +71,33 @@ export class FixedIds {
     // Each voter of the target can then inform a voter that restarts (rule 16.4).
     needsWholeTarget: true,
     mayAskToDrop: true,
-    // The last process may have proposed with the ballot that it has saved (rule 16.8).
+    // The previous process may already have proposed with the saved ballot (rule 16.8).
     floorOf: ({ promised }) => promised,
     // The clock has passed the ballots that this voter has forgotten (rule 16.8).
     takeLeastBallot: ({ at, clock }) => clock.tick(at.wall),
-    // Of two foundings, the one with the later change wins (rule 16.2).
+    // Between two bootstraps, the one with the later change wins (rule 16.2).
     stampOf: (decidedAt) => ({ decidedAt }),
   };
 
-  /** Other peers need the wish, so this peer sends STATE even before any change (rule 16.1). */
+  /**
+   * Always true: other peers need the desired configuration, so this peer sends STATE even before
+   * any change (rule 16.1).
+   */
   readonly hasWish = true;
   readonly #saved: SavedState;
   readonly #parts: FixedIdsParts;
   readonly #wishes: Wishes;
   readonly #start: Start;
-  /** Whether all sessions with entries have acknowledged the present state (rule 16.12). */
+  /** Whether all sessions with entries have acknowledged the current state (rule 16.12). */
   #isDrained = false;
-  /** After an abandoned target, the next proposal waits (rule 16.3). */
+  /** Backoff that delays the next proposal after an abandoned target (rule 16.3). */
   #pause = { leases: 0, endsAt: 0 };
-  /** Since when this voter could propose a target, without a break. */
+  /** Time since which this voter has continuously had a target to propose. */
   #wishedSince: number | null = null;
-  /** Until then, a voter may have skipped its lease with this founding's proposals (16.12). */
+  /**
+   * Time before which this voter must not move to a different bootstrap, because a restarted voter
+   * may rely on this mesh's proposal to skip its lease wait (rule 16.12).
+   */
   #staysUntil = 0;
 
   constructor(parts: FixedIdsParts, wish: Configuration) {
@@ -102,7 +111,7 @@ export class FixedIds {
     return this.#start.data.isInformed;
   }
 
-  /** Whether other peers wait for this peer's recovery. They do not wait for a member's. */
+  /** Whether this peer is in recovery as a current or desired voter, which others wait for. */
   get isStarting(): boolean {
     const { context, roles } = this.#parts;
     return (
@@ -110,7 +119,7 @@ export class FixedIds {
     );
   }
 
-  /** Whether a single voter waits for other peers to dial it (rule 16.6). */
+  /** Whether this peer is a sole voter that is waiting for other peers to dial it (rule 16.6). */
   get waitsAlone(): boolean {
     return this.#parts.context.at.now < this.#start.data.waitsUntil && this.isStarting;
   }
@@ -127,7 +136,7 @@ export class FixedIds {
     return { fixed: { wish, isRecovering, isStranded, isSaved, isDrained: this.#isDrained } };
   }
 
-  /** On the monotonic clock. */
+  /** Monotonic time of the next deadline. */
   get dueAt(): number {
     const { agreement, context, roles } = this.#parts;
     const after = (at: number): number => (at > context.at.now ? at : Infinity);
@@ -166,28 +175,34 @@ export class FixedIds {
     };
   }
 
-  /** A voter that skips its lease waits for acknowledgements even without a target (16.12). */
+  /**
+   * Whether acknowledgments are needed. A restarted voter that skips its lease wait needs them even
+   * for a proposal without a target (rule 16.12).
+   */
   get awaitsAcknowledgement(): boolean {
     return this.#parts.agreement.state.ballot > 0;
   }
 
-  /** The state of a newer report; `null` if this peer must stay apart from that mesh. */
+  /** Returns the state in a newer report, or `null` if this peer must not join that mesh. */
   stateToAdopt(report: State): MeshState | null {
     const mayAdopt = isSameFounding(report, this.#parts.agreement.state) || this.#mayMoveTo(report);
     return mayAdopt ? stateIn(report) : null;
   }
 
-  /** Whether this peer may move to another founding. It may be another service (rule 16.2). */
+  /**
+   * Checks whether this peer may move to a mesh from a different bootstrap, which could belong to
+   * another service (rule 16.2).
+   */
   #mayMoveTo({ configuration, target }: MeshState): boolean {
     const { agreement, context, reports } = this.#parts;
-    // A peer of a later founding takes no ballot of this one, so it drops no vote (rule 16.12).
+    // A peer from a later bootstrap ignores this mesh's ballots, so it drops no votes (rule 16.12).
     if (context.at.now < this.#staysUntil && context.stateOf(context.options.id) === 'voting')
       return false;
     const votesHere = (voter: PeerId): boolean =>
       context.stateOf(voter) === 'voting' &&
       isSameEpoch(reports.stateOf(voter) ?? agreement.state, agreement.state);
     const lists = [agreement.state.configuration.voters, this.#wishes.own.voters];
-    // Another service must not take over a running mesh, so one common id is not enough then.
+    // Another service must not take over a running mesh, so require an identical voter list.
     if (context.voters.inForce.hasQuorum(votesHere)) {
       return lists.some((voters) => voters.join() === configuration.voters.join());
     }
@@ -195,7 +210,7 @@ export class FixedIds {
     return [...configuration.voters, ...(target?.voters ?? [])].some(isKnown);
   }
 
-  /** @param before the state that this peer had */
+  /** @param before the previous state */
   onAdopted(before: MeshState): void {
     const { agreement, context, voter } = this.#parts;
     this.#isDrained = false;
@@ -204,7 +219,8 @@ export class FixedIds {
     if (ballot > 0 && configuration.members) this.#staysUntil = context.at.now + voter.leaseMs;
     if (isSameEpoch(before, agreement.state)) {
       if (before.target === null || agreement.state.target !== null) return;
-      // A target that only some peers reach must not keep the others from all locks (rule 16.3).
+      // The target was abandoned. Back off, or a target that only some peers can reach would deny
+      // the other peers all locks (rule 16.3).
       const leases = Math.min(2 * this.#pause.leases || 1, pauseLeasesMax);
       this.#pause = { leases, endsAt: context.at.now + leases * voter.leaseMs };
       return;
@@ -214,12 +230,15 @@ export class FixedIds {
     this.#wishes.staysOpenUntil = context.at.now + voter.leaseMs;
   }
 
-  /** No peer waits for the recovery of a member, so only a `wake` reviews that (rule 16.5). */
+  /**
+   * Reviews the recovery if this peer is a current or desired voter. No peer waits for a member's
+   * recovery, so that is reviewed only on `wake` (rule 16.5).
+   */
   reviewRecovery(): void {
     if (this.isStarting) this.reviewStart();
   }
 
-  /** Founds a mesh if this peer must, and ends the recovery if it may end (rules 16.5 to 16.7). */
+  /** Bootstraps a mesh if necessary, and ends the recovery if possible (rules 16.5 to 16.7). */
   reviewStart(): void {
     const { adopt, agreement, awaken, roles } = this.#parts;
     const { recovery } = roles;
@@ -236,13 +255,16 @@ export class FixedIds {
     this.#start.data.isInformed = true;
   }
 
-  /** Proposes what the peers wish (rule 16.3), and notes what this voter may report (16.12). */
+  /**
+   * Opens a ballot for the desired configuration once the peers agree on it (rule 16.3). Also
+   * updates `#isDrained` (rule 16.12).
+   */
   proposeWish(): void {
     const { agreement, context, reports } = this.#parts;
     const { ballot, configuration, target } = agreement.state;
     if (target !== null || !agreement.isActive) return;
     this.#isDrained ||= ballot > 0 && reports.unacknowledged().length === 0;
-    // Only the first voter proposes, so that ballots seldom compete.
+    // Among the voters that are voting, only the first proposes, so that ballots seldom compete.
     const first = configuration.voters.find((voter) => context.stateOf(voter) === 'voting');
     const proposes = first === context.options.id && context.at.now >= this.#pause.endsAt;
     this.#wishes.noteOutsiders(configuration);
@@ -255,7 +277,10 @@ export class FixedIds {
     }
   }
 
-  /** While the wished voters differ, a rollout is about to restart the next one (rule 16.3). */
+  /**
+   * Checks whether to delay the proposal. If the target voters want different configurations, a
+   * rolling update is about to restart the next one (rule 16.3).
+   */
   #expectsRestart({ voters }: Configuration): boolean {
     const { at, options } = this.#parts.context;
     if (voters.every((voter) => this.#wishes.has(voter, this.#wishes.own))) return false;
@@ -270,7 +295,7 @@ export class FixedIds {
     this.#saved.onSaved(number);
   }
 
-  /** Closes the links of members if the mesh takes none (rule 16.10). */
+  /** Closes the links to members if the mesh does not allow members (rule 16.10). */
   closeMembers(): void {
     const { agreement, links, roles } = this.#parts;
     const { state } = agreement;
@@ -281,13 +306,16 @@ export class FixedIds {
     }
   }
 
-  /** Whether two peers without a vote keep their link, because one dials the other (rule 16.13). */
+  /**
+   * Checks whether two non-voters should stay linked, because one lists the other as a desired
+   * voter and dials it (rule 16.13).
+   */
   keepsLinkTo(peer: PeerId): boolean {
     const { id } = this.#parts.context.options;
     return this.#wishes.own.voters.includes(peer) || !!this.#wishes.of(peer)?.voters.includes(id);
   }
 
-  /** A peer that has never been a voter has nothing to keep (rule 16.9). */
+  /** Whether to write the state file. A peer that was never a voter need not (rule 16.9). */
   get #saves(): boolean {
     const { context, roles } = this.#parts;
     if (context.options.durableMark === null || !this.isInformed) return false;
@@ -326,14 +354,17 @@ export class FixedIds {
 }
 
 export interface SavedStateSnapshot {
-  /** What the latest `save` had, or what the file had at the start. */
+  /** The state in the latest `save` output, or the state that was loaded at startup. */
   asked: AgreementState | null;
-  /** The numbers of the latest `save`, and of the latest `saved`. */
+  /** Sequence numbers of the latest `save` output and the latest `saved` input. */
   askedNumber: number;
   savedNumber: number;
 }
 
-/** What the state file has of the agreement. A step of it counts only once it is saved (16.9). */
+/**
+ * Tracks which agreement state has reached the state file, because promises and acceptances count
+ * only once they are saved (rule 16.9).
+ */
 class SavedState {
   data: SavedStateSnapshot;
   readonly #context: NodeContext;
@@ -364,7 +395,10 @@ class SavedState {
     return asked?.state === state && asked.promised === promised && asked.isBound === isBound;
   }
 
-  /** A mesh that has never changed needs no write of its own: a mark comes before each vote. */
+  /**
+   * Checks whether the write can be deferred. A mesh that has never changed needs no separate
+   * write, because the token high-water mark is written before any vote.
+   */
   #canWait({ state, promised }: AgreementState): boolean {
     const origin = this.data.asked?.state.origin ?? state.origin;
     const wasFirst = isFirstState(this.data.asked?.state ?? state);

@@ -1,9 +1,9 @@
-/** The options with which the two sides of a peer satisfy both configurations (rule 12.8). */
+/** Derives coordinator and voter options that are safe in both configurations (rule 12.8). */
 
 import { isFirstState, type MeshState } from '../model/configuration.ts';
 import type { CoreOptions } from '../model/options.ts';
 
-/** A coordinator and its links use the shorter lease. */
+/** Returns the options for the coordinator and its links, which use the shorter lease. */
 export function coordinatorOptions(own: CoreOptions, state: MeshState): CoreOptions {
   const { configuration } = state;
   const target = state.target ?? configuration;
@@ -16,13 +16,16 @@ export function coordinatorOptions(own: CoreOptions, state: MeshState): CoreOpti
   };
 }
 
-/** Whether the votes for this peer count (rule 16.10). */
+/** Checks whether both configurations allow this peer to count votes (rule 16.10). */
 export function admits(state: MeshState, { id, fixedIds }: CoreOptions): boolean {
   const sides = [state.configuration, state.target ?? state.configuration];
   return !fixedIds || sides.every(({ members, voters }) => members || voters.includes(id));
 }
 
-/** A voter uses the longer lease, so it drops no vote that a coordinator still counts. */
+/**
+ * Returns the options for the voter, which uses the longer lease so that it never drops a vote that
+ * a coordinator still counts.
+ */
 export function voterOptions(own: CoreOptions, state: MeshState): CoreOptions {
   const { configuration, target } = state;
   return {

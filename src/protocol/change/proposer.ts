@@ -1,7 +1,8 @@
 /**
- * Takes the input `propose` to its one output `proposed` (rule 12.15).
+ * Handles the core's `propose` input, which requests a configuration change, and emits one
+ * `proposed` output with the result (rule 12.15).
  *
- *     waiting: for the voters, or for another change ─▶ asking: with a ballot ─▶ a quorum knows
+ *     wait for the voters or another change ─▶ open a ballot ─▶ a quorum reports the epoch
  */
 
 import type { NodeContext } from '../coordinator/node-context.ts';
@@ -11,17 +12,20 @@ import type { PeerId } from '../model/ids.ts';
 import type { ProposalFailure } from '../model/output.ts';
 import type { Agreement, Reports } from './agreement.ts';
 
-/** The call that waits for its result. */
+/** A `propose` call that is waiting for its result. */
 export interface ProposalSnapshot {
   readonly target: Configuration;
   readonly epoch: number;
   /** 0 until the ballot is open. */
   readonly ballot: number;
-  /** By the clock that skips this peer's stalls (rule 5.7). */
+  /** Deadline in listening time (rule 5.7). */
   readonly deadline: number;
 }
 
-/** A change waits for a lease if a peer is silent. It may have to wait for another change first. */
+/**
+ * Timeout of a call, in lease periods. An unresponsive peer can delay a change by one lease, and
+ * the call may have to wait for another change first.
+ */
 const leasesMax = 3;
 
 export class Proposer {
@@ -40,7 +44,7 @@ export class Proposer {
     return this.#call !== null;
   }
 
-  /** By the clock that skips this peer's stalls (rule 5.7). */
+  /** Listening time at which the pending call times out (rule 5.7). */
   get dueAt(): number {
     return this.#call?.deadline ?? Infinity;
   }
@@ -63,13 +67,13 @@ export class Proposer {
     return size > votersMax ? 'too-many-voters' : null;
   }
 
-  /** Opens the ballot, or reports the result. */
+  /** Opens a ballot for the pending call or reports its result, if either is possible yet. */
   review(): void {
     const call = this.#call;
     if (call === null) return;
     const agreement = this.#agreement;
     if (this.#hasEnded(call)) {
-      // A removed voter may stop after the result, so a quorum must know the epoch by then.
+      // A removed voter may stop once it has the result, so a quorum must know the epoch first.
       if (this.#context.voters.inForce.hasQuorum(this.#knowsEpoch)) this.#finish(null);
     } else if (call.ballot === 0 && agreement.state.target === null && !this.#obstacleOf(call)) {
       agreement.nextTarget = call.target;
@@ -78,7 +82,7 @@ export class Proposer {
     }
   }
 
-  /** Fails a call whose time is up. Its change may still be decided later. */
+  /** Fails the pending call if it has timed out. Its change may still be decided later. */
   wake(): void {
     const call = this.#call;
     if (call === null || this.#context.at.listened < call.deadline) return;
@@ -90,7 +94,7 @@ export class Proposer {
     this.#finish(mayChange || !obstacle ? { reason: 'timeout', peers } : obstacle);
   }
 
-  /** Whether a change was decided or abandoned since the call, or none is needed. */
+  /** Checks whether a change was decided or abandoned since the call, or no change is needed. */
   #hasEnded(call: ProposalSnapshot): boolean {
     const { ballot, configuration, epoch, target } = this.#agreement.state;
     if (epoch > call.epoch) return true;
@@ -100,7 +104,10 @@ export class Proposer {
       : isSameConfiguration(call.target, configuration);
   }
 
-  /** In joint, no lock is granted without the target. So a change that cannot end never begins. */
+  /**
+   * Returns the reason why the change cannot start yet, or `null`. Joint consensus grants no lock
+   * without the target, so a change must not start unless it can finish.
+   */
   #obstacleOf({ target }: ProposalSnapshot): ProposalFailure | null {
     const { options, stateOf, voters } = this.#context;
     const old = this.#reports.ofVersion2();

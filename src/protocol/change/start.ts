@@ -1,13 +1,13 @@
 /**
- * With fixed ids, a peer that starts may have forgotten the state of its mesh. This file decides
- * when it knows enough to vote, and when it founds a mesh (rules 16.5 to 16.7, 16.12).
+ * Decides when a starting peer with fixed ids may vote, and when it must bootstrap a mesh. Such a
+ * peer may have restarted and forgotten its mesh's state (rules 16.5 to 16.7 and 16.12).
  *
- * A *start quorum* is a quorum of the wished voters, but at most a majority. A peer is *stranded*
- * if it knows a mesh whose voters have been gone for a lease.
+ * A *start quorum* is a quorum of the desired voters, but at most a majority. A peer is *stranded*
+ * if it knows a mesh whose voters have been gone for one lease.
  *
- *     recovery ──the other voters have dropped its forgotten votes──────────────────▶ vote
- *        └──a lease, or SETTLED─▶ a start quorum is heard ──the voters in force run──▶ vote
- *                                        └──no state, or its voters are gone─▶ found ─┘
+ *     recovery ──its forgotten votes have been dropped────────────────────────────────▶ vote
+ *        └──a lease, or SETTLED─▶ a start quorum responds ──the voters in force are up─▶ vote
+ *                                     └──no state, or its voters are gone─▶ bootstrap ─▶ vote
  */
 
 import type { Link } from '../links/link.ts';
@@ -27,37 +27,44 @@ import type { Agreement } from './agreement.ts';
 import type { Wishes } from './wishes.ts';
 
 /**
- * Why a peer stays in recovery.
+ * The reason why a peer stays in recovery.
  *
- * - `lease`: other peers may count its forgotten votes, or may be about to dial it.
- * - `start-quorum`: too few of its wished voters answer. `peers` do not.
- * - `other-wishes`: no mesh exists, and `peers` start with other options.
- * - `old-voters`: too few of the voters in force are linked. `peers` are not.
- * - `running-voters`: the same, but `peers` still vote, so that the wish cannot be founded anew.
+ * - `lease`: other peers may still count its forgotten votes, or may be about to dial it.
+ * - `start-quorum`: too few of its desired voters respond. `peers` lists the missing ones.
+ * - `other-wishes`: no mesh exists, and `peers` are starting with different options.
+ * - `old-voters`: too few of the voters in force are linked. `peers` lists the missing ones.
+ * - `running-voters`: as for `old-voters`, but `peers` are still voting, which rules out a new
+ *   bootstrap.
  */
 export interface StartWait {
   readonly reason: 'lease' | 'start-quorum' | 'other-wishes' | 'old-voters' | 'running-voters';
   readonly peers: readonly PeerId[];
 }
 
-/** The plain data of a start. */
+/** A peer's startup progress, as plain data. */
 export interface StartSnapshot {
-  /** Whether this peer knows all that it has promised or reported (rules 16.5, 16.9). */
+  /**
+   * Whether this peer knows everything that its id has promised or reported, from a saved state or
+   * a completed recovery (rules 16.5 and 16.9).
+   */
   isInformed: boolean;
   hasSeenQuorum: boolean;
-  /** On the lease clock. */
+  /** Start time, on the lease clock. */
   readonly startedAt: number;
-  /** The recovery lasts at least until then (rule 16.6). */
+  /** Earliest time at which a sole voter's recovery may end (rule 16.6). */
   readonly waitsUntil: number;
-  /** From then on, this peer is stranded if nothing changes (rule 16.7). */
+  /** Time at which this peer becomes stranded unless the voters return (rule 16.7). */
   strandedAt: number;
-  /** The ballot that this peer has opened in the present epoch, or 0 (rule 16.12). */
+  /** The ballot that this peer opened in this epoch to skip its lease wait, or 0 (rule 16.12). */
   ballot: number;
   isStranded: boolean;
   wait: StartWait;
 }
 
-/** The voters of an earlier mesh dial a lost voter at least once a second (rule 16.6). */
+/**
+ * How long a sole voter waits to be dialed. The voters of its previous mesh redial it at least once
+ * a second (rule 16.6).
+ */
 const redialMs = 1_500;
 
 const forLease: StartWait = { reason: 'lease', peers: [] };
@@ -81,14 +88,18 @@ export class Start {
     this.data = { isInformed, startedAt: at.lease, ...times, ballot: 0, ...findings };
   }
 
-  /** This peer knows other voters now, and gives them a lease to answer. */
+  /** Gives the voters of a new epoch one lease to respond. */
   onEpoch(): void {
     const { context, voter } = this.#parts;
     this.data.strandedAt = context.at.now + voter.leaseMs;
     this.data.ballot = 0;
   }
 
-  /** @returns a state to found, whether the recovery ends, or that it goes on for `wait` */
+  /**
+   * Decides the next startup step.
+   *
+   * @returns a state to bootstrap, `vote` to end the recovery, or `wait` (see `data.wait` for why)
+   */
   review(recovery: Recovery): MeshState | 'vote' | 'wait' {
     const { now } = this.#parts.context.at;
     const isOver = recovery.isOver(now) && now >= this.data.waitsUntil;
@@ -107,7 +118,10 @@ export class Start {
     return wait === null ? this.#foundWish() : this.#stay(wait);
   }
 
-  /** After a full stop, a state file or a member may bring voters that are gone (rule 16.7). */
+  /**
+   * Updates whether this peer is stranded. After a full shutdown, a state file or a running member
+   * may name voters that no longer exist (rule 16.7).
+   */
   #noteStranded(canRun: boolean, isOver: boolean): void {
     const { context, voter } = this.#parts;
     if (canRun || context.voters.all.some(this.#votes))
@@ -116,11 +130,12 @@ export class Start {
       isOver && isFounded(this.#agreement.state) && context.at.now >= this.data.strandedAt;
   }
 
-  /** The wished voters that this peer has not heard; `null` if it has heard enough (rule 16.5). */
+  /** Returns the desired voters that have not responded, or `null` if enough have (rule 16.5). */
   #silentVoters(recovery: Recovery): PeerId[] | null {
     const { own } = this.#wishes;
     const { configuration } = this.#agreement.state;
-    // Other voters may have founded this wish since the state was saved (rule 16.9).
+    // A saved state is enough only if it has the desired configuration. Otherwise, other voters may
+    // have bootstrapped that configuration since the state was saved (rule 16.9).
     const isWished = isSameOptions({ ...configuration, members: own.members }, own);
     if (this.data.isInformed && isWished) return null;
     return this.#lackOf(own, (peer) => this.#isHeard(peer, recovery));
@@ -136,24 +151,28 @@ export class Start {
     return target === null && isSameOptions(configuration, this.#wishes.own);
   }
 
-  /** A quorum that votes shows that the mesh has had no full stop (rule 16.7). */
+  /** Records whether a quorum is voting, which rules out a full shutdown (rule 16.7). */
   #noteQuorum(): void {
     if (!isFounded(this.#agreement.state) || this.#hasWishedState) return;
     this.data.hasSeenQuorum ||= this.#parts.context.voters.inForce.hasQuorum(this.#votes);
   }
 
-  /** Whether the known state is the wish, or has the voters to change by section 12 (16.7). */
+  /**
+   * Checks whether the known state is usable without a bootstrap: it has the desired configuration,
+   * or enough of its voters are up to run a configuration change (rule 16.7).
+   */
   #canRun(): boolean {
     const { all, inForce, target: next } = this.#parts.context.voters;
     if (this.#hasWishedState || this.data.hasSeenQuorum) return true;
-    // A voter that votes may need this one to abandon the target.
+    // A voter that is already voting may need this peer in order to abandon the target.
     const isTargetUp = next === null || next.hasQuorum(this.#isLinked) || all.some(this.#votes);
     return isTargetUp && inForce.hasQuorum(this.#isLinked);
   }
 
   /**
-   * After half a lease, no report of the last process counts for a change. So a later frame shows
-   * each change that relied on that process (rules 16.4, 16.5).
+   * Checks whether a peer counts toward the start quorum. After half a lease, no report from this
+   * peer's previous process counts for a change, so a later frame reveals every change that relied
+   * on that process (rules 16.4 and 16.5).
    */
   #isHeard(peer: PeerId, recovery: Recovery): boolean {
     const link = this.#linkTo(peer);
@@ -161,7 +180,7 @@ export class Start {
     return recovery.isSettled || link.echoReceived >= this.data.startedAt + recovery.leaseMs / 2;
   }
 
-  /** The voters of `wish` that fail `test`; `null` if the others are a start quorum. */
+  /** Returns the voters that fail `test`, or `null` if those that pass form a start quorum. */
   #lackOf(wish: Configuration, test: (voter: PeerId) => boolean): PeerId[] | null {
     const { quorum, voters } = wish;
     const lacking = voters.filter((voter) => !test(voter));
@@ -169,7 +188,7 @@ export class Start {
     return voters.length - lacking.length >= needed ? null : lacking;
   }
 
-  /** Why a founding could give a second mesh; `null` if it cannot (rules 16.6, 16.7). */
+  /** Returns why a bootstrap could cause split brain, or `null` (rules 16.6 and 16.7). */
   #obstacleToFounding(): StartWait | null {
     const { options, voters } = this.#parts.context;
     const wishes = this.#wishes;
@@ -179,7 +198,7 @@ export class Start {
     const running = isAnew ? voters.all.filter(this.#votes) : [];
     if (running.length > 0) return { reason: 'running-voters', peers: running };
     if ((isAnew && !this.data.isStranded) || !wishes.wantsToVote(options.id)) return forOthers;
-    // A peer of version 2 has no wish. It links only if it has the options in force.
+    // A version 2 peer sends no desired configuration, but links only with the options in force.
     const agrees = (peer: PeerId): boolean =>
       wishes.has(peer, wishes.own) || (!isAnew && this.#linkTo(peer)?.report === null);
     const lacking = this.#lackOf(wishes.own, agrees);
@@ -188,7 +207,7 @@ export class Start {
       if (others.length === 0) return { reason: 'start-quorum', peers: lacking };
       return { reason: 'other-wishes', peers: others };
     }
-    // Two meshes must not begin at once (rule 16.6).
+    // Two meshes must not bootstrap concurrently (rule 16.6).
     const rivals = [...this.#parts.links.byPeer.values()].filter((link) => this.#isRival(link));
     if (rivals.length > 0) return { reason: 'other-wishes', peers: rivals.map(({ peer }) => peer) };
     const isStranded = (peer: PeerId): boolean =>
@@ -196,7 +215,10 @@ export class Start {
     return isAnew && this.#lackOf(wishes.own, isStranded) !== null ? forOthers : null;
   }
 
-  /** Whether a peer starts with another wish, and may find a start quorum for it. */
+  /**
+   * Checks whether a linked peer is starting with a different desired configuration, and may find a
+   * start quorum for it.
+   */
   #isRival({ peer, recovering }: Link): boolean {
     const wishes = this.#wishes;
     const wish = wishes.of(peer);
@@ -205,7 +227,10 @@ export class Start {
     return this.#lackOf(wish, mayAgree) === null;
   }
 
-  /** The stamp exceeds each known change, so no peer of an older mesh replaces this (16.2). */
+  /**
+   * Creates the first state of a new mesh from the desired configuration. Its stamp exceeds every
+   * known change, so that a peer from an older mesh cannot replace it (rule 16.2).
+   */
   #foundWish(): MeshState {
     const { at, clock } = this.#parts.context;
     const { own } = this.#wishes;
@@ -215,31 +240,37 @@ export class Start {
     return { origin: hashOf(own), epoch: 0, configuration, ballot: 0, target: null, ...stamps };
   }
 
-  /** Any proposal makes coordinators drop the forgotten votes, which saves the lease (16.12). */
+  /**
+   * Checks whether this voter may open a ballot to skip its lease wait. Any proposal makes the
+   * coordinators drop its forgotten votes (rule 16.12).
+   */
   #mayAskToDrop(): boolean {
     const { options, voters } = this.#parts.context;
     const { state } = this.#agreement;
     if (!state.configuration.members || state.target !== null) return false;
-    // A peer of version 2 may have linked before this process knew of an earlier proposal.
+    // A version 2 peer may have linked before this process learned of an earlier proposal.
     if (this.#parts.links.oldPeers().length > 0) return false;
     return voters.has(options.id) && voters.inForce.hasQuorum((it) => !!this.#reportOf(it));
   }
 
-  /** The ballot exceeds the reported promises, so it is new, whatever the clocks say (16.12). */
+  /** Opens a ballot above all reported promises, so it is new regardless of clocks (rule 16.12). */
   #askToDrop(): void {
     const { all } = this.#parts.context.voters;
     this.#agreement.open(Math.max(...all.map((voter) => this.#reportOf(voter)?.promised ?? 0)));
     this.data.ballot = this.#agreement.promised;
   }
 
-  /** Each lock has an entry in every quorum, so a quorum speaks for all holders (rule 16.12). */
+  /**
+   * Checks whether all holders have dropped the forgotten votes. Reports from a quorum are enough,
+   * because each lock has an entry in every quorum (rule 16.12).
+   */
   #areVotesDropped(): boolean {
     const { voters } = this.#parts.context;
     if (this.#agreement.state.ballot < this.data.ballot) return false;
     return voters.inForce.hasQuorum((voter) => !!this.#reportOf(voter)?.fixed?.isDrained);
   }
 
-  /** The STATE of another voter that votes, and has the state of this peer. */
+  /** Returns another voter's STATE if that voter is voting and has the same state as this peer. */
   #reportOf(voter: PeerId): Link['report'] {
     const report = this.#votes(voter) ? this.#linkTo(voter)?.report : null;
     return report && compareStates(report, this.#agreement.state) === 0 ? report : null;
@@ -253,7 +284,7 @@ export class Start {
   readonly #isLinked = (peer: PeerId): boolean =>
     peer === this.#parts.context.options.id || this.#linkTo(peer) !== undefined;
 
-  /** Whether another peer votes, even if this peer may not count its votes (rule 16.10). */
+  /** Checks whether another peer is voting, even if this peer may not count votes (rule 16.10). */
   readonly #votes = (peer: PeerId): boolean => {
     const link = this.#linkTo(peer);
     return link !== undefined && link.session !== 0 && !link.recovering;

@@ -1,6 +1,7 @@
 /**
- * A mesh in which each process has a new id, as with `discover`. No voter returns without its
- * memory, so section 12 needs none of the additions of fixed-ids.ts, which explains each member.
+ * The counterpart of `FixedIds` for a mesh in which each process has a new id, as with `discover`.
+ * A voter that has lost its state never returns, so protocol section 12 needs no additions and most
+ * methods do nothing. fixed-ids.ts documents the properties and methods.
  */
 
 import type { VoterRoles } from '../links/voter-roles.ts';
@@ -59,7 +60,7 @@ export class UniqueIds {
     return null;
   }
 
-  // There is no start to judge, no wish to propose, and nothing to save.
+  // With unique ids, there are no startup rules, desired configuration or saved state.
   reviewStart(): void {}
   proposeWish(): void {}
   onAdopted(): void {}

@@ -1,6 +1,7 @@
 /**
- * With fixed ids, a peer's options are its wish. This file knows the wishes of the linked peers,
- * and chooses the configuration that they ask for (rules 16.1, 16.3, 16.10).
+ * Tracks the desired configurations of this peer and the linked peers, and chooses the next
+ * configuration from them. With fixed ids, a peer's own options are its desired configuration
+ * (rules 16.1, 16.3 and 16.10).
  */
 
 import type { NodeParts } from '../links/voter-roles.ts';
@@ -8,12 +9,12 @@ import { type Configuration, isSameOptions, votersMax } from '../model/configura
 import type { PeerId } from '../model/ids.ts';
 
 /**
- * Why a wish is not proposed.
+ * The reason why a desired configuration is not proposed.
  *
- * - `no-common-voter`, `too-many-voters`: the change needs a step in between.
- * - `old-voters`, `new-voters`: at most half of those voters have the wish. `peers` do not.
- * - `absent`: the wished voters in `peers` are not linked, or are in recovery.
- * - `old-version`: `peers` speak version 2 of the wire.
+ * - `no-common-voter`, `too-many-voters`: the change needs an intermediate configuration.
+ * - `old-voters`, `new-voters`: at most half of those voters want it. `peers` lists the others.
+ * - `absent`: the desired voters in `peers` are not linked, or are in recovery.
+ * - `old-version`: `peers` use wire version 2.
  */
 export interface Obstacle {
   readonly reason:
@@ -24,7 +25,7 @@ export interface Obstacle {
 
 export class Wishes {
   readonly own: Configuration;
-  /** Until when the mesh keeps its members, because an outsider was linked (rule 16.10). */
+  /** Time until which `members` stays on, in case a non-voter still needs it (rule 16.10). */
   staysOpenUntil: number;
   readonly #parts: NodeParts;
 
@@ -34,13 +35,16 @@ export class Wishes {
     this.staysOpenUntil = parts.context.at.now + parts.voter.leaseMs;
   }
 
-  /** The wish of this peer, or of a linked peer. */
+  /** Returns the desired configuration of this peer or a linked peer. */
   of(peer: PeerId): Configuration | undefined {
     const { context, links } = this.#parts;
     return peer === context.options.id ? this.own : links.byPeer.get(peer)?.report?.fixed?.wish;
   }
 
-  /** A peer outside its own voters must set `members`, so that option does not count (16.1). */
+  /**
+   * Checks whether a peer wants the given configuration. Ignores `members` for a peer outside its
+   * own voter list, which must set that option (rule 16.1).
+   */
   has(peer: PeerId, wish: Configuration): boolean {
     const theirs = this.of(peer);
     if (theirs === undefined) return false;
@@ -48,7 +52,10 @@ export class Wishes {
     return isSameOptions({ ...theirs, members }, wish);
   }
 
-  /** The own wish. A peer outside its own voters takes `members` from a voter that agrees. */
+  /**
+   * This peer's desired configuration as a voter would report it. A peer outside its own voter list
+   * takes `members` from a voter whose other options match.
+   */
   get shared(): Configuration {
     const { id } = this.#parts.context.options;
     if (this.wantsToVote(id)) return this.own;
@@ -56,7 +63,7 @@ export class Wishes {
     return ofVoters.find((wish) => this.has(id, wish)) ?? this.own;
   }
 
-  /** Whether a peer is a voter by its own options. */
+  /** Checks whether a peer's own options list it as a voter. */
   wantsToVote(peer: PeerId): boolean {
     return this.of(peer)?.voters.includes(peer) ?? false;
   }
@@ -66,7 +73,7 @@ export class Wishes {
     if (this.outsidersOf(present).length > 0) this.staysOpenUntil = at.now + present.leaseMs;
   }
 
-  /** The configuration that should follow `present`; `null` if none can. */
+  /** Returns the configuration that should follow `present`, or `null` if no change is due. */
   targetAfter(present: Configuration): Configuration | null {
     const { at } = this.#parts.context;
     const wishes = this.#linked()
@@ -79,7 +86,7 @@ export class Wishes {
     const staysOpen = present.members && at.now < this.staysOpenUntil;
     const isWelcome = (peer: PeerId): boolean =>
       present.members || present.voters.includes(peer) || this.wantsToVote(peer);
-    // Added and removed voters must hold locks during a rollout, so they need `members` (16.10).
+    // Added and removed voters need `members` to hold locks during a rolling update (rule 16.10).
     const members = base.members || staysOpen || this.outsidersOf(base).some(isWelcome);
     const target = this.withAddresses({ ...base, members }, present);
     // A member with the old list must find a voter that has moved (rule 16.3).
@@ -87,7 +94,10 @@ export class Wishes {
     return hasMoved || !isSameOptions(target, present) ? target : null;
   }
 
-  /** Most old and most new voters must agree, or the mesh could change back and forth (16.3). */
+  /**
+   * Returns the reason why a desired configuration cannot be proposed, or `null`. Majorities of
+   * both the old and the new voters must want it, or the configuration could oscillate (rule 16.3).
+   */
   obstacleOf(wish: Configuration, present: Configuration): Obstacle | null {
     const { size } = new Set([...present.voters, ...wish.voters]);
     const areDisjoint = size === present.voters.length + wish.voters.length;
@@ -112,12 +122,12 @@ export class Wishes {
     return peers.length === 0 ? null : { reason: 'absent', peers };
   }
 
-  /** This peer and the linked peers, unless they are among these voters. */
+  /** Returns the *outsiders*: the linked peers, including this peer, that are not these voters. */
   outsidersOf({ voters }: Configuration): PeerId[] {
     return this.#linked().filter((peer) => !voters.includes(peer));
   }
 
-  /** Takes the address that each voter gives for itself, so that all proposers agree. */
+  /** Fills in the address that each voter reports for itself, so that all proposers agree. */
   withAddresses(options: Configuration, present: Configuration): Configuration {
     const addresses = options.voters.map((voter) => {
       const sources = [this.of(voter), present, this.own];
