@@ -1,6 +1,6 @@
 /**
- * Items by their deadlines, in a binary heap. Equal deadlines keep the order of insertion. The
- * owner removes nothing: the heap drops the items that are no longer pending.
+ * A binary min-heap of items, ordered by deadline and then by insertion. Deletion is lazy: callers
+ * never remove an item, and the heap discards items that are no longer pending.
  */
 
 interface Deadline<Item> {
@@ -9,7 +9,7 @@ interface Deadline<Item> {
   readonly item: Item;
 }
 
-/** A smaller heap is not worth a sweep. */
+/** Minimum heap size at which a sweep is worthwhile. */
 const sweepMin = 1_000;
 
 export class Deadlines<Item> {
@@ -18,24 +18,24 @@ export class Deadlines<Item> {
   #lastOrder = 0;
   #callsUntilSweep = 0;
 
-  /** @param isPending once it is false for an item, it must stay false */
+  /** @param isPending must never return true for an item after it has returned false */
   constructor(isPending: (item: Item) => boolean) {
     this.#isPending = isPending;
   }
 
-  /** Includes the items that have not been dropped yet. */
+  /** Number of items, including those that are no longer pending but not yet discarded. */
   get size(): number {
     return this.#heap.length;
   }
 
-  /** The earliest deadline; Infinity if there is none. */
+  /** Returns the earliest deadline, or Infinity if there is none. */
   nextAt(): number {
     if (this.#heap.length === 0) return Infinity;
     this.#sweep();
     return this.#first()?.at ?? Infinity;
   }
 
-  /** Removes the earliest item if its deadline has come. */
+  /** Removes and returns the earliest item if it is due. */
   takeDue(now: number): Item | undefined {
     if (this.#heap.length === 0) return undefined;
     const first = this.#first();
@@ -57,11 +57,11 @@ export class Deadlines<Item> {
     heap[index] = added;
   }
 
-  /** Drops the items that wait behind a pending one. Each call pays for about one item. */
+  /** Discards non-pending items anywhere in the heap, at an amortized constant cost per call. */
   #sweep(): void {
     if (this.#heap.length < sweepMin || --this.#callsUntilSweep > 0) return;
     const pending = this.#heap.filter(({ item }) => this.#isPending(item));
-    // A sorted array is a heap.
+    // A sorted array is a valid heap.
     if (2 * pending.length < this.#heap.length) this.#heap = pending.sort(compare);
     this.#callsUntilSweep = this.#heap.length;
   }
@@ -75,7 +75,7 @@ export class Deadlines<Item> {
     return undefined;
   }
 
-  /** The last item sinks from the top to its place. */
+  /** Replaces the root with the last item, and sifts that item down. */
   #removeFirst(): void {
     const heap = this.#heap;
     const last = heap.pop();

@@ -1,12 +1,14 @@
 /**
- * A map in the order of insertion, for keys that come and go all the time. A `Map` is slower here
- * (23 µs for an acquire and release, against 13). When V8 replaces the storage of a `Map`, the old
- * storage points at the new one. Once an old storage is in the old generation, it keeps all later
- * ones alive, so each minor collection copies megabytes of dead rounds.
+ * An insertion-ordered hash map for keys that are constantly added and deleted.
+ *
+ * A `Map` is slower for this workload: an acquire and release takes 23 µs instead of 13 µs. When V8
+ * replaces a `Map`'s backing store, the old store points to the new one. Once an old store reaches
+ * the old generation, it keeps all later stores alive, so each minor garbage collection copies
+ * megabytes of dead rounds.
  *
  *     buckets[hash & mask] ─▶ slot ─chained─▶ slot         first ⇄ slot ⇄ slot ⇄ last
  *
- * A deleted slot points at nothing. So do not delete during an iteration.
+ * Do not delete during an iteration, because deletion clears the slot's pointers.
  */
 
 import { hashOfText } from '../model/hash.ts';
@@ -15,7 +17,7 @@ interface Slot<Key, Value> {
   readonly key: Key;
   readonly hash: number;
   value: Value;
-  /** The next in the same bucket. */
+  /** The next slot in the same bucket. */
   chained: Slot<Key, Value> | null;
   previous: Slot<Key, Value> | null;
   next: Slot<Key, Value> | null;
@@ -140,8 +142,9 @@ function emptyBuckets<Key, Value>(length: number): (Slot<Key, Value> | null)[] {
 }
 
 /**
- * Numbers that follow each other spread evenly as they are. They are not cut to 32 bits here: the
- * optimizing compiler of Node 20 makes `key | 0` zero for some keys, which are never found again.
+ * Uses a number as its own hash, because consecutive numbers already spread evenly. Do not truncate
+ * it to 32 bits here: Node 20's optimizing compiler evaluates `key | 0` to zero for some keys,
+ * which are then never found again.
  */
 function hashOf(key: number | string): number {
   if (typeof key === 'number') return key;
