@@ -1,6 +1,6 @@
 /**
- * Decides which claims share a round on a hot lock (rule 5.9). They hand the lock over without a
- * message, and the voters handle one entry for all of them.
+ * Decides which of this peer's claims share one round, called a *batch*, on a hot lock (rule 5.9).
+ * These claims hand off the lock without messages, and each voter keeps one entry for all of them.
  */
 
 import { Table } from '../collections/table.ts';
@@ -13,13 +13,13 @@ import type { VoterStates } from './voter-states.ts';
 /** How long a lock stays hot. */
 const hotMs = 10;
 
-/** How long a batch lasts. The order across peers can be off by twice this time. */
+/** How long a batch stays open. The grant order across peers can be off by twice this time. */
 const batchMs = 5;
 
-/** A claim with a shorter timeout might fail before the voters have named the holder. */
+/** Minimum timeout of a batched claim. With less, it might fail before voters report the holder. */
 const timeoutMsMin = 1_000;
 
-/** How many hot locks a peer remembers. On other locks, it opens no batch. */
+/** Maximum number of hot locks that a peer tracks. It opens no batch on other locks. */
 const hotMax = 256;
 
 export type BatchesSnapshot = readonly (readonly [name: string, hotForMs: number])[];
@@ -27,7 +27,7 @@ export type BatchesSnapshot = readonly (readonly [name: string, hotForMs: number
 export class Batches {
   readonly #context: NodeContext;
   readonly #voterStates: VoterStates;
-  /** By the name of each claim's `place`, the latest last. */
+  /** Time until which each lock is hot, keyed by the name of the claim's `place`, oldest first. */
   readonly #hotUntil = new Table<string, TimeMs>();
 
   constructor(context: NodeContext, voterStates: VoterStates) {
@@ -35,7 +35,7 @@ export class Batches {
     this.#voterStates = voterStates;
   }
 
-  /** A lock is hot if it is granted while another claim of this peer waits for it. */
+  /** Marks a lock as hot if it is granted while another local claim is waiting for it. */
   onGranted({ place }: Claim): void {
     if (!place?.isExclusive || place.next === null) return;
     this.#hotUntil.delete(place.name);
@@ -50,7 +50,7 @@ export class Batches {
     if (isHot && this.#allows(claim)) claim.batchUntil = later(now, batchMs);
   }
 
-  /** @returns whether the claim has joined a batch in which the claim ahead waits */
+  /** Adds a claim to the open batch of the claim ahead, if possible. @returns whether it joined */
   join(claim: Claim, ahead: Claim): boolean {
     const isOpen = isWaiting(ahead) && ahead.batchUntil > this.#context.at.now;
     if (!isOpen || !this.#allows(claim)) return false;
@@ -59,7 +59,7 @@ export class Batches {
   }
 
   #allows(claim: Claim): boolean {
-    // If one vote decides, spare tokens would move the clock ahead of the wall clock.
+    // If a single vote decides, unused tokens would move the hybrid clock ahead of the wall clock.
     return !this.#context.voters.decidesAlone && this.#voterStates.isComplete && isPlain(claim);
   }
 
@@ -72,7 +72,7 @@ export class Batches {
   }
 }
 
-/** Whether voters need to know nothing about the claim except its names. */
+/** Checks whether voters need to know nothing about the claim except its names. */
 function isPlain({ holding, lingerMs, request, resources }: Claim): boolean {
   const { alternatives, maxHoldMs, patience, timeoutMs, value } = request;
   if (patience !== 'wait' || value !== null || maxHoldMs !== Infinity) return false;
@@ -80,12 +80,12 @@ function isPlain({ holding, lingerMs, request, resources }: Claim): boolean {
   return timeoutMs >= timeoutMsMin && resources.every(isExclusive);
 }
 
-/** Whether a claim follows in a batch. All other followers may be cached (rule 8.5). */
+/** Checks whether a claim is a follower in a batch. Other followers are cacheable (rule 8.5). */
 export function isBatched({ lingerMs, state }: Claim): boolean {
   return state === 'following' && lingerMs === 0;
 }
 
-/** How many claims share the round of `head`: itself and its followers, but at most `max`. */
+/** Counts `head` and its followers, which share its round, up to `max`. */
 export function batchSize(head: Claim, max: number): number {
   let size = 1;
   for (let next = followerOf(head); next && size < max; next = followerOf(next)) size += 1;

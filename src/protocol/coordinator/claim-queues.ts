@@ -1,7 +1,8 @@
 /**
- * The claims of this peer, in one queue for each name. The order is that of a voter (section 4):
+ * Keeps this peer's claims in one queue per lock name. Each queue has three parts, in the same
+ * order as a voter's queue (protocol section 4):
  *
- *     ranked: cached, held │ stealing │ all others, in the order asked
+ *     ranked (cached, then held) │ stealing │ all others, in request order
  */
 
 import { Table } from '../collections/table.ts';
@@ -14,11 +15,11 @@ const none: readonly Claim[] = [];
 
 export class ClaimQueues {
   readonly #queues = new Table<string, Queue<Claim>>();
-  /** The readers that a writer has found. They stand ahead of all other readers. */
+  /** The readers already reported as blocking a writer. They are ahead of all other readers. */
   readonly #contended = new WeakSet<Place<Claim>>();
   #lastOrder = 0;
 
-  /** Puts a claim at the end of its part of each queue. */
+  /** Adds a claim to the queue of each of its names, at the end of the part where it belongs. */
   add(claim: Claim): void {
     claim.order = ++this.#lastOrder;
     for (const resource of claim.resources) {
@@ -42,15 +43,15 @@ export class ClaimQueues {
     claim.resources = sharedOnly(claim.resources);
     for (let place = claim.place; place !== null; place = place.sibling) {
       if (place.isExclusive) queueOf(place).share(place);
-      // The next writer must find this claim again (rule 8.6).
+      // The next writer must be able to contend this claim again (rule 8.6).
       let other: Place<Claim> | null = place;
       while (other !== null && this.#contended.delete(other)) other = other.next;
     }
   }
 
   /**
-   * The held and cached claims that conflict with a new claim. It leaves out the readers that an
-   * earlier writer has found, so many writers behind many readers cost little.
+   * Returns the held and cached claims that conflict with a new claim. Skips the readers already
+   * returned for an earlier writer, so that queuing many writers behind many readers stays cheap.
    */
   takeHoldersAgainst(claim: Claim): readonly Claim[] {
     let found: Set<Claim> | undefined;
@@ -71,7 +72,7 @@ export class ClaimQueues {
     return found === undefined ? none : [...found].sort(inQueueOrder);
   }
 
-  /** @returns whether other claims remain on one of the names */
+  /** @returns whether other claims remain on any of the claim's names */
   remove(claim: Claim): boolean {
     let hasOthers = false;
     for (let place = claim.place; place !== null; place = place.sibling) {
@@ -85,7 +86,7 @@ export class ClaimQueues {
     return hasOthers;
   }
 
-  /** The cached claim on exactly these resources. */
+  /** Returns the cached claim on exactly these resources, if there is one. */
   cachedFor(resources: readonly Resource[]): Claim | undefined {
     let place = this.#queues.get(resources[0]?.name ?? '')?.first;
     for (; place?.item.state === 'cached'; place = place.next) {
@@ -108,7 +109,7 @@ function partOf(claim: ClaimData): number {
   return claim.state === 'asking' && claim.request.patience === 'steal' ? 1 : 2;
 }
 
-/** The claim directly ahead on all names, if both claims have the same names, all exclusive. */
+/** Returns the claim directly ahead in every queue, if it has the same names, all exclusive. */
 export function equalAhead(claim: Claim): Claim | undefined {
   const ahead = claim.place?.previous?.item;
   for (let place = claim.place; place !== null; place = place.sibling) {
@@ -117,7 +118,7 @@ export function equalAhead(claim: Claim): Claim | undefined {
   return ahead && areEqual(ahead.resources, claim.resources) ? ahead : undefined;
 }
 
-/** Whether a waiting claim conflicts with a held claim, and does not follow it. */
+/** Checks whether a held claim conflicts with a waiting claim that is not its follower. */
 export function hasRival(held: Claim): boolean {
   for (let place = held.place; place !== null; place = place.sibling) {
     const first = queueOf(place).firstUnrankedAgainst(place);
@@ -126,7 +127,7 @@ export function hasRival(held: Claim): boolean {
   return false;
 }
 
-/** Whether a conflicting claim waits ahead. With `counts`, only the claims that it accepts. */
+/** Checks whether a conflicting claim is waiting ahead. `counts` optionally filters the waiters. */
 export function hasWaiterAhead(claim: Claim, counts?: (waiter: Claim) => boolean): boolean {
   for (let place = claim.place; place !== null; place = place.sibling) {
     let other = queueOf(place).firstUnrankedAgainst(place);
@@ -137,11 +138,11 @@ export function hasWaiterAhead(claim: Claim, counts?: (waiter: Claim) => boolean
   return false;
 }
 
-/** The claims that may have no waiter ahead once `claim` stops waiting. */
+/** Returns the claims that may become first among the waiters when `claim` stops waiting. */
 export function nextInLine(claim: Claim): readonly Claim[] {
   let found: Claim[] | undefined;
   for (let place = claim.place; place !== null; place = place.sibling) {
-    // An exclusive waiter ahead blocks all that this claim blocks.
+    // An exclusive waiter ahead still blocks every claim that this claim blocks.
     if (place.previousExclusive !== null && isWaiting(place.previousExclusive.item)) continue;
     let other = place.isExclusive ? place.next : queueOf(place).firstUnrankedAgainst(place);
     for (; other !== null; other = other.isExclusive ? null : other.next) {
@@ -152,7 +153,7 @@ export function nextInLine(claim: Claim): readonly Claim[] {
   return found ?? none;
 }
 
-/** All claims behind a claim on any of its names, the last first. */
+/** Returns all claims behind `claim` on any of its names, in reverse queue order. */
 export function behindFromLast(claim: Claim): readonly Claim[] {
   const found = new Set<Claim>();
   for (let place = claim.place; place !== null; place = place.sibling) {
@@ -161,7 +162,7 @@ export function behindFromLast(claim: Claim): readonly Claim[] {
   return [...found].sort(inQueueOrder).reverse();
 }
 
-/** These claims, the claims behind them on any name, and so on. The first comes first. */
+/** Returns the given claims and all claims transitively behind them, in queue order. */
 export function withAllBehind(claims: readonly Claim[]): readonly Claim[] {
   const found = new Set(claims);
   for (const claim of found) {

@@ -1,9 +1,9 @@
 /**
- * A claim: what one call has asked for. Voters know only its round.
+ * Defines a claim, the coordinator's state for one lock request. Voters see only the claim's round.
  *
  *     parked ─▶ following, deferred ─▶ asking ─▶ held ─▶ cached ─▶ ended
  *
- * A claim may skip states, and never returns to an earlier one.
+ * A claim may skip states, but never returns to an earlier one.
  */
 
 import { assert } from '../model/assert.ts';
@@ -14,20 +14,20 @@ import type { Place } from '../queue/queue.ts';
 import type { Round } from './round.ts';
 
 export type ClaimState =
-  /** The claim waits for a quorum of voters, and is in no queue (rules 5.1, 13.15). */
+  /** The claim waits for a quorum of voters, and is not queued yet (rules 5.1 and 13.15). */
   | 'parked'
-  /** The claim waits to take over the round of the claim ahead (rules 5.9, 8.5). */
+  /** The claim waits to take over the round of the claim ahead (rules 5.9 and 8.5). */
   | 'following'
-  /** The claim steals, and lets an older claim of this peer be granted first (rule 8.8). */
+  /** The claim is stealing, and lets an older local claim be granted first (rule 8.8). */
   | 'deferred'
-  /** The claim's round collects votes. */
+  /** The claim's round is collecting votes. */
   | 'asking'
   | 'held'
-  /** The claim is released, and keeps its round for the next claim (rule 8.2). */
+  /** The claim is released, but keeps its round for the next local claim (rule 8.2). */
   | 'cached'
   | 'ended';
 
-/** The plain data of a claim. */
+/** The fields of a claim that a snapshot stores. */
 export interface ClaimData {
   readonly request: Acquire;
   /** The requested resources, or their shared form after a downgrade (rule 8.9). */
@@ -35,35 +35,35 @@ export interface ClaimData {
   /** The number of the claim's round. It is reserved before the round begins. */
   number: RoundNumber;
   state: ClaimState;
-  /** Sorts the claims within one part of a queue. */
+  /** Sort key within one part of a queue (see claim-queues.ts). */
   order: number;
-  /** The end of the wait, or of the time in the cache. */
+  /** Time at which a waiting claim times out, or a cached claim expires. */
   deadline: TimeMs;
-  /** The end of the claim's batch. Without a batch, this time has passed (rule 5.9). */
+  /** Time at which the claim's batch closes. In the past if there is no batch (rule 5.9). */
   batchUntil: TimeMs;
-  /** 0 if the lock must not be cached. */
+  /** How long the lock may stay cached after its release, or 0 if it must not be cached. */
   lingerMs: number;
-  /** Whether the holder reads the signal `contended`, and whether it has fired (rule 8.6). */
+  /** Whether the holder watches the `contended` signal, and whether it was notified (rule 8.6). */
   contended: 'unwatched' | 'watched' | 'reported';
   /** The locks that the caller holds while this claim waits (rule 9.1). */
   readonly holding: readonly ClaimId[];
-  /** The attempt of the next deadlock probe, and its time. */
+  /** Attempt number and due time of the next deadlock probe. */
   nextAttempt: number;
   probeAt: TimeMs;
 }
 
 export interface Claim extends ClaimData {
-  /** `null` until the claim asks or is held. */
+  /** The claim's round, or `null` before the state `asking` or `held`. */
   round: Round | null;
-  /** The claim's place on one of its names. The other places are its siblings. */
+  /** The claim's queue position for one of its names. `sibling` leads to the other positions. */
   place: Place<Claim> | null;
-  /** `null` unless the claim follows. */
+  /** The line that the claim waits in, or `null` if it is not a follower. */
   follows: Line | null;
 }
 
-/** What the followers of one round share. They are at the end of their queues, behind `head`. */
+/** State shared by the followers of one round, which are last in their queues, behind `head`. */
 export interface Line {
-  /** The claim that has the round. */
+  /** The claim that owns the round. */
   head: Claim;
   /** The non-blocking followers. */
   readonly tries: Set<Claim>;
@@ -78,13 +78,13 @@ export function roundOf({ round }: Claim): Round {
   return round;
 }
 
-/** The follower that is directly behind a claim. */
+/** Returns the follower directly behind a claim, if there is one. */
 export function followerOf({ place }: Claim): Claim | undefined {
   const next = place?.next?.item;
   return next?.state === 'following' ? next : undefined;
 }
 
-/** The followers behind a claim, in order. */
+/** Returns the followers behind a claim, in queue order. */
 export function followersOf(claim: Claim): Claim[] {
   const followers: Claim[] = [];
   for (let next = followerOf(claim); next; next = followerOf(next)) followers.push(next);

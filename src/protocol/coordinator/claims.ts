@@ -1,6 +1,7 @@
 /**
- * Moves the claims of this peer through their states (claim.ts). It decides when a claim needs a
- * round, and when a round goes to the next claim without a message (sections 5 and 8).
+ * Moves this peer's claims through their states (see claim.ts). Decides when a claim needs its own
+ * round, and when it can take over an earlier claim's round without a message (protocol sections 5
+ * and 8).
  */
 
 import { Deadlines } from '../collections/deadlines.ts';
@@ -61,16 +62,16 @@ export class Claims {
   readonly #queues = new ClaimQueues();
   readonly #timeouts = new Deadlines<Claim>(isWaiting);
   /**
-   * By the clock that skips this peer's stalls (rule 5.7). Unlike in `Unanswered`, each has a
-   * length of its own.
+   * Deadlines of the non-blocking claims, in listening time (rule 5.7). `Unanswered` does not fit
+   * here, because each claim has its own timeout.
    */
   readonly #tryTimeouts = new Deadlines<Claim>(isWaiting);
-  /** The non-blocking claims whose time starts when the waiting messages have left. */
+  /** The non-blocking claims whose timeouts start once the queued messages have been sent. */
   readonly #unsentTries: Claim[] = [];
   readonly #cache = new Deadlines<Claim>(({ state }) => state === 'cached');
   readonly #batched = new Deadlines<Claim>(isBatched);
   #deferred: Claim[] = [];
-  /** A closing peer caches no lock (rule 8.4). */
+  /** Whether the peer is closing, and therefore caches no locks (rule 8.4). */
   #isRetired = false;
 
   constructor(
@@ -89,7 +90,7 @@ export class Claims {
     return this.#byId.size;
   }
 
-  /** In the order asked. */
+  /** Returns all claims in request order. */
   all(): Claim[] {
     return [...this.#byId.values()];
   }
@@ -115,7 +116,7 @@ export class Claims {
     return claim;
   }
 
-  /** When the next deadline comes. `busyLagMs` is how far `ListeningClock` is behind. */
+  /** Returns the next deadline in monotonic time, which leads listening time by `busyLagMs`. */
   nextDueAt(busyLagMs: number): number {
     const waitsUntil = Math.min(this.#timeouts.nextAt(), this.#tryTimeouts.nextAt() + busyLagMs);
     const beginsAt = this.#batched.nextAt();
@@ -126,7 +127,7 @@ export class Claims {
     const { claim: id, lingerMs, maxHoldMs, resources, value } = request;
     assert(!this.#byId.has(id), 'a claim is asked for once');
     assert(value === null || lingerMs === 0, 'the lock of a leader is not cached');
-    // Voters learn of `maxHold` and of a leader's value only from a new round (rules 6.6, 8.7).
+    // Voters learn `maxHold` and a leader's value only from a new round (rules 6.6 and 8.7).
     const canReuse = maxHoldMs === Infinity && value === null;
     const cached = canReuse ? this.#queues.cachedFor(resources) : undefined;
     if (cached !== undefined && hasTokenLeft(cached)) {
@@ -145,7 +146,7 @@ export class Claims {
     this.admit(claim, cached?.round?.span);
   }
 
-  /** Holds the locks of the last core again, with their tokens. None is cached (rule 13.17). */
+  /** Carries over the previous core's locks with their tokens. None is cacheable (rule 13.17). */
   carry(locks: readonly CarriedLock[]): void {
     const { at, options } = this.#context;
     assert(options.discovery !== undefined && this.size === 0, 'a new core carries locks');
@@ -206,25 +207,28 @@ export class Claims {
   }
 
   /**
-   * Queues a claim if its names have a quorum. Until then younger claims may pass it (rule 10.3).
+   * Queues a claim if a quorum has been seen for its names. Otherwise, the claim stays parked, and
+   * younger claims may overtake it (rule 10.3).
    *
-   * @param usedSpan how many tokens the last round on these resources has used up (rule 8.1)
+   * @param usedSpan the number of tokens that the last round on these resources used up (rule 8.1)
    */
   admit(claim: Claim, usedSpan = 0): void {
     if (this.stalled.blocks(claim.request)) return this.stalled.add(claim.request);
-    // Only a waiting claim outlasts a founding, and later claims must not pass another (13.17).
+    // Only claims with the patience `wait` survive a bootstrap, so only they may begin early. Once
+    // any other claim is parked, later claims must not overtake it (rule 13.17).
     this.#voterStates.claimsEarly &&= claim.request.patience === 'wait';
-    // A round would get only a few votes, and block the peers that reach a quorum (rule 5.1).
+    // A round would get too few votes, yet block the peers that can reach a quorum (rule 5.1).
     if (!this.#voterStates.claimsEarly && !this.#voterStates.wasSeenFor(claim.resources)) return;
     this.#queues.add(claim);
-    // A claim that holds other locks needs a round, or no voter could see a deadlock (rule 9.1).
+    // If the caller holds other locks, the claim needs its own round, or no voter could detect a
+    // deadlock (rule 9.1).
     const ahead = claim.holding.length === 0 ? equalAhead(claim) : undefined;
     if (ahead !== undefined && this.#tryToJoin(claim, ahead)) {
       const head = this.#follow(claim, ahead);
       this.#reportContended(head);
       return this.failBlockedTries(head);
     }
-    // The claims ahead need earlier tickets than this claim (rule 8.5).
+    // Begin the followers ahead first, because they need earlier tickets (rule 8.5).
     for (let place = claim.place; place !== null; place = place.sibling) {
       this.#beginLine(place.previous?.item);
     }
@@ -235,7 +239,7 @@ export class Claims {
     this.#deferred.push(claim);
   }
 
-  /** The quorum is back (rule 13.15). */
+  /** Admits the stalled claims, once this peer reaches a quorum again (rule 13.15). */
   admitStalled(): void {
     for (const id of this.stalled.takeAll()) {
       const claim = this.#byId.get(id);
@@ -243,12 +247,12 @@ export class Claims {
     }
   }
 
-  /** @returns whether a new claim follows the claim ahead, which saves a round (5.9, 8.5) */
+  /** @returns whether a new claim can follow `ahead` and save a round (rules 5.9 and 8.5) */
   #tryToJoin(claim: Claim, ahead: Claim): boolean {
     return claim.lingerMs > 0 ? this.#canPassOn(ahead) : this.#batches.join(claim, ahead);
   }
 
-  /** Gives a round to each follower in the line of `member`. */
+  /** If `member` is a follower, begins a separate round for every follower in its line. */
   #beginLine(member: Claim | undefined): void {
     if (!member?.follows) return;
     for (const follower of followersOf(member.follows.head)) {
@@ -257,17 +261,18 @@ export class Claims {
     }
   }
 
+  /** Closes the batches that are due by `now`, and begins a round for each of their followers. */
   beginBatches(now: number): void {
     const batched = this.#batched;
     for (let due = batched.takeDue(now); due; due = batched.takeDue(now)) this.#beginLine(due);
   }
 
-  /** Whether the claim's round may go to another claim of this peer (rules 8.2, 8.4). */
+  /** Checks whether the claim's round may pass to another local claim (rules 8.2 and 8.4). */
   #canPassOn({ lingerMs, round }: Claim): boolean {
     return lingerMs > 0 && !round?.isContended && !this.#isRetired;
   }
 
-  /** @returns the claim that has the round */
+  /** Makes `claim` a follower of `ahead`. @returns the claim that owns the round */
   #follow(claim: Claim, ahead: Claim): Claim {
     const line = ahead.follows ?? { head: ahead, tries: new Set() };
     claim.state = 'following';
@@ -277,7 +282,7 @@ export class Claims {
     return line.head;
   }
 
-  /** Gives a claim a round. A first follower becomes the head of its line. */
+  /** Assigns a round to a claim. If the claim was a follower, it becomes the head of its line. */
   #setRound(claim: Claim, round: Round): void {
     claim.round = round;
     claim.number = round.number;
@@ -292,7 +297,7 @@ export class Claims {
     this.#setRound(claim, this.#rounds.begin(claim, usedSpan));
   }
 
-  /** A stealing claim begins once no older claim of this peer is about to be granted (rule 8.8). */
+  /** Begins each stealing claim once no older local claim is about to be granted (rule 8.8). */
   beginDeferred(): void {
     if (this.#deferred.length === 0) return;
     for (const claim of this.#deferred) {
@@ -304,7 +309,7 @@ export class Claims {
     this.#deferred = this.#deferred.filter(({ state }) => state === 'deferred');
   }
 
-  /** Gives a claim the next token of its committed round. */
+  /** Grants a claim with the next token of its committed round. */
   grant(claim: Claim): void {
     const { alternatives = noClaims, claim: id } = claim.request;
     const round = roundOf(claim);
@@ -312,7 +317,7 @@ export class Claims {
     claim.state = 'held';
     this.#queues.rank(claim);
     this.#batches.onGranted(claim);
-    // A batch keeps one token for each claim that waits by now: the last ones (rule 5.9).
+    // At its first grant, a batch keeps only its last tokens, one per waiting claim (rule 5.9).
     if (round.given === 0 && claim.lingerMs === 0) round.span = batchSize(claim, round.span);
     round.given += 1;
     this.#context.emit({
@@ -321,7 +326,8 @@ export class Claims {
       round: round.number,
       token: grantedToken(round),
     });
-    // The other alternatives end in this step, so that none is granted or makes a try fail.
+    // End the other alternatives in this step, so that none of them is granted or makes a
+    // non-blocking claim fail.
     for (const other of alternatives) if (!this.held(other)) this.release(other);
     this.#leaders.onOwnRound(round);
     // The next batch collects its votes while the last claim of this batch holds the lock.
@@ -331,10 +337,10 @@ export class Claims {
     this.failBlockedTries(claim);
   }
 
-  /** Releases a held claim, or gives up a waiting claim (rule 5.5). */
+  /** Releases a held claim, or cancels a waiting claim (rule 5.5). */
   release(id: ClaimId): void {
     const claim = this.#byId.get(id);
-    // A call may end before its failed claim is made again.
+    // The caller may cancel a stalled claim after it has failed and before it is resubmitted.
     if (claim === undefined) return this.stalled.delete(id);
     if (claim.state === 'cached') return;
     const next = followerOf(claim);
@@ -349,7 +355,7 @@ export class Claims {
     else this.end(claim, roundOf(claim).span);
   }
 
-  /** Grants `next` on the round of a released claim, without a message (rules 5.9, 8.2, 8.5). */
+  /** Grants `next` with a released claim's round, without a message (rules 5.9, 8.2 and 8.5). */
   #reuseRound(released: Claim, next: Claim): void {
     const round = roundOf(released);
     this.#remove(released);
@@ -377,7 +383,7 @@ export class Claims {
     for (const { round } of nextInLine(claim)) if (round !== null) this.#rounds.changed.push(round);
   }
 
-  /** @returns whether other claims remain on one of the names */
+  /** @returns whether other claims remain on any of the claim's names */
   #remove(claim: Claim): boolean {
     claim.state = 'ended';
     this.#byId.delete(claim.request.claim);
@@ -390,7 +396,7 @@ export class Claims {
     this.end(claim);
   }
 
-  /** Fails a claim, and the followers that would get the same answer from the voters (rule 8.5). */
+  /** Fails a claim, along with the followers that would get the same reply (rule 8.5). */
   fail(claim: Claim, reason: WaitFailure): void {
     let failed = [claim];
     if (claim.state === 'asking' && reason !== 'timeout') {
@@ -400,18 +406,21 @@ export class Claims {
       const failure = { reason, standing: waitReportOf(each, this.#context, this.#voterStates) };
       this.#context.emit({ type: 'failed', claim: each.request.claim, failure });
     }
-    // The last ends first, so that no follower begins a round.
+    // End them in reverse order, so that no failed follower begins a round.
     for (const each of failed.reverse()) this.end(each);
   }
 
-  /** Fails the non-blocking followers of a claim that is held, or waits for others (rule 8.5). */
+  /** Fails the non-blocking followers if `head` is held or waits for other rounds (rule 8.5). */
   failBlockedTries(head: Claim): void {
     if (followerOf(head) === undefined) return;
     if (head.state !== 'held' && !hasOthersAhead(roundOf(head))) return;
     for (const follower of triesBehind(head)) this.fail(follower, 'busy');
   }
 
-  /** Another claim waits for this held or cached lock (rules 8.3, 8.4). */
+  /**
+   * Handles a waiter for a local lock: releases a cached lock, or marks a held lock as contended
+   * (rules 8.3 and 8.4).
+   */
   contend(claim: Claim): void {
     if (claim.state === 'cached') this.end(claim);
     if (claim.state !== 'held') return;
@@ -421,7 +430,7 @@ export class Claims {
     if (next !== undefined) this.#begin(next);
   }
 
-  /** The holder has read the signal `contended` (rule 8.6). */
+  /** Subscribes the holder to contention, after it has read the `contended` signal (rule 8.6). */
   watchContended(id: ClaimId): void {
     const claim = this.held(id);
     if (claim?.contended !== 'unwatched') return;
@@ -439,7 +448,7 @@ export class Claims {
     this.#context.emit({ type: 'wanted', claim: claim.request.claim });
   }
 
-  /** Makes a held lock shared. Its token stays, because no writer came between (rule 8.9). */
+  /** Makes a held lock shared. It keeps its token, as no writer was granted since (rule 8.9). */
   downgrade(id: ClaimId): void {
     const claim = this.held(id);
     if (claim === undefined || !claim.resources.some(isExclusive)) return;
@@ -449,7 +458,7 @@ export class Claims {
     this.#queues.share(claim);
     claim.lingerMs = 0;
     round.asksForWaiters = claim.contended === 'watched';
-    // The waiters of other peers may be readers. Voters report those that still conflict.
+    // Remote waiters may be readers. The voters report those that still conflict.
     round.isContended = next !== undefined || hasRival(claim);
     this.#rounds.share(round);
     if (next !== undefined) this.#begin(next);
@@ -464,7 +473,7 @@ export class Claims {
     for (let due = this.#cache.takeDue(now); due; due = this.#cache.takeDue(now)) this.end(due);
   }
 
-  /** Fails the claims that have waited for as long as they may. */
+  /** Fails the waiting claims that have timed out. */
   expireWaits(): void {
     const { at } = this.#context;
     for (;;) {
@@ -477,7 +486,7 @@ export class Claims {
   }
 
   snapshot(at: Now): ClaimsSnapshot {
-    // Only the relative order matters, so equal states get equal snapshots.
+    // Only the relative order matters, so renumber the claims to give equal states equal snapshots.
     const orders = new Map(
       this.all()
         .sort(inQueueOrder)
@@ -529,7 +538,7 @@ function triesBehind(head: Claim): Claim[] {
   return [...(followerOf(head)?.follows?.tries ?? [])];
 }
 
-/** Makes the times of a claim relative (-1) or absolute (1). Times without an effect become 0. */
+/** Makes a claim's times relative (`sign` -1) or absolute (1). Unused times become 0. */
 function shifted(claim: ClaimData, { now, listened }: Now, sign: 1 | -1): ClaimData {
   const waits = isWaiting(claim);
   const clock: TimeMs = waits && claim.request.patience === 'try' ? listened : now;

@@ -1,6 +1,6 @@
 /**
- * The coordinator: the side of a peer that asks for locks. It joins two machines, and decides when
- * a claim is granted or lost.
+ * The coordinator is the part of a peer that requests locks. It connects two state machines, claims
+ * (claims.ts) and rounds (rounds.ts), and decides when a claim is granted or lost.
  *
  *     calls ─▶ claims ──begin, end──▶ rounds ◀─▶ voters
  *                ▲                      │
@@ -40,7 +40,7 @@ import type { UnansweredSnapshot } from './unanswered.ts';
 import type { SessionId } from './vote-leases.ts';
 import { VoterStates, type VoterStatesSnapshot } from './voter-states.ts';
 
-/** What the application sees of a claim. */
+/** A claim as the application sees it. */
 export interface ClaimView {
   readonly claim: ClaimId;
   readonly round: RoundNumber;
@@ -99,13 +99,14 @@ export class Coordinator {
   #observe(name: string, floor: Stamp): void {
     this.leaders.observe(name, floor);
     if (!this.rounds.leases.isKeeping) return;
-    // No voter may know of a carried term yet, but its leader must see no gap (rule 13.17).
+    // After a lock is carried over, the voters may not know its leader yet. Report the local claim,
+    // so that the leader sees no gap in its term (rule 13.17).
     for (const { resources, round, state } of this.claims.all()) {
       if (state === 'held' && round && resources[0]?.name === name) this.leaders.onOwnRound(round);
     }
   }
 
-  /** Ignores a message from a peer that is no voter, or about a round that has ended. */
+  /** Handles a voter's message. Ignores it if the sender is not a voter or the round has ended. */
   onVoterMessage(voter: PeerId, message: VoterMessage): void {
     const index = this.#context.voters.indexOf(voter);
     if (index < 0) return;
@@ -130,7 +131,7 @@ export class Coordinator {
       case 'inquire':
         return this.rounds.onInquire(round, index, message.generation);
       case 'contended':
-        // The answer is RELEASE for a cached lock, and COMMIT for a held lock (rule 8.3).
+        // Reply with RELEASE for a cached lock, and with COMMIT for a held lock (rule 8.3).
         this.claims.contend(claim);
         if (claim.state !== 'held') return;
         return this.#context.post(voter, {
@@ -150,7 +151,8 @@ export class Coordinator {
   /** Grants the claims that have a quorum of votes. The node calls this after each event. */
   decideChanged(): void {
     const { changed } = this.rounds;
-    // A grant can add rounds to the list. Even an empty loop is slow until V8 has optimised it.
+    // A grant can append to `changed`. The length check avoids an empty loop, which is slow until
+    // V8 has optimized it.
     if (changed.length > 0) for (const round of changed) this.#decide(round);
     // `pop` keeps the array's capacity. Setting the length does not.
     while (changed.length > 0) changed.pop();
@@ -158,19 +160,20 @@ export class Coordinator {
   }
 
   /**
-   * Grants a round with a quorum of votes. Two quorums share a voter, whose vote for the later
-   * round waits for the end of the earlier one. So no two rivals are granted at once (rule 5.2).
+   * Grants a round if it has a quorum of votes. Conflicting rounds are never held concurrently:
+   * their quorums share a voter, whose second vote waits for the first round to end (rule 5.2).
    */
   #decide(round: Round): void {
-    // An echo or an ending may have replaced its kept deadline (rule 12.6).
+    // After an echo or the end of another round, the kept deadline may be unnecessary (rule 12.6).
     if (this.rounds.leases.isKeeping && isCommitted(round)) this.rounds.scheduleLossIfValid(round);
     if (round.phase.state !== 'undecided') return;
     const result = tally(round, this.#isFresh);
     if (result === 'short') return;
     const claim = this.claims.of(round);
-    // The claims of one peer are granted in the order asked (rule 5.2).
+    // A peer's conflicting claims are granted in request order (rule 5.2).
     if (hasWaiterAhead(claim)) return;
-    // Otherwise a peer with slow round trips would keep the lock from all others (rule 5.10).
+    // Let a round with stale votes time out, or a peer with slow round trips would block the lock
+    // for all other peers (rule 5.10).
     if (result === 'stale') return this.rounds.unanswered.add(round.number);
     // A fencing token must exceed those of all earlier holders (rule 5.3).
     if (result === 'token-too-low') return this.rounds.raise(round);
@@ -181,28 +184,28 @@ export class Coordinator {
   readonly #isFresh = (index: number, vote: CastVote): boolean =>
     this.rounds.leases.isFresh(index, vote, this.#context.at.lease);
 
-  /** A loss is final (rule 6.6). */
+  /** Ends the claim of a round that is no longer valid. The loss is final (rule 6.6). */
   #lose(round: Round): void {
     const { phase } = round;
     const isMaxHold = phase.state === 'committed' && phase.maxHoldUntil <= this.#context.at.lease;
     this.claims.lose(this.claims.of(round), isMaxHold ? 'max-hold' : 'lease');
   }
 
-  /** Another mesh has replaced the one that granted the locks (rule 16.2). */
+  /** Marks all locks as lost, because a different mesh has replaced their mesh (rule 16.2). */
   loseAll(): void {
     const rounds = this.claims.all().flatMap(({ round }) => round ?? []);
     for (const round of rounds) if (isCommitted(round)) this.#lose(round);
   }
 
-  /** Gives way to a stealing claim. RELEASE follows the loss, so the holder knows first (8.8). */
+  /** Gives way to a stealing claim. The holder loses its lock before RELEASE is sent (rule 8.8). */
   #onRevoke(claim: Claim, token: Stamp): void {
     const round = roundOf(claim);
     if (!isCommitted(round)) return this.rounds.yieldAll(round);
     // The stealing claim was granted before this one, or will raise its token.
     if (token <= round.token) return;
-    // It began before the mesh forbade stealing (rule 12.4).
+    // The stealing claim began before the mesh disallowed stealing (rule 12.4).
     if (!this.#context.options.allowSteal) return;
-    // Otherwise a waiting claim of this peer is granted for a moment, and stolen from in turn.
+    // Local waiters yield first, or each would be granted briefly and then lose the lock too.
     for (const other of behindFromLast(claim)) {
       if (other.state !== 'asking' || other.request.patience === 'steal') continue;
       this.rounds.yieldAll(roundOf(other));
@@ -218,15 +221,15 @@ export class Coordinator {
     this.#context.emit({ type: 'failed', claim: claim.request.claim, failure });
   }
 
-  /** Another peer has ended a round. This is the hand-over by one message (rule 5.2). */
+  /** Handles another peer's RELEASE or ABORT, which allows a one-message handoff (rule 5.2). */
   onEnded({ peer, incarnation }: Omit<LinkUp, 'type'>, message: Release | Abort): void {
-    // A later round does not need the ending: the voter sends it a newer vote.
+    // A round that begins later does not need this message, because it will get a newer vote.
     if (this.claims.size === 0) return;
     const token = message.type === 'release' ? message.token : null;
     this.rounds.onEnded(roundId(peer, incarnation, message.round), token);
   }
 
-  /** A voter has sent HELLO (rule 3.4). */
+  /** Resends the rounds and election subscriptions to a voter that has sent HELLO (rule 3.4). */
   onLinked(voter: PeerId, session: SessionId): void {
     const index = this.#context.voters.indexOf(voter);
     this.rounds.onSession(index, session);
@@ -234,7 +237,7 @@ export class Coordinator {
     this.leaders.resend(voter);
   }
 
-  /** The voter set has changed (rule 12.6). @returns the voters that get further rounds */
+  /** Applies a new voter set (rule 12.6). @returns the voters that were added to any round */
   onVoterSet(freed: readonly number[]): readonly PeerId[] {
     this.leaders.onVoterSet();
     return [...this.rounds.onVoterSet(freed)].map((index) => this.#context.voters.voterAt(index));
@@ -246,7 +249,7 @@ export class Coordinator {
     this.leaders.onUnlinked(voter);
   }
 
-  /** The state of a voter may have changed. The first quorum lets claims begin (rule 5.1). */
+  /** Updates the voter states, and begins parked claims once there is a quorum (rule 5.1). */
   onVoterStates(): void {
     const mayAdmit = this.voterStates.update();
     if (!this.voterStates.isComplete) this.claims.beginBatches(Infinity);
@@ -256,7 +259,7 @@ export class Coordinator {
     this.decideChanged();
   }
 
-  /** All questions have left. The time for their answers starts (rule 5.7). */
+  /** Starts the reply timeouts, once all requests have been sent (rule 5.7). */
   onSent(): void {
     const { listened } = this.#context.at;
     this.rounds.unanswered.start(listened);
@@ -264,7 +267,10 @@ export class Coordinator {
     this.#queries.unanswered.start(listened);
   }
 
-  /** The next deadline, except `rounds.lossAt`. `busyLagMs` is the lag of `ListeningClock`. */
+  /**
+   * Returns the next deadline other than `rounds.lossAt`, in monotonic time, which leads listening
+   * time by `busyLagMs`.
+   */
   nextDueAt(busyLagMs: number): number {
     const { claims, leaders, rounds } = this;
     const silenceAt = Math.min(rounds.unanswered.nextDueAt(), this.#queries.unanswered.nextDueAt());
@@ -276,7 +282,7 @@ export class Coordinator {
     );
   }
 
-  /** Applies the passing of time. The node calls this before each input. */
+  /** Handles the deadlines that do not wait for `wake`. The node calls this before each input. */
   advance(): void {
     const { now, lease } = this.#context.at;
     if (lease >= this.rounds.lossAt) for (const round of this.rounds.takeLost()) this.#lose(round);
@@ -288,26 +294,27 @@ export class Coordinator {
     this.leaders.advance();
   }
 
-  /** Ends waits. The node calls this only after it has read all that had arrived (rule 5.7). */
+  /** Handles timeouts. The node calls this only after it has read all pending input (rule 5.7). */
   expireWaits(): void {
     const stuck: Claim[] = [];
     for (;;) {
       const number = this.rounds.unanswered.firstOverdue(this.#context.at.listened);
       const round = number === undefined ? undefined : this.rounds.get(number);
       if (round === undefined) break;
-      // Discovery brings a quorum back. Until then, no vote may block others (rule 13.15).
+      // Discovery will restore the quorum. Until then, fail only the rounds whose votes block other
+      // peers (rule 13.15).
       if (this.#context.options.discovery && round.patience !== 'try') {
         this.rounds.unanswered.delete(round.number);
         if (this.#wastesVotes(round)) stuck.push(this.claims.of(round));
-        // Check the round again later: it may become first, or lose its quorum.
+        // Check the round again later: it may become first at a voter, or lose its quorum.
         else if (!isAnswered(round)) this.rounds.unanswered.add(round.number);
       } else this.#failUnanswered(this.claims.of(round));
     }
     this.claims.expireWaits();
-    // The peer makes these claims again. Without the claims behind, their order would change.
+    // The peer resubmits these claims. The claims behind them fail too, to preserve the order.
     const failing = withAllBehind(stuck).filter(isWaiting);
     for (const claim of failing) {
-      // A follower has failed with the claim ahead.
+      // A follower may already have failed along with the claim ahead.
       if (isWaiting(claim)) this.#failUnanswered(claim);
       // Without a quorum, each further attempt would only delay other peers.
       const stalls = !this.voterStates.hasQuorum && claim.request.patience === 'wait';
@@ -317,17 +324,17 @@ export class Coordinator {
     this.#queries.expire();
   }
 
-  /** Whether a round blocks a free lock with stale votes (rule 5.10), or with too few. */
+  /** Checks whether a round blocks a free lock with stale votes (rule 5.10) or too few votes. */
   #wastesVotes(round: Round): boolean {
     if (tally(round, this.#isFresh) === 'stale') return true;
-    // Linked voters may only be slow, and a new round would wait as long for them.
+    // The linked voters may just be slow, and a new round would wait equally long for them.
     if (this.voterStates.hasQuorum) return false;
     return round.replies.some((reply) => reply?.vote && aheadAt(reply) === 0);
   }
 
   #failUnanswered(claim: Claim): void {
     for (const [index, reply] of claim.round?.replies.entries() ?? []) {
-      // The error names a voter with a stale vote as silent.
+      // Make the error report a voter with a stale vote as unresponsive (`silent`).
       if (reply?.vote && !this.#isFresh(index, reply.vote)) reply.current = false;
     }
     this.claims.fail(claim, 'no-quorum');

@@ -1,6 +1,7 @@
 /**
- * Finds cycles of claims that wait for each other (section 9), by the edge chasing of Chandy, Misra
- * and Haas, "Distributed deadlock detection", 1983, section 3.1.
+ * Detects cycles of claims that wait for each other (protocol section 9). Uses edge chasing, from
+ * Chandy, Misra and Haas, "Distributed deadlock detection", 1983, section 3.1. A probe's *origin*
+ * is the claim that started it.
  *
  *     PROBE ──▶ voter: which holders are ahead? ──CHASE──▶ their peers: what do they wait for?
  *       ▲                                                     │
@@ -17,19 +18,19 @@ import { type Claim, isWaiting, roundOf } from './claim.ts';
 import type { NodeContext } from './node-context.ts';
 import { isDropped } from './round.ts';
 
-/** One attempt continues from so many claims of a holder. The next attempt takes the next ones. */
+/** Maximum number of a holder's claims that one attempt follows. The next one follows others. */
 const onwardsMax = 16;
 
-/** How many forwarded probes this peer remembers. */
+/** Maximum number of forwarded probes that this peer remembers. */
 const passedMax = 1_000;
 
 export class Deadlocks {
   readonly #context: NodeContext;
   readonly #isHeld: (claim: ClaimId) => boolean;
-  /** The waiting claims, by the locks that their callers hold. */
+  /** The waiting claims, keyed by each lock that their callers hold. */
   readonly #byHeld = new Table<ClaimId, Set<Claim>>();
   readonly #due = new Deadlines<Claim>(isWaiting);
-  /** The latest forwarded attempt, by origin and claim. */
+  /** The latest attempt forwarded for each pair of origin and claim. */
   readonly #passed = new Table<string, number>();
 
   constructor(context: NodeContext, isHeld: (claim: ClaimId) => boolean) {
@@ -41,7 +42,10 @@ export class Deadlocks {
     return this.#due.nextAt();
   }
 
-  /** If `holding` is a guess, the claim skips the attempts of one lease (rule 9.5). */
+  /**
+   * Returns the first attempt number. If `holding` is only inferred, the claim skips one lease's
+   * worth of attempts (rule 9.5).
+   */
   firstAttempt({ isGuess }: Acquire): number {
     const { deadlockProbeMs, leaseMs } = this.#context.options;
     return isGuess ? Math.max(0, Math.ceil(leaseMs / deadlockProbeMs) - 1) : 0;
@@ -75,9 +79,13 @@ export class Deadlocks {
     }
   }
 
-  /** Another claim waits for `target`. @returns the claim that must fail (rules 9.3, 9.4) */
+  /**
+   * Handles CHASE, which reports that another claim waits for `target` (rules 9.3 and 9.4).
+   *
+   * @returns the claim that must fail, if a deadlock is confirmed
+   */
   onChase(target: Claim, voter: PeerId, chase: Chase): Claim | undefined {
-    // The voter does not know of a downgrade yet, so the other claim may no longer wait (8.9).
+    // The voter has not seen the downgrade yet, so the other claim may no longer wait (rule 8.9).
     if (!chase.isShared && !target.resources.some(isExclusive)) return undefined;
     const blockers = this.#blockersOf(target, chase);
     if (chase.passed < chase.path.length) return this.#confirm(blockers, chase);
@@ -87,9 +95,9 @@ export class Deadlocks {
     return undefined;
   }
 
-  /** The waiting claims that must be granted before `target` ends. */
+  /** Returns the waiting claims that must be granted before `target` can end. */
   #blockersOf(target: Claim, { attempt }: Chase): Claim[] {
-    // Within one group, the voter has followed the edges of a waiting claim by itself (rule 9.2).
+    // Within one group, the voter has already followed a waiting claim's edges (rule 9.2).
     if (target.state === 'asking') {
       return this.#context.voters.inForce.groupsOf(target.resources).length > 1 ? [target] : [];
     }
@@ -98,7 +106,10 @@ export class Deadlocks {
     return waiting.filter(({ round, request }) => round && attempt >= this.firstAttempt(request));
   }
 
-  /** The origin, and some of the older claims. Only age counts, also for a stealing claim. */
+  /**
+   * Selects the claims from which the probe continues: the origin, and up to `onwardsMax` older
+   * claims. Stealing does not affect age.
+   */
   #onwards(blockers: readonly Claim[], { origin, ticket: than, attempt }: Chase): Claim[] {
     const { id } = this.#context.options;
     const first = partsOf(origin);
@@ -112,7 +123,7 @@ export class Deadlocks {
     return back.concat([...older.slice(from), ...older.slice(0, from)].slice(0, onwardsMax));
   }
 
-  /** Forwards a probe, or starts the second lap at the origin (rule 9.3). */
+  /** Forwards a probe, or starts the second lap if it has returned to its origin (rule 9.3). */
   #goOn(waiting: Claim, chase: Chase, next: Hop): void {
     const { origin, ticket, attempt } = chase;
     const path = [...chase.path, next];
@@ -126,7 +137,7 @@ export class Deadlocks {
     else this.#send((path[0] ?? next).voter, waiting, { ...probe, passed: 0 });
   }
 
-  /** One step of the second lap (rule 9.4). */
+  /** Runs one step of the second lap, and returns the origin when the lap completes (rule 9.4). */
   #confirm(blockers: readonly Claim[], chase: Chase): Claim | undefined {
     const { origin, ticket, attempt, path, passed } = chase;
     const waiting = blockers.find(({ number }) => number === path[passed]?.round);
@@ -136,7 +147,10 @@ export class Deadlocks {
     return undefined;
   }
 
-  /** Asks one voter in each group, this peer first, and one more at each attempt (rule 9.1). */
+  /**
+   * Sends PROBE to one voter per group, preferring this peer. Each further attempt adds one more
+   * voter (rule 9.1).
+   */
   #probe(claim: Claim, path: ProbePath): void {
     const { voters, options } = this.#context;
     const round = roundOf(claim);

@@ -7,9 +7,9 @@ import { type CastVote, type Round, type VoterReply, withoutPending } from './ro
 const none: readonly never[] = [];
 
 export class Endings {
-  /** The latest endings, for votes that arrive after them. The token is `null` after an ABORT. */
+  /** Tokens of recently ended rounds, for votes that arrive later. `null` stands for ABORT. */
   readonly known: Table<RoundId, Stamp | null> = new Table();
-  /** The rounds of this peer, by the round that one of their votes waits for. */
+  /** This peer's rounds, keyed by each round that their votes wait for. */
   readonly awaited: Table<RoundId, Set<Round>> = new Table();
   readonly #knownMax: number;
 
@@ -40,7 +40,7 @@ export class Endings {
     }
   }
 
-  /** @returns the rounds that waited for this ending */
+  /** Records that a round has ended. @returns the local rounds that were waiting for it */
   add(id: RoundId, token: Stamp | null): Iterable<Round> {
     this.known.set(id, token);
     this.known.keepNewest(this.#knownMax);
@@ -49,7 +49,7 @@ export class Endings {
     return waiting;
   }
 
-  /** The votes of `round` no longer wait for `other`. */
+  /** Stops the votes for `round` from waiting for `other`. */
   pass(round: Round, other: RoundId, token: Stamp | null): void {
     for (const reply of round.replies) {
       if (reply?.vote?.pending.includes(other))

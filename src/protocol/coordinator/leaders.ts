@@ -1,4 +1,4 @@
-/** Finds the leader of each observed election, from the reports of its voters (rule 8.7). */
+/** Tracks the leader of each observed election, based on its voters' reports (rule 8.7). */
 
 import { noStamp } from '../model/clock.ts';
 import type { PeerId, Stamp } from '../model/ids.ts';
@@ -7,22 +7,22 @@ import type { LeaderView } from '../model/output.ts';
 import type { NodeContext } from './node-context.ts';
 import { isCommitted, type Round } from './round.ts';
 
-/** The last report of one voter. */
+/** The latest report from one voter. */
 export interface LeaderReport {
-  /** `null` if the report is about this peer's own claim. */
+  /** The reporting voter, or `null` if the report comes from this peer's own claim. */
   readonly voter: PeerId | null;
   readonly token: Stamp;
   readonly leader: Leading | null;
-  /** When the report expires; Infinity while the voter is linked. */
+  /** Time at which the report expires, or Infinity while the voter is linked. */
   until: number;
 }
 
 export interface ObservedElection {
   readonly name: string;
   reports: LeaderReport[];
-  /** The leader that the application knows. */
+  /** The leader last reported to the application. */
   shown: LeaderView | null;
-  /** The token of the last leader that was shown. */
+  /** The token of the most recent leader in `shown`. Smaller tokens are ignored. */
   floor: Stamp;
   /** The greatest token that is known to have ended. */
   ended: Stamp;
@@ -31,7 +31,7 @@ export interface ObservedElection {
 export type LeadersSnapshot = readonly ObservedElection[];
 
 export class Leaders {
-  /** No report expires before this time. */
+  /** Lower bound on the time at which the next report expires. */
   dueAt: number = Infinity;
   readonly #context: NodeContext;
   readonly #elections = new Map<string, ObservedElection>();
@@ -64,7 +64,7 @@ export class Leaders {
     for (const voter of voters.votersOf(name)) post(voter, { type: 'observe', name, isOn });
   }
 
-  /** A voter forgets an observer with its link. */
+  /** Resends OBSERVE on a new link, because a voter drops subscriptions when a link closes. */
   resend(voter: PeerId): void {
     for (const name of this.#elections.keys()) {
       if (!this.#context.voters.votersOf(name).includes(voter)) continue;
@@ -72,7 +72,7 @@ export class Leaders {
     }
   }
 
-  /** The voter's reports count for one more lease. */
+  /** Lets a disconnected voter's reports expire after one more lease. */
   onUnlinked(voter: PeerId): void {
     for (const { reports } of this.#elections.values()) {
       const report = reports.find((other) => other.voter === voter);
@@ -80,7 +80,7 @@ export class Leaders {
     }
   }
 
-  /** Observes each election at its new voters. The reports of the others expire (rule 12.6). */
+  /** Subscribes to each election's new voters. Former voters' reports will expire (rule 12.6). */
   onVoterSet(): void {
     const { post, voters } = this.#context;
     for (const { name, reports } of this.#elections.values()) {
@@ -113,7 +113,7 @@ export class Leaders {
     this.#changed.add(election);
   }
 
-  /** A round of this peer was granted or released. This peer need not wait for a voter's report. */
+  /** Records the grant or release of a local round, without waiting for a voter's report. */
   onOwnRound(round: Round): void {
     const { resources, token, value } = round;
     if (value === null) return;
@@ -132,7 +132,7 @@ export class Leaders {
     }
   }
 
-  /** Reports each new leader once, at the end of a step. */
+  /** Emits each leader change once, at the end of a step. */
   emitChanges(): void {
     if (this.#changed.size === 0) return;
     for (const election of this.#changed) {
@@ -157,7 +157,7 @@ export class Leaders {
   }
 }
 
-/** The reported leader with the greatest token that is not known to have ended. */
+/** Returns the reported leader with the greatest token that is not known to have ended. */
 function leaderOf({ reports, floor, ended }: ObservedElection): LeaderView | null {
   let last: LeaderView | null = null;
   for (const { token, leader } of reports) {

@@ -1,4 +1,4 @@
-/** What the parts of a coordinator need from their node. */
+/** The state and callbacks that a node shares with its coordinator and other components. */
 
 import type { HybridClock, Now } from '../model/clock.ts';
 import type { PeerId, RoundNumber } from '../model/ids.ts';
@@ -8,18 +8,18 @@ import type { Output, VoterState } from '../model/output.ts';
 import type { VoterSet } from '../model/voter-set.ts';
 
 export interface NodeContext {
-  /** A change of the configuration replaces this object (rule 12.8). */
+  /** The current options. A configuration change replaces this object (rule 12.8). */
   options: CoreOptions;
   readonly voters: VoterSet;
   readonly clock: HybridClock;
-  /** The time of the current step. The node updates this object. */
+  /** The time of the current step. The node updates this object in place. */
   readonly at: Now;
   /** Sends a message, or drops it if the peer is not linked. */
   readonly post: (to: PeerId, message: Message) => void;
-  /** Sends the waiting messages for a peer at the end of this step, not of the turn. */
+  /** Sends a peer's queued messages at the end of this step instead of the event loop turn. */
   readonly sendAtOnce: (to: PeerId) => void;
   readonly emit: (output: Output) => void;
   readonly stateOf: (voter: PeerId) => VoterState;
-  /** The holders that this peer's own voter has ahead of a round. */
+  /** Returns the holders ahead of a round in the local voter's queue. */
   readonly holdersAhead: (round: RoundNumber) => readonly Holder[];
 }

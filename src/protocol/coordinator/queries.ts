@@ -8,7 +8,7 @@ import type { RoundInfo, View } from '../model/message.ts';
 import type { NodeContext } from './node-context.ts';
 import { Unanswered } from './unanswered.ts';
 
-/** A query that waits for replies. */
+/** A query that is waiting for replies. */
 export interface QuerySnapshot {
   readonly look: LookNumber;
   awaited: readonly PeerId[];
@@ -93,7 +93,10 @@ export class Queries {
   }
 }
 
-/** A round is held, has a name, or is downgraded if any voter reports that (rules 8.9, 10.2). */
+/**
+ * Merges two voters' reports of a round. The round is held, includes a name, or is downgraded if
+ * either voter reports so (rules 8.9 and 10.2).
+ */
 function merged(known: RoundInfo, more: RoundInfo): RoundInfo {
   const byName = new Map(known.resources.map((resource) => [resource.name, resource]));
   for (const resource of more.resources) {
