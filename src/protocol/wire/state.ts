@@ -1,4 +1,7 @@
-/** Writes and reads STATE (rule 12.2). The reader accepts only what a core can run on. */
+/**
+ * Encodes and decodes the STATE message, in which a peer reports its configuration (rule 12.2). The
+ * decoder rejects any configuration that the core could not use.
+ */
 
 import { type Configuration, votersMax } from '../model/configuration.ts';
 import { isPeerId, type PeerId, peerIdLengthMax, sessionNumber } from '../model/ids.ts';
@@ -7,12 +10,12 @@ import { type FieldSink, type FieldSource, integerMax } from './fields.ts';
 
 export const addressBytesMax = 2_048;
 
-/** The bounds of the options `lease` and `maxClockDrift`. */
+/** Valid ranges of the `lease` and `maxClockDrift` options. */
 const leaseMsMin = 100;
 const leaseMsMax = 3_600_000;
 const driftMax = 0.2;
 
-/** Writes the fields after the tag. */
+/** Writes the fields that follow the message's type tag. */
 export function writeState(message: State, to: FieldSink): void {
   const { configuration, target, isBound, hasAccepted, hasAcknowledged } = message;
   to.integer(message.origin);
@@ -27,7 +30,7 @@ export function writeState(message: State, to: FieldSink): void {
   writeFixed(message, to);
 }
 
-/** An empty array without fixed ids. */
+/** Writes the fields that only peers with fixed voters send. Other peers write an empty array. */
 function writeFixed({ fixed, foundedAt = 0, decidedAt = 0 }: State, to: FieldSink): void {
   to.array(fixed === undefined ? 0 : 4);
   if (fixed === undefined) return;
@@ -48,7 +51,7 @@ function writeConfiguration(configuration: Configuration, to: FieldSink): void {
   to.integer(configuration.replicas);
   to.integer(configuration.quorum);
   to.integer(configuration.leaseMs);
-  // A frame has no fractions.
+  // Written as a string, because frames support only integer numbers.
   to.text(String(configuration.maxClockDrift));
   to.integer((members ? 1 : 0) + (allowSteal ? 2 : 0));
 }
