@@ -1,17 +1,18 @@
 /**
- * Makes the package: `src` as a few CommonJS files in `dist/package`, with their types. `import`
- * and `require` load the same files, and so share classes and state. Only what meets fast-check and
- * vitest, which are ES modules themselves, is an ES module too.
+ * Builds the npm package: bundles `src` into a few CommonJS files in `dist/package`, with type
+ * declarations. `import` and `require` load the same files, so they share classes and state. Only
+ * the fast-check and vitest adapters are ES modules, because those two packages are.
  *
- * msgpackr is built in: of the package itself, users would also get an install script.
+ * msgpackr is bundled, because as a dependency it would bring an install script with it.
  */
 
 import { execSync } from 'node:child_process';
 import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 
-// `npm pack` installs nothing, so a fresh clone lacks the bundler. The inner npm inherits the flags
-// of `npm pack`, such as --dry-run. It prints to stderr, because scripts read the name from stdout.
+// `npm pack` does not install dependencies, so a fresh clone has no bundler. --no-dry-run overrides
+// a flag that `npm ci` would inherit from `npm pack`. The output goes to stderr, because scripts
+// read the tarball name from stdout.
 if (!existsSync('node_modules/rolldown')) {
   execSync('npm ci --include=dev --include=optional --ignore-scripts --no-dry-run', {
     stdio: ['ignore', process.stderr, process.stderr],
@@ -36,13 +37,15 @@ const entries = {
 
 const adapters = { 'fast-check': 'src/sim/fast-check.ts', vitest: 'src/sim/vitest.ts' };
 
-/** All that the ES modules are made of; the rest they import from adapter-core. */
+/** Source files of the ES modules, which import everything else from adapter-core. */
 const ofAdapters = /^src\/sim\/(\w+\/)?(fast-check|lock-commands|plan-arbitrary|vitest)\./;
 const ofMesh = /^(src\/(peer|protocol)|node_modules\/msgpackr)\//;
-/** What only the source for Kubernetes needs, which loads it on demand. */
+/** Files that only Kubernetes discovery needs. They are loaded on demand. */
 const ofKubernetes =
   /^src\/peer\/sources\/(container-start|kubernetes|kubernetes-api|pod-objects)\./;
-/** What only the adapters need, so that `lockmesh/sim` does not load it. */
+/**
+ * Files that only the adapters need. They get their own chunk, which `lockmesh/sim` does not load.
+ */
 const ofGenerators = /^src\/sim\/(commands\/|faults\/draw-mesh|deprecated\/draw-plan)/;
 const ofSimulator = /^src\/sim\/(?!(adapter-core|index)\.)/;
 
@@ -62,7 +65,10 @@ const common = {
   transform: { target: 'node20.19' },
 };
 
-/** Three files with all that the entries share. The names of types must end in `.d`. */
+/**
+ * Returns output options that split the code shared by the entry points into three chunks. For type
+ * declarations, the chunk names must end in `.d`.
+ */
 function parts(end = '') {
   return {
     codeSplitting: {
@@ -82,7 +88,7 @@ function parts(end = '') {
   };
 }
 
-/** @param id the full path of a module */
+/** Returns whether the module with the absolute path `id` matches a root-relative pattern. */
 function isOf(place, id) {
   return place.test(relative('', id).replaceAll('\\', '/'));
 }
@@ -97,7 +103,7 @@ const adapterCore = {
   },
 };
 
-/** An audit of a user's tree cannot see what is built in, so a notice names it. */
+/** Plugin that lists the bundled packages in NOTICE, because a dependency audit cannot see them. */
 const notice = {
   name: 'notice',
   generateBundle() {
@@ -110,7 +116,10 @@ const notice = {
   },
 };
 
-/** The constants of src/tools/page/document.ts. As strings, they also survive a user's bundler. */
+/**
+ * Builds the dashboard's script and styles, as the constants in src/tools/page/document.ts. Because
+ * they are strings, they still work if a user bundles the package again.
+ */
 async function buildPage() {
   const { output } = await build({
     input: 'src/tools/page/browser/main.tsx',
@@ -122,12 +131,12 @@ async function buildPage() {
   const styles = ['base', 'layout', 'cards', 'pictures'].map((name) => {
     return readFileSync(`src/tools/page/browser/styles/${name}.css`, 'utf8');
   });
-  // A browser drops carriage returns before it checks the hashes of the security policy.
+  // Browsers remove carriage returns before they check the Content Security Policy hashes.
   const literal = (text) => JSON.stringify(text.replaceAll('\r', ''));
   return { PAGE_SCRIPT: literal(licence + output[0].code), PAGE_STYLE: literal(styles.join('')) };
 }
 
-/** The module that src/sim/trace/page/built.d.ts declares. */
+/** Generates the module that src/sim/trace/page/built.d.ts declares. */
 async function writeTracePage() {
   const folder = 'src/sim/trace/page';
   const { output } = await build({
@@ -145,7 +154,7 @@ async function writeTracePage() {
   writeFileSync(`${folder}/built.js`, lines.join('\n'));
 }
 
-/** The constant of src/tools/cli/run/guarded-command.ts. */
+/** Builds the guard script, as the constant in src/tools/cli/run/guarded-command.ts. */
 async function buildGuard() {
   const { output } = await build({
     ...common,
@@ -156,7 +165,10 @@ async function buildGuard() {
   return { GUARD_SCRIPT: JSON.stringify(output[0].code) };
 }
 
-/** Only the entries stand at the top. `lazy` has what loads on demand, `parts` what is shared. */
+/**
+ * Returns a chunk's path: in `lazy` if it is loaded on demand, and otherwise in `parts`. Only entry
+ * points are at the top level.
+ */
 function chunkFileName({ isDynamicEntry, moduleIds, name }) {
   if (name.startsWith('parts/')) return '[name].cjs';
   if (isDynamicEntry) return 'lazy/[name].cjs';
@@ -172,17 +184,18 @@ await build([
     ...common,
     input: { ...entries, cli: 'src/tools/cli/main.ts' },
     plugins: [notice],
-    // Otherwise, code shared by the page and the commands moves into cli.cjs, which runs on load.
+    // Otherwise, code that the dashboard shares with the CLI moves into cli.cjs, which runs the CLI
+    // when it is loaded.
     experimental: { chunkOptimization: { mergeCommonChunks: false } },
     transform: { ...common.transform, define: { ...(await buildPage()), ...(await buildGuard()) } },
-    // Editors read the comments from the types. Node need not parse them at each start.
+    // Editors read doc comments from the declarations, so Node need not parse them at startup.
     output: { ...commonjs, format: 'cjs', comments: { jsdoc: false }, ...parts() },
   },
   {
     ...common,
     input: entries,
     plugins: [dts({ emitDtsOnly: true })],
-    // TypeScript 6 looks at no @types by itself.
+    // TypeScript 6 does not load @types packages automatically.
     output: { ...commonjs, banner: '/// <reference types="node" />', ...parts('.d') },
   },
   {
@@ -193,11 +206,12 @@ await build([
       dir,
       entryFileNames: '[name].mjs',
       chunkFileNames: '[name].mjs',
-      // vitest 3 extends its own Assertion. TypeScript must read that first, or drops our matchers.
+      // vitest 3 augments its own Assertion type. TypeScript drops our matchers unless it reads
+      // that augmentation first.
       postBanner: ({ fileName }) => (fileName === 'vitest.d.mts' ? "import 'vitest';" : ''),
     },
   },
 ]);
 
-// In a clone, npx sets this mode only at its first run.
+// In a clone, npx makes this file executable only on its first run, not after a rebuild.
 chmodSync(`${dir}/cli.cjs`, 0o755);

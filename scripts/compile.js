@@ -1,12 +1,12 @@
 /**
- * Bundles the package, and then writes each TypeScript file as JavaScript to `dist`. It checks no
- * types, and is ten times as fast as `tsc`.
+ * Bundles the package, and then compiles each TypeScript file to JavaScript in `dist`. It skips
+ * type checking, and is ten times as fast as `tsc`.
  */
 
 import { readdirSync, rmSync } from 'node:fs';
 import { build } from 'rolldown';
 
-/** bundle.js builds the scripts of the two pages. */
+/** Paths that are not compiled. The browser code of the two web pages is built by bundle.js. */
 const skipped = /^src\/.*\/page\/browser$|\/node_modules$|\.(d|test)\.ts$/;
 
 function sourcesIn(folder) {
@@ -22,12 +22,12 @@ function sourcesIn(folder) {
 if (process.env.COMPILED_IN === process.cwd()) process.exit();
 
 rmSync('dist', { recursive: true, force: true });
-// This comes first, because it also writes src/sim/trace/page/built.js.
+// The bundle comes first, because it also generates src/sim/trace/page/built.js.
 await import('./bundle.js');
 await build({
   input: ['src', 'test', 'examples', 'bench'].flatMap(sourcesIn),
   platform: 'node',
-  // Packages stay imports. So does `lockmesh`, which then means `dist/package`.
+  // Packages are not inlined. That includes `lockmesh`, which resolves to `dist/package`.
   external: (id, importer, isResolved) => {
     return importer !== undefined && !isResolved && !/^(\.|@oxc-project\/)/.test(id);
   },

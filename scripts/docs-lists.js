@@ -1,6 +1,7 @@
 /**
- * The lists of the API reference: errors, warnings, findings of `doctor`, and metrics. Each text is
- * a doc comment, or the help of a metric. A member without a text fails `npm run docs`.
+ * Generates the list pages of the API reference: errors, warnings, `doctor` findings and metrics.
+ * The descriptions come from doc comments and metric help strings. `npm run docs` fails if an item
+ * has no description.
  */
 
 import { readFileSync } from 'node:fs';
@@ -10,7 +11,7 @@ import * as client from 'prom-client';
 import { build } from 'rolldown';
 import ts from 'typescript';
 
-/** @returns the Markdown of each list, by the name of its file */
+/** Returns the Markdown of each list page, keyed by file name. */
 export async function lists() {
   const pages = Object.entries({
     'errors.md': ['# Errors', ...errors()],
@@ -21,7 +22,7 @@ export async function lists() {
   return new Map(pages.map(([file, blocks]) => [file, `${withLinks(blocks.join('\n\n'))}\n`]));
 }
 
-/** Makes a link of each page that a comment names, such as docs/api/warnings.md#no-list. */
+/** Converts documentation paths in `text`, such as docs/api/warnings.md#no-list, to links. */
 export function withLinks(text) {
   return text
     .replaceAll(/(?<=\s)docs\/api\/([\w.-]+\.md(#[\w-]+)?)/g, '[$1]($1)')
@@ -43,7 +44,7 @@ function errors() {
 
 function warnings() {
   const { PeerWarning, WarningType } = declarationsIn('src/peer/api/events.ts');
-  // The comment of a member stands before its `|`.
+  // A union member's doc comment is attached to the `|` token before it.
   const tokens = WarningType.type.getChildAt(0).getChildren();
   const entries = WarningType.type.types.flatMap((member) => {
     return entry(member.literal.text, tokens[tokens.indexOf(member) - 1]);
@@ -59,7 +60,10 @@ function results() {
   return [commentOf(findingKinds), ...entries];
 }
 
-/** Registers the real metrics. The doc comment of a metric continues its help. */
+/**
+ * Builds the metrics table by registering the real metrics. Each description is the metric's help
+ * string, followed by its doc comment.
+ */
 async function metrics() {
   const [counted, read] = ['src/tools/metrics/instruments.ts', 'src/tools/metrics/gauges.ts'];
   const registry = new client.Registry();
@@ -71,7 +75,7 @@ async function metrics() {
     ...Instruments.members.map((it) => [instruments[it.name.text].name, commentOf(it)]),
     ...gauges.map((it) => [`lockmesh_${it.name.text}`, commentOf(it)]),
   ]);
-  // prom-client refuses a metric without a help.
+  // Every metric has a help string, because prom-client rejects a metric without one.
   const rows = registry.getMetricsAsArray().map(({ name, type, labelNames, help }) => {
     const labels = labelNames.filter((it) => it !== 'mesh' && it !== 'peer');
     const meaning = `${help} ${notes.get(name)}`.replaceAll(/\s+/g, ' ').trim();
@@ -87,7 +91,7 @@ function entry(key, node) {
   return [`## ${key}`, text];
 }
 
-/** The last doc comment before `node`, as Markdown; `''` if there is none. */
+/** Returns the last doc comment before `node` as Markdown, or `''` if there is none. */
 function commentOf(node) {
   const before = node.getFullText().slice(0, node.getLeadingTriviaWidth());
   const [, text = ''] = /.*\/\*\*(.*?)\*\//s.exec(before.replaceAll('\r', '')) ?? [];
@@ -111,7 +115,10 @@ function initializerOf(constant) {
   return constant.declarationList.declarations[0].initializer;
 }
 
-/** Node 20 cannot import TypeScript, and `dist` may be stale. */
+/**
+ * Bundles and runs a source file, and returns its exports. Node 20 cannot import TypeScript, and
+ * `dist` may be stale.
+ */
 async function load(input) {
   const output = { format: 'cjs', codeSplitting: false };
   const built = await build({ input, output, platform: 'node', write: false });

@@ -1,6 +1,6 @@
 /**
- * Writes the API reference into `docs/api`, from the doc comments, by typedoc and its plugin for
- * Markdown. With `--check`, it writes nothing there, and fails if the pages are stale.
+ * Generates the API reference in `docs/api` from the doc comments, using TypeDoc and its Markdown
+ * plugin. With `--check`, it leaves the pages unchanged, and fails if they are out of date.
  */
 
 import {
@@ -21,7 +21,7 @@ import { lists, withLinks } from './docs-lists.js';
 const folder = 'docs/api';
 const methodKinds = Kind.Method | Kind.Constructor;
 
-/** What a caller of `Node` needs first. The other names of `lockmesh/protocol` are left out. */
+/** The only documented exports of `lockmesh/protocol`: the basics for using `Node`. */
 const ofProtocol = ['Node', 'NodeOptions', 'NodeSizes', 'Time', 'Input', 'Call', 'Output'];
 
 const introduction = `# API reference
@@ -40,12 +40,12 @@ The test suite runs every example and checks the results shown after \`// =>\`. 
 
 Node 20 and 22 do not support \`await using\` in plain JavaScript. Use \`try\` and \`finally\` instead.`;
 
-/** The syntax of each declaration. Typedoc's own text of a type may lose an `undefined`. */
+/** Syntax node of each declaration. TypeDoc's own rendering of a type can omit `undefined`. */
 const syntax = new Map();
 
-/** The plugin's own layout has a heading for each tag, and is twice as long. */
+/** Replaces the plugin's layout, which has a heading for each tag and is twice as long. */
 class CompactContext extends MarkdownThemeContext {
-  /** A link to a property leads to its type. */
+  /** Returns the URL of a declaration. A property has no heading, so it links to its owner. */
   urlTo(target) {
     const hasTitle = target.kindOf(Kind.Module | methodKinds) || target.parent.kindOf(Kind.Module);
     if (!hasTitle) return this.urlTo(target.parent);
@@ -108,7 +108,7 @@ class CompactContext extends MarkdownThemeContext {
     return [title, ...this.comment(model.comment, model, types)];
   }
 
-  /** @param types of the block of code above, which cannot have links */
+  /** @param types types to link to separately, because a code block cannot contain links */
   comment(comment, signature, types) {
     const links = this.linksIn(types);
     const items = [
@@ -123,7 +123,7 @@ class CompactContext extends MarkdownThemeContext {
     return [this.text(comment?.summary), items.map(listItem).join('\n'), ...examples];
   }
 
-  /** A list, because the cell of a table cannot hold the lists of a comment. */
+  /** Renders the properties as a list, because table cells cannot contain a comment's own lists. */
   fields(model) {
     const fields = ownMembers(model).filter((each) => each.kindOf(Kind.Property | Kind.Accessor));
     const items = fields.map((field) => {
@@ -138,7 +138,7 @@ class CompactContext extends MarkdownThemeContext {
         ...this.tags(said, '@default', 'Default: '),
         inner?.children?.some((each) => each.comment) && this.fields(inner),
       ];
-      // A line right after a list would belong to its last item.
+      // Without a blank line, the text after a list would become part of its last item.
       const spaced = lines.filter(Boolean).map((text) => (/^- /m.test(text) ? `${text}\n` : text));
       return listItem(spaced.join('\n').trim());
     });
@@ -172,7 +172,7 @@ class CompactContext extends MarkdownThemeContext {
       const target = known.find(Boolean);
       const start = error && `${target ? this.link(target) : `\`${error}\``} `;
       const text = this.text(content);
-      // Typedoc takes each default for code.
+      // TypeDoc wraps every default value in a code block.
       return label + start + (name === '@default' ? text.replaceAll(/^```ts\n|\n```$/g, '') : text);
     });
   }
@@ -192,7 +192,7 @@ class CompactTheme extends MarkdownTheme {
   }
 }
 
-/** With its kind, because `swarm` and `Swarm` would have the same anchor. */
+/** Returns a heading that includes the kind, so that `swarm` and `Swarm` get distinct anchors. */
 function titleOf(model) {
   if (model.kindOf(Kind.Constructor)) return `new ${model.parent.name}()`;
   if (model.kindOf(Kind.Method)) return `${model.parent.name}.${model.name}()`;
@@ -201,7 +201,7 @@ function titleOf(model) {
   return `${model.kindOf(Kind.Class) ? 'class' : 'type'} ${model.name}`;
 }
 
-/** Typedoc takes a constant for a type if `export type` exports it. */
+/** Also checks the syntax, because TypeDoc treats a constant in an `export type` as a type. */
 function isConstant(model) {
   return model.kindOf(Kind.Variable) || syntax.get(model)?.initializer !== undefined;
 }
@@ -209,12 +209,12 @@ function isConstant(model) {
 function definitionOf(model) {
   if (model.kindOf(Kind.Variable)) return `const ${model.name}: ${constantTypeOf(model)};`;
   const source = syntax.get(model).getText();
-  // warnings.md has the comments of these members.
+  // The comments on these members appear in warnings.md instead.
   const text = model.name === 'WarningType' ? source.replaceAll(/\s*\/\*\*.*?\*\//gs, '') : source;
   return isConstant(model) ? `const ${text};` : text.replace(/^export /, '');
 }
 
-/** Typedoc's own text of an object has `any` for each method. */
+/** Renders a constant's type. TypeDoc would show each method of an object as `any`. */
 function constantTypeOf({ type }) {
   const lines = type.declaration?.children?.map(({ name, signatures, type }) => {
     if (signatures === undefined) return `  ${name}: ${type};`;
@@ -224,7 +224,7 @@ function constantTypeOf({ type }) {
   return lines ? ['{', ...lines, '}'].join('\n') : type;
 }
 
-/** On one line, without comments, and without the `undefined` that a `?` implies. */
+/** Renders a field's type on one line, without comments or the `undefined` that `?` implies. */
 function typeTextOf(field) {
   const text = syntax.get(field)?.type?.getText() ?? `${(field.getSignature ?? field).type}`;
   const line = text.replaceAll(/(\/\*\*[\s\S]*?\*\/|\s)+/g, ' ').replace(/^\| /, '');
@@ -235,7 +235,7 @@ function ownMembers(model) {
   return (model.children ?? []).filter((member) => !member.inheritedFrom);
 }
 
-/** Without the constructors of errors, which only lockmesh calls. */
+/** Returns the methods and constructor. Omits error constructors, which only lockmesh calls. */
 function methodsOf(model) {
   const kinds = model.extendedTypes ? Kind.Method : methodKinds;
   return ownMembers(model).filter((member) => member.kindOf(kinds) && /^\w/.test(member.name));
@@ -251,7 +251,9 @@ function staleFiles(fresh) {
   return [...names].filter((name) => read(join(fresh, name)) !== read(join(folder, name)));
 }
 
-/** @returns why it failed, or nothing */
+/**
+ * Generates the pages in `fresh`, then checks or replaces `docs/api`. Returns any error message.
+ */
 async function write(fresh) {
   const app = await Application.bootstrapWithPlugins({ out: fresh, theme: 'compact' });
   app.renderer.defineTheme('compact', CompactTheme);
