@@ -1,8 +1,8 @@
-/** Describes the epoch and its change, in the same words for the log, the commands and the page. */
+/** Describes the configuration and any change in progress, for the log, CLI and dashboard. */
 
 import type { ConfigurationEvent } from './events.ts';
 
-/** A change may wait for hundreds of members. */
+/** Maximum number of peers to list by name. A change can wait for hundreds of members. */
 const namedMax = 5;
 
 export function describeConfiguration({ epoch, voters, change }: ConfigurationEvent): string {

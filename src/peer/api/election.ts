@@ -1,7 +1,4 @@
-/**
- * The public types of an election: one of the campaigning peers leads, and all observers see which.
- * mesh-election.ts implements them.
- */
+/** Public types for leader election. mesh-election.ts implements them. */
 
 import type { EventEmitter } from 'node:events';
 import type { Lock } from './lock.ts';

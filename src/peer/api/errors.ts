@@ -1,4 +1,4 @@
-/** The error classes of this library. `npm run docs` makes docs/api/errors.md of the comments. */
+/** Public error classes. `npm run docs` generates docs/api/errors.md from their doc comments. */
 
 import { printable } from './printable.ts';
 

@@ -1,6 +1,4 @@
-/**
- * The public types of a lock and of the calls that request one. held-lock.ts implements the lock.
- */
+/** Public types for locks and lock requests. held-lock.ts implements `Lock`. */
 
 /**
  * The mode of a lock. An `exclusive` lock has a single holder. A `shared` lock can have any number

@@ -1,6 +1,4 @@
-/**
- * The type of the option `logger`.
- */
+/** Public type of the `logger` option. */
 
 /**
  * The logger interface that a peer uses. It is compatible with pino, Fastify and bunyan loggers.

@@ -1,9 +1,12 @@
-/** Compares two sets of mesh options, by the names that a user gives them. */
+/** Compares two sets of mesh options, and reports the differences by their public option names. */
 
 import type { MeshOptions } from '../../protocol/model/configuration.ts';
 import type { OptionDifference } from './status.ts';
 
-/** Leaves out `quorum` and `replicas` if they differ only because of the number of voters. */
+/**
+ * Returns the options that differ. Omits `quorum` and `replicas` if they differ only as a result of
+ * the number of voters.
+ */
 export function differencesOf(ours: MeshOptions, theirs: MeshOptions): OptionDifference[] {
   const inBoth = (test: (options: MeshOptions) => boolean): boolean => test(ours) && test(theirs);
   const isImplied: Record<string, boolean> = {
@@ -17,7 +20,7 @@ export function differencesOf(ours: MeshOptions, theirs: MeshOptions): OptionDif
     .filter(({ name, here, there }) => here !== there && !isImplied[name]);
 }
 
-/** Each mesh option that can change, by its public name. */
+/** Public name and value formatter of each mesh option that can change. */
 export const optionFields: readonly (readonly [string, (options: MeshOptions) => string])[] = [
   ['voters', (options) => options.voters.join(' ')],
   ['replicas', (options) => String(options.replicas)],

@@ -1,5 +1,5 @@
 /**
- * The options of a peer, as users write them. resolve-options.ts checks them, and adds defaults.
+ * Public types for a peer's options. resolve-options.ts validates them and applies the defaults.
  */
 
 import type { Server as HttpServer } from 'node:http';

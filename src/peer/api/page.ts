@@ -1,6 +1,4 @@
-/**
- * The options and the handler of the web page.
- */
+/** Public types for the dashboard that `peer.page()` serves. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 

@@ -1,6 +1,4 @@
-/**
- * The public face of a peer. mesh-peer.ts implements it.
- */
+/** The public `Peer` interface. mesh-peer.ts implements it. */
 
 import type { EventEmitter } from 'node:events';
 import type { Election, ElectOptions, LeaderWork } from './election.ts';

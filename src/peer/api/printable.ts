@@ -1,22 +1,25 @@
-/** Makes text from outside safe to show. It imports nothing, so it also runs in a browser. */
+/** Escapes untrusted text for display. This file has no imports, so it also runs in a browser. */
 
-/** Characters that control a terminal, reorder text or cannot be seen. */
+/** Characters that control a terminal, reorder text or are invisible. */
 const hidden = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu;
 
-/** Spaces that cannot be seen or counted: at an end, beside another, or of another kind. */
+/** Whitespace that is easy to miss: leading, trailing or repeated spaces, and all other kinds. */
 const hiddenSpace = /(?<![^ ]) | (?![^ ])|[^\S ]/g;
 
-/** Writes hidden characters as `\x1b` or `\u202e`. A second call changes nothing. */
+/** Escapes hidden characters, as in `\x1b` or `\u202e`. Idempotent. */
 export function printable(text: string): string {
   return text.replace(hidden, escapeOf);
 }
 
-/** For the name of a lock without quotes. With a space at its end, it would look like another. */
+/**
+ * Escapes a lock name that is shown without quotes. Also escapes hidden spaces, because a name with
+ * a trailing space would look like a different name.
+ */
 export function printableName(name: string): string {
   return printable(name).replace(hiddenSpace, escapeOf);
 }
 
-/** JSON that is safe on a terminal. `JSON.stringify` escapes only some hidden characters. */
+/** Returns JSON that is safe on a terminal. `JSON.stringify` misses some hidden characters. */
 export function printableJson(value: unknown): string {
   return JSON.stringify(value).replace(hidden, (character) => {
     return character.replace(/./gs, (unit) => `\\u${hex(unit.charCodeAt(0), 4)}`);

@@ -1,30 +1,30 @@
 /**
- * Says why a peer's mesh options are not in force, and what to do. The log, the errors, the
- * commands and the page all use these sentences.
+ * Builds the messages that explain why a peer's mesh options are not in force, and how to fix that.
+ * The log, errors, CLI and dashboard all use them.
  */
 
 import type { OptionDifference, RolloutCode, RolloutStatus } from './status.ts';
 import { describeList } from './words.ts';
 
 export interface RolloutCase extends Omit<RolloutStatus, 'message'> {
-  /** The peers that have these options. */
+  /** Peers that are configured with the new options. */
   readonly peers: readonly string[];
   /** The voters in force. */
   readonly inForce: readonly string[];
 }
 
-/** Each text has whole sentences. */
+/** The problem, its cause and its fix. Each field consists of complete sentences. */
 export interface RolloutText {
   readonly what: string;
   readonly why: string;
   readonly mend: string;
 }
 
-/** A case, with its lists as parts of a sentence. */
+/** A `RolloutCase` with its peer lists formatted for use in a sentence. */
 interface Words extends RolloutCase {
   readonly who: string;
   readonly awaited: string;
-  /** The way back, without a full stop. */
+  /** Instructions for canceling the change, without a final period. */
   readonly undo: string;
 }
 
@@ -111,7 +111,7 @@ const describers: Record<RolloutCode, Describer> = {
   'not-admitted': (words) => {
     const { awaited, inForce, voters, waitingFor, who } = words;
     const running = inForce.filter((voter) => !waitingFor.includes(voter));
-    // The change needs all new voters, and more than half of the voters in force (rule 16.3).
+    // The change needs all new voters and a majority of the voters in force (rule 16.3).
     const canChange =
       !waitingFor.some((voter) => voters.includes(voter)) && 2 * running.length > inForce.length;
     const other = canChange
@@ -165,7 +165,10 @@ export function describeRollout(found: RolloutCase): RolloutText {
   return { what: describeDifferences(differences, who, 'in the active configuration'), ...text };
 }
 
-/** What to do about two peers that refuse each other for this option; `null` for the name. */
+/**
+ * Returns the fix for two peers that refuse each other because of this option, or `null` if the
+ * option is the mesh name.
+ */
 export function cureOfRefusal({ name, here, there }: OptionDifference): string | null {
   if (name === 'mesh') return null;
   const theirs = there.split(' ');
@@ -178,7 +181,10 @@ export function cureOfRefusal({ name, here, there }: OptionDifference): string |
         'check that they use the same voter URLs.';
 }
 
-/** An added voter cannot start with the options in force, because they do not list it. */
+/**
+ * Describes how to cancel the change. Added voters must be stopped instead of restarted, because
+ * the options in force do not list them.
+ */
 function describeUndo({ inForce, peers, voters }: RolloutCase): string {
   const [added, others] = split(peers, split(voters, inForce)[1]);
   const steps = [
@@ -188,14 +194,15 @@ function describeUndo({ inForce, peers, voters }: RolloutCase): string {
   return steps.filter(Boolean).join(', then ');
 }
 
-/** The steps until more than half of the voters in force have the options (rule 16.3). */
+/** Describes the steps that give a majority of the voters in force the new options (rule 16.3). */
 function describeSteps(found: RolloutCase): string {
   const { inForce, peers, voters, waitingFor } = found;
   const added = voters.filter((voter) => !inForce.includes(voter) && !peers.includes(voter));
   const [staying, leaving] = split(waitingFor, voters);
   const restarted = 2 * leaving.length < inForce.length ? staying : waitingFor;
   const [, removed] = split(inForce, voters);
-  // A restarted voter votes only after it has heard a quorum of its new list (rule 16.5).
+  // Added voters start first, because a restarted voter cannot vote until a quorum of its new voter
+  // list has responded (rule 16.5).
   const first =
     `make sure that ${listOf(added)} ${verb(added, 'is', 'are')} running with the new options. ` +
     'Then ';
@@ -204,7 +211,10 @@ function describeSteps(found: RolloutCase): string {
   return `${added.length > 0 ? first : ''}${roll}${last}`;
 }
 
-/** A voter that leaves can start with the new list only as a member. So it comes last. */
+/**
+ * Describes a rolling restart. Voters that are being removed come last, because the new voter list
+ * lets them start only as members.
+ */
 function describeRoll(ids: readonly string[], options: string, { voters }: RolloutCase): string {
   const [staying, leaving] = split(ids, voters);
   const role = leaving.length > 0 ? ` Set members: true on ${listOf(leaving)}.` : '';
@@ -215,7 +225,7 @@ function describeRestarts(ids: readonly string[], options: string): string {
   return `restart ${listOf(ids)} with ${options}${ids.length > 1 ? ', one at a time' : ''}`;
 }
 
-/** The ids that are in `list`, and the others. */
+/** Partitions `ids` into those that are in `list` and those that are not. */
 function split(ids: readonly string[], list: readonly string[]): [string[], string[]] {
   return [ids.filter((id) => list.includes(id)), ids.filter((id) => !list.includes(id))];
 }
@@ -228,7 +238,9 @@ function describeDifferences(all: readonly OptionDifference[], who: string, wher
   return sentences.join(' ') || 'A change to the mesh-wide options is in progress.';
 }
 
-/** More than half of the voters must have the options (rule 16.3). */
+/**
+ * Describes how many voters have the new options, and the majority that is required (rule 16.3).
+ */
 function describeCount(all: readonly string[], lacking: readonly string[], noun: string): string {
   const count = all.length - lacking.length;
   const needed = Math.floor(all.length / 2) + 1;
@@ -241,7 +253,7 @@ function verb(subjects: readonly string[], one: string, many: string): string {
   return subjects.length === 1 ? one : many;
 }
 
-/** A mesh may have hundreds of members. */
+/** Maximum number of peers to list in full. A mesh can have hundreds of members. */
 const namedMax = 7;
 
 function listOf(ids: readonly string[]): string {

@@ -1,6 +1,4 @@
-/**
- * The types of `peer.semaphore`.
- */
+/** Public types for `peer.semaphore()`. */
 
 import type { AcquireOptions, Lock, TryAcquireOptions } from './lock.ts';
 

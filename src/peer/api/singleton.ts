@@ -1,6 +1,4 @@
-/**
- * The types of `peer.singleton`, `peer.runCoordinator` and `peer.runOnce`.
- */
+/** Public types for `peer.singleton()`, `peer.runCoordinator()` and `peer.runOnce()`. */
 
 import type { Lock } from './lock.ts';
 

@@ -1,6 +1,4 @@
-/**
- * The state of a peer and its mesh at one moment, for people and for health checks.
- */
+/** Public types for `peer.status()` and `peer.health()`. */
 
 import type { ChangeStatus, VoterState } from './events.ts';
 

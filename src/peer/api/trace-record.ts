@@ -1,6 +1,7 @@
 /**
- * The records of a trace: one for each step of a peer's protocol core, complete enough to replay it
- * (src/sim/trace). In a file, each record is one line of JSON, in which `Infinity` is `null`.
+ * Public types for trace records. A trace has one record for each step of a peer's core, with
+ * enough detail to replay it (see src/sim/trace). A trace file contains one JSON record per line,
+ * with `Infinity` written as `null`.
  */
 
 import type { Input } from '../../protocol/model/input.ts';

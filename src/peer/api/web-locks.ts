@@ -1,6 +1,4 @@
-/**
- * The W3C Web Locks shape over the mesh: the lock is held for as long as a callback runs.
- */
+/** Public types for `peer.locks`, which implements the W3C Web Locks API on top of the mesh. */
 
 import type { AcquireOptions, Lock, LockMode } from './lock.ts';
 
