@@ -1,9 +1,11 @@
 /**
- * MessagePack for the handshake, discovery and the state file. Frames use frame-codec.ts.
+ * Encodes and decodes MessagePack for the handshake, discovery and the state file. Frames use
+ * frame-codec.ts instead.
  *
- * msgpackr's reader cannot disable extension types, records and dates, so an unauthenticated client
- * could make it build classes or functions. So it reads only what `Guard` has passed: nil,
- * booleans, floats, safe integers, valid UTF-8, bytes, arrays, and maps with string keys.
+ * Extension types, records and dates cannot be disabled in msgpackr's reader, so an unauthenticated
+ * client could make it construct classes or functions. All input is therefore validated first. Only
+ * nil, booleans, floats, safe integers, valid UTF-8, binary data, arrays and maps with string keys
+ * reach msgpackr.
  */
 
 import { isUtf8 } from 'node:buffer';
@@ -14,7 +16,7 @@ export type Decoded =
   | { readonly ok: true; readonly value: unknown }
   | { readonly ok: false; readonly error: string };
 
-/** How deep arrays and maps may nest; the outermost counts as 1. */
+/** Maximum nesting depth of arrays and maps. The outermost level counts as 1. */
 export const depthMax = 8;
 
 const packr = new Packr({ encodeUndefinedAsNil: true, useRecords: false, variableMapSize: true });
@@ -39,17 +41,22 @@ export function decodeAt(bytes: Uint8Array, at: number): Decoded {
   return error === undefined ? read(bytes.subarray(at, guard.at)) : { ok: false, error };
 }
 
-/** Whether the bytes are UTF-8 without a byte order mark, which a decoder may drop. */
+/**
+ * Returns whether the bytes are UTF-8 without a leading byte order mark, which decoders may drop.
+ */
 export function isText(bytes: Uint8Array): boolean {
   return isUtf8(bytes) && !(bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf);
 }
 
 function read(passed: Uint8Array): Decoded {
-  // A copy, because msgpackr adds a field to its input, and returns views of it.
+  // Copy the input, because msgpackr adds a property to it and returns views into it.
   return { ok: true, value: withObjects(unpackr.unpack(new Uint8Array(passed))) };
 }
 
-/** Makes each key an own property. msgpackr would assign the keys, and rename `__proto__`. */
+/**
+ * Converts maps to objects, with every key as an own property. msgpackr's own conversion assigns
+ * the keys, and renames `__proto__`.
+ */
 function withObjects(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withObjects);
   if (!types.isMap(value)) return value;
@@ -59,17 +66,17 @@ function withObjects(value: unknown): unknown {
 }
 
 /**
- * What follows a head byte: how many bytes of length or value (`width`), and what they mean.
+ * Meaning of a *head*, the first byte of an encoded value, and of the `width` bytes after it.
  *
- * - `plain`: a value of `width` bytes; 0: it is in the head.
- * - `integer`: an integer of 8 bytes, which must be safe.
- * - `bytes`, `text`, `array`, `map`: a length or count of `width` bytes; 0: it is in the head.
- * - `extension`, `unused`: refused.
+ * - `plain`: the bytes are the value. If `width` is 0, the head itself contains the value.
+ * - `integer`: the bytes are a 64-bit integer, which must be a safe integer.
+ * - `bytes`, `text`, `array`, `map`: the bytes are a length or an item count.
+ * - `extension`, `unused`: the value is rejected.
  */
 interface Head {
   readonly kind: 'plain' | 'integer' | 'bytes' | 'text' | 'array' | 'map' | 'extension' | 'unused';
   readonly width: number;
-  /** The length or count when `width` is 0. */
+  /** Length or item count contained in the head itself, used if `width` is 0. */
   readonly count: number;
 }
 
@@ -92,11 +99,11 @@ function headOf(byte: number): Head {
   return { kind: 'map', width: byte === 0xde ? 2 : 4, count: 0 };
 }
 
-/** Walks over the heads of a value, and builds nothing. Each method returns the first fault. */
+/** Validates an encoded value without decoding it. Each method returns the first error, if any. */
 class Guard {
   at: number;
   readonly #bytes: Buffer;
-  /** Unread items on all levels. Each needs a byte, so they cannot outnumber the unread bytes. */
+  /** Number of unread items at all depths. Each needs a byte, so more than `left` is an error. */
   #pending = 1;
 
   constructor(bytes: Uint8Array, at: number) {
@@ -108,7 +115,7 @@ class Guard {
     return this.#bytes.length - this.at;
   }
 
-  /** Passes the next value, which is inside of `depth` arrays and maps. */
+  /** Validates and skips the next value, which is nested in `depth` arrays or maps. */
   pass(depth = 0, isKey = false): string | undefined {
     const { at } = this;
     const byte = this.#bytes[at];

@@ -1,6 +1,6 @@
 /**
- * Encodes and parses frames as MessagePack, value by value, without intermediate arrays.
- * docs/internals/bench.md gives the reason.
+ * Encodes and parses frames as MessagePack, value by value, without intermediate arrays. See
+ * docs/internals/ARCHITECTURE.md for why frames do not use msgpackr.
  */
 
 import type { Frame } from '../../protocol/model/message.ts';
@@ -8,11 +8,11 @@ import { type ParseResult, readFrame, writeFrame } from '../../protocol/wire/fra
 import { FrameReader } from './frame-reader.ts';
 import { FrameWriter } from './frame-writer.ts';
 
-// All frames can share these, because each call finishes its frame and never calls back.
+// Sharing these is safe, because each call finishes its frame without running any callback.
 const writer = new FrameWriter();
 const reader = new FrameReader();
 
-/** The bytes of a frame. The caller owns them: the encoder never writes to them again. */
+/** Encodes a frame. The caller owns the returned bytes, which the encoder never overwrites. */
 export function encodeFrame(frame: Frame): Uint8Array {
   writeFrame(frame, writer);
   return writer.take();

@@ -1,5 +1,6 @@
 /**
- * Reads the integers, strings and arrays of a frame from MessagePack, in one pass, without a copy.
+ * Reads a frame's integers, strings and arrays from MessagePack, in one pass and without copying.
+ * The first byte of each value, its *head*, identifies the value's format.
  */
 
 import type { FieldSource } from '../../protocol/wire/fields.ts';
@@ -8,10 +9,10 @@ import { decodeAt, isText } from './codec.ts';
 /** ASCII text up to this length is decoded in JavaScript, which is faster than `Buffer`. */
 const shortMax = 64;
 
-/** A head that MessagePack never uses. Here it marks the end of the input. */
+/** A head byte that MessagePack never uses. It represents the end of the input. */
 const unused = 0xc1;
 
-/** The widths of the number formats that our writer never uses, by head. */
+/** Width in bytes of each number format that `FrameWriter` never uses, keyed by head byte. */
 const rareWidths: ReadonlyMap<number, number> = new Map([
   [0xca, 4],
   [0xcb, 8],
@@ -79,7 +80,7 @@ export class FrameReader implements FieldSource {
   array(name: string, min: number, max: number): number {
     const at = this.#at;
     const length = this.#arrayLength();
-    // Each value takes a byte at least.
+    // Each item takes at least one byte.
     const most = Math.min(max, this.#bytes.length - this.#at);
     if (length >= min && length <= most) return length;
     this.#refuseAt(at, name, `an array of ${min === max ? min : `${min} to ${max}`}`);
@@ -90,13 +91,13 @@ export class FrameReader implements FieldSource {
     this.#fault ??= `${name} should be ${wanted}, is ${got}`;
   }
 
-  /** The byte with which the next value begins. */
+  /** Returns the first byte of the next value, without consuming it. */
   #head(): number {
     const at = this.#at;
     return at < this.#bytes.length ? (this.#bytes[at] ?? unused) : unused;
   }
 
-  /** Reads an integer that follows its head; NaN for any other value. */
+  /** Reads an integer that is stored after its head byte. Returns NaN for any other value. */
   #wide(head: number): number {
     switch (head) {
       case 0xcc:
@@ -112,7 +113,7 @@ export class FrameReader implements FieldSource {
     }
   }
 
-  /** Reads an integer that another writer encoded as a float, or with a sign. */
+  /** Reads an integer that a different encoder wrote in a float or signed format. */
   #rare(head: number): number {
     const width = rareWidths.get(head);
     const found = width === undefined ? undefined : decodeAt(this.#bytes, this.#at);
@@ -123,7 +124,7 @@ export class FrameReader implements FieldSource {
     return Number(found.value);
   }
 
-  /** The number in the `width` bytes after the head; NaN when they are not all there. */
+  /** Reads the unsigned integer in the `width` bytes after the head. Returns NaN if truncated. */
   #unsigned(width: number): number {
     const bytes = this.#bytes;
     const from = this.#at + 1;
@@ -137,7 +138,7 @@ export class FrameReader implements FieldSource {
     return value;
   }
 
-  /** Reads the head of a text. Returns the length in bytes, or -1 for any other value. */
+  /** Reads a string's header. Returns the length in bytes, or -1 for any other type. */
   #textLength(): number {
     const head = this.#head();
     if (head >= 0xa0 && head <= 0xbf) {
@@ -147,7 +148,7 @@ export class FrameReader implements FieldSource {
     return this.#length(head === 0xd9 ? 1 : head === 0xda ? 2 : head === 0xdb ? 4 : 0);
   }
 
-  /** Reads the head of an array. Returns the length, or -1 for any other value. */
+  /** Reads an array's header. Returns the length, or -1 for any other type. */
   #arrayLength(): number {
     const head = this.#head();
     if (head >= 0x90 && head <= 0x9f) {
@@ -162,7 +163,7 @@ export class FrameReader implements FieldSource {
     return Number.isNaN(length) ? -1 : length;
   }
 
-  /** The text from `from` to the current offset. */
+  /** Decodes the bytes between `from` and the current offset. */
   #utf8(name: string, from: number): string {
     const bytes = Buffer.from(this.#bytes.buffer, this.#bytes.byteOffset + from, this.#at - from);
     if (isText(bytes)) return bytes.toString();
@@ -177,7 +178,10 @@ export class FrameReader implements FieldSource {
   }
 }
 
-/** Decodes ASCII only. It uses one call, because a concatenated string is slower to read. */
+/**
+ * Decodes ASCII text, or returns `undefined` for other text. Builds the string in a single call,
+ * because a concatenated string is slower to read.
+ */
 function asciiText(bytes: Uint8Array, from: number, to: number): string | undefined {
   const codes = new Array<number>(to - from);
   for (let at = from; at < to; at++) {
@@ -188,13 +192,13 @@ function asciiText(bytes: Uint8Array, from: number, to: number): string | undefi
   return String.fromCharCode(...codes);
 }
 
-/** Big-endian. */
+/** Reads an unsigned 32-bit big-endian integer. */
 function read32(bytes: Uint8Array, at: number): number {
   const high = ((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0);
   return high * 0x1_0000 + (((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0));
 }
 
-/** Describes a value briefly, because the sender controls its size. */
+/** Describes a value for an error message, truncated because the sender controls its size. */
 function shape(value: unknown): string {
   if (Array.isArray(value)) return `an array of ${value.length}`;
   if (typeof value === 'string') return JSON.stringify(value.slice(0, 32));

@@ -4,10 +4,10 @@
 
 import type { FieldSink } from '../../protocol/wire/fields.ts';
 
-/** The size of one allocation, which consecutive frames share. */
+/** Minimum size of a slab, the buffer that consecutive frames share. */
 const slabBytes = 16 * 1_024;
 
-/** The most bytes of a number or of the head of an array or a text. */
+/** Maximum encoded size of a number, or of an array or string header. */
 const headBytesMax = 9;
 
 /** ASCII text up to this length is encoded in JavaScript, which is faster than `Buffer`. */
@@ -17,11 +17,11 @@ const highUnit = 2 ** 32;
 
 export class FrameWriter implements FieldSink {
   #slab: Buffer = Buffer.allocUnsafeSlow(slabBytes);
-  /** Where the present frame begins. */
+  /** Offset of the current frame in the slab. */
   #from = 0;
   #at = 0;
 
-  /** Ends the present frame. */
+  /** Finishes the current frame and returns its bytes. */
   take(): Uint8Array {
     const bytes = this.#slab.subarray(this.#from, this.#at);
     this.#from = this.#at;
@@ -56,7 +56,7 @@ export class FrameWriter implements FieldSink {
     this.#head(this.#room(headBytesMax), length, arrayHeads);
   }
 
-  /** Returns false, and keeps the offset, if `value` is not ASCII. */
+  /** Writes an ASCII string. For any other string, returns false without advancing the offset. */
   #ascii(slab: Buffer, value: string): boolean {
     const { length } = value;
     const start = this.#at + (length < 32 ? 1 : 2);
@@ -109,7 +109,7 @@ export class FrameWriter implements FieldSink {
     }
   }
 
-  /** Memory with room for `bytes` more. */
+  /** Returns a slab with room for `bytes` more, moving the current frame to a new one if needed. */
   #room(bytes: number): Buffer {
     if (this.#at + bytes <= this.#slab.length) return this.#slab;
     const written = this.#slab.subarray(this.#from, this.#at);
@@ -122,11 +122,11 @@ export class FrameWriter implements FieldSink {
   }
 }
 
-/** The head bytes of a text or an array, by the size of its length. */
+/** MessagePack head bytes for a string or an array, by the size of the length field. */
 interface Heads {
   readonly short: number;
   readonly shortMax: number;
-  /** Arrays have none. */
+  /** `null` for arrays, which have no format with an 8-bit length. */
   readonly bits8: number | null;
   readonly bits16: number;
   readonly bits32: number;

@@ -1,6 +1,7 @@
 /**
- * The properties of a `runOnce` result that its encoding lacks, because they are not enumerable or
- * have a symbol as their key. Only the callers on the instance of the work get them.
+ * Finds and copies the *hidden* properties of a `runOnce` result: those that encoding drops because
+ * they are not enumerable or have a symbol key. Only callers on the instance that ran the work
+ * receive them.
  */
 
 import { types } from 'node:util';
@@ -8,7 +9,7 @@ import { isPlain } from './result-codec.ts';
 
 export interface HiddenProperty {
   readonly path: string;
-  /** Whether it is a function or an accessor, or its owner is of a class with methods. */
+  /** Whether it is a function or an accessor, or belongs to an `Array` subclass with methods. */
   readonly isMethod: boolean;
 }
 
@@ -27,7 +28,7 @@ export function* hiddenIn(value: unknown, path: string = 'result'): Iterable<Hid
   if (hasEntries) yield* hiddenIn([...value], path);
 }
 
-/** A deep copy with the hidden properties. Functions and class instances in them stay shared. */
+/** Returns a deep copy, including hidden properties. Functions and class instances stay shared. */
 export function copyWithHidden(value: unknown, copies: Map<object, object> = new Map()): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (copies.has(value)) return copies.get(value);
@@ -58,7 +59,10 @@ function emptyCopyOf(value: object): object | null {
   return isPlain(value) ? Object.create(prototype) : null;
 }
 
-/** `Array.prototype` is itself an array, and the prototype of a subclass is not. */
+/**
+ * Returns whether `value` belongs to an `Array` subclass with methods. `Array.prototype` is itself
+ * an array, whereas the prototype of a subclass is not.
+ */
 function isArrayWithMethods(value: object): boolean {
   const prototype = Array.isArray(value) ? Object.getPrototypeOf(value) : null;
   return prototype !== null && !Array.isArray(prototype) && Reflect.ownKeys(prototype).length > 1;

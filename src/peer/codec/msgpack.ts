@@ -1,18 +1,19 @@
 /**
- * The only file that imports msgpackr, which knows a value by its class. Jest and jsdom bring their
- * own global classes. There, msgpackr would pack the buffers and dates of Node as plain objects.
+ * Wraps msgpackr, which no other file imports. msgpackr identifies values by their class, but Jest
+ * and jsdom have their own global classes. Without this wrapper, msgpackr would encode Node's
+ * buffers and dates as plain objects in those environments.
  */
 
 import { types } from 'node:util';
-// This entry omits msgpackr's optional native code, so all machines behave alike.
+// This entry point omits msgpackr's optional native code, so all machines behave the same.
 import { addExtension } from 'msgpackr/pack';
 
 export { Packr, Unpackr } from 'msgpackr/pack';
 
-/** The classes that msgpackr has taken as it loaded. Fake timers may replace `Date` later. */
+/** The classes that msgpackr captured when it loaded. Fake timers may replace `Date` later. */
 const known = { Date, Map, Set, Uint8Array };
 
-/** Copies a value of another realm into the class that msgpackr knows. Other values stay. */
+/** Copies a value from a different realm into msgpackr's class. Returns other values unchanged. */
 export function inOwnRealm(value: unknown): unknown {
   if (types.isDate(value) && isForeign(value, known.Date)) return new known.Date(value);
   if (types.isMap(value) && isForeign(value, known.Map)) return new known.Map(value);
@@ -23,7 +24,10 @@ export function inOwnRealm(value: unknown): unknown {
   return bytes;
 }
 
-/** A copy would lose a subclass, or a field beside the contents. */
+/**
+ * Returns whether `value` is from a different realm and can be copied without loss. A copy would
+ * lose a subclass or extra properties.
+ */
 function isForeign(value: object, own: new () => object): boolean {
   if (value instanceof own) return false;
   if (Buffer.isBuffer(value)) return true;
@@ -36,5 +40,5 @@ Object.defineProperty(Foreign, Symbol.hasInstance, {
   value: (value: unknown) => inOwnRealm(value) !== value,
 });
 
-// The package has its own copy of msgpackr, so this does not reach the application.
+// The package bundles its own msgpackr, so this extension does not affect the application.
 addExtension({ Class: Foreign, write: inOwnRealm });

@@ -1,21 +1,22 @@
 /**
- * MessagePack for the results of `runOnce`. Unlike codec.ts, this reads without a guard, because a
- * result may have dates, maps and sets. Only authenticated peers send results.
+ * Encodes and decodes `runOnce` results as MessagePack. Unlike codec.ts, it does not validate its
+ * input first, because a result may contain dates, maps and sets. Only authenticated peers send
+ * results.
  */
 
 import { isDeepStrictEqual, types } from 'node:util';
 import { inOwnRealm, Packr } from './msgpack.ts';
 
-/** The most bytes of an encoded result. */
+/** Maximum size of an encoded result, in bytes. */
 export const resultBytesMax: number = 64 * 1_024;
 
-/** A result beyond this size is not packed, so its warning has no exact size. */
+/** Results estimated to exceed this size are not encoded, so their warning has no exact size. */
 const packedBytesMax = 4 * resultBytesMax;
 
-/** With records, msgpackr tells a `Map` from an object. */
+/** `useRecords` lets msgpackr distinguish a `Map` from an object. */
 const options = { moreTypes: true, useRecords: true, copyBuffers: true };
 
-/** @throws an error that says why other peers would not get an equal value */
+/** Encodes a result as base64. @throws if it is too large, or would not decode to an equal value */
 export function encodeResult(result: unknown): string {
   const bytes = roomAfter(result, packedBytesMax) < 0 ? null : new Packr(options).pack(result);
   if (bytes === null || bytes.length > resultBytesMax) {
@@ -33,7 +34,10 @@ export function encodeResult(result: unknown): string {
   );
 }
 
-/** Subtracts the least bytes that a value needs, and stops below 0. Equal keys are packed once. */
+/**
+ * Returns `room` minus a lower bound on the value's encoded size, stopping early below 0. Object
+ * keys are not counted, because repeated keys are encoded only once.
+ */
 function roomAfter(value: unknown, room: number): number {
   if (typeof value === 'string') return room - 1 - value.length;
   if (typeof value !== 'object' || value === null) return room - 1;
@@ -52,7 +56,7 @@ function* partsOf(value: object): Iterable<unknown> {
   else for (const key of Object.keys(value)) yield Reflect.get(value, key);
 }
 
-/** The path of the first value that `copy` does not have. It ignores the sign of 0. */
+/** Returns the path of the first value that a round trip changed, or `null`. Treats -0 as 0. */
 function changedIn(sent: unknown, received: unknown, path: string): string | null {
   const value = inOwnRealm(sent);
   const copy = inOwnRealm(received);
@@ -66,14 +70,14 @@ function changedIn(sent: unknown, received: unknown, path: string): string | nul
   return null;
 }
 
-/** Under fake timers, the copy of a real date has the fake class. */
+/** Compares dates by time, because under fake timers a real date decodes to the fake class. */
 function isSameDate(value: unknown, copy: unknown): boolean {
   if (!types.isDate(value) || !types.isDate(copy)) return false;
   const isBare = value.constructor.name === 'Date' && Reflect.ownKeys(value).length === 0;
   return isBare && value.getTime() === copy.getTime();
 }
 
-/** A subclass, or a field beside the entries, would be lost. */
+/** Matches a plain `Map` or `Set`. Encoding would lose a subclass or extra properties. */
 function isCollection(value: unknown): value is Iterable<unknown> {
   if (typeof value !== 'object' || value === null) return false;
   return (
@@ -83,7 +87,7 @@ function isCollection(value: unknown): value is Iterable<unknown> {
 
 export function isPlain(value: unknown): value is Readonly<Record<string, unknown>> {
   if (typeof value !== 'object' || value === null) return false;
-  // A test runner may give each file its own `Object`.
+  // Do not compare with `Object.prototype`: a test runner may give each file its own `Object`.
   const prototype: unknown = Object.getPrototypeOf(value);
   return Array.isArray(value) || prototype === null || Object.getPrototypeOf(prototype) === null;
 }
