@@ -1,14 +1,16 @@
 /**
- * Decides whether to link to an authenticated peer. Both sides ask before their last message.
+ * Decides whether to link to an authenticated peer. Each side runs this check before it sends its
+ * last handshake message.
  *
- * If two processes have one id, the second is refused while the first still sends. A voter whose
- * machine crashed seems alive for `silencePerLease`. That is less than the half lease after which a
- * refusal is fatal for its successor.
+ * If two processes use the same id, the second is refused while the first is still sending. After
+ * its machine crashes, a voter appears alive for `silencePerLease` of a lease. That is less than
+ * half a lease, after which the refusals would make its replacement close.
  *
- * A voter of another service may dial a reused address. If both services have the same mesh name
- * and secret, only the addresses of the other voters differ: the voter is from "elsewhere". Valid
- * peers can differ in the same way. So this peer dials the voter, and trusts the process that
- * answers. A process from elsewhere is linked only if no process has answered for a lease.
+ * A voter of a different service may dial a reused address. If both services have the same mesh
+ * name and secret, the only sign is an *address mismatch*: the peers have different addresses for
+ * the other voters. Peers of one mesh can differ in the same way, so this peer dials the voter and
+ * trusts the process that responds. It accepts a mismatched process only if no process has
+ * responded for one lease.
  */
 
 import {
@@ -32,7 +34,7 @@ export interface Applicant {
 export interface Admission {
   readonly us: PeerId;
   readonly mesh: CurrentMesh;
-  /** `undefined` for an unknown member. */
+  /** State of the link to the applicant, or `undefined` if it is an unknown member. */
   readonly remote: Remote | undefined;
   /** Whether this peer is a voter in recovery, which may not know its mesh yet (rule 16.5). */
   readonly isStarting?: boolean;
@@ -42,8 +44,8 @@ export interface Admission {
 }
 
 /**
- * How long a link can be silent while the peer lives. An idle link carries a frame at least every
- * sixth of a lease. This is twice that, and some slack.
+ * Fraction of a lease for which a running peer may send nothing. An idle link carries a frame at
+ * least every sixth of a lease, and this is twice that interval plus a margin.
  */
 const silencePerLease = 2 / 5 + 1 / 20;
 
@@ -57,7 +59,8 @@ export function findObjection(applicant: Applicant, admission: Admission): Objec
   if (remote.hasOtherAddresses(peer)) {
     if (conflict !== null) return elsewhere(applicant, admission);
     if (remote.state.state !== 'up') {
-      // Dial the expected address first, before a process from elsewhere takes the voter's place.
+      // Wait for the first dial to the expected address, so that a mismatched process cannot take
+      // the voter's place.
       if (remote.isFirstDial) return crossing;
       return nowMs - remote.downSinceMs < mesh.options.leaseMs
         ? elsewhere(applicant, admission)
@@ -66,14 +69,14 @@ export function findObjection(applicant: Applicant, admission: Admission): Objec
   }
   if (conflict !== null) return conflict;
   const { state } = remote;
-  // The dial of the smaller id wins, but only once it is open: it may never connect.
+  // The dial by the smaller id wins, but only once it is open, because it may never connect.
   if (state.state === 'dialling' && state.opened && dialledBy === 'them' && peer.id > us) {
     return crossing;
   }
   return null;
 }
 
-/** Objects if another process with the same id is newer, or still sends. */
+/** Returns an objection if another process with the same id is newer or is still sending. */
 function findConflict(
   applicant: Applicant,
   remote: Remote,
@@ -118,7 +121,7 @@ function checkMembership(identity: PeerIdentity, admission: Admission): Objectio
   const { id: peer, wantsToVote } = identity;
   const { voters } = mesh;
   const { members } = mesh.options;
-  // Two founded meshes may have the same voters and options (rule 13.9).
+  // Compare origins, as two bootstrapped meshes can have the same voters and options (rule 13.9).
   if (identity.founded !== mesh.founded || mesh.founded === 0) {
     const hasFixed = identity.founded === undefined || mesh.founded === undefined;
     const why = hasFixed ? 'only one of them uses the discover option' : 'a new mesh is forming';
@@ -129,7 +132,8 @@ function checkMembership(identity: PeerIdentity, admission: Admission): Objectio
     };
   }
   if (mesh.dialled.includes(peer)) return null;
-  // Even without members, a wish to vote and the news of a change need a link (rule 16.10).
+  // Even with `members: false`, a peer needs a link to become a voter or to learn of a
+  // configuration change (rule 16.10).
   const hasWish = mesh.hasFixedIds && wantsToVote !== undefined;
   const isWelcome = hasWish && (wantsToVote || isStarting || mesh.state.target?.members);
   if (!members && !isWelcome) {
@@ -138,7 +142,8 @@ function checkMembership(identity: PeerIdentity, admission: Admission): Objectio
       'Check its id, or restart the voters with members: true, one at a time';
     return { code: 'not-a-member', detail, newest: null };
   }
-  // After a change, one of the two may know more. The link then tells the other (rule 12.14).
+  // Two members may link after a configuration change, because one of them may have a newer state
+  // to pass on (rule 12.14).
   if (!voters.includes(us) && !hasWish && !identity.hasChanged && isFirstState(mesh.state)) {
     const detail =
       `Neither ${us} nor ${peer} is among the voters ${voters.join(' ')}. Members connect only ` +
@@ -150,7 +155,10 @@ function checkMembership(identity: PeerIdentity, admission: Admission): Objectio
   return { code: 'crowded', detail, newest: null };
 }
 
-/** A peer of version 2 cannot follow a proposal, so it links only between them (rule 12.13). */
+/**
+ * Decides whether a version 2 peer may link. Such a peer cannot acknowledge a proposal, so it links
+ * only outside joint consensus (rule 12.13).
+ */
 export class VersionGate {
   readonly #mesh: CurrentMesh;
   #closedUntilMs = Number.NEGATIVE_INFINITY;
@@ -159,14 +167,17 @@ export class VersionGate {
     this.#mesh = mesh;
   }
 
-  /** @param compared the options that the handshake compared. The mesh may have changed since */
+  /** @param compared options that the handshake compared. The mesh may have changed since then */
   admits(compared: MeshOptions | undefined, nowMs: number): boolean {
     const { options, state } = this.#mesh;
     if (state.target !== null || nowMs < this.#closedUntilMs) return false;
     return compared !== undefined && isSameOptions(compared, options);
   }
 
-  /** The old peer may count the forgotten votes of a voter that skips its lease (rule 16.12). */
+  /**
+   * Refuses version 2 peers for one lease after a proposal, because they could still count the
+   * forgotten votes of a voter that skips its recovery wait (rule 16.12).
+   */
   onMeshChanged(nowMs: number): void {
     const { hasFixedIds, options, state } = this.#mesh;
     if (!hasFixedIds || !options.members || state.ballot === 0) return;

@@ -1,25 +1,26 @@
 /**
- * Delays before a retry of a dial, a campaign or failed work. Delays grow, so that a peer that is
- * down costs little. They have jitter, so that peers that fail together do not retry together.
+ * Computes retry delays for dials, election campaigns and failed work. The delays grow
+ * exponentially, so that a peer that is down causes little load. Jitter keeps peers that fail
+ * together from retrying together.
  */
 
 /**
  * Why the last link or dial ended.
  *
- * - `lost`, `failed`: the link broke, or a dial got no answer. The peer may return at any time.
- * - `refused`: one side refuses the other. An operator must correct the cause.
- * - `duplicate`: the peer has a link to another process with our id. After a crash, this ends
- *   within a part of a lease, so retries are frequent.
+ * - `lost`, `failed`: the link broke, or a dial got no response. The peer may return at any time.
+ * - `refused`: one side refused the other. An operator must fix the cause.
+ * - `duplicate`: the peer is linked to another process with our id. If that process has crashed,
+ *   the refusals stop within a fraction of a lease, so retries are frequent.
  */
 export type Setback = 'lost' | 'failed' | 'refused' | 'duplicate';
 
-/** How long to wait at first, and at most. */
+/** Initial and maximum retry delay. */
 export interface Waits {
   readonly firstMs: number;
   readonly maxMs: number;
 }
 
-/** The longest time from a refusal to the next dial, in milliseconds. */
+/** Maximum delay between a refusal and the next dial, in milliseconds. */
 export const refusedRedialMsMax = 10_000;
 
 const waits: Readonly<Record<Exclude<Setback, 'duplicate'>, Waits>> = {
@@ -33,18 +34,19 @@ export interface Redial {
   /** Failed dials since the last link: 1 after the first failure. */
   readonly attempts: number;
   readonly leaseMs: number;
-  /** At least 0, less than 1. */
+  /** Random number in [0, 1), for jitter. */
   readonly random: number;
 }
 
 export function redialDelayMs(redial: Redial): number {
   if (redial.setback !== 'duplicate') return delayMs(waits[redial.setback], redial);
-  // Several dials must fit between the expiry of an old link and the fatal refusal (admission.ts).
+  // Several dials must fit between the moment the old link expires and the moment the refusals
+  // become fatal (see admission.ts).
   const waitMs = Math.max(redial.leaseMs / 40, 5);
   return delayMs({ firstMs: waitMs, maxMs: waitMs }, redial);
 }
 
-/** Doubles the delay with each attempt. Returns between half and all of that delay. */
+/** Returns a delay that doubles with each attempt. Jitter reduces it by up to half. */
 export function delayMs(
   { firstMs, maxMs }: Waits,
   { attempts, random }: Pick<Redial, 'attempts' | 'random'>,

@@ -1,9 +1,10 @@
 /**
- * Keeps one authenticated link to each reachable peer. It knows nothing about locks, and holds no
- * timer: the driver calls `wake` at `nextWakeMs`.
+ * Maintains one authenticated link to each reachable peer. This layer is independent of locks, and
+ * has no timer of its own: the driver calls `wake` at `nextWakeMs`.
  *
- * `Inbound` owns an accepted connection until its handshake ends. `Remote` holds the state of
- * each peer. If two peers dial at once, the connection of the smaller id stays (admission.ts).
+ * `Inbound` owns accepted connections during their handshake, and `Remote` tracks the link to each
+ * peer. If two peers dial each other concurrently, the connection dialed by the smaller id is kept
+ * (see admission.ts).
  */
 
 import { isFirstState } from '../../protocol/model/configuration.ts';
@@ -38,58 +39,61 @@ import { withSeal } from './sealed-connection.ts';
 import type { Succession } from './succession.ts';
 
 export interface ConnectionsOptions extends RemotesOptions {
-  /** Greater than that of every earlier start of this peer. */
+  /** Incarnation of this peer, which is greater at each start. */
   readonly incarnation: Incarnation;
-  /** Whether this peer votes now; `null` if it is no voter. */
+  /** Returns this peer's current voting status, or `null` if it is not a voter. */
   precedence(): Precedence | null;
   readonly port: Port;
-  /** Up to 4 secrets. Each makes and verifies proofs, so that secrets can be rotated. */
+  /** Up to 4 secrets. All are used to create and verify proofs, so that they can be rotated. */
   readonly secrets: readonly string[];
   readonly observers?: ObserverGate;
-  /** Set if this process may have to wait for the old process with its id. */
+  /** Set if this process may have to wait for an old process with the same id. */
   readonly succession?: Succession | undefined;
 }
 
 /**
- * Events come from the transport's callbacks and from `wake`. None comes from `send`, `drop` or
- * `status`, or after the call of `close`. For each peer, `onUp` alternates with `onDown` or `drop`.
+ * Events are emitted from transport callbacks and from `wake`. They are never emitted from `send`,
+ * `drop` or `status`, or after `close`. For each peer, `onUp` alternates with `onDown` or `drop`.
  */
 export interface ConnectionsEvents {
-  /** A link is open, and both ends are authenticated. They speak this version of the wire. */
+  /** A link is open and both ends are authenticated. `version` is the negotiated wire version. */
   onUp(peer: PeerId, incarnation: Incarnation, version: number): void;
-  /** An authenticated peer has connected to ask for reports of founding. */
+  /** An authenticated peer has connected to request discovery reports. */
   onSeeker?(connection: Connection): void;
   /** The link broke or was replaced. Not called for `drop` or `refuse`. */
   onDown(peer: PeerId, reason: string): void;
   /** The bytes are valid only during the call. */
   onMessage(peer: PeerId, bytes: Uint8Array, remote: string): void;
-  /** A handshake failed, or a peer sent a malformed message. Already rate-limited. */
+  /** A handshake failed, or a peer sent a malformed message. Calls are rate-limited. */
   onRefused(refusal: Refusal): void;
-  /** A peer of this mesh was refused, or refused this one, because its mesh options differ. */
+  /** This peer and another peer of the mesh cannot link, because their mesh options differ. */
   onOptionsMismatch(mismatch: Omit<OptionsDiffer, 'type'>, detail: string): void;
   /**
-   * Fatal: a peer has refused us as a duplicate for half a lease, and the other process with our id
-   * may have a quorum.
+   * Fatal: a peer has refused this process as a duplicate for half a lease, and the other process
+   * with the same id may have a quorum.
    */
   onDuplicate(detail: string): void;
-  /** A peer knows a newer incarnation of this peer, so our wall clock was set back. */
+  /** A peer has seen a newer incarnation of this peer, so our wall clock was set back. */
   onStale(newest: Incarnation): void;
-  /** A link that was full takes messages again. */
+  /** A link that was full accepts messages again. */
   onDrained(): void;
-  /** `nextWakeMs` may have become sooner. */
+  /** `nextWakeMs` may have moved earlier. */
   onScheduled(): void;
 }
 
 /**
- * A link with a larger backlog is full, and the core holds further messages back. So sent messages
- * are fresh, and the operating system always has enough to send.
+ * Backlog size above which a link is full, and the core holds back further messages. This keeps
+ * sent messages fresh, while the operating system always has enough data to send.
  */
 const fullBytes = 64 * 1024;
 
-/** The shortest handshake timeout. A loaded machine needs this time. */
+/** Minimum handshake timeout. A busy machine needs this much time. */
 const handshakeMsMin = 250;
 
-/** At most half a lease, or a silent connection would separate two peers for many leases. */
+/**
+ * Returns the handshake timeout. It is capped at half a lease, because an unresponsive connection
+ * could otherwise keep two peers unlinked for many leases.
+ */
 function handshakeTimeoutOf({ limits, mesh }: ConnectionsOptions): number {
   return Math.min(limits.handshakeTimeoutMs, Math.max(handshakeMsMin, mesh.options.leaseMs / 2));
 }
@@ -100,7 +104,7 @@ export class Connections {
   readonly #events: ConnectionsEvents;
   readonly #remotes: Remotes;
   readonly #inbound: Inbound;
-  /** Applies once to connecting, and once to the handshake. */
+  /** Timeout for connecting, and then again for the handshake. */
   readonly #dialMs: number;
   readonly #versionGate: VersionGate;
   readonly #reports = new RefusalReports();
@@ -128,7 +132,7 @@ export class Connections {
     this.#dialMs = handshakeTimeoutOf(options);
   }
 
-  /** Accepts the connections of the port from now on, and dials the voters. */
+  /** Starts accepting connections from the port, and dials the voters. */
   start(): void {
     if (this.#isClosed) return;
     this.#options.port.user = {
@@ -139,12 +143,12 @@ export class Connections {
     this.wake();
   }
 
-  /** Peers whose links take no more messages until `onDrained`. */
+  /** Peers whose links accept no more messages until `onDrained`. */
   get full(): ReadonlySet<PeerId> {
     return this.#full;
   }
 
-  /** Whether a write to a voter is unfinished. TLS finishes a write only in the next turn. */
+  /** Whether a write to a voter is pending. TLS completes a write only in the next turn. */
   get hasBacklog(): boolean {
     for (const { state } of this.#remotes.voters()) {
       if (state.state === 'up' && state.connection.backlog > 0) return true;
@@ -152,7 +156,7 @@ export class Connections {
     return false;
   }
 
-  /** Whether a frame for a voter would leave now, and keep no later frame waiting. */
+  /** Whether a frame for a voter would be sent immediately, without delaying later frames. */
   get writesAtOnce(): boolean {
     for (const { state } of this.#remotes.voters()) {
       if (state.state !== 'up') continue;
@@ -161,7 +165,10 @@ export class Connections {
     return true;
   }
 
-  /** Drops the bytes if the peer has no link. Closes a link whose backlog is too large. */
+  /**
+   * Sends a message, or drops it if the peer is not linked. Closes the link instead if its backlog
+   * is too large.
+   */
   send(peer: PeerId, bytes: Uint8Array): void {
     const state = this.#remotes.find(peer)?.state;
     if (state?.state !== 'up' || this.#isClosed) return;
@@ -174,32 +181,32 @@ export class Connections {
     this.write(peer, connection, bytes);
   }
 
-  /** Sends on the current link, however large its backlog is. */
+  /** Sends on the current link, regardless of the size of its backlog. */
   write(peer: PeerId, connection: Connection, bytes: Uint8Array): void {
     const most = this.#options.limits.backlogBytesMax;
     connection.send(bytes);
     if (connection.backlog > Math.min(fullBytes, most)) this.#full.add(peer);
   }
 
-  /** The current link to a peer, if that peer answers observers. */
+  /** Returns the link to a peer, provided that the peer serves observers. */
   toReporter(peer: PeerId): Connection | undefined {
     const state = this.#remotes.find(peer)?.state;
     return state?.state === 'up' && state.isReporter ? state.connection : undefined;
   }
 
-  /** Closes the link to a peer, and redials later. A string is the core's `UnlinkReason`. */
+  /** Closes the link to a peer, and redials later. A string `why` is the core's `UnlinkReason`. */
   drop(peer: PeerId, why: string | Cause): void {
     const code = why === 'silent' ? 'timeout' : why === 'clock-ahead' ? why : 'closed';
     this.#drop(peer, 'lost', typeof why === 'string' ? { code, detail: why } : why);
   }
 
-  /** Like `drop`, after a malformed message. Reports the peer, and redials later. */
+  /** Like `drop`, but for a peer that sent a malformed message. Also reports the refusal. */
   refuse(peer: PeerId, detail: string): void {
     const address = this.#drop(peer, 'refused', { code: 'closed', detail });
     if (address !== undefined) this.#reportMalformed(peer, address, detail);
   }
 
-  /** Follows `mesh` to its new voters. The driver calls `wake` in time for their dials. */
+  /** Applies the mesh's new voter list. The driver then calls `wake` when their dials are due. */
   onMeshChanged(): void {
     if (this.#isClosed) return;
     this.#remotes.followMesh();
@@ -218,19 +225,19 @@ export class Connections {
     }
   }
 
-  /** When `wake` is next due, on the monotonic clock. */
+  /** Returns when `wake` is next due, on the monotonic clock. */
   nextWakeMs(): number | undefined {
     const dialAtMs = Math.max(this.#remotes.wakeAtMs, this.#dialsFromMs);
     const wakeAtMs = Math.min(this.#inbound.wakeAtMs, dialAtMs);
     return wakeAtMs === Number.POSITIVE_INFINITY ? undefined : wakeAtMs;
   }
 
-  /** The state of the links to the other voters, then to members. */
+  /** Returns the status of each link: voters first, then members. */
   status(): readonly LinkStatus[] {
     return this.#remotes.all().map((remote) => remote.status());
   }
 
-  /** Closes all connections. A link sends its backlog first, for which `Port.drain` waits. */
+  /** Closes all connections. Links send their backlog first, and `Port.drain` waits for that. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -246,7 +253,7 @@ export class Connections {
     return this.#options.succession?.dialsFromMs ?? Number.NEGATIVE_INFINITY;
   }
 
-  /** This peer, as a refusal describes it. */
+  /** This peer's options, in the form that `causeOf` needs to describe a refusal. */
   get #self() {
     return { ...this.#options, mesh: this.#options.mesh.options };
   }
@@ -265,7 +272,7 @@ export class Connections {
     if (remote !== undefined) this.#checkOwnIdentity(remote, refused);
   }
 
-  /** If the peer links through an accepted connection first, this dial's events are ignored. */
+  /** Dials a peer. If an inbound connection links first, this dial's events are ignored. */
   #dial(remote: Remote, url: string, nowMs: number): void {
     const { peer } = remote;
     const connection = this.#options.port.dial(url);
@@ -297,7 +304,7 @@ export class Connections {
   #expireDial(remote: Remote, { connection, opened }: Dialling): void {
     const detail = `${redactUrl(remote.url ?? '')} did not respond within ${this.#dialMs} ms`;
     connection.destroy(detail);
-    // Only a connection that opened and then stayed silent is reported as a refusal.
+    // A timeout counts as a refusal only if the connection had opened.
     if (!opened) return this.#onDialFailed(remote, connection, { code: 'timeout', detail });
     this.#onDialRefused(remote, connection, refuseUnauthenticated('timeout', detail, remote.peer));
   }
@@ -338,7 +345,7 @@ export class Connections {
       before.connection.close(reason);
       this.#events.onDown(peer.id, reason);
     }
-    // The driver may have called `close` within `onDown`.
+    // The driver may have called `close` from `onDown`.
     if (this.#isUp(remote, connection)) this.#events.onUp(peer.id, peer.incarnation, peer.version);
     this.#events.onScheduled();
   }
@@ -377,12 +384,12 @@ export class Connections {
     });
   }
 
-  /** Whether `connection` is the current link. Events of an older link are ignored. */
+  /** Returns whether `connection` is the current link. Events from older links are ignored. */
   #isUp({ state }: Remote, connection: Connection): boolean {
     return !this.#isClosed && state.state === 'up' && state.connection === connection;
   }
 
-  /** Returns the address of the closed link; `undefined` if there was no link. */
+  /** Closes the link and returns its remote address, or `undefined` if there was no link. */
   #drop(peer: PeerId, setback: Setback, cause: Cause): string | undefined {
     const remote = this.#remotes.find(peer);
     if (remote?.state.state !== 'up' || this.#isClosed) return undefined;
@@ -393,11 +400,14 @@ export class Connections {
     return connection.remote;
   }
 
-  /** Shows enough of the mesh for a peer with other options to recognize it (rules 12.2, 16.13). */
+  /**
+   * Builds the handshake options. They include enough about the mesh for a peer with different
+   * options to recognize it (rules 12.2 and 16.13).
+   */
   #handshakeOptions(connection: Connection, dialledBy: Applicant['dialledBy']): HandshakeOptions {
     const { id, incarnation, mesh, secrets } = this.#options;
     const { first, founded, hasFixedIds, options, state } = mesh;
-    // Marks tell two services with the same ids apart. Unique ids need none.
+    // Address hashes distinguish two services that use the same ids. Unique ids do not need them.
     const hasMarks = hasFixedIds || isFirstState(state);
     const wantsToVote = first.mesh.voters.includes(id);
     return {
@@ -427,7 +437,8 @@ export class Connections {
     }
     const remote = this.#remotes.find(applicant.peer.id);
     if (applicant.dialledBy === 'us') remote?.answered(applicant.peer);
-    // An inbound connection shows only that the old process has closed its HTTP server.
+    // While waiting for the old process, refuse inbound connections. They prove only that it has
+    // closed its HTTP server, not that it has exited.
     else if (this.#options.succession?.isWaiting(this.#runtime.monotonic())) return crossing;
     return findObjection(applicant, {
       us: this.#options.id,
@@ -439,7 +450,7 @@ export class Connections {
     });
   }
 
-  /** An authenticated refusal can show that this process is a duplicate, or is stale. */
+  /** Checks whether an authenticated refusal shows that this process is a duplicate or stale. */
   #checkOwnIdentity(remote: Remote, { objection, byUs, authenticated }: Refused): void {
     const { code, detail, newest } = objection;
     if (byUs || !authenticated || code === 'crossing') return;
@@ -455,7 +466,7 @@ export class Connections {
     this.#events.onStale(newest);
   }
 
-  /** Whether the voters that are not linked are too few for a quorum of another process. */
+  /** Whether this peer is linked to enough voters to deny a quorum to a duplicate process. */
   get #blocksOtherQuorum(): boolean {
     const { quorum, voters } = this.#options.mesh.options;
     const linked = voters.filter((voter) => this.#remotes.find(voter)?.state.state === 'up');
@@ -467,7 +478,7 @@ export class Connections {
     this.#reportLimited({ code: 'malformed', detail, cause, peer, remote, byUs: true }, true);
   }
 
-  /** @param peer `null` for a client that this peer refused */
+  /** @param peer `null` if this peer refused a client's certificate */
   #reportCertificate(peer: PeerId | null, remote: string, cause: Cause): void {
     if (this.#isClosed) return;
     const { detail } = cause;

@@ -1,4 +1,7 @@
-/** The connection of an observer, a seeker or a probe, which asks questions and makes no link. */
+/**
+ * Opens an authenticated connection that never becomes a link. It is used by observers, by
+ * discovery queries (the `seeker` role), and to probe a voter's URL.
+ */
 
 import { assert } from '../../protocol/model/assert.ts';
 import { incarnation, peerId } from '../../protocol/model/ids.ts';
@@ -40,16 +43,19 @@ const notLockmesh: Cause = {
 };
 
 export class Dial {
-  /** `prove` replaces it with a sealed connection, if it needs a seal. */
+  /** The connection. `prove` replaces it with an encrypted one if encryption is required. */
   connection: Connection;
   readonly #url: string;
   readonly #options: DialOptions;
   readonly #deadlineMs: number;
   readonly #handshake: DiallerHandshake;
-  /** The third message of the handshake, once the listener is authenticated. */
+  /** Third handshake message, available once the listener is authenticated. */
   #proof: Uint8Array | null = null;
 
-  /** Call `greet` or `probe` at once. After `greet`, the caller must end the connection. */
+  /**
+   * Starts the dial. Call `greet` or `probe` immediately. After `greet`, the caller must close the
+   * connection.
+   */
   constructor(url: string, options: DialOptions) {
     const { role = 'observer', runtime, secrets, timeoutMs } = options;
     this.#url = url;
@@ -58,7 +64,7 @@ export class Dial {
     this.connection = runtime.transport.dial(url);
     const greeting = {
       versions: protocolVersions,
-      // A listener refuses its own id, and a peer also probes its own url.
+      // Use a placeholder id, because a listener refuses its own id and a peer may probe itself.
       id: peerId(`lockmesh.${role}`),
       incarnation: incarnation(1),
       nonce: runtime.randomBytes(nonceBytes),
@@ -67,7 +73,7 @@ export class Dial {
     this.#handshake = new DiallerHandshake({ ...greeting, role, secrets }, null);
   }
 
-  /** The id that the listener gave. */
+  /** The id that the listener reported. */
   get peer(): string | null {
     return this.#handshake.answer?.id ?? null;
   }
@@ -88,10 +94,10 @@ export class Dial {
   }
 
   /**
-   * Greets, and hangs up. A listener of any version forgets such a connection without a warning,
-   * and its link to this peer stays.
+   * Runs the first half of the handshake and disconnects. Listeners of all versions discard such a
+   * connection without a warning, and keep their link to this peer.
    *
-   * @returns `null` if this voter answers, and has the secret
+   * @returns `null` if the expected voter responds and has the secret
    */
   async probe(voter: string): Promise<DialError | null> {
     const outcome = await this.greet().catch((error: unknown) => {
@@ -108,7 +114,7 @@ export class Dial {
     this.connection.destroy('The probe has ended');
   }
 
-  /** Gives the listener's next message to the handshake. */
+  /** Waits for the listener's next message, and passes it to the handshake. */
   async #next(): Promise<HandshakeStep> {
     const { runtime, timeoutMs } = this.#options;
     const ms = Math.max(0, this.#deadlineMs - runtime.monotonic());
@@ -118,7 +124,7 @@ export class Dial {
         onMessage: (message) => resolve(Buffer.from(message)),
         onClose: (reason, misused, cause = readCause(reason)) => {
           if (misused) return reject(new DialError({ code: 'other-service', detail: reason }));
-          // A transport may quote the url, with its password.
+          // The transport's message may contain the URL, including its password.
           const detail = cause.detail.replaceAll(this.#url, redactUrl);
           reject(new DialError({ ...cause, detail }));
         },
@@ -139,7 +145,8 @@ export class Dial {
       if (side !== undefined) return lackOfSecret(side, peer);
       return { code: 'secret', detail: `${peer} uses a different secret` };
     }
-    // The handshake drops unauthenticated words. An asker only shows them, so it may read them.
+    // The handshake discards unauthenticated objections. Reading one here is safe, because the text
+    // is only displayed.
     const envelope = byUs || authenticated ? undefined : parseEnvelope(message);
     const { code, detail } = (envelope && parseObjection(envelope.body)) ?? objection;
     if (code !== 'version' && code !== 'crowded') return notLockmesh;
@@ -147,7 +154,7 @@ export class Dial {
   }
 }
 
-/** Dials with the secrets and the timeout of a peer. */
+/** Starts a dial that uses a peer's secrets and handshake timeout. */
 export function dialFrom(peer: { options: ResolvedOptions; runtime: Runtime }, url: string): Dial {
   const { linkLimits: limits, secrets } = peer.options;
   return new Dial(url, { runtime: peer.runtime, secrets, timeoutMs: limits.handshakeTimeoutMs });

@@ -1,6 +1,7 @@
 /**
- * Accepted connections in their handshake, limited in number and in time. At the limit, the oldest
- * is closed, because a real peer finishes quickly. A refused client counts until it disconnects.
+ * Runs the handshake on accepted connections, and limits their number and duration. At the limit,
+ * the oldest connection is closed, because a real peer finishes quickly. A refused client counts
+ * toward the limit until it disconnects.
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
@@ -9,7 +10,7 @@ import { type Refused, refuseUnauthenticated } from '../handshake/handshake-refu
 import type { Connection } from '../runtime/transport.ts';
 
 export interface InboundEvents {
-  /** The receiver must attach its own handlers. */
+  /** The handshake succeeded. The receiver must attach its own handlers to the connection. */
   onLinked(connection: Connection, linked: Linked): void;
   onRefused(connection: Connection, refused: Refused): void;
 }
@@ -24,7 +25,7 @@ interface Client {
 export class Inbound {
   readonly #max: number;
   readonly #events: InboundEvents;
-  /** Oldest first, which is also the order of the deadlines. */
+  /** Clients in order of arrival, which is also the order of their deadlines. */
   readonly #clients = new Set<Client>();
 
   constructor(max: number, events: InboundEvents) {
@@ -32,7 +33,7 @@ export class Inbound {
     this.#events = events;
   }
 
-  /** When the next deadline comes; Infinity when there is none. */
+  /** Earliest handshake deadline, or Infinity if there is none. */
   get wakeAtMs(): number {
     for (const client of this.#clients) return client.deadlineMs;
     return Number.POSITIVE_INFINITY;
@@ -63,8 +64,8 @@ export class Inbound {
   }
 
   /**
-   * Closes the other handshakes of `peer`, which has just linked and has abandoned them. Otherwise,
-   * a late message could replace the live connection with a dead one.
+   * Closes the remaining handshakes of a peer that has just linked, and so has abandoned them.
+   * Otherwise, a late message could replace the live connection with a dead one.
    */
   supersede(peer: PeerId): void {
     for (const client of this.#clients) {

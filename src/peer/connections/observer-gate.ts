@@ -1,10 +1,13 @@
-/** Keeps observers and their messages away from the core. See docs/internals/observers.md. */
+/**
+ * Routes observer connections and messages to a lazily loaded service, so that they never reach the
+ * core. See docs/internals/observers.md.
+ */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { Objection } from '../handshake/handshake-messages.ts';
 import type { Connection } from '../runtime/transport.ts';
 
-/** No method throws. */
+/** The service that responds to observers. Its methods never throw. */
 export interface ObserverService {
   onObserver(connection: Connection): void;
   /** `peer` is set if the connection is a link. */
@@ -12,7 +15,7 @@ export interface ObserverService {
   onClose(connection: Connection): void;
 }
 
-/** MessagePack never uses this byte, so no frame begins with it. */
+/** First byte of an observer message on a link. MessagePack never uses it, so no frame does. */
 export const observerMark = 0xc1;
 
 const observersMax = 16;

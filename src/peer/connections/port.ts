@@ -1,6 +1,7 @@
 /**
- * The listener and the open sockets of a peer, for its whole life. It outlasts each core, because a
- * free port means an ended process: to a founder (rule 13.2), and to the next process with this id.
+ * Owns a peer's listener and tracks its open sockets. The listener stays open when the core is
+ * replaced, because a free port signals that the process has exited. Both a bootstrapping peer
+ * (rule 13.2) and the next process with this id rely on that signal.
  */
 
 import { isError } from '../api/words.ts';
@@ -13,7 +14,9 @@ import { Waiters } from '../runtime/wait.ts';
 const drainMs = 1_000;
 
 export class Port {
-  /** The present core. Without one, an accepted connection breaks, and its peer dials again. */
+  /**
+   * The current core's handlers. While `null`, accepted connections are closed, and peers redial.
+   */
   user: { onAccepted(connection: Connection): void; readonly onRefused: OnRefused } | null = null;
   readonly #transport: Transport;
   readonly #connections = new Set<Connection>();
@@ -25,12 +28,12 @@ export class Port {
     this.#transport = transport;
   }
 
-  /** `null` until the peer listens. */
+  /** The listener's URL, or `null` until the peer is listening. */
   get url(): string | null {
     return this.#listener?.url ?? null;
   }
 
-  /** Listens, unless it does already. @throws {ConfigError} if it cannot */
+  /** Starts listening, unless already listening. @throws {ConfigError} if listening fails */
   async open(): Promise<void> {
     try {
       this.#opening ??= this.#transport.listen(
@@ -44,7 +47,7 @@ export class Port {
     }
   }
 
-  /** Like `open`, but a port in use is no fault: `url` stays `null`. */
+  /** Like `open`, but resolves if the port is in use. In that case, `url` stays `null`. */
   openIfFree(): Promise<void> {
     return this.open().catch((error: unknown) => {
       const cause = isError(error) ? error.cause : undefined;
@@ -56,7 +59,7 @@ export class Port {
     return this.#track(this.#transport.dial(url));
   }
 
-  /** Resolves once all connections are gone. Their owners must have closed them. */
+  /** Resolves once all connections have closed. Their owners must close them first. */
   async drain(runtime: Pick<Runtime, 'setTimer'>): Promise<void> {
     if (this.#connections.size === 0) return;
     const timer = runtime.setTimer(drainMs, () => {
@@ -66,7 +69,7 @@ export class Port {
     timer.cancel();
   }
 
-  /** Stops listening. Never rejects, and a second call does nothing. */
+  /** Stops listening. Idempotent, and never rejects. */
   async close(): Promise<void> {
     const opening = this.#opening;
     this.#opening = undefined;

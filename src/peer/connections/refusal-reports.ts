@@ -1,6 +1,7 @@
 /**
- * Limits reports of refusals to one in `intervalMs` for each kind and machine. Unauthenticated
- * clients can use many addresses, so they also share one budget. They cannot crowd out peers.
+ * Rate-limits refusal reports to one per `intervalMs` for each kind of refusal and remote machine.
+ * Unauthenticated clients can use many addresses, so they also share a single budget, which keeps
+ * them from crowding out reports about peers.
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
@@ -13,13 +14,13 @@ export interface Refusal {
   /** A sentence for the log. */
   readonly detail: string;
   readonly cause: Cause;
-  /** The id that the other side gave, perhaps unauthenticated; `null` if it gave none. */
+  /** The id that the other side claimed, possibly unauthenticated, or `null` if it sent none. */
   readonly peer: PeerId | null;
-  /** The other end of the connection. */
+  /** Remote address of the connection. */
   readonly remote: string;
-  /** Whether we refused, or were refused. */
+  /** Whether this peer refused the other side, rather than the reverse. */
   readonly byUs: boolean;
-  /** How many similar refusals were suppressed since the last report. */
+  /** Number of similar refusals suppressed since the last report. */
   readonly suppressed: number;
 }
 
@@ -27,7 +28,7 @@ type ReportedRefusal = Omit<Refusal, 'suppressed'> & { readonly authenticated: b
 
 export const intervalMs = 60_000;
 
-/** Reports about unauthenticated clients in one interval. */
+/** Maximum number of reports about unauthenticated clients per interval. */
 export const unauthenticatedReportsMax = 20;
 
 const kindsMax = 256;

@@ -1,12 +1,12 @@
 /**
- * The state of the link to one other peer.
+ * Tracks the state of the link to one other peer.
  *
  *                 dial due                 welcomed
  *         waiting ────────▶ dialling ─────────────────▶ up
  *            ▲  ▲──────────────┘ failed, refused         │
  *            └───────────────────────────────────────────┘ lost, dropped
  *
- * An authenticated inbound connection leads to `up` from any state. It replaces a dial or a link.
+ * An authenticated inbound connection leads to `up` from any state, replacing any dial or link.
  */
 
 import type { Incarnation, PeerId } from '../../protocol/model/ids.ts';
@@ -19,7 +19,7 @@ import type { Runtime } from '../runtime/runtime.ts';
 import type { Connection } from '../runtime/transport.ts';
 import { redialDelayMs, type Setback } from './backoff.ts';
 
-/** The link to one peer. `sinceMs` is on the monotonic clock. */
+/** Status of the link to one peer. `sinceMs` is on the monotonic clock. */
 export type LinkStatus =
   | {
       readonly state: 'up';
@@ -27,20 +27,20 @@ export type LinkStatus =
       readonly sinceMs: number;
       readonly incarnation: Incarnation;
       readonly remote: string;
-      /** As in `Connection`. A sealed link is not exposed. */
+      /** See `Connection.isExposed`. An encrypted link is not exposed. */
       readonly isExposed: boolean;
     }
   | {
       readonly state: 'down';
       readonly peer: PeerId;
       readonly sinceMs: number;
-      /** When the last message came on a link; -Infinity if none has. */
+      /** When the last message arrived on a link, or -Infinity if none has. */
       readonly heardAtMs: number;
-      /** `null` if the peer is never dialled. */
+      /** URL to dial, or `null` if the peer is never dialed. */
       readonly address: string | null;
-      /** Consecutive failed dials and short-lived links. */
+      /** Number of consecutive failed dials and short-lived links. */
       readonly attempts: number;
-      /** Why the last dial or link ended; `null` if none has ended. */
+      /** Why the last dial or link ended, or `null` if none has ended. */
       readonly lastError: string | null;
       readonly cause: Cause | null;
     };
@@ -48,7 +48,7 @@ export type LinkStatus =
 export type RemoteState =
   | {
       readonly state: 'waiting';
-      /** When to dial; Infinity for a peer that is never dialled. */
+      /** When to dial, or Infinity if the peer is never dialed. */
       readonly dialAtMs: number;
     }
   | Dialling
@@ -69,10 +69,13 @@ export interface Dialling {
   readonly opened: boolean;
 }
 
-/** A shorter link counts as a failure, so that redials back off if a peer drops us at once. */
+/**
+ * Minimum lifetime of a healthy link. A shorter link counts as a failure, so that redials back off
+ * if a peer keeps disconnecting immediately.
+ */
 const steadyMs = 1_000;
 
-/** This peer. */
+/** The local peer's id and mesh. */
 export interface RemoteOptions {
   readonly id: PeerId;
   readonly mesh: CurrentMesh;
@@ -80,27 +83,27 @@ export interface RemoteOptions {
 
 export class Remote {
   readonly peer: PeerId;
-  /** `null` if the peer is never dialled. */
+  /** URL to dial, or `null` if the peer is never dialed. */
   address: string | null = null;
-  /** Another url of the peer, for every second dial (rule 16.13). */
+  /** Alternative URL, used for every second dial (rule 16.13). */
   fallback: string | null = null;
   readonly #us: RemoteOptions;
   readonly #runtime: Pick<Runtime, 'random'>;
   #state: RemoteState = { state: 'waiting', dialAtMs: Number.POSITIVE_INFINITY };
-  /** The newest incarnation ever linked, except those from elsewhere (admission.ts). */
+  /** Newest incarnation ever linked, ignoring those with an address mismatch (see admission.ts). */
   #newest: Incarnation | null = null;
-  /** The incarnation that answered the latest dial; `null` before the first answer. */
+  /** Incarnation that most recently responded to a dial, or `null` if none has. */
   #answered: Incarnation | null = null;
-  /** When the last message came on the present or latest link. */
+  /** When the last message arrived on the current or most recent link. */
   #heardAtMs = Number.NEGATIVE_INFINITY;
   #downSinceMs: number;
-  /** Failed dials and short-lived links in a row. */
+  /** Number of consecutive failed dials and short-lived links. */
   #failures = 0;
-  /** Consecutive refusals at the end of these failures. */
+  /** Number of consecutive refusals among the most recent failures. */
   #refusals = 0;
   #lastError: string | null = null;
   #cause: Cause | null = null;
-  /** Since when the peer has refused us only as a duplicate. */
+  /** When the peer began refusing us only as a duplicate, or `null` if it is not doing so. */
   #duplicateSinceMs: number | null = null;
 
   constructor(peer: PeerId, us: RemoteOptions, runtime: Pick<Runtime, 'monotonic' | 'random'>) {
@@ -114,7 +117,7 @@ export class Remote {
     return this.#state;
   }
 
-  /** The url of the present or the next dial. */
+  /** URL of the current or next dial. */
   get url(): string | null {
     return this.#failures % 2 === 1 ? (this.fallback ?? this.address) : this.address;
   }
@@ -131,19 +134,19 @@ export class Remote {
     return this.#downSinceMs;
   }
 
-  /** Whether the peer is to be dialled, and no dial has failed since the start or the last link. */
+  /** Whether the peer has a URL, and no dial has failed since startup or the last link. */
   get isFirstDial(): boolean {
     return this.address !== null && this.#failures === 0;
   }
 
-  /** When the next dial or timeout is due; Infinity if there is none. */
+  /** When the next dial or timeout is due, or Infinity if there is none. */
   get wakeAtMs(): number {
     const { state } = this;
     if (state.state === 'up') return Number.POSITIVE_INFINITY;
     return state.state === 'waiting' ? state.dialAtMs : state.deadlineMs;
   }
 
-  /** Dials this url from now on; `null` for none. An open link stays. */
+  /** Sets the URL for future dials, or stops dialing if it is `null`. An open link is kept. */
   moveTo(address: string | null, nowMs: number): void {
     if (address === this.address) return;
     this.address = address;
@@ -163,18 +166,21 @@ export class Remote {
     this.#state = { state: 'dialling', connection, deadlineMs, opened: false };
   }
 
-  /** The connection is open. The handshake gets its own deadline. */
+  /** Records that the dial's connection has opened. The handshake gets its own deadline. */
   opened(deadlineMs: number): void {
     if (this.#state.state !== 'dialling') return;
     this.#state = { ...this.#state, opened: true, deadlineMs };
   }
 
-  /** The peer has answered a dial, and is authenticated. */
+  /** Records which authenticated process responded to a dial. */
   answered({ incarnation }: PeerIdentity): void {
     this.#answered = incarnation;
   }
 
-  /** Whether the process has other addresses for the voters, and did not answer our last dial. */
+  /**
+   * Returns whether the process has an address mismatch (see admission.ts). The process that
+   * responded to our last dial never has one.
+   */
   hasOtherAddresses({ incarnation, hasOtherAddresses }: PeerIdentity): boolean {
     return hasOtherAddresses && this.address !== null && incarnation !== this.#answered;
   }
@@ -200,7 +206,7 @@ export class Remote {
     this.#heardAtMs = nowMs;
   }
 
-  /** One side refused the other when we dialled. */
+  /** Records that a dial ended because one side refused the other. */
   refused({ objection, byUs }: Refused, cause: Cause, nowMs: number): void {
     const { code } = objection;
     const who = byUs ? 'this peer refused it' : 'it refused this peer';
@@ -208,7 +214,10 @@ export class Remote {
     if (code !== 'crossing') this.#lastError = `${who} (${code}): ${cause.detail}`;
   }
 
-  /** The dial or the link ended. `crossing` is no failure, because the peer is dialling us. */
+  /**
+   * Records the end of a dial or link, and schedules the next dial. `crossing` does not count as a
+   * failure, because it means that the peer is dialing us.
+   */
   ended(setback: Setback | 'crossing', cause: Cause, nowMs: number): void {
     if (setback !== 'crossing') {
       this.#cause = cause;
@@ -222,7 +231,7 @@ export class Remote {
     this.#state = { state: 'waiting', dialAtMs: this.#earliest(nowMs + this.#delayMs(setback)) };
   }
 
-  /** Ends the dial or the link, and never redials. A link sends its backlog first. */
+  /** Closes the dial or link, and never redials. A link sends its backlog first. */
   close(reason: string, nowMs: number): void {
     const { state } = this;
     if (state.state === 'up') state.connection.close(reason);
@@ -233,12 +242,15 @@ export class Remote {
     this.#state = { state: 'waiting', dialAtMs: Number.POSITIVE_INFINITY };
   }
 
-  /** Notes an authenticated refusal of this peer. */
+  /** Records an authenticated refusal by the remote peer. */
   refusedUs(code: RefusalCode, nowMs: number): void {
     this.#duplicateSinceMs = code === 'duplicate' ? (this.#duplicateSinceMs ?? nowMs) : null;
   }
 
-  /** Whether the peer has called us a duplicate for longer than a dead process can keep a link. */
+  /**
+   * Returns whether the peer has refused us as a duplicate for longer than the link of a crashed
+   * process could appear alive.
+   */
   provesDuplicate(nowMs: number): boolean {
     if (this.#duplicateSinceMs === null) return false;
     return nowMs - this.#duplicateSinceMs > this.#us.mesh.options.leaseMs / 2;
@@ -265,13 +277,14 @@ export class Remote {
 
   #delayMs(setback: Setback | 'crossing'): number {
     const { leaseMs } = this.#us.mesh.options;
-    // Both peers lose a link together. Only the smaller id dials at once, so dials do not cross.
+    // Both peers lose the link together. Only the smaller id redials immediately, so that their
+    // dials do not cross.
     if (this.#failures === 0 && setback === 'lost' && this.#us.id < this.peer) return 0;
     const random = this.#runtime.random();
     if (setback === 'crossing') {
       return redialDelayMs({ setback: 'failed', attempts: 1, leaseMs, random });
     }
-    // A long outage must not lengthen the delay after the first refusal.
+    // Count refusals separately, so that a long outage does not lengthen the first refusal's delay.
     const attempts = setback === 'refused' ? this.#refusals : this.#failures;
     return redialDelayMs({ setback, attempts, leaseMs, random });
   }

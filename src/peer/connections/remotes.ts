@@ -1,7 +1,8 @@
 /**
- * All other peers: each voter from the start, and each member from its first link. An unlinked
- * member is kept for its newest incarnation, until a new member needs the room. With `discover`, no
- * id starts again, so a member that has been unlinked for a lease is forgotten at the next link.
+ * Keeps a `Remote` for every other peer: for voters from the start, and for members from their
+ * first link. An unlinked member is kept to remember its newest incarnation, until a new member
+ * needs its slot. With `discover`, ids are never reused, so members that have been unlinked for a
+ * lease are removed whenever a member links.
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
@@ -17,7 +18,7 @@ export class Remotes {
   readonly #options: RemotesOptions;
   readonly #runtime: Pick<Runtime, 'monotonic' | 'random'>;
   #voters = new Map<PeerId, Remote>();
-  /** In the order of their latest links, oldest first. */
+  /** Members, with the least recently linked first. */
   readonly #members = new Map<PeerId, Remote>();
 
   constructor(options: RemotesOptions, runtime: Pick<Runtime, 'monotonic' | 'random'>) {
@@ -26,7 +27,7 @@ export class Remotes {
     this.followMesh();
   }
 
-  /** Makes members voters and voters members, and gives each voter its url. Links stay open. */
+  /** Updates each peer's role and URL to match the current mesh. Links stay open. */
   followMesh(): void {
     const { id, mesh } = this.#options;
     const nowMs = this.#runtime.monotonic();
@@ -45,7 +46,7 @@ export class Remotes {
     }
   }
 
-  /** When the next dial or timeout is due, or Infinity. Members are never dialled. */
+  /** When the next dial or timeout is due, or Infinity. Members are never dialed. */
   get wakeAtMs(): number {
     let earliest = Number.POSITIVE_INFINITY;
     for (const remote of this.#voters.values()) earliest = Math.min(earliest, remote.wakeAtMs);
@@ -57,7 +58,7 @@ export class Remotes {
     return !this.#isFull || this.#forgettable() !== undefined;
   }
 
-  /** Voters first, then members. */
+  /** Returns the voters, followed by the members. */
   all(): readonly Remote[] {
     return [...this.#voters.values(), ...this.#members.values()];
   }
@@ -70,7 +71,7 @@ export class Remotes {
     return this.#voters.get(peer) ?? this.#members.get(peer);
   }
 
-  /** Finds `peer`, or adds it as a member. The caller has checked `hasRoom`. */
+  /** Returns the entry for `peer`, adding it as a member if needed. Check `hasRoom` first. */
   take(peer: PeerId): Remote {
     const voter = this.#voters.get(peer);
     if (voter !== undefined) return voter;

@@ -1,4 +1,4 @@
-/** A connection whose messages are sealed. The first message that does not open closes it. */
+/** Adds link encryption to a connection, and closes it if a message fails to decrypt. */
 
 import type { Seal } from '../handshake/seal.ts';
 import type { Connection, ConnectionHandlers } from '../runtime/transport.ts';

@@ -1,24 +1,25 @@
 /**
- * The wait of a new process for the old process with its id, if no port makes it wait: it is a
- * member, or shares an HTTP server. The voters refuse it for as long as they hear the old process.
+ * Makes a new process wait for the old process with the same id. This applies to members and to
+ * peers on a shared HTTP server, which cannot wait for a port to become free. The voters refuse the
+ * new process while they still receive messages from the old one.
  *
  *     starting ──refused as a duplicate──▶ waiting ──admitted──▶ succeeded
  *         └──admitted──▶ linked
  *
- * A core that has waited gets no link. Its recovery (rule 7.3) and its mark (rule 7.5) date from a
- * time when the old process still voted, so a new core must take its place.
+ * A core that has waited never gets a link, and must be replaced. It began its recovery (rule 7.3)
+ * and read its high-water mark (rule 7.5) while the old process was still voting.
  */
 
 import { oldProcessMsMax } from '../options/limits.ts';
 
 export interface SuccessionEvents {
   onWait(): void;
-  /** A voter no longer hears the old process. Called once. */
+  /** A voter no longer receives messages from the old process. Called once. */
   onSucceeded(): void;
 }
 
 export class Succession {
-  /** No dial begins before this time, on the monotonic clock. */
+  /** Earliest time for the next dial, on the monotonic clock. */
   dialsFromMs: number = Number.NEGATIVE_INFINITY;
   readonly #endsAtMs: number;
   readonly #pauseMs: number;
@@ -26,7 +27,7 @@ export class Succession {
   #state: 'starting' | 'waiting' | 'succeeded' | 'linked' = 'starting';
 
   constructor(nowMs: number, leaseMs: number, events: SuccessionEvents) {
-    // Dials are rare, because a dial wins if it comes just while a link of the old process is down.
+    // Dial rarely, because a dial displaces the old process if its link happens to be down.
     this.#pauseMs = Math.min(1_000, leaseMs / 4);
     this.#endsAtMs = nowMs + oldProcessMsMax;
     this.#events = events;
@@ -36,7 +37,7 @@ export class Succession {
     return this.#state === 'waiting' || this.#state === 'succeeded';
   }
 
-  /** Notes a refusal as a duplicate. Returns whether this process may go on waiting. */
+  /** Records a refusal as a duplicate. Returns whether this process may keep waiting. */
   onDuplicate(nowMs: number): boolean {
     if (this.#state === 'starting') {
       this.#state = 'waiting';
@@ -51,7 +52,7 @@ export class Succession {
     return this.hasWaited && nowMs < this.#endsAtMs;
   }
 
-  /** Notes a successful handshake. Returns whether the core may have the link. */
+  /** Records a successful handshake. Returns whether the current core may use the link. */
   onAdmitted(): boolean {
     if (this.#state === 'starting') this.#state = 'linked';
     if (this.#state === 'waiting') {
