@@ -1,6 +1,7 @@
 /**
- * One end of the link to a peer: its outbox, and the stamps that show whether frames arrive in both
- * directions (rules 3.1 to 3.6, 6.2). The driver owns the connection.
+ * One end of a link to another peer: the outbox of unsent messages, and the timestamps and echoes
+ * that show whether frames arrive in both directions (rules 3.1 to 3.6, 6.2). The driver owns the
+ * underlying connection.
  */
 
 import { Table } from '../collections/table.ts';
@@ -21,53 +22,60 @@ import { sizeOf } from '../model/record.ts';
 import { bytesOfSight } from '../voter/views.ts';
 import { carriesRecords, delayedBy } from './record-ages.ts';
 
-/** Proxies and firewalls cut idle connections, whatever the lease is (rule 6.2). */
+/** Maximum time between frames, because proxies and firewalls drop idle connections (rule 6.2). */
 const idleMsMax = 3_000;
 
-/** A VOTE replaces an older one only among so many of the last messages. */
+/** Number of messages at the end of the outbox to search for a VOTE that a newer one replaces. */
 const recentMax = 4;
 
-/** Messages beyond this estimated size wait for a later frame. */
+/** Maximum estimated size of a frame's messages. The remaining messages wait for a later frame. */
 export const frameBytesMax: number = 256 * 1_024;
 
-/** The plain data of a link. */
+/** The fields of a link that a snapshot stores as plain data. */
 export class LinkState {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
   /** Whether the peer's HELLO has arrived (rule 3.1). */
   greeted = false;
-  /** The version of the wire. */
+  /** The wire version used on this link. */
   version = 2;
   /** The peer's latest STATE; `null` if it has sent none (rule 12.2). */
   report: State | null = null;
-  /** This peer's session at the other peer, and that peer's session here; 0 at a member. */
+  /** This peer's session at the remote peer, or 0 if the remote peer is a member. */
   session: SessionNumber = sessionNumber(0);
+  /** The remote peer's session at this peer, or 0 if this peer is a member. */
   ownSession: SessionNumber = sessionNumber(0);
-  /** The session whose votes the coordinator takes on this link; 0 for none (rule 12.14). */
+  /** The session whose votes the coordinator counts on this link, or 0 for none (rule 12.14). */
   countedSession: SessionNumber = sessionNumber(0);
-  /** The longest earlier lease since the last fresh echo. The peer may still use it (rule 12.8). */
+  /**
+   * The longest lease period that was replaced since the last fresh echo. The remote peer may still
+   * be using it (rule 12.8).
+   */
   oldLeaseMs = 0;
   /** Whether the peer is a voter in recovery. */
   recovering = false;
-  /** Whether our HELLO said that we are in recovery. */
+  /** Whether this peer's HELLO reported that it was in recovery. */
   sentRecovering = false;
-  /** Whether the outbox asks for a lock back. Other peers wait for that (rules 8.3, 8.8). */
+  /**
+   * Whether the outbox contains CONTENDED or REVOKE. Such a link is flushed first, because a claim
+   * is waiting for the lock's release (rules 8.3, 8.8).
+   */
   isUrgent = false;
-  /** Whether the connection takes no more messages now (rule 3.6). */
+  /** Whether the connection's send buffer is full, so that messages must wait (rule 3.6). */
   isFull = false;
   sequenceSent = 0;
   sequenceReceived = 0;
   stampReceived: LeaseTimeMs = leaseTimeMs(0);
   /** For each INQUIRE in the outbox, the newest stamp that had arrived before it (rule 4.11). */
   echoLimits: LeaseTimeMs[] = [];
-  /** When each message with records entered the outbox. */
+  /** For each outbox message that carries records, the time at which it was queued. */
   recordsQueuedAt: number[] = [];
-  /** The frame with `stampReceived` left at this time of our monotonic clock, or earlier. */
+  /** Upper bound on when the frame with `stampReceived` was sent, on the local monotonic clock. */
   stampLeftAt: number = Infinity;
   echoSent = 0;
   echoReceived = 0;
   sentAt: number;
-  /** When the last newer echo arrived, by the clock that skips this peer's stalls (rule 5.7). */
+  /** Listening time (rule 5.7) at which `echoReceived` last advanced. */
   freshAt: number;
 
   constructor(peer: PeerId, incarnation: Incarnation, { now, listened }: Now) {
@@ -84,12 +92,12 @@ export interface LinkSnapshot extends LinkState {
 
 export class Link extends LinkState {
   #outbox: Message[] = [];
-  /** How many messages have left since the outbox was last empty. */
+  /** Number of messages sent since the outbox was last empty. */
   #left = 0;
   /** The position of each round's COMMIT, counted since the outbox was last empty. */
   readonly #commits = new Table<RoundNumber, number>();
 
-  /** Whether the peer speaks version 2, which has no STATE and no records (rules 12.13, 14.10). */
+  /** Whether the link uses wire version 2, which has no STATE or records (rules 12.13, 14.10). */
   get isOld(): boolean {
     return this.version < 3;
   }
@@ -106,7 +114,7 @@ export class Link extends LinkState {
     return this.sentAt + Math.min(Math.floor(leaseMs / 6), idleMsMax);
   }
 
-  /** Whether a newer echo would extend the peer's leases by much. */
+  /** Returns whether a new echo would extend the remote peer's leases enough to justify a frame. */
   owesEcho(leaseMs: number): boolean {
     return this.greeted && this.stampReceived - this.echoSent >= leaseMs / 12;
   }
@@ -115,13 +123,17 @@ export class Link extends LinkState {
     return this.freshAt + Math.max(leaseMs, this.oldLeaseMs);
   }
 
-  /** A RELEASE replaces its unsent COMMIT (rule 5.5), and a VOTE an unsent older one (4.2). */
+  /**
+   * Adds a message to the outbox. A RELEASE replaces its round's unsent COMMIT (rule 5.5), and a
+   * VOTE replaces an unsent VOTE of the same generation (rule 4.2).
+   */
   queue(message: Message): void {
     let at = -1;
     if (message.type === 'commit') this.#commits.set(message.round, this.#left + this.unsentCount);
-    // A RELEASE must not pass a PREPARE of its round (rule 8.6).
+    // A RELEASE must not overtake a PREPARE of its round by replacing the COMMIT (rule 8.6).
     if (message.type === 'prepare') this.#commits.delete(message.round);
-    // Nor a YIELD: the voter would grant the released lock to a round that gives way (rule 8.8).
+    // A RELEASE must not overtake a YIELD either, or the voter would give the released lock to the
+    // round that is yielding (rule 8.8).
     if (message.type === 'yield') this.#commits.clear();
     if (message.type === 'inquire') this.echoLimits.push(this.stampReceived);
     if (message.type === 'contended' || message.type === 'revoke') this.isUrgent = true;
@@ -141,14 +153,15 @@ export class Link extends LinkState {
     return -1;
   }
 
-  /** For how long the latest frame has surely been under way. Stamps are whole milliseconds. */
+  /** Returns a lower bound on the latest frame's transit time. The 2 ms allow for rounding. */
   transitMs(now: number): number {
     return Math.floor(now - this.stampLeftAt) - leadSlackMs - 2;
   }
 
   receive({ sequence, stamp, echo }: Frame, { lease, listened, now }: Now, drift: number): void {
-    // Two stamps tell how long after the last frame this one has left (rule 14.8). They tell too
-    // little if the sender's clocks have stood still, but no frame leaves before its echo has.
+    // Estimate this frame's send time from the gap between its stamp and the previous stamp
+    // (rule 14.8). That gap is too small if the sender's clocks were stopped, so also use the fact
+    // that a frame cannot have been sent before the stamp that it echoes.
     const byStamps = this.stampLeftAt + (stamp - this.stampReceived) * rateMax(drift);
     this.stampLeftAt = Math.min(now, Math.max(byStamps, now - (lease - echo)));
     this.sequenceReceived = sequence;
@@ -159,9 +172,9 @@ export class Link extends LinkState {
     this.oldLeaseMs = 0;
   }
 
-  /** The next frame. It has no messages if the connection is full, and still renews the leases. */
+  /** Builds the next frame. On a full connection it has no messages, but still renews leases. */
   takeFrame(clock: Stamp, { now, lease }: Now): Frame {
-    // A later echo would keep a vote fresh that the voter has asked back (rule 4.11).
+    // A newer echo would keep a vote fresh after this voter has requested it back (rule 4.11).
     const echo = this.echoLimits[0] ?? this.stampReceived;
     this.sentAt = now;
     this.echoSent = echo;
@@ -221,12 +234,15 @@ export class Link extends LinkState {
   }
 }
 
-/** How much faster than another a clock may run. Sums of such binary fractions are exact. */
+/**
+ * Returns the maximum ratio between two clock rates, rounded up to a multiple of 1/4,096 so that
+ * floating-point sums stay exact.
+ */
 function rateMax(drift: number): number {
   return Math.ceil(4_096 / (1 - drift)) / 4_096;
 }
 
-/** How many of the first messages share a frame: at least one, if there are any. */
+/** Returns how many of the leading messages fit in one frame: at least one, if there are any. */
 function countInFrame(messages: readonly Message[]): number {
   if (messages.length === 1) return 1;
   let bytes = 0;
@@ -243,7 +259,7 @@ function bytesOfHop({ holds, wants }: Hop): number {
   return [...holds, ...wants].reduce((sum, name) => sum + 3 * name.length + 6, 192);
 }
 
-/** An upper estimate. */
+/** Returns an upper estimate of a message's encoded size, in bytes. */
 export function bytesOf(message: Message): number {
   switch (message.type) {
     case 'prepare': {

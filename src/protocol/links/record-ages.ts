@@ -1,4 +1,7 @@
-/** A record also grows older while it waits in an outbox or in a socket (rule 14.8). */
+/**
+ * Adds the time that a message spent in an outbox or in transit to the age of the records that it
+ * carries (rule 14.8).
+ */
 
 import type { Message } from '../model/message.ts';
 import type { StoredRecord } from '../model/record.ts';

@@ -1,6 +1,7 @@
 /**
- * Knows which peers vote now: this peer once its recovery has ended, and each other peer by its
- * HELLO, STATE and RECOVERED (rules 3.4, 7.3, 12.14). It tells the voter and the coordinator.
+ * Tracks which peers are currently voting, and passes changes to the local voter and coordinator.
+ * This peer votes once its recovery has ended. Other peers report their status in HELLO, STATE and
+ * RECOVERED (rules 3.4, 7.3, 12.14).
  */
 
 import type { Coordinator } from '../coordinator/coordinator.ts';
@@ -17,7 +18,7 @@ import type { Voter } from '../voter/voter.ts';
 import type { Link } from './link.ts';
 import type { LinkTable } from './link-table.ts';
 
-/** The parts of one node. */
+/** The main components of a node. */
 export interface NodeParts {
   readonly context: NodeContext;
   readonly links: LinkTable;
@@ -26,18 +27,16 @@ export interface NodeParts {
 }
 
 export class VoterRoles {
-  /** Whether this peer is a voter. */
   isVoter: boolean;
-  /** `null` after recovery. A member has one only with fixed ids (rule 16.5). */
+  /** The recovery in progress, or `null`. A member recovers only with fixed IDs (rule 16.5). */
   recovery: Recovery | null = null;
   /** Whether this peer may count votes (rule 16.10). */
   isAdmitted = true;
-  /** Whether the state of a voter may have changed since the node cleared this flag. */
+  /** Whether any voter's state may have changed since the node last cleared this flag. */
   hasChanged = true;
   readonly #parts: NodeParts;
   readonly #self: Sender;
 
-  /** A voter starts in recovery. */
   constructor(parts: NodeParts) {
     const { at, options, voters } = parts.context;
     const { leaseMs } = parts.voter;
@@ -52,7 +51,7 @@ export class VoterRoles {
     return this.isVoter && this.recovery !== null;
   }
 
-  /** Joins this peer's coordinator to its own voter, if it has one. */
+  /** Connects the local coordinator to the local voter, if this peer is a voter. */
   openOwnSession(): void {
     if (!this.isVoter) return;
     const { coordinator, voter } = this.#parts;
@@ -75,7 +74,10 @@ export class VoterRoles {
     return link.recovering ? 'recovering' : 'voting';
   }
 
-  /** Whether the coordinator takes this peer's votes. A removed voter's may be under way. */
+  /**
+   * Returns whether the coordinator counts the given peer's votes. That can include a removed
+   * voter, whose votes may still be in transit.
+   */
   isCounted(peer: PeerId): boolean {
     return this.stateOf(peer) !== 'unlinked';
   }
@@ -95,7 +97,10 @@ export class VoterRoles {
     return voter.openSession(peer, later(context.at.now, voter.leaseMs));
   }
 
-  /** Makes this peer a voter or a member (rule 12.14). `before` is the last voter set. */
+  /**
+   * Makes this peer a voter or a member to match the new voter set (rule 12.14).
+   * @param before the previous voters
+   */
   followVoterSet(before: readonly PeerId[]): void {
     const { coordinator, context, links, voter } = this.#parts;
     this.hasChanged = true;
@@ -107,13 +112,16 @@ export class VoterRoles {
       coordinator.onUnlinked(this.#self.peer);
       if (this.recovery !== null && !context.options.fixedIds) this.endRecovery();
     }
-    // A new id has forgotten no vote, so it needs no recovery.
+    // A newly added voter has forgotten no votes, so it needs no recovery.
     const isNew = this.isVoter && voter.isRecovering && this.recovery === null;
     if (isNew) voter.leaveRecovery(noStamp, context.at.now);
     for (const link of links.byPeer.values()) link.ownSession = this.#openSession(link);
   }
 
-  /** Sends the rounds to new voters, and to the voters in `asked`, which get more (rule 12.6). */
+  /**
+   * Sends the local rounds to new voters, and resends them to the voters in `asked`, which have
+   * joined the groups of some rounds (rule 12.6).
+   */
   followSessions(asked: readonly PeerId[]): void {
     const { coordinator, context, links, voter } = this.#parts;
     const resend = (peer: PeerId): void => {
@@ -126,7 +134,11 @@ export class VoterRoles {
     }
   }
 
-  /** A new session is like a new link (rules 3.4, 12.14). @returns whether the session changed */
+  /**
+   * Updates the session that the coordinator counts on a link, and treats a new session like a new
+   * link (rules 3.4, 12.14).
+   * @returns whether the session changed
+   */
   followSession(link: Link): boolean {
     const { coordinator, context, links } = this.#parts;
     const { peer, incarnation, countedSession } = link;
@@ -137,9 +149,9 @@ export class VoterRoles {
     link.countedSession = session;
     if (countedSession !== 0) coordinator.onUnlinked(peer);
     if (session === 0) return true;
-    // If this voter gives way, the others must wait too (rule 7.7).
+    // A voter that gives way sends no SETTLED, so that the other voters wait too (rule 7.7).
     const mustSendSettled = link.recovering && context.voters.has(peer) && !this.recovery?.givesWay;
-    // SETTLED lets the voter vote, so it comes after all rounds (rule 3.4).
+    // SETTLED lets the remote voter start voting, so it must follow all rounds (rule 3.4).
     coordinator.onLinked(peer, { incarnation, session });
     if (mustSendSettled) links.post(peer, { type: 'settled', incarnation });
     return true;
@@ -156,7 +168,7 @@ export class VoterRoles {
     if (link.sentRecovering && !this.recovery) links.post(peer, { type: 'recovered' });
   }
 
-  /** RECOVERED, or a STATE, says whether a peer is in recovery. */
+  /** Records whether a remote peer is in recovery, as reported by RECOVERED or STATE. */
   setRecovering({ peer }: Sender, recovering: boolean): void {
     const link = this.#parts.links.byPeer.get(peer);
     if (link !== undefined) link.recovering = recovering;
@@ -170,7 +182,10 @@ export class VoterRoles {
     if (countedSession !== 0) coordinator.onUnlinked(peer);
   }
 
-  /** Two voters that cannot link must not both vote. One that has voted continues (rule 7.7). */
+  /**
+   * Decides whether to give way to a voter with incompatible options, because the two must not both
+   * vote. A voter that has already voted continues (rule 7.7).
+   */
   onOptionsDiffer(input: OptionsDiffer): void {
     const { precedence } = this;
     if (this.recovery === null || precedence === null) return;
@@ -181,7 +196,7 @@ export class VoterRoles {
     }
   }
 
-  /** A recovery is over once no peer can count a forgotten vote (rule 7.3). */
+  /** Ends the recovery once no peer can still count a forgotten vote (rule 7.3). */
   endRecoveryIfOver(): void {
     if (this.recovery?.isOver(this.#parts.context.at.now)) this.endRecovery();
   }
@@ -190,8 +205,8 @@ export class VoterRoles {
     const { context, links, voter } = this.#parts;
     this.recovery = null;
     this.hasChanged = true;
-    // The clock covers the forgotten tokens: it has merged the clock of each SETTLED, or a lease
-    // has passed (rule 7.5).
+    // The clock has passed all forgotten tokens, because it has merged the clock of every SETTLED,
+    // or a lease period has elapsed (rule 7.5).
     voter.leaveRecovery(context.clock.tick(context.at.wall), context.at.now);
     if (!this.isVoter && context.options.fixedIds) return;
     for (const peer of links.byPeer.keys()) links.post(peer, { type: 'recovered' });
