@@ -1,6 +1,6 @@
-/** Assertions find bugs of the core. Input from outside never reaches an assertion. */
+/** Assertions that detect bugs in the core. They are never used to validate external input. */
 
-/** A broken invariant of the core. The driver closes the peer that throws one. */
+/** Thrown when an invariant of the core is violated. The driver then closes the peer. */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError';
 }
@@ -9,7 +9,7 @@ export function assert(condition: boolean, invariant: string): asserts condition
   if (!condition) throw new InvariantError(`Broken invariant: ${invariant}`);
 }
 
-/** Ends a switch over a union, so that a missing case fails to compile. */
+/** Marks the default case of an exhaustive switch, so that a missing case fails to compile. */
 export function unreachable(value: never): never {
   throw new InvariantError(`Broken invariant: no case for ${JSON.stringify(value)}`);
 }

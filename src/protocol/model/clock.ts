@@ -4,48 +4,48 @@
  *
  *     41 bits milliseconds since 2024-01-01T00:00Z (until 2093) · 12 bits counter
  *
- * The counter overflows into the milliseconds: only the order matters.
+ * The counter may overflow into the milliseconds, because only the order of stamps matters.
  */
 
 import { type LeaseTimeMs, type Stamp, stamp, type TimeMs, type WallMs } from './ids.ts';
 import type { Time } from './input.ts';
 
-/** One moment on each clock of a node. */
+/** The current time on each of a node's clocks. */
 export interface Now extends Time {
   /** The lease clock (rule 6.7). */
   readonly lease: LeaseTimeMs;
-  /** `now`, less most of the time in which this peer was busy or paused (rule 5.7). */
+  /** Listening time: `now` minus most of the time that this peer was busy or paused (rule 5.7). */
   readonly listened: TimeMs;
 }
 
 const epochMs = 1_704_067_200_000;
 const countsPerMs = 4_096;
 
-/** The length of a run of stamps. Each voter takes tickets from its own slot of a run. */
+/** Number of stamps in a block. Each voter takes tickets from its own share of each block. */
 export const ticketSlots = 32;
 
 /**
- * Tickets use slots only while the clock is less than this ahead of the wall clock (rule 5.1). This
- * exceeds the lead of a mark in a state file, and is about the time for all peers to restart.
+ * Maximum lead over the wall clock at which tickets still skip stamps (rule 5.1). It exceeds the
+ * lead of a state file's high-water mark, and is roughly the time that all peers take to restart.
  */
 export const ticketLeadMsMax = 2_000;
 
 export interface TicketPlace {
-  /** This peer's stamp in each run: 0 to `ticketSlots` - 1. */
+  /** Offset of this peer's stamp within each block, from 0 to `ticketSlots` - 1. */
   readonly slot: number;
-  /** How far the skipped stamps may move the clock ahead of the wall clock. */
+  /** Maximum lead over the wall clock at which this peer still skips stamps. */
   readonly leadMsMax: number;
 }
 
-/** Smaller than every stamp that a clock gives. */
+/** A value smaller than every stamp that a clock issues. */
 export const noStamp: Stamp = stamp(0);
 
-/** The first stamp of the millisecond `wall`; `noStamp` before 2024. */
+/** Returns the first stamp of the millisecond `wall`, or `noStamp` for a time before 2024. */
 export function stampAt(wall: WallMs): Stamp {
   return stamp(Math.max(0, wall - epochMs) * countsPerMs);
 }
 
-/** By how many milliseconds `clock` is ahead of `wall`; negative when behind. */
+/** Returns how many milliseconds `clock` is ahead of `wall` (negative if it is behind). */
 export function aheadMs(clock: Stamp, wall: WallMs): number {
   return Math.floor(clock / countsPerMs) + epochMs - wall;
 }
@@ -66,7 +66,7 @@ export function stampAfter(clock: Stamp, ms: number): Stamp {
   return stamp(clock + ms * countsPerMs);
 }
 
-/** Never decreases, and passes every stamp that it has seen. */
+/** A clock whose new stamps are greater than every stamp that it has issued or seen. */
 export class HybridClock {
   #last: Stamp;
 
@@ -74,20 +74,21 @@ export class HybridClock {
     this.#last = last;
   }
 
-  /** The greatest stamp given or seen. */
+  /** The greatest stamp issued or seen so far. */
   get last(): Stamp {
     return this.#last;
   }
 
-  /** A new stamp: greater than all before, and not behind the wall clock. */
+  /** Returns a stamp that is greater than all earlier stamps and not behind the wall clock. */
   tick(wall: WallMs): Stamp {
     this.#last = greater(stamp(this.#last + 1), stampAt(wall));
     return this.#last;
   }
 
   /**
-   * Like `tick`, but takes this peer's slot in a new run, so peers get different tickets. Far ahead
-   * of the wall clock, it only ticks: over 128 runs per millisecond would grow the lead forever.
+   * Returns this peer's stamp in a new block, so that peers get different tickets. Falls back to
+   * `tick` if the clock is far ahead of the wall clock, because taking over 128 blocks per
+   * millisecond would increase that lead without bound.
    */
   takeTicket(wall: WallMs, { slot, leadMsMax }: TicketPlace): Stamp {
     const least = stampAt(wall);
@@ -97,7 +98,7 @@ export class HybridClock {
     return this.#last;
   }
 
-  /** Continues from a snapshot. Only the next tick catches up with the wall clock. */
+  /** Restores the value from a snapshot. The next tick catches up with the wall clock. */
   restore(last: Stamp): void {
     this.#last = last;
   }

@@ -1,7 +1,7 @@
 /**
- * Which voters of one configuration decide on a resource: the `replicas` voters with the greatest
- * weight for its name (rule 10.1; rendezvous hashing, Thaler and Ravishankar, "Using name-based
- * mappings to increase hit rates", 1998, section 2).
+ * Selects the voters that decide on a resource within one configuration: the `replicas` voters with
+ * the greatest weight for its name (rule 10.1). This is rendezvous hashing (Thaler and Ravishankar,
+ * "Using name-based mappings to increase hit rates", 1998, section 2).
  */
 
 import { hashOfText } from './hash.ts';
@@ -11,36 +11,38 @@ import type { MeshOptions } from './options.ts';
 
 export type Division = Pick<MeshOptions, 'voters' | 'replicas' | 'quorum'>;
 
-/** The voters of a resource. */
+/** The voters that decide on a resource. */
 export interface Group {
-  /** One bit for each position in the configuration's `voters`. */
+  /** Bitmask of the group's voters, by their positions in the configuration's `voters`. */
   readonly mask: number;
-  /** The slots of the voters (voter-set.ts). */
+  /** The voters' slots (see voter-set.ts). */
   readonly indexes: readonly number[];
-  /** How many of them decide. */
+  /** Number of votes that form a quorum in this group. */
   readonly quorum: number;
 }
 
 /** The voters of a round. */
 export interface VoterGroups {
-  /** The round needs a quorum in each group (rule 10.2). */
+  /** The round's groups. It needs a quorum in each (rule 10.2). */
   readonly groups: readonly Group[];
-  /** The slots of all voters that the round asks. A change may add some (rule 12.6). */
+  /**
+   * Slots of all voters that the round contacts. A configuration change may add more (rule 12.6).
+   */
   readonly indexes: readonly number[];
 }
 
 export class Groups {
   readonly voters: readonly PeerId[];
-  /** The only group; `null` unless each voter decides on all names. */
+  /** The group of all voters, or `null` if different names have different groups. */
   readonly whole: Group | null;
   readonly #division: Division;
   readonly #slots: readonly number[];
   readonly #hashes: readonly number[];
-  /** Reused for sorting, so that a claim allocates less. */
+  /** Scratch arrays for `groupOf`, reused to reduce allocations per claim. */
   readonly #weights: number[] = [];
   readonly #chosen: number[] = [];
 
-  /** @param slots the slot of each voter; by default, its position */
+  /** @param slots each voter's slot, which defaults to its position in `voters` */
   constructor(division: Division, slots: readonly number[] = [...division.voters.keys()]) {
     const { replicas, voters } = division;
     this.voters = voters;
@@ -50,17 +52,17 @@ export class Groups {
     this.whole = replicas >= voters.length ? this.#groupAt([...voters.keys()]) : null;
   }
 
-  /** Whether one vote grants a lock. Then no other voter may know its token (rule 10.3). */
+  /** Whether one vote grants a lock, so that only one voter may know its token (rule 10.3). */
   get decidesAlone(): boolean {
     return this.#division.replicas === 1;
   }
 
-  /** Whether the voters that pass `test` are a quorum in each group (rule 10.3). */
+  /** Returns whether enough voters pass `test` to guarantee a quorum in every group (rule 10.3). */
   hasQuorum(test: (voter: PeerId) => boolean): boolean {
     return this.voters.filter(test).length >= votersForAll(this.#division);
   }
 
-  /** Whether each quorum of each group has a voter that passes `test`. */
+  /** Returns whether every quorum of every group includes a voter that passes `test`. */
   meetsEachQuorum(test: (voter: PeerId) => boolean): boolean {
     return this.voters.filter(test).length > this.voters.length - this.#division.quorum;
   }
@@ -107,12 +109,12 @@ export class Groups {
   }
 }
 
-/** If any so many voters vote, each group has a quorum (rule 10.3). */
+/** Returns the number of voters that guarantees a quorum in every group (rule 10.3). */
 export function votersForAll({ voters, replicas, quorum }: Division): number {
   return voters.length - replicas + quorum;
 }
 
-/** Every bit of the result depends on every bit given: the end of MurmurHash3 (Appleby, 2011). */
+/** Applies the MurmurHash3 finalizer (Appleby, 2011): each input bit affects every output bit. */
 function mixed(hash: number): number {
   let bits = hash;
   bits = Math.imul(bits ^ (bits >>> 16), 0x85ebca6b);

@@ -1,11 +1,14 @@
-/** FNV-1a: equal on every machine. It does not resist names that are chosen to collide. */
+/**
+ * FNV-1a string hashing, which returns the same result on every machine. It does not resist
+ * deliberately chosen collisions.
+ */
 
 const offsetBasis = 0x811c9dc5;
 
-/** The latest result is kept, because one step looks a name up in several tables. */
+/** The most recent result, cached because one step looks up the same name in several tables. */
 const last = { text: '', hash: offsetBasis };
 
-/** The hash of a text's UTF-16 units, as a signed number of 32 bits. */
+/** Returns the hash of a string's UTF-16 code units, as a signed 32-bit integer. */
 export function hashOfText(text: string): number {
   if (text === last.text) return last.hash;
   let hash = offsetBasis;

@@ -1,61 +1,61 @@
-/** Branded ids and times. No other file of the core may assert a type. */
+/** Branded types for IDs and times. This is the only core file that may use type assertions. */
 
 declare const brand: unique symbol;
 
-/** A base type that only this file can make. */
+/** A subtype of `Base` whose values only this file can create. */
 export type Branded<Base, Name extends string> = Base & { readonly [brand]: Name };
 
-/** Names a peer: 1 to 64 of `A-Z a-z 0-9 _ . -`. */
+/** A peer's ID: 1 to 64 characters from `A-Z a-z 0-9 _ . -`. */
 export type PeerId = Branded<string, 'PeerId'>;
 
-/** Names one start of a peer: a safe integer, greater at each start. */
+/** A safe integer that identifies one start of a peer, and is greater at each start. */
 export type Incarnation = Branded<number, 'Incarnation'>;
 
-/** Numbers the rounds of one incarnation of one peer from 1; never reused. */
+/** A round's number within one incarnation of a peer. Numbers start at 1 and are never reused. */
 export type RoundNumber = Branded<number, 'RoundNumber'>;
 
-/** Names a round for the whole mesh: `peer/incarnation/number`, the last two in base 36. */
+/** A round's mesh-wide ID: `peer/incarnation/number`, with both numbers in base 36. */
 export type RoundId = Branded<string, 'RoundId'>;
 
 /**
- * Chosen by the driver, unique in one incarnation. A claim that has failed may ask again. Claims
- * that wait for the return of a quorum begin in the order of their ids (rule 13.15).
+ * A claim's ID, chosen by the driver and unique within an incarnation. A failed claim may be
+ * resubmitted. Claims that are waiting for the quorum to return start in ID order (rule 13.15).
  */
 export type ClaimId = Branded<number, 'ClaimId'>;
 
-/** Names a query. Chosen by the driver, unique in one incarnation. */
+/** A query's number, chosen by the driver and unique within an incarnation. */
 export type LookNumber = Branded<number, 'LookNumber'>;
 
-/** Numbers the sessions that one incarnation of a voter keeps; 0 means none. */
+/** A session's number within one incarnation of a voter. 0 means no session. */
 export type SessionNumber = Branded<number, 'SessionNumber'>;
 
-/** Numbers the votes of one incarnation of a voter; never reused. */
+/** A vote's number within one incarnation of a voter. Numbers are never reused. */
 export type Generation = Branded<number, 'Generation'>;
 
-/** A hybrid-logical-clock stamp: a ticket or a fencing token. Layout in clock.ts. */
+/** A hybrid logical clock value, such as a ticket or fencing token. See clock.ts for its layout. */
 export type Stamp = Branded<number, 'Stamp'>;
 
-/** A moment of this peer's monotonic clock, in whole milliseconds. */
+/** A time on this peer's monotonic clock, in whole milliseconds. */
 export type TimeMs = Branded<number, 'TimeMs'>;
 
-/** A moment of a coordinator's lease clock, in whole milliseconds (see lease-clock.ts). */
+/** A time on a coordinator's lease clock, in whole milliseconds (see lease-clock.ts). */
 export type LeaseTimeMs = Branded<number, 'LeaseTimeMs'>;
 
-/** A moment of this peer's wall clock, in whole milliseconds since 1970. */
+/** A time on this peer's wall clock, in whole milliseconds since 1970. */
 export type WallMs = Branded<number, 'WallMs'>;
 
 export const peerIdLengthMax = 64;
 
-/** The most characters in either number of a round's id. */
+/** Maximum length of each base-36 number in a round ID. */
 const spellingMax = 11;
 
 export const roundIdLengthMax: number = peerIdLengthMax + 2 * (1 + spellingMax);
 
-/** Flags for the parts of an id that allow a character. */
+/** Bit flags for where a character is allowed: in a peer ID, or in a base-36 number. */
 const inPeerId = 1;
 const inSpelling = 2;
 
-/** The flags by character code. A table is faster than a regular expression. */
+/** The flags for each character code. A lookup table is faster than a regular expression. */
 const characters: Uint8Array = new Uint8Array(128);
 for (const [text, uses] of [
   ['ABCDEFGHIJKLMNOPQRSTUVWXYZ_.-', inPeerId],
@@ -86,7 +86,7 @@ export function isRoundId(text: unknown): text is RoundId {
 
 const slash = 47;
 
-/** Counts the consecutive characters that have the flag `use`. */
+/** Counts the consecutive characters that have the flag `use`, starting at index `from`. */
 function runOf(use: number, text: string, from: number): number {
   let at = from;
   while (at < text.length && ((characters[text.charCodeAt(at)] ?? 0) & use) !== 0) at++;
@@ -97,7 +97,7 @@ function isBetween(least: number, value: number, most: number): boolean {
   return least <= value && value <= most;
 }
 
-/** The caller must have checked `text`. */
+/** Brands `text` as a peer ID. The caller must have validated it. */
 export function peerId(text: string): PeerId {
   return text as PeerId;
 }
@@ -142,7 +142,7 @@ export function wallMs(value: number): WallMs {
   return value as WallMs;
 }
 
-/** The moment `ms` milliseconds after `moment`, on the same clock. */
+/** Returns the time `ms` milliseconds after `moment`, on the same clock. */
 export function later<Moment extends TimeMs | LeaseTimeMs>(moment: Moment, ms: number): Moment {
   return (moment + ms) as Moment;
 }
@@ -177,7 +177,7 @@ export function partsOf(id: RoundId): {
   };
 }
 
-/** The coordinator of the round. */
+/** Returns the ID of the round's coordinator. */
 export function ownerOf(id: RoundId): PeerId {
   return id.slice(0, id.indexOf('/')) as PeerId;
 }

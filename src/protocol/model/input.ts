@@ -1,4 +1,4 @@
-/** The inputs of a node. The driver passes the current time with each input. */
+/** The inputs that a driver passes to a node, each together with the current time. */
 
 import type { Configuration } from './configuration.ts';
 import type { ClaimId, Incarnation, LookNumber, PeerId, Stamp, TimeMs, WallMs } from './ids.ts';
@@ -14,13 +14,13 @@ export interface Time {
   readonly wall: WallMs;
 }
 
-/** Makes a claim. The node answers once, with `granted` or `failed`. */
+/** Requests a lock. The node responds once, with `granted` or `failed`. */
 export interface Acquire {
   readonly type: 'acquire';
   readonly claim: ClaimId;
-  /** One or more, with distinct names. */
+  /** One or more resources with distinct names. */
   readonly resources: readonly Resource[];
-  /** `steal` requires `allowSteal`. */
+  /** What to do if the lock is held. `steal` requires `allowSteal`. */
   readonly patience: Patience;
   /** How long the claim may wait; Infinity for no limit. */
   readonly timeoutMs: number;
@@ -28,17 +28,23 @@ export interface Acquire {
   readonly maxHoldMs: number;
   /** How long to cache the released lock, or 0. Ignored if `maxHoldMs` is finite (rule 8.2). */
   readonly lingerMs: number;
-  /** The value for an election on one exclusive name, or `null`. Prevents caching (rule 8.7). */
+  /**
+   * The candidate's value in an election on one exclusive name, or `null`. A claim with a value is
+   * never cached (rule 8.7).
+   */
   readonly value: string | null;
   /** The claims that the caller holds while this claim waits (rule 9.1). */
   readonly holding?: readonly ClaimId[];
-  /** Set if `holding` is only a guess (rule 9.5). */
+  /** Set if `holding` was inferred rather than declared by the caller (rule 9.5). */
   readonly isGuess?: true;
-  /** For "any of several": all its claims. The first grant releases the others (section 8). */
+  /**
+   * All claims of a request for any one of several resources. The first grant ends the other claims
+   * (protocol section 8).
+   */
   readonly alternatives?: readonly ClaimId[];
 }
 
-/** Ends a waiting or held claim. No later output names it. An unknown claim is ignored. */
+/** Cancels or releases a claim. No later output refers to it. An unknown claim is ignored. */
 export interface ReleaseClaim {
   readonly type: 'release';
   readonly claim: ClaimId;
@@ -50,25 +56,27 @@ export interface Heed {
   readonly claim: ClaimId;
 }
 
-/** Queries the voters. The node answers once, with `looked` (rule 10.5). */
+/**
+ * Queries the voters for holders and waiters. The node responds once, with `looked` (rule 10.5).
+ */
 export interface LookAround {
   readonly type: 'look';
   readonly look: LookNumber;
-  /** `null` for all names. */
+  /** The name to query, or `null` for all names. */
   readonly name: string | null;
 }
 
-/** Makes a held claim shared (rule 8.9). Not allowed for a leader's claim (rule 8.7). */
+/** Downgrades a held lock to shared mode (rule 8.9). Not allowed for a leader (rule 8.7). */
 export interface Downgrade {
   readonly type: 'downgrade';
   readonly claim: ClaimId;
 }
 
-/** Requests the output `leader` for an election (rule 8.7). */
+/** Subscribes to `leader` outputs for an election (rule 8.7). */
 export interface ObserveElection {
   readonly type: 'observe';
   readonly name: string;
-  /** The node does not report earlier leaders, which have smaller tokens. */
+  /** Lower bound on reported tokens. Earlier leaders have smaller tokens and are not reported. */
   readonly floor: Stamp;
 }
 
@@ -78,8 +86,8 @@ export interface UnobserveElection {
 }
 
 /**
- * Reads a record for a held claim on that name (rule 14.2). The node answers once, with `recorded`,
- * unless the claim ends or makes another request first.
+ * Reads a record under a held lock on the same name (rule 14.2). The node responds once, with
+ * `recorded`, unless the claim ends or makes another request first.
  */
 export interface ReadRecord {
   readonly type: 'read';
@@ -87,58 +95,65 @@ export interface ReadRecord {
   readonly name: string;
 }
 
-/** Writes a record with the token of a held claim. The node answers as for `read`. */
+/** Writes a record with a held claim's token. The node responds as it does to `read`. */
 export interface WriteRecord extends RecordContent {
   readonly type: 'write';
   readonly claim: ClaimId;
   readonly name: string;
 }
 
-/** Gives a new node the records of the last node of its process (rule 14.7). */
+/** Passes the records of the previous node in this process to its replacement (rule 14.7). */
 export interface InheritRecords {
   readonly type: 'inherit';
   readonly slots: readonly RecordSlot[];
 }
 
 /**
- * Asks the voters whether they have a later record than this peer, without a lock (rule 14.12).
- * The node answers with `peeked`, unless too many voters stay silent.
+ * Checks, without a lock, whether the voters have a newer record than this peer (rule 14.12). The
+ * node responds with `peeked`, unless too many voters are unresponsive.
  */
 export interface PeekRecord {
   readonly type: 'peek';
-  /** Chosen by the caller. */
+  /** A number chosen by the caller, which `peeked` repeats. */
   readonly peek: number;
   readonly name: string;
 }
 
 export type RecordCall = ReadRecord | PeekRecord | WriteRecord | InheritRecords;
 
-/** The first input of a node: the locks that the last node of its process held (rule 13.17). */
+/**
+ * Carries over the locks that the previous node in this process held. It must be the new node's
+ * first input (rule 13.17).
+ */
 export interface Carry {
   readonly type: 'carry';
   readonly locks: readonly CarriedLock[];
-  /** At least the serial of each record that the last node wrote (rule 14.1). */
+  /** Upper bound on the serial numbers of the records that the previous node wrote (rule 14.1). */
   readonly serial: number;
 }
 
-/** A founder that gathers has the locks of all peers, and begins to vote (rule 13.17). */
+/** Makes a bootstrapping peer start voting, once it has gathered all peers' locks (rule 13.17). */
 export interface Open {
   readonly type: 'open';
-  /** At least every token of the earlier meshes. */
+  /** Upper bound on the tokens of all earlier meshes. */
   readonly clock: Stamp;
-  /** The peers of earlier meshes, which may bring records (rule 14.7). */
+  /** Peers from earlier meshes, which may have records to copy (rule 14.7). */
   readonly survivors: readonly PeerId[];
 }
 
-/** The address of a survivor refuses, so it brings no records. Its locks stay (rule 14.7). */
+/**
+ * Reports that a surviving peer's address refuses connections, so the node stops waiting for its
+ * records. The peer's locks are unaffected (rule 14.7).
+ */
 export interface SurvivorEnded {
   readonly type: 'survivor-ended';
   readonly peer: PeerId;
 }
 
 /**
- * Renews the votes that no voter can take back (rule 13.21): those of exited voters, and the
- * orphaned locks of a peer that has announced a mesh itself. Repeats like a heartbeat.
+ * Renews the votes that can never be withdrawn (rule 13.21): those of exited voters and, on a peer
+ * that has announced a bootstrap, those of its own orphaned locks. The driver repeats this input
+ * like a heartbeat.
  */
 export interface Renew {
   readonly type: 'renew';
@@ -148,23 +163,23 @@ export interface Renew {
 
 export interface CarriedLock extends Pick<Acquire, 'claim' | 'resources' | 'value'> {
   readonly token: Stamp;
-  /** By the monotonic clock; Infinity for no limit. */
+  /** When `maxHold` expires, on the monotonic clock, or Infinity for no limit. */
   readonly maxHoldUntil: TimeMs;
-  /** Its deadline in the last core, by the monotonic clock. A trace of 0.2.0 has none. */
+  /** The lock's deadline in the previous core, on the monotonic clock. Absent in 0.2.0 traces. */
   readonly validUntil?: TimeMs;
   /** Whether no earlier mesh can ever grant a conflicting lock (rule 13.21). */
   readonly isOrphan?: boolean;
-  /** Whether the holder still waits for the output `wanted`. */
+  /** Whether the holder is still waiting for the `wanted` output. */
   readonly isWatched: boolean;
 }
 
 /**
- * Asks the mesh to change to this configuration. The node answers once, with `proposed`. Each
- * process of such a mesh needs an id that no earlier process had (section 12).
+ * Proposes a configuration change. The node responds once, with `proposed`. Every process in the
+ * mesh must have an ID that no earlier process had (protocol section 12).
  */
 export interface Propose {
   readonly type: 'propose';
-  /** Valid like the options of a node, and with an address for each voter. */
+  /** The target. It must be valid as node options, and include an address for each voter. */
   readonly configuration: Configuration;
 }
 
@@ -173,7 +188,7 @@ export interface LinkUp {
   readonly type: 'link-up';
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
-  /** The version of the wire that both ends speak on this link; 2 by default (rule 4.11). */
+  /** The wire version that both ends use on this link. Defaults to 2 (rule 4.11). */
   readonly version?: number;
 }
 
@@ -183,13 +198,13 @@ export interface LinkDown {
   readonly peer: PeerId;
 }
 
-/** A process has provably ended. This voter frees its locks at the next `wake` (rule 13.16). */
+/** A process has provably exited. This voter frees its locks at the next `wake` (rule 13.16). */
 export interface PeerEnded {
   readonly type: 'peer-ended';
   readonly peer: PeerId;
 }
 
-/** A peer was refused for its mesh options (rule 7.7). Repeats while that peer runs. */
+/** A peer was refused because its mesh options differ (rule 7.7). Repeats while that peer runs. */
 export interface OptionsDiffer {
   readonly type: 'options-differ';
   readonly peer: PeerId;
@@ -197,7 +212,7 @@ export interface OptionsDiffer {
   readonly leaseMs: number;
   /** `null` if the peer's own options make it a member. */
   readonly precedence: Precedence | null;
-  /** The longest time until this input repeats, if the peer still runs. */
+  /** Maximum time until this input repeats, if the peer is still running. */
   readonly againInMs: number;
 }
 
@@ -208,14 +223,17 @@ export interface FrameArrived {
   readonly frame: Frame;
 }
 
-/** Ends a turn: sends one frame per link. If `unsent` stays true, flush again in a later turn. */
+/**
+ * Ends an event loop turn by sending one frame per link. If `unsent` is still true afterward, the
+ * driver must flush again in a later turn.
+ */
 export interface Flush {
   readonly type: 'flush';
   /** The peers whose links are full. Their messages continue to wait (rule 3.6). */
   readonly full?: readonly PeerId[];
 }
 
-/** The peer is about to close, and keeps no cached locks from now on. */
+/** The peer is about to close, so it stops caching locks. */
 export interface Retire {
   readonly type: 'retire';
 }
@@ -225,13 +243,13 @@ export interface Wake {
   readonly type: 'wake';
 }
 
-/** The mark that a `persist` output asked for is durable. */
+/** The high-water mark from a `persist` output has been stored durably. */
 export interface Persisted {
   readonly type: 'persisted';
   readonly mark: Stamp;
 }
 
-/** What a `save` output asked for is durable. */
+/** The state from a `save` output has been stored durably. */
 export interface Saved {
   readonly type: 'saved';
   readonly number: number;

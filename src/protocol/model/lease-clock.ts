@@ -1,22 +1,23 @@
 /**
- * The clock for a coordinator's stamps and leases (rule 6.7): the monotonic clock, plus each gain
- * of the wall clock over it. A gain shows the time that a suspended machine has missed. A wall
- * clock that is set back changes nothing. A jump forward ends leases early, which is safe.
+ * The clock that a coordinator uses for timestamps and leases (rule 6.7). It is the monotonic clock
+ * plus every gain of the wall clock over the monotonic clock, so it includes time that a machine
+ * spent suspended. Setting the wall clock back has no effect. Setting it forward expires leases
+ * early, which is safe.
  */
 
 import { type LeaseTimeMs, leaseTimeMs } from './ids.ts';
 import type { Time } from './input.ts';
 
 export interface LeaseClock {
-  /** The total gain of the wall clock. Never decreases. */
+  /** The wall clock's total gain over the monotonic clock. Never decreases. */
   readonly shiftMs: number;
-  /** The reference: the wall clock's lead over the monotonic clock that is already counted. */
+  /** The baseline value of `wall - now`. Any increase over it counts as a gain. */
   readonly leadMs: number;
 }
 
 /**
- * How far the wall clock's lead may fall before the reference follows. Without this slack, the
- * jitter of about 1 ms would add up. The slack can hide a suspension, so rule 6.4 subtracts it.
+ * How far `wall - now` may drop before the baseline is lowered. Without this slack, jitter of about
+ * 1 ms would accumulate as gains. The slack can hide a short suspension, so rule 6.4 subtracts it.
  */
 export const leadSlackMs = 20;
 

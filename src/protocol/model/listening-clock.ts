@@ -1,18 +1,18 @@
 /**
- * The clock that skips this peer's stalls. It shows the listening time of rule 5.7, in which the
- * peer could receive answers. A long turn or a pause counts only in part. So one such delay ends no
- * wait, and a peer that is always busy still notices silence.
+ * Measures listening time (rule 5.7): the time during which this peer was able to receive replies.
+ * A long event loop turn or a pause counts only in part, so a single stall causes no timeout, but a
+ * constantly busy peer still detects an unresponsive one.
  */
 
 import { type TimeMs, timeMs } from './ids.ts';
 
-/** A wait for `prepareTimeout` spans at least so many turns. */
+/** Minimum number of event loop turns that a wait for `prepareTimeout` spans. */
 const turnsMin = 4;
 
 export class ListeningClock {
   /** How far this clock is behind the monotonic clock. */
   busyLagMs = 0;
-  /** How much of the current turn has counted, although the peer was busy. */
+  /** Busy time in the current turn that has been counted as listening time. */
   countedMs = 0;
   readonly #countedMsMax: number;
 
@@ -24,7 +24,7 @@ export class ListeningClock {
     return timeMs(now - this.busyLagMs);
   }
 
-  /** The peer was busy or paused for `ms`. */
+  /** Records that the peer was busy or paused for `ms` milliseconds. */
   passBusy(ms: number): void {
     const countedMs = Math.min(ms, this.#countedMsMax - this.countedMs);
     this.countedMs += countedMs;

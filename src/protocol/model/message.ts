@@ -1,5 +1,5 @@
 /**
- * The messages between peers (protocol.md, section 3), as immutable data. `round` is always the
+ * The messages that peers exchange, as immutable data (protocol section 3). `round` is always the
  * coordinator's own number for the round. The link identifies the coordinator, so no peer can act
  * on another peer's round.
  */
@@ -25,7 +25,10 @@ export interface Resource {
   readonly mode: Mode;
 }
 
-/** Behind a holder, a claim waits, fails (`try`), or steals (rule 8.8; exclusive names only). */
+/**
+ * What a claim does if the lock is held: wait, fail (`try`), or steal it. Only exclusive claims may
+ * steal (rule 8.8).
+ */
 export type Patience = 'wait' | 'try' | 'steal';
 
 /** A conflicting committed round, as a voter reports it. */
@@ -39,16 +42,19 @@ export interface Holder {
 export interface Hello {
   readonly type: 'hello';
   readonly incarnation: Incarnation;
-  /** The receiver's session at the sender, until a STATE names another (6.1). A member sends 0. */
+  /**
+   * The session that the sender keeps for the receiver, until a STATE names a different one
+   * (rule 6.1). A member sends 0.
+   */
   readonly session: SessionNumber;
   /** Whether the sender is a voter in recovery, which waits for SETTLED (rule 7.2). */
   readonly recovering: boolean;
 }
 
-/** The sender's state, and its part in the agreement. Sent again at each change (rule 12.2). */
+/** The sender's mesh state and Paxos progress. Resent whenever a field changes (rule 12.2). */
 export interface State extends MeshState {
   readonly type: 'state';
-  /** The sender accepts no smaller ballot in this epoch (rule 12.9). */
+  /** The greatest ballot that the sender has promised in this epoch (rule 12.9). */
   readonly promised: number;
   /** Whether the sender has accepted the target, with any ballot (rule 12.11). */
   readonly isBound: boolean;
@@ -56,22 +62,26 @@ export interface State extends MeshState {
   readonly hasAccepted: boolean;
   /** Whether the sender's locks are valid in both configurations (rule 12.6). */
   readonly hasAcknowledged: boolean;
-  /** As in HELLO. It changes when the sender becomes a voter or a member (rule 12.14). */
+  /**
+   * The session, as in HELLO. It changes when the sender becomes a voter or member (rule 12.14).
+   */
   readonly session: SessionNumber;
   readonly fixed?: FixedReport;
 }
 
-/** What a peer with fixed ids adds to its STATE (section 16). */
+/** The additional STATE fields of a peer with fixed IDs (protocol section 16). */
 export interface FixedReport {
-  /** The sender's own options (rule 16.1). */
+  /** The sender's desired configuration, which consists of its own options (rule 16.1). */
   readonly wish: Configuration;
-  /** Whether the sender is in recovery, and is a voter by its state or by its wish. */
+  /** Whether the sender is in recovery, and is a voter in its state or desired configuration. */
   readonly isRecovering: boolean;
-  /** Whether the sender would found its wish anew (rule 16.7). */
+  /** Whether the sender is ready to bootstrap its desired configuration again (rule 16.7). */
   readonly isStranded: boolean;
   /** Whether the sender has saved all that it reports, or has no state file (rule 16.9). */
   readonly isSaved: boolean;
-  /** Whether each session with an entry at the sender has acknowledged (rule 16.12). */
+  /**
+   * Whether every session with an entry at the sender has acknowledged the proposal (rule 16.12).
+   */
   readonly isDrained: boolean;
 }
 
@@ -83,7 +93,10 @@ export interface Live {
   readonly rounds: readonly RoundNumber[];
 }
 
-/** All rounds are sent. Only the held rounds among them still count votes from before a restart. */
+/**
+ * The sender has sent all its rounds. Only the held ones still count votes that the receiver cast
+ * before its restart.
+ */
 export interface Settled {
   readonly type: 'settled';
   /** The restarted voter's incarnation. */
@@ -102,7 +115,7 @@ export interface Prepare {
   readonly resources: readonly Resource[];
   readonly ticket: Stamp;
   readonly token: Stamp;
-  /** Whether the round is already granted, for example if it is sent again on a new link. */
+  /** Whether the round was already granted, as when a held round is resent on a new link. */
   readonly committed: boolean;
   readonly patience: Patience;
   /** How long the claim may be held after its grant; Infinity for no limit. */
@@ -123,7 +136,7 @@ export interface Vote {
   readonly generation: Generation;
   readonly token: Stamp;
   readonly after: readonly RoundId[];
-  /** The token must be greater than this for the claim to be granted. */
+  /** The value that the token must exceed for the claim to be granted. */
   readonly floor: Stamp;
 }
 
@@ -136,25 +149,28 @@ export interface Refuse {
   readonly holders: readonly Holder[];
 }
 
-/** The voter has recorded the round, and does not vote for it yet. */
+/** The voter has recorded the round, but is not voting for it yet. */
 export interface Queued {
   readonly type: 'queued';
   readonly round: RoundNumber;
-  /** How many other rounds its longest queue has; 0 if no conflicting round is ahead. */
+  /** Number of other rounds on its busiest resource, or 0 if no conflicting round is ahead. */
   readonly ahead: number;
   readonly holders: readonly Holder[];
-  /** For a stealing round, no held round ahead has a greater token (rule 8.8). Otherwise 0. */
+  /**
+   * For a stealing round, an upper bound on the tokens of the held rounds ahead (rule 8.8).
+   * Otherwise 0.
+   */
   readonly floor: Stamp;
 }
 
-/** Requests the vote of an undecided round back, for a round of higher priority. */
+/** Asks an undecided round to yield its vote to a higher-priority round. */
 export interface Inquire {
   readonly type: 'inquire';
   readonly round: RoundNumber;
   readonly generation: Generation;
 }
 
-/** Another round waits behind a round that may be cached. */
+/** Another round is waiting behind this round, which may be a cached lock. */
 export interface Contended {
   readonly type: 'contended';
   readonly round: RoundNumber;
@@ -198,7 +214,7 @@ export interface Release {
 /** Asks another coordinator for the RELEASE or ABORT of its round (rule 10.4). */
 export interface Watch {
   readonly type: 'watch';
-  /** The incarnation that began the round. */
+  /** The coordinator incarnation that started the round. */
   readonly incarnation: Incarnation;
   readonly round: RoundNumber;
 }
@@ -207,11 +223,11 @@ export interface Watch {
 export interface Look {
   readonly type: 'look';
   readonly look: LookNumber;
-  /** `null` for all names. */
+  /** The name to query, or `null` for all names. */
   readonly name: string | null;
 }
 
-/** A round as a voter knows it. */
+/** A voter's view of a round. */
 export interface RoundInfo {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
@@ -222,17 +238,17 @@ export interface RoundInfo {
   readonly heldForMs: number | null;
   readonly ticket: Stamp;
   readonly token: Stamp;
-  /** Whether the round steals and still waits (rule 8.8). */
+  /** Whether this is a stealing round that is still waiting (rule 8.8). */
   readonly isStealing: boolean;
 }
 
-/** One part of a voter's answer to a query. */
+/** One part of a voter's reply to a query. */
 export interface View {
   readonly type: 'view';
   readonly look: LookNumber;
   readonly sights: readonly RoundInfo[];
   readonly isLast: boolean;
-  /** Whether the voter has more rounds than it reports. */
+  /** Whether the reply is truncated, because the voter has more rounds than it reports. */
   readonly isCut: boolean;
 }
 
@@ -249,39 +265,40 @@ export interface Leading {
   readonly value: string;
 }
 
-/** Reports the leader that the voter knows to an observer (rule 8.7). */
+/** Reports the current leader, as known to the voter, to an election observer (rule 8.7). */
 export interface Leader {
   readonly type: 'leader';
   readonly name: string;
-  /** The leader's token. Without a leader: the token that is known to have ended, or 0. */
+  /** The leader's token. If there is no leader, the token of a term known to have ended, or 0. */
   readonly token: Stamp;
   readonly leader: Leading | null;
 }
 
-/** A claim on a probe's path. Each claim waits for the caller of the next claim (rule 9.3). */
+/** A claim on a deadlock probe's path. Each claim waits for the next claim's caller (rule 9.3). */
 export interface Hop {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
-  /** The round of the claim that waits. */
+  /** The waiting claim's round. */
   readonly round: RoundNumber;
   /** The round that the previous claim waits for: `round`, or a round that the caller holds. */
   readonly via: RoundNumber;
-  /** The voter that found that the previous claim waits for `via`. */
+  /** The voter that reported that the previous claim waits for `via`. */
   readonly voter: PeerId;
-  /** Some names of `via`, or none if `via` is `round`. `wants` has some names of `round`. */
+  /** Up to `hopNamesMax` of the names that `via` holds. Empty if `via` is `round`. */
   readonly holds: readonly string[];
+  /** Up to `hopNamesMax` of the names that `round` requests. */
   readonly wants: readonly string[];
 }
 
-/** The state of a search for a cycle (rules 9.1 to 9.4). */
+/** The state of a deadlock probe (rules 9.1 to 9.4). */
 export interface ProbePath {
-  /** The round that began the probe. `ticket` belongs to this round. */
+  /** The round that started the probe. `ticket` belongs to this round. */
   readonly origin: RoundId;
   readonly ticket: Stamp;
   readonly attempt: number;
   /** The path so far. If `passed` is less than its length, the probe is on its second lap. */
   readonly path: readonly Hop[];
-  /** How many claims of the path have been passed. */
+  /** Number of claims on the path that the probe has visited in the current lap. */
   readonly passed: number;
 }
 
@@ -291,7 +308,7 @@ export interface Probe extends ProbePath {
   readonly round: RoundNumber;
 }
 
-/** Forwards a probe: its last claim waits for this round. */
+/** Forwards a probe to the coordinator of a round that the probe's latest claim waits for. */
 export interface Chase extends ProbePath {
   readonly type: 'chase';
   readonly round: RoundNumber;
@@ -304,64 +321,70 @@ export interface Read {
   readonly type: 'read';
   readonly request: number;
   readonly name: string;
-  /** The token of the reader's lock; 0 from a shared reader, which asks for no promise. */
+  /** The reader's lock token, or 0 for a shared reader, which requests no promise. */
   readonly token: Stamp;
 }
 
-/** Asks a peer to keep a record. Only a voter answers. */
+/** Asks a peer to store a record. Only a voter replies. */
 export interface Write {
   readonly type: 'write';
-  /** 0 if a voter passes the write on (rule 14.7). */
+  /** The request number, or 0 if a voter is forwarding the write to a backup peer (rule 14.7). */
   readonly request: number;
   readonly name: string;
   readonly record: StoredRecord;
 }
 
-/** A voter's answer to READ or WRITE. */
+/** A voter's reply to READ or WRITE. */
 export interface RecordAnswer {
   readonly type: 'record';
   readonly request: number;
   /**
    * - `stale`: the voter has promised a greater token.
-   * - `full`: it has no room (rule 14.9).
-   * - `copy`: as `ok`, but the voter has got a COPY of the record since its last WRITE (rule 14.2).
+   * - `full`: the voter has reached its record limits (rule 14.9).
+   * - `copy`: like `ok`, but the voter has received the record in a COPY since the last WRITE
+   *   (rule 14.2).
    */
   readonly outcome: 'ok' | 'stale' | 'full' | 'copy';
   /** For a READ, the voter's record. */
   readonly record: StoredRecord | null;
-  /** Whether a peer of version 2 may hold locks at this voter (rule 14.10). */
+  /** Whether a version 2 peer may hold locks at this voter (rule 14.10). */
   readonly hasOldPeer: boolean;
 }
 
-/** The mesh uses records. The receiver repeats the requests that the sender has not answered. */
+/**
+ * Announces that the mesh uses records. The receiver repeats any requests that the sender has not
+ * replied to.
+ */
 export interface Offer {
   readonly type: 'offer';
-  /** Whether the mesh begins to use records now, so that no voter has any to copy (14.11). */
+  /** Whether this is the mesh's first use of records, so there are none to copy (rule 14.11). */
   readonly isFirst: boolean;
 }
 
-/** Asks for all records of the receiver (rule 14.5). */
+/** Requests all of the receiver's records (rule 14.5). */
 export interface Fetch {
   readonly type: 'fetch';
 }
 
-/** Some records and promises of the sender (rules 14.5, 14.6). */
+/** Transfers some of the sender's records and promises (rules 14.5, 14.6). */
 export interface Copy {
   readonly type: 'copy';
   readonly slots: readonly RecordSlot[];
-  /** Set on the last answer to a FETCH. `partial`: the sender may have forgotten records too. */
+  /**
+   * Set on the last reply to a FETCH. `partial` means that the sender may also have lost records.
+   */
   readonly ends: 'partial' | 'complete' | null;
 }
 
-/** A COPY has arrived, and the next one may follow. */
+/** Acknowledges a COPY, so that the next one can be sent. */
 export interface Copied {
   readonly type: 'copied';
 }
 
-/** The messages of section 14. Only links of version 3 carry them. */
+/** The messages for records (protocol section 14). Only version 3 links carry them. */
 export type RecordMessage = Read | Write | RecordAnswer | Offer | Fetch | Copy | Copied;
 
-/** From a coordinator to a voter. */
+/** A message from a coordinator to a voter. */
 export type CoordinatorMessage =
   | Settled
   | Live
@@ -373,7 +396,7 @@ export type CoordinatorMessage =
   | Observe
   | Probe;
 
-/** From a voter to a coordinator. */
+/** A message from a voter to a coordinator. */
 export type VoterMessage =
   | Vote
   | Refuse
@@ -395,9 +418,9 @@ export type Message =
   | VoterMessage
   | RecordMessage;
 
-/** The unit that a link carries. A frame without messages only renews the leases. */
+/** A batch of messages sent together on a link. An empty frame only renews the leases. */
 export interface Frame {
-  /** 1, 2, 3, … on each link; a gap or a repeat closes it (rule 3.2). */
+  /** The frame's number, from 1 on each link. A gap or a repeat closes the link (rule 3.2). */
   readonly sequence: number;
   /** The sender's lease clock. */
   readonly stamp: LeaseTimeMs;
@@ -408,7 +431,7 @@ export interface Frame {
   readonly messages: readonly Message[];
 }
 
-/** Whether a message belongs to section 14. */
+/** Returns whether a message is one of the record messages (protocol section 14). */
 export function isRecordMessage(message: Message): message is RecordMessage {
   switch (message.type) {
     case 'read':
@@ -424,7 +447,7 @@ export function isRecordMessage(message: Message): message is RecordMessage {
   }
 }
 
-/** The greatest stamp that a message carries; 0 if it carries none. */
+/** Returns the greatest stamp in a message, or 0 if it contains none. */
 export function latestStamp(message: Message): number {
   switch (message.type) {
     case 'prepare':

@@ -1,4 +1,7 @@
-/** The options of the core. The creator of a node completes, checks and freezes them. */
+/**
+ * The core's options. The code that creates a node applies the defaults, then validates and freezes
+ * the options.
+ */
 
 import type { AgreementState, MeshOptions } from './configuration.ts';
 import type { Incarnation, PeerId, Stamp } from './ids.ts';
@@ -62,47 +65,54 @@ export interface NodeOptions extends MeshOptions {
 }
 
 export interface FixedIdsOptions {
-  /** The url of each of `voters`, or `''`. Other peers receive them. */
+  /** Each voter's URL or `''`, in the order of `voters`. The list is sent to other peers. */
   readonly addresses: readonly string[];
   /** Whether the voters of an earlier mesh may dial this peer (rule 16.6). */
   readonly listens: boolean;
 }
 
-/** How a core enters the mesh of `kept`. */
+/** Settings for a core that bootstraps or joins the mesh described by the `kept` option. */
 export interface DiscoveryStart {
-  /** The hybrid clock starts at least here (rule 13.7). */
+  /** Minimum initial value of the hybrid clock (rule 13.7). */
   readonly clock: Stamp;
-  /** Whether this core opens the mesh. It has forgotten no vote, so it needs no recovery. */
+  /** Whether this core bootstraps the mesh. If so, it has no forgotten votes to recover. */
   readonly isFounder: boolean;
-  /** For a founder: whether it gathers locks, and votes only after `open` (rule 13.17). */
+  /**
+   * For a bootstrapping peer: whether it first gathers the carried-over locks, and votes only after
+   * the `open` input (rule 13.17).
+   */
   readonly gathers?: boolean;
-  /** For a member: whether its founder gathers, and so takes claims early (rule 13.17). */
+  /**
+   * For a member: whether the bootstrapping peer gathers locks, so that this member may start
+   * claims before the mesh opens (rule 13.17).
+   */
   readonly follows?: boolean;
-  /** For a founder: the peers of earlier meshes, which may bring records (rule 14.7). */
+  /** For a bootstrapping peer: peers from earlier meshes, which may have records (rule 14.7). */
   readonly survivors?: readonly PeerId[];
 }
 
-/** The options that the parts of a core may read. The others belong to `VoterSet`. */
+/** The options that core components may read. They read the voters and quorum from `VoterSet`. */
 export type CoreOptions = Omit<NodeOptions, 'voters' | 'quorum' | 'replicas' | 'kept'>;
 
-/** A bound for everything that grows. */
+/** Size limits for the core's data structures. */
 export interface Limits {
-  /** Claims of this peer that may be undecided or held at once. */
+  /** Maximum number of undecided or held claims that this peer may have at the same time. */
   readonly claimsMax: number;
-  /** Entries a voter keeps in all. */
+  /** Maximum total number of entries at a voter. */
   readonly entriesMax: number;
-  /** Entries a voter keeps for one resource. */
+  /** Maximum number of entries for one resource at a voter. */
   readonly waitersMax: number;
-  /** A voter votes for an entry with at most this many conflicting ones ahead (rule 4.2). */
+  /** Maximum number of conflicting entries ahead of an entry that gets a vote (rule 4.2). */
   readonly lookAhead: number;
-  /** Endings of other peers' rounds a coordinator remembers (rule 5.2). */
+  /** Maximum number of other peers' ended rounds that a coordinator remembers (rule 5.2). */
   readonly endingsMax: number;
-  /** Buckets in which a voter keeps the ended-tokens of resources without entries (rule 4.8). */
+  /** Number of buckets for the ended-tokens of resources that have no entries (rule 4.8). */
   readonly idleResourcesMax: number;
-  /** Elections of which a voter tells one peer (rule 8.7). */
+  /** Maximum number of elections that one peer may observe at a voter (rule 8.7). */
   readonly electionsMax: number;
-  /** Records that a peer keeps, and the size of their names and values (rule 14.9). */
+  /** Maximum number of records that a peer stores (rule 14.9). */
   readonly recordsMax?: number;
+  /** Maximum total size of the names and values of those records, in bytes. */
   readonly recordBytesMax?: number;
 }
 

@@ -1,4 +1,4 @@
-/** The outputs of a node: requests and reports to its driver. */
+/** The outputs of a node: actions for its driver to perform, and events for it to report. */
 
 import type { AgreementState, MeshState } from './configuration.ts';
 import type { ClaimId, LookNumber, PeerId, RoundNumber, Stamp } from './ids.ts';
@@ -27,7 +27,7 @@ export interface Lost {
   readonly reason: 'lease' | 'max-hold' | 'stolen';
 }
 
-/** The held lock is contended. Reported once, after the input `heed` (rule 8.6). */
+/** Another claim is waiting for the held lock. Reported once, after a `heed` input (rule 8.6). */
 export interface Wanted {
   readonly type: 'wanted';
   readonly claim: ClaimId;
@@ -38,35 +38,38 @@ export interface Recorded {
   readonly type: 'recorded';
   readonly claim: ClaimId;
   /**
-   * - `ok`: a quorum has `record`, or has no record.
-   * - `stale`: a voter knows a greater token, or a shared reader cannot be sure of the record.
-   *   Take the lock again, exclusively (rule 14.3).
-   * - `full`: too many voters have no room (rule 14.9).
-   * - `old-voters`: too many voters speak version 2 of the wire (rule 14.10).
+   * - `ok`: a quorum has stored `record`, or reports that there is no record.
+   * - `stale`: a voter has seen a greater token, or a shared reader cannot confirm the record. The
+   *   caller must reacquire the lock in exclusive mode (rule 14.3).
+   * - `full`: too many voters have reached their record limits (rule 14.9).
+   * - `old-voters`: too many voters use wire version 2 (rule 14.10).
    *
    * A write that fails may still take effect.
    */
   readonly outcome: 'ok' | 'stale' | 'full' | 'old-voters';
   readonly record: StoredRecord | null;
-  /** Whether a peer of version 2 may hold locks (rule 14.10). */
+  /** Whether a version 2 peer may hold locks (rule 14.10). */
   readonly hasOldPeer: boolean;
 }
 
-/** This voter has learned in recovery that it must copy records, or has all of them (14.5). */
+/**
+ * This voter has learned during recovery that it must copy records (`copying`), or has finished
+ * copying them (`complete`). See rule 14.5.
+ */
 export interface RecordsChanged {
   readonly type: 'records';
   readonly state: 'copying' | 'complete';
-  /** The peers that did not answer for a lease. Records that only they have are lost. */
+  /** Peers that did not respond within a lease period. Records that only they have are lost. */
   readonly missing: readonly PeerId[];
 }
 
-/** A quorum has answered a `peek`, or no quorum is linked (rule 14.12). */
+/** A quorum has replied to a `peek`, or no quorum is linked (rule 14.12). */
 export interface Peeked {
   readonly type: 'peeked';
   readonly peek: number;
 }
 
-/** These voters have restarted, and the mesh may have lost records with them (rule 14.13). */
+/** These voters have restarted, so the mesh may have lost records (rule 14.13). */
 export interface RecordsForgotten {
   readonly type: 'forgotten';
   readonly voters: readonly PeerId[];
@@ -76,9 +79,9 @@ export interface RecordsForgotten {
 export interface Looked {
   readonly type: 'looked';
   readonly look: LookNumber;
-  /** Each round once, in the order of priority. */
+  /** The reported rounds in priority order, without duplicates. */
   readonly sights: readonly RoundInfo[];
-  /** The voters whose answer is missing or incomplete, sorted. */
+  /** The voters whose reply is missing or incomplete, sorted. */
   readonly unanswered: readonly PeerId[];
   /** Whether a voter has more rounds than it reported. */
   readonly isCut: boolean;
@@ -111,11 +114,18 @@ export interface Unlink {
 }
 
 /**
- * `silent`: no fresh echo for a lease. `sequence`: a frame was lost or repeated. `clock-ahead`:
- * rule 2.1. `hello`: HELLO was out of order. `echo`: the echoed stamp was never sent. `slow`: too
- * many messages wait (rule 3.6). `stamp`: a message has a stamp beyond the clock of its frame.
- * `members`: neither peer is a voter (rule 12.14), or the mesh takes no members (rule 16.10).
- * `version`: rule 12.13. `mesh`: the peer has moved to unknown voters (rule 16.2).
+ * The reason that a node closed a link.
+ *
+ * - `silent`: no newer echo arrived for a lease period.
+ * - `sequence`: a frame was lost or repeated.
+ * - `clock-ahead`: the remote peer's hybrid clock is too far ahead (rule 2.1).
+ * - `hello`: HELLO was out of order.
+ * - `echo`: a frame echoed a stamp that was never sent.
+ * - `slow`: too many messages are waiting to be sent (rule 3.6).
+ * - `stamp`: a message contained a stamp greater than its frame's clock.
+ * - `members`: neither peer is a voter (rule 12.14), or the mesh allows no members (rule 16.10).
+ * - `version`: a version 2 peer cannot take part in a configuration change (rule 12.13).
+ * - `mesh`: the remote peer has moved to a mesh with unknown voters (rule 16.2).
  */
 export type UnlinkReason =
   | 'silent'
@@ -130,13 +140,14 @@ export type UnlinkReason =
   | 'mesh';
 
 /**
- * A hybrid clock is too far ahead (rule 2.1). For another peer, `unlink` follows. For this peer,
- * start a new incarnation with `setBackFrom` and without the durable mark (rule 7.6).
+ * A hybrid clock is too far ahead (rule 2.1). If it is a remote peer's clock, `unlink` follows. If
+ * it is this peer's clock, the driver must start a new incarnation with `setBackFrom` and without
+ * the durable mark (rule 7.6).
  */
 export interface ClockAhead {
   readonly type: 'clock-ahead';
   readonly peer: PeerId;
-  /** The lead over this peer's wall clock. */
+  /** How far the clock is ahead of this peer's wall clock. */
   readonly aheadMs: number;
 }
 
@@ -149,32 +160,39 @@ export interface VoterChanged {
 /** A voter's state as this peer sees it. A `recovering` voter is linked, and casts no vote yet. */
 export type VoterState = 'voting' | 'recovering' | 'unlinked';
 
-/** `present` has changed: whether every group has a quorum of `voting` voters. */
+/**
+ * The quorum was gained or lost. `present` is true if each group has a quorum of `voting` voters.
+ */
 export interface QuorumChanged {
   readonly type: 'quorum';
   readonly present: boolean;
 }
 
-/** This peer has adopted a newer state (rule 12.2). It must link to the voters of both parts. */
+/**
+ * This peer has adopted a newer state (rule 12.2). The driver must link to the voters of both
+ * `configuration` and `target`.
+ */
 export interface ConfigurationChanged extends Omit<MeshState, 'origin'> {
   readonly type: 'configuration';
 }
 
-/** The result of `propose`. Without a failure, a quorum knows the configuration in force. */
+/** The result of `propose`. If `failure` is `null`, a quorum knows the configuration in force. */
 export interface Proposed {
   readonly type: 'proposed';
   readonly failure: ProposalFailure | null;
 }
 
 /**
- * - `busy`: an earlier `propose` of this peer has no result yet.
+ * The reason that a `propose` input failed.
+ *
+ * - `busy`: an earlier `propose` on this peer has no result yet.
  * - `not-a-voter`: only a voter may propose.
  * - `no-members`: one of the configurations has `members: false`.
- * - `too-many-voters`: both configurations together have more than 32.
- * - `old-version`: `peers` speak version 2 of the wire.
- * - `no-quorum`: too few voters in force vote. `peers` do not.
- * - `unreachable`: too few voters of the target are linked. `peers` are not.
- * - `timeout`: the change waits for `peers`. Only this failure leaves its result open.
+ * - `too-many-voters`: the two configurations have more than 32 voters combined.
+ * - `old-version`: `peers` use wire version 2.
+ * - `no-quorum`: too few of the current voters are voting. `peers` lists those that are not.
+ * - `unreachable`: too few target voters are linked. `peers` lists those that are not.
+ * - `timeout`: the change is waiting for `peers`. Only after this failure may it still take effect.
  */
 export interface ProposalFailure {
   readonly reason:
@@ -183,17 +201,20 @@ export interface ProposalFailure {
   readonly peers: readonly PeerId[];
 }
 
-/** Make this high-water mark durable, then answer with `persisted` (rule 7.5). */
+/** Store this high-water mark durably, then respond with `persisted` (rule 7.5). */
 export interface Persist {
   readonly type: 'persist';
   readonly mark: Stamp;
 }
 
-/** Keep this for the option `kept` of the next start, then answer with `saved` (rule 16.9). */
+/** Store this state for the next start's `kept` option, then respond with `saved` (rule 16.9). */
 export interface Save {
   readonly type: 'save';
   readonly kept: AgreementState;
-  /** If this is 0, write it with the next mark, and do not answer. */
+  /**
+   * The number to pass to `saved`. If it is 0, store the state along with the next high-water mark,
+   * and do not respond.
+   */
   readonly number: number;
 }
 
@@ -221,22 +242,22 @@ export type Output =
 
 export type Failure =
   | { readonly reason: 'timeout'; readonly standing: WaitReport }
-  /** A non-blocking claim found a holder, or would have to wait. `standing` says for what. */
+  /** A non-blocking claim found a holder, or would have to wait. `standing` has the details. */
   | { readonly reason: 'busy'; readonly standing: WaitReport }
-  /** In one group, fewer than a quorum of voters answered for `prepareTimeoutMs`. */
+  /** In some group, fewer than a quorum of voters replied for `prepareTimeoutMs`. */
   | { readonly reason: 'no-quorum'; readonly standing: WaitReport }
-  /** In one group, so many voters are full that no quorum remains. */
+  /** In some group, so many voters are full that no quorum remains. */
   | { readonly reason: 'overloaded'; readonly standing: WaitReport }
-  /** The claim is the youngest of a cycle, and is the last in `cycle` (rule 9.4). */
+  /** The claim is the youngest in a deadlock cycle, and is listed last in `cycle` (rule 9.4). */
   | { readonly reason: 'deadlock'; readonly cycle: readonly Hop[] }
   /** This peer has reached `claimsMax`. */
   | { readonly reason: 'claims-max' };
 
 /** The state of a claim when it failed. */
 export interface WaitReport {
-  /** One answer for each voter of the claim, in the order of the voter set. */
+  /** The reply from each of the claim's voters, in the order of the voter set. */
   readonly voters: readonly VoterAnswer[];
-  /** The claim needs a quorum in each of these groups (rule 10.2). */
+  /** The claim's groups. It needs a quorum in each (rule 10.2). */
   readonly groups: readonly GroupAsked[];
   /** The known holders that the claim waits for. */
   readonly holders: readonly KnownHolder[];
@@ -244,32 +265,38 @@ export interface WaitReport {
   readonly ahead: number;
 }
 
-/** A group of voters, with the names of the claim that it decides on. */
+/** A voter group, and those of the claim's names that it decides on. */
 export interface GroupAsked {
   readonly names: readonly string[];
   readonly voters: readonly PeerId[];
-  /** Whether this peer has seen the quorum that the claim needs to begin (rules 5.1, 13.15). */
+  /** Whether this peer has seen the quorum that the claim needs to start (rules 5.1, 13.15). */
   readonly seen: boolean;
-  /** Only during a change, because then the groups may differ in it (rule 12.4). */
+  /** The group's quorum. Set only in joint consensus, when it may vary by group (rule 12.4). */
   readonly quorum?: number;
 }
 
 export interface KnownHolder {
   readonly peer: PeerId;
-  /** `null` if no voter reported the time. */
+  /** How long the lock has been held, or `null` if no voter reported it. */
   readonly heldForMs: number | null;
 }
 
 /**
- * `yes`: the vote is effective. `behind`: the vote waits for other rounds. `queued`: recorded.
- * `busy`, `overloaded`: refused. `silent`: linked, no answer yet. `unasked`: linked, but the claim
- * has not begun (rules 5.1, 8.5). `unlinked`: unreachable.
+ * A voter's reply to a claim.
+ *
+ * - `yes`: the vote is effective.
+ * - `behind`: the vote is waiting for other rounds to end.
+ * - `queued`: the voter has recorded the round, but has not voted.
+ * - `busy`, `overloaded`: the voter refused the round.
+ * - `silent`: the voter is linked, but has not replied yet.
+ * - `unasked`: the voter is linked, but the claim's round has not started (rules 5.1, 8.5).
+ * - `unlinked`: the voter is unreachable.
  */
 export interface VoterAnswer {
   readonly voter: PeerId;
   readonly answer:
     | ('yes' | 'behind' | 'queued' | 'busy' | 'overloaded')
     | ('silent' | 'unasked' | 'unlinked');
-  /** Set if the voter records claims, but votes for none (rule 7.1). */
+  /** Set if the voter is in recovery, so that it records claims but casts no votes (rule 7.1). */
   readonly isRecovering?: boolean;
 }

@@ -2,10 +2,10 @@
 
 import type { Incarnation, PeerId } from './ids.ts';
 
-/** `gives-way`: a voter that waits for voters with other options. */
+/** A voter's precedence. `gives-way` means that it is waiting for voters with different options. */
 export type Precedence = 'gives-way' | 'starting' | 'voting';
 
-/** From the least to the greatest. */
+/** All precedences, from lowest to highest. */
 export const precedences: readonly Precedence[] = ['gives-way', 'starting', 'voting'];
 
 export interface Rival {
@@ -14,7 +14,7 @@ export interface Rival {
   readonly precedence: Precedence;
 }
 
-/** Whether `ours` must not vote while `theirs` runs. In a tie, the later start waits. */
+/** Returns whether `ours` must not vote while `theirs` runs. In a tie, the newer voter waits. */
 export function mustGiveWay(ours: Rival, theirs: Rival): boolean {
   const ahead = precedences.indexOf(theirs.precedence) - precedences.indexOf(ours.precedence);
   if (ahead !== 0) return ahead > 0;

@@ -1,4 +1,6 @@
-/** Valid names, conflicts and the priority of rounds (protocol.md, section 2). */
+/**
+ * Validates resource names, detects conflicts and compares round priorities (protocol section 2).
+ */
 
 import type { PeerId, Stamp } from './ids.ts';
 import type { Patience, Resource } from './message.ts';
@@ -9,7 +11,10 @@ export interface Priority {
   readonly patience: Patience;
 }
 
-/** A stealing round goes first (rule 8.8), then the smaller ticket, then the smaller peer id. */
+/**
+ * Returns whether `a` has priority over `b`. Stealing rounds go first (rule 8.8), then the smaller
+ * ticket, then the smaller peer ID.
+ */
 export function isBefore(a: Priority, b: Priority): boolean {
   const steals = a.patience === 'steal';
   if (steals !== (b.patience === 'steal')) return steals;
@@ -17,7 +22,7 @@ export function isBefore(a: Priority, b: Priority): boolean {
   return a.peer < b.peer;
 }
 
-/** Whether two modes of one resource exclude each other. */
+/** Returns whether two requests for the same resource have conflicting modes. */
 export function excludes(a: Resource, b: Resource): boolean {
   return a.mode === 'exclusive' || b.mode === 'exclusive';
 }
@@ -30,33 +35,35 @@ export function isExclusive({ mode }: Resource): boolean {
   return mode === 'exclusive';
 }
 
-/** Whether two claims have a common name that at least one of them needs exclusively. */
+/** Returns whether two claims share a name that at least one of them needs exclusively. */
 export function conflicts(a: readonly Resource[], b: readonly Resource[]): boolean {
   return a.some((left) => b.some((right) => left.name === right.name && excludes(left, right)));
 }
 
-/** The most bytes of UTF-8 in a name. */
+/** Maximum size of a resource name, in UTF-8 bytes. */
 export const nameBytesMax = 1_024;
 
-/** The most bytes of UTF-8 in a leader's value. */
+/** Maximum size of a leader's value, in UTF-8 bytes. */
 export const valueBytesMax = 1_024;
 
-/** The most names in a claim. */
+/** Maximum number of resource names in a claim. */
 export const namesMax = 256;
 
-/** Whether `value` may name a resource: 1 to 1,024 bytes of UTF-8, without lone surrogates. */
+/** Returns whether `value` is a valid name: 1 to 1,024 UTF-8 bytes, with no lone surrogates. */
 export function isName(value: unknown): value is string {
   return typeof value === 'string' && value.length > 0 && isText(value, nameBytesMax);
 }
 
 function isText(value: string, bytesMax: number): boolean {
   if (value.length > bytesMax) return false;
-  // A UTF-16 unit takes at most 3 bytes, so a short text needs no count.
+  // A UTF-16 code unit takes at most 3 bytes, so a short string needs no byte count.
   const isShort = 3 * value.length <= bytesMax;
   return value.isWellFormed() && (isShort || utf8Bytes(value) <= bytesMax);
 }
 
-/** Whether a leader may use `value`: at most 1,024 bytes, without lone surrogates. */
+/**
+ * Returns whether `value` is a valid leader value: at most 1,024 bytes, with no lone surrogates.
+ */
 export function isValue(value: unknown): value is string {
   return typeof value === 'string' && isText(value, valueBytesMax);
 }
@@ -70,6 +77,7 @@ function utf8Bytes(text: string): number {
   return bytes;
 }
 
-/** The most claims in the path of a deadlock probe, and the most names of each (rule 9.3). */
+/** Maximum number of claims on a deadlock probe's path (rule 9.3). */
 export const hopsMax = 32;
+/** Maximum number of names that a probe lists for each round on its path. */
 export const hopNamesMax = 4;

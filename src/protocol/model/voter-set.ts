@@ -1,8 +1,9 @@
 /**
- * The voters of a mesh: those in force, and during a change those of the target too (rule 12.4).
- * The voter and the coordinator read `voters`, `quorum` and `replicas` only here.
+ * Tracks a mesh's voters: those in force and, in joint consensus, those of the target (rule 12.4).
+ * The voter and the coordinator read `voters`, `quorum` and `replicas` only through this class.
  *
- * Each voter has a slot: its index in the lists of a coordinator. A change moves no voter.
+ * Each voter has a slot, which is its index in the coordinator's per-voter arrays. A configuration
+ * change never moves a voter to a different slot.
  */
 
 import { assert } from './assert.ts';
@@ -28,8 +29,9 @@ export class VoterSet {
   }
 
   /**
-   * @param isCounted whether a removed voter may still send votes. It keeps its slot until then.
-   * @returns the slots that have lost their voter
+   * Switches to a new configuration and target.
+   * @param isCounted whether a removed voter may still send votes, in which case it keeps its slot
+   * @returns the slots whose voter was removed
    */
   change(divisions: Divisions, isCounted: (peer: PeerId) => boolean): readonly number[] {
     const before = this.#slots;
@@ -59,20 +61,21 @@ export class VoterSet {
     return this.#slots;
   }
 
-  /** The voters of every round; `null` if they depend on its names. */
+  /** The groups that all rounds share, or `null` if a round's groups depend on its names. */
   get whole(): VoterGroups | null {
     return this.#placed.whole;
   }
 
   /**
-   * Whether a round may wait at voters that another voter knows nothing of (rule 9.2). A target
-   * does not count: each probe would pass through all waiters, and that flood delays the change.
+   * Whether there are several groups, so that a round may be waiting in a group that a voter cannot
+   * see (rule 9.2). The target is ignored, because each deadlock probe would otherwise visit all
+   * waiters, and those messages would delay the configuration change.
    */
   get isDivided(): boolean {
     return this.inForce.whole === null;
   }
 
-  /** As in `Groups`, for either configuration. */
+  /** Whether one vote grants a lock in either configuration. */
   get decidesAlone(): boolean {
     return this.inForce.decidesAlone || this.target?.decidesAlone === true;
   }
@@ -81,7 +84,7 @@ export class VoterSet {
     return this.all.includes(peer);
   }
 
-  /** The slot of a peer; -1 if it has none. */
+  /** Returns a peer's slot, or -1 if it has none. */
   indexOf(peer: PeerId): number {
     return this.#slots.indexOf(peer);
   }
@@ -92,7 +95,7 @@ export class VoterSet {
     return voter;
   }
 
-  /** Whether the voters that pass `test` are a quorum of the group. */
+  /** Returns whether the voters that pass `test` form a quorum of the group. */
   hasQuorumIn({ indexes, quorum }: Group, test: (voter: PeerId) => boolean): boolean {
     return indexes.filter((index) => test(this.voterAt(index))).length >= quorum;
   }
@@ -132,7 +135,7 @@ function votersOf({ configuration, target }: Divisions): PeerId[] {
   return [...new Set([...configuration.voters, ...(target?.voters ?? [])])];
 }
 
-/** Gives each voter without a slot the first free one. */
+/** Returns a copy of `slots` in which each new voter has taken the first free slot. */
 function withVoters(slots: Slots, divisions: Divisions): Slots {
   const result = [...slots];
   for (const voter of votersOf(divisions)) {
@@ -143,7 +146,7 @@ function withVoters(slots: Slots, divisions: Divisions): Slots {
   return result;
 }
 
-/** The groups of a round in both configurations. A group of both counts once. */
+/** Merges a round's groups from both configurations, without duplicates. */
 function joined(inForce: readonly Group[], target: readonly Group[] = []): VoterGroups {
   const added = target.filter((group) => !inForce.some((other) => isSameGroup(group, other)));
   const groups = added.length === 0 ? inForce : [...inForce, ...added];
