@@ -1,7 +1,8 @@
 /**
- * The queue of one resource, as a doubly linked list. Ranked items stand first, in the order in
- * which they were ranked. The others follow by priority. A second list links the exclusive places,
- * so a shared item finds its conflicts without passing other shared items.
+ * The queue for one resource, as a doubly linked list whose nodes are called places. Ranked items
+ * (at a voter, those with a vote or a commit) come first, in the order in which they were ranked.
+ * The others follow by priority. A second list links only the exclusive places, so a shared item
+ * can find its conflicts without scanning other shared items.
  *
  *     first ─▶ … ─▶ last ranked ─▶ … ─▶ last    all places
  *                └────────▶ …                   the exclusive places
@@ -12,19 +13,21 @@
 import { assert } from '../model/assert.ts';
 import type { Resource } from '../model/message.ts';
 
-/** Where an item stands on one of its resources. Only the queue changes the links. */
+/** An item's list node in the queue of one of its resources. Only the queue changes the links. */
 export class Place<Item> {
   readonly item: Item;
   readonly name: string;
   isExclusive: boolean;
-  /** The place of the same item on its next resource. */
+  /** The same item's place in the queue of its next resource. */
   readonly sibling: Place<Item> | null;
   /**
-   * For a voter's ranked place: no round from the front to here has a greater ticket, if it may
-   * still need an INQUIRE. So a new writer need not read all readers (rule 4.3).
+   * For a ranked place at a voter: an upper bound on the tickets of the rounds up to this place
+   * that may still need an INQUIRE. It saves a new writer from scanning all readers (rule 4.3).
    */
   ticketMax = 0;
-  /** `queue` and the links stay after removal, so the caller can find the places behind. */
+  /**
+   * The containing queue. It and the links survive removal, so callers can find the places behind.
+   */
   queue: Queue<Item> | null = null;
   previous: Place<Item> | null = null;
   next: Place<Item> | null = null;
@@ -59,10 +62,10 @@ export class Queue<Item> {
   #lastExclusive: Place<Item> | null = null;
   #lastRanked: Place<Item> | null = null;
   #lastRankedExclusive: Place<Item> | null = null;
-  /** The place added last, or its predecessor. The next place often belongs near it. */
+  /** The most recently added place, or its predecessor. The next place often belongs near it. */
   #near: Place<Item> | null = null;
 
-  /** `isAhead` must put ranked items ahead of the others. Only `add` calls it. */
+  /** @param isAhead the queue order, used only by `add`. It must put ranked items first. */
   constructor(isAhead: (one: Item, other: Item) => boolean) {
     this.#isAhead = isAhead;
   }
@@ -71,17 +74,20 @@ export class Queue<Item> {
     for (let place = this.first; place !== null; place = place.next) yield place.item;
   }
 
-  /** The first place whose mode conflicts with `place`. It may be `place`, or stand behind it. */
+  /**
+   * Returns the first place whose mode conflicts with `place`. The result may be `place` itself, or
+   * a place behind it.
+   */
   firstAgainst(place: Pick<Place<Item>, 'isExclusive'>): Place<Item> | null {
     return place.isExclusive ? this.first : this.firstExclusive;
   }
 
-  /** The last ranked place whose mode conflicts with `place`. */
+  /** Returns the last ranked place whose mode conflicts with `place`. */
   lastRankedAgainst(place: Place<Item>): Place<Item> | null {
     return place.isExclusive ? this.#lastRanked : this.#lastRankedExclusive;
   }
 
-  /** Like `firstAgainst`, among the unranked places. */
+  /** Returns the first unranked place whose mode conflicts with `place`. */
   firstUnrankedAgainst(place: Place<Item>): Place<Item> | null {
     const last = this.lastRankedAgainst(place);
     return last === null ? this.firstAgainst(place) : nextAgainst(last, place);
@@ -95,13 +101,16 @@ export class Queue<Item> {
     this.#near = place;
   }
 
-  /** Like `add`, for a removed place that has lost its rank and so belongs near the front. */
+  /**
+   * Reinserts a removed place that has lost its rank. It belongs near the front, so the search
+   * starts there.
+   */
   putBack(place: Place<Item>): void {
     this.#near = this.#lastRanked ?? this.first;
     this.add(place);
   }
 
-  /** Moves a place of this queue, ranked or not, behind all other ranked places. */
+  /** Ranks a place behind all other ranked places, even if it was already ranked. */
   rank(place: Place<Item>): void {
     if (place.previous !== this.#lastRanked) {
       this.remove(place);
@@ -111,7 +120,7 @@ export class Queue<Item> {
     if (place.isExclusive) this.#lastRankedExclusive = place;
   }
 
-  /** Moves a place of this queue to the very front, as a ranked place. */
+  /** Ranks a place at the front of the queue. */
   rankFirst(place: Place<Item>): void {
     this.remove(place);
     this.#link(place, null, null);
@@ -149,7 +158,7 @@ export class Queue<Item> {
     else after.previousExclusive = before;
   }
 
-  /** Finds the predecessor of a new place. Searches from the end and from `#near` in turns. */
+  /** Finds a new place's predecessor, searching alternately from the end and from `#near`. */
   #placeBefore({ item }: Place<Item>): Place<Item> | null {
     let last = this.last;
     let near = this.#near ?? last;
@@ -165,7 +174,7 @@ export class Queue<Item> {
     return near === null ? null : last;
   }
 
-  /** Finds the exclusive predecessor. Searches from the end and from `before` in turns. */
+  /** Finds the exclusive predecessor, searching alternately from the end and from `before`. */
   #exclusiveBefore({ item }: Place<Item>, before: Place<Item> | null): Place<Item> | null {
     let near = before;
     let last = this.#lastExclusive;
@@ -197,12 +206,15 @@ export class Queue<Item> {
   }
 }
 
-/** The next place after `other` that conflicts with `place`. `other` must conflict with it too. */
+/**
+ * Returns the next place after `other` whose mode conflicts with `place`. `other` must also
+ * conflict with `place`.
+ */
 export function nextAgainst<Item>(other: Place<Item>, place: Place<Item>): Place<Item> | null {
   return place.isExclusive ? other.next : other.nextExclusive;
 }
 
-/** The queue that a place is in, or was removed from. */
+/** Returns the queue that a place is in, or was removed from. */
 export function queueOf<Kind>({ queue }: { readonly queue: Kind | null }): Kind {
   assert(queue !== null, 'the place has been added to a queue');
   return queue;
