@@ -1,10 +1,13 @@
-/** The peers of wire version 2. They keep no records, and remember a fire by a lock (14.10). */
+/**
+ * Tracks version 2 peers. They store no records, and use a lock to mark that a job's occurrence has
+ * run (rule 14.10).
+ */
 
 import type { NodeContext } from '../coordinator/node-context.ts';
 import type { Link } from '../links/link.ts';
 import type { PeerId } from '../model/ids.ts';
 
-/** For how long each peer may still hold a lock; Infinity while it is known to be old. */
+/** How much longer each version 2 peer may hold locks, or Infinity if it may still be running. */
 export type OldPeersSnapshot = readonly (readonly [PeerId, inMs: number])[];
 
 export class OldPeers {
@@ -15,7 +18,7 @@ export class OldPeers {
     this.#context = context;
   }
 
-  /** Whether an old peer runs, or may still hold a lock. */
+  /** Whether any version 2 peer is running or may still hold a lock. */
   get isAny(): boolean {
     for (const until of this.#until.values()) if (until > this.#context.at.now) return true;
     return false;
@@ -30,7 +33,10 @@ export class OldPeers {
     else this.#end(peer);
   }
 
-  /** A voter counts as old until it links with a later version. A member may never return. */
+  /**
+   * Starts the expiry for an unlinked member, because it may never return. A voter counts as
+   * version 2 until it relinks with a later version.
+   */
   onUnlinked(peer: PeerId): void {
     if (!this.#context.voters.has(peer)) this.#end(peer);
   }

@@ -1,6 +1,6 @@
 /**
- * Compares this peer's copy of a record with those of the voters (rule 14.12). A peek takes no
- * lock and no promise, so it neither waits for a holder nor delays one.
+ * Compares this peer's copy of a record with the voters' copies (rule 14.12). A peek needs no lock
+ * or promise, so it neither waits for a holder nor delays one.
  */
 
 import { Table } from '../collections/table.ts';
@@ -18,7 +18,7 @@ export interface OpenPeek extends PeekRecord {
 
 export class Peeks {
   readonly #parts: RecordParts;
-  /** By the number of the request, the oldest first. */
+  /** Pending peeks by request number, oldest first. */
   readonly #open = new Table<number, OpenPeek>();
 
   constructor(parts: RecordParts) {
@@ -46,7 +46,7 @@ export class Peeks {
     this.#parts.context.emit({ type: 'peeked', peek: open.peek });
   }
 
-  /** A link ends if an answer takes longer than a lease. */
+  /** Drops peeks that are a lease period old. A link closes if a reply takes longer than that. */
   expire(): void {
     const { at, options } = this.#parts.context;
     for (let open = this.#open.firstValue(); open; open = this.#open.firstValue()) {

@@ -1,9 +1,9 @@
 /**
- * The records and promises of one peer, with their limits (rules 14.1, 14.8, 14.9). The table has
- * no timer: it drops what has expired when it is used.
+ * Stores one peer's records and promises, and enforces their limits (rules 14.1, 14.8, 14.9). The
+ * table has no timer: expired slots are removed lazily, when the table is in use.
  *
  *     (none) ──read, write, copy──▶ live ──expires──▶ history ──no room, too old──▶ (none)
- *                                     ▲└──expires, and is no history──▶ (none)
+ *                                     ▲└──expires, not kept as history──▶ (none)
  *                                     └──── read, write, copy ◀── history
  */
 
@@ -27,7 +27,7 @@ import {
 } from '../model/record.ts';
 import type { OldPeers } from './old-peers.ts';
 
-/** What the parts of section 14 share. */
+/** The components that the record modules share (protocol section 14). */
 export interface RecordParts extends NodeParts {
   readonly roles: VoterRoles;
   readonly table: RecordTable;
@@ -38,7 +38,7 @@ interface Slot {
   readonly name: string;
   promised: Stamp;
   record: DatedRecord | null;
-  /** Whether this peer knows that a quorum has had the record. */
+  /** Whether this peer knows that a quorum has stored the record. */
   isSure: boolean;
   /** Whether a copy has arrived since the last write (rule 14.2). */
   isCopy: boolean;
@@ -48,36 +48,39 @@ interface Slot {
 export interface SlotSnapshot extends RecordSlot {
   readonly isSure: boolean;
   readonly isCopy: boolean;
-  /** `null` for history. */
+  /** Time until the slot expires, or `null` if it is kept only as history. */
   readonly expiresInMs: number | null;
 }
 
-/** A monthly job still shows its last run. */
+/** Maximum age of history, long enough that a monthly job still shows its last run. */
 const historyMs = 35 * 24 * 3_600_000;
 
-/** History may take this share of `recordsMax`, in addition to it. */
+/** Maximum number of history records, as a fraction of `recordsMax` and in addition to it. */
 const historyShare = 1 / 5;
 
-/** Results may take this share of both limits. The rest is always there for jobs (rule 14.9). */
+/** Fraction of each limit that `runOnce` results may use. The rest is kept for jobs (rule 14.9). */
 const resultShare = 1 / 2;
 
-/** The main record of a job is smaller, so a full voter never stops a job that it knows. */
+/**
+ * Size to which an existing record may always grow. A job's main record is smaller, so a full voter
+ * never stops an existing job.
+ */
 const smallBytesMax = 4_096;
 
 export class RecordTable {
   readonly #context: Pick<NodeContext, 'at' | 'options'>;
   readonly #isLocked: (name: string) => boolean;
   readonly #live = new Table<string, Slot>();
-  /** In the order of expiry. */
+  /** Expired slots that are kept as history, in order of expiry. */
   readonly #history = new Table<string, Slot>();
-  /** The results among the history, which leave it first. */
+  /** The `runOnce` results in `#history`, which are evicted first. */
   readonly #pastResults = new Table<string, Slot>();
-  /** Has each live slot once, at or before its expiry. */
+  /** One deadline per live slot, at or before the slot's expiry. */
   readonly #deadlines = new Deadlines<Slot>(() => true);
-  /** Of the live slots. */
+  /** Total size of the live slots. */
   #bytes = 0;
   #historyBytes = 0;
-  /** The results among the live slots. */
+  /** Number and total size of the `runOnce` results among the live slots. */
   readonly #results = { count: 0, bytes: 0 };
 
   constructor(context: Pick<NodeContext, 'at' | 'options'>, isLocked: (name: string) => boolean) {
@@ -85,12 +88,14 @@ export class RecordTable {
     this.#isLocked = isLocked;
   }
 
-  /** The slots that count against `recordsMax`. */
+  /** Number of slots that count toward `recordsMax`. */
   get size(): number {
     return this.#live.size;
   }
 
-  /** How much of their room the results take. At 1, a new result is refused. */
+  /**
+   * Fraction of the capacity for `runOnce` results that is in use. At 1, new results are rejected.
+   */
   get resultLoad(): number {
     const { bytes, count } = this.#results;
     if (count === 0) return 0;
@@ -98,7 +103,10 @@ export class RecordTable {
     return Math.max(count / (count + free.count), bytes / (bytes + free.bytes));
   }
 
-  /** Large records come last, so a hand-over that is cut short has moved those of the jobs. */
+  /**
+   * Returns all names, small records first, so that an interrupted transfer copies the job records
+   * before the large ones.
+   */
   names(): string[] {
     const slots = [...this.#history.values(), ...this.#live.values()];
     const rankOf = ({ name, record }: Slot): number => Number(sizeOf(name, record) > smallBytesMax);
@@ -116,7 +124,7 @@ export class RecordTable {
     return this.names().flatMap((name) => this.get(name) ?? []);
   }
 
-  /** Whether this peer has read or written the record of this name at a quorum. */
+  /** Returns whether this peer has read or written its copy of the record at a quorum. */
   isSure(name: string): boolean {
     return this.#find(name)?.isSure ?? false;
   }
@@ -125,12 +133,12 @@ export class RecordTable {
     return this.#find(name)?.promised ?? noStamp;
   }
 
-  /** Whether a copy has arrived since the last write (rule 14.2). */
+  /** Returns whether a copy has arrived since the last write (rule 14.2). */
   isCopy(name: string): boolean {
     return this.#find(name)?.isCopy ?? false;
   }
 
-  /** Whether a voter may take a promise or a record for this name (rule 14.9). */
+  /** Returns whether a voter has room to store a promise or a record for this name (rule 14.9). */
   hasRoom(name: string, record: RecordContent | null): boolean {
     const free = this.#freeFor(this.#isResult(name));
     const slot = this.#find(name);
@@ -155,7 +163,7 @@ export class RecordTable {
     return resultPrefix !== undefined && name.startsWith(resultPrefix);
   }
 
-  /** Adds a live slot to the sums, or subtracts it. */
+  /** Adds a live slot to the usage totals, or subtracts it. */
   #count({ name, record }: Slot, sign: 1 | -1): void {
     const bytes = sign * sizeOf(name, record);
     this.#bytes += bytes;
@@ -164,7 +172,7 @@ export class RecordTable {
     this.#results.bytes += bytes;
   }
 
-  /** Keeps the greater promise and the later record. That is safe for any write (rule 14.1). */
+  /** Keeps the greater promise and the later record, which is always safe (rule 14.1). */
   merge({ name, promised, record }: RecordSlot): void {
     const { at, options } = this.#context;
     const slot = this.#revive(name);
@@ -175,18 +183,19 @@ export class RecordTable {
     this.#count(slot, 1);
     slot.isCopy &&= record === null || record.token < slot.promised;
     slot.promised = greater(slot.promised, greater(promised, next?.token ?? noStamp));
-    // A call that is made in time may need up to a lease to arrive (rule 14.8).
+    // Keep the slot for an extra lease period, because a call made within the retention time may
+    // take that long to arrive (rule 14.8).
     const keptUntil = next === null ? at.now : Math.max(at.now, next.writtenAt + next.keepMs);
     slot.expiresAt = Math.max(slot.expiresAt, keptUntil + options.leaseMs);
   }
 
-  /** As `merge`, for a slot of another core. */
+  /** Merges a slot from a different core, and marks it as a copy. */
   copy(slot: RecordSlot): void {
     this.merge(slot);
     this.#revive(slot.name).isCopy = true;
   }
 
-  /** Keeps a record that a quorum has, if there is room (rule 14.7). */
+  /** Stores a record that a quorum is known to have, if there is room (rule 14.7). */
   learn(name: string, record: StoredRecord): void {
     if (!this.hasRoom(name, record)) return this.compare(name, record);
     this.merge({ name, promised: noStamp, record });
@@ -194,7 +203,10 @@ export class RecordTable {
     slot.isSure ||= compareVersions(slot.record, record) === 0;
   }
 
-  /** Takes no record, but stops relying on an older one, and corrects a date (rule 14.12). */
+  /**
+   * Compares the local copy with `record` without storing `record`. Marks an older local copy as
+   * unconfirmed, and refines the write time of an equal one (rule 14.12).
+   */
   compare(name: string, record: StoredRecord): void {
     const slot = this.#find(name);
     if (slot === undefined) return;
@@ -202,7 +214,7 @@ export class RecordTable {
     else slot.record = newer(slot.record, dated(record, this.#context.at.now));
   }
 
-  /** Whether a record that was written before `time` must still be kept. */
+  /** Returns whether any record written before `time` is still within its retention time. */
   hasRecordBefore(time: number): boolean {
     const { now } = this.#context.at;
     for (const { record } of this.#live.values()) {
@@ -211,7 +223,10 @@ export class RecordTable {
     return false;
   }
 
-  /** A slot stays while its lock has entries, because a waiter may need it (14.8, 14.9). */
+  /**
+   * Removes expired slots and trims the history. A slot stays live while its lock has entries,
+   * because a waiter may need it (rules 14.8, 14.9).
+   */
   expire(): void {
     const { at, options } = this.#context;
     for (let slot = this.#deadlines.takeDue(at.now); slot; slot = this.#deadlines.takeDue(at.now)) {
@@ -258,7 +273,10 @@ export class RecordTable {
     return this.#live.get(name) ?? this.#history.get(name);
   }
 
-  /** The live slot of a name. A new slot lives for at least a lease. */
+  /**
+   * Returns a name's live slot, restoring it from history or creating it if necessary. Such a slot
+   * stays live for at least a lease period.
+   */
   #revive(name: string): Slot {
     const live = this.#live.get(name);
     if (live !== undefined) return live;
@@ -304,7 +322,10 @@ function freeForResults(limit: number, used: number, byResults: number): number 
   return Math.min(limit - used, Math.ceil(resultShare * limit) - byResults);
 }
 
-/** Copies and revived history can bring results beyond their share. That costs jobs no room. */
+/**
+ * Returns the capacity left for jobs. Copies and restored history can push `runOnce` results over
+ * their share, and that excess does not count against jobs.
+ */
 function freeForJobs(limit: number, used: number, byResults: number): number {
   return limit - used + Math.max(0, byResults - Math.ceil(resultShare * limit));
 }
