@@ -1,8 +1,9 @@
 /**
- * The protocol core of one peer. It routes each input, and returns what the driver must do.
+ * The state machine at the core of one peer. It routes each input to the component that handles
+ * it, and returns the actions that the driver must perform.
  *
  *     Input ─▶ deadlines ─▶ links ─▶ voter ◀──▶ coordinator ─▶ Output[]
- *                                  (messages to itself stay inside)
+ *                                  (local messages bypass the links)
  */
 
 import { Changes, type ChangesSnapshot } from './change/changes.ts';
@@ -55,11 +56,11 @@ import { Voter, type VoterSnapshot } from './voter/voter.ts';
  */
 export interface NodeSnapshot extends LinksSnapshot {
   readonly clock: Stamp;
-  /** The lease clock itself is absolute, because stamps in transit refer to it. */
+  /** The lease clock. It is an absolute time, because stamps in transit refer to it. */
   readonly lease: LeaseTimeMs;
   readonly steppedInMs: number;
   readonly leadMs: number;
-  /** How much of the current turn has counted as listening time. */
+  /** Busy time in the current turn that has been counted as listening time. */
   readonly countedMs: number;
   readonly voter: VoterSnapshot;
   readonly coordinator: CoordinatorSnapshot;
@@ -96,7 +97,7 @@ export interface NodeSizes {
 
 const nothing: readonly Output[] = Object.freeze([]);
 
-/** A timer can be this late without a pause of the process. */
+/** Minimum timer delay that indicates a busy or paused process, rather than normal jitter. */
 const lateMsMin = 20;
 
 /**
@@ -120,7 +121,7 @@ export class Node {
   readonly #roles: VoterRoles;
   readonly #changes: Changes;
   readonly #records: Records;
-  /** The messages between this peer's own voter and coordinator. */
+  /** Undelivered messages between this peer's own voter and coordinator. */
   readonly #local: Message[] = [];
   #outputs: Output[] = [];
   #persistAsked: Stamp;
@@ -170,7 +171,7 @@ export class Node {
     });
     this.#coordinator = new Coordinator(context);
     this.#voter = new Voter(voterOptions(options, kept.state), (to, message) => {
-      // Another incarnation would take the answer for one to its own round (rule 4.9).
+      // A different incarnation would mistake the reply for a reply to its own round (rule 4.9).
       if (to.peer === id || this.#isLinked(to)) context.post(to.peer, message);
     });
     const parts = {
@@ -195,52 +196,53 @@ export class Node {
    * this error.
    */
   step(input: Input, time: Time): readonly Output[] {
-    // 1. Time comes before the input, so that no input revives a lost lock (rule 6.6).
+    // 1. Advance time before handling the input, so that no input revives a lost lock (rule 6.6).
     this.#setTime(time);
-    // An `unlink` of the older link in this step would close the new connection.
+    // Drop the older link first, because an `unlink` output for it would close the new connection.
     if (input.type === 'link-up') this.#links.remove(input.peer);
     this.#coordinator.advance();
-    // Time alone can end the recovery. The input then meets a voter that votes (rule 7.3).
+    // Elapsed time may have ended the recovery, and the voter can then vote (rule 7.3).
     this.#changes.reviewRecovery();
 
-    // 2. The input. It may bring the last fact that the recovery has waited for.
+    // 2. Handle the input. It may satisfy the last condition for ending the recovery.
     this.#take(input);
     this.#changes.reviewRecovery();
 
-    // 3. The messages of this peer to itself. They wait in a list, so that the sender can finish
-    // its work first. A later phase that adds such messages delivers them too.
+    // 3. Deliver this peer's messages to itself. They are queued so that the sender can finish its
+    // work first. Any later phase that adds such messages also delivers them.
     this.#receiveOwn();
 
-    // 4. Records expire, and their requests and copies continue with what has arrived.
+    // 4. Expire records, and advance the pending record requests and transfers.
     if (this.#records.isInUse) {
       this.#records.review();
       this.#receiveOwn();
     }
 
-    // 5. A change of the mesh continues. It can wait for votes and records, so it comes after them.
+    // 5. Advance any configuration change. It may be waiting for the votes and records above.
     this.#changes.review();
 
-    // 6. Any phase above can change voters, leaders or the durable mark. Report only the result.
+    // 6. Report changes to voters, leaders and the durable mark once, after all phases above.
     this.#emitChanges();
 
-    // 7. Urgent frames leave last, so that they carry the messages of all phases (rule 5.11).
+    // 7. Send urgent frames last, so that they carry the messages from all phases (rule 5.11).
     this.#links.endStep();
-    // The wait for an answer begins when the question has left, or cannot leave (rule 5.7).
+    // Reply timeouts start once the requests are sent, or are waiting on a full link (rule 5.7).
     if (!this.#links.isSending && !this.#changes.ids.waitsAlone) this.#coordinator.onSent();
     if (this.#outputs.length === 0) return nothing;
     const outputs = this.#outputs;
     this.#outputs = [];
     if (input.type !== 'release') return outputs;
-    // A deadline may have granted or ended the claim in this step. Its caller no longer listens.
+    // A deadline may have granted or ended the claim in this step. Drop those outputs, because the
+    // caller has released the claim.
     return outputs.filter((output) => !('claim' in output && output.claim === input.claim));
   }
 
-  /** @internal For reports, which only read. */
+  /** @internal Read-only access to the voter's queues and the coordinator's claims, for reports. */
   get tables(): { queues: Voter['table']['queues']; claims: Coordinator['claims'] } {
     return { queues: this.#voter.table.queues, claims: this.#coordinator.claims };
   }
 
-  /** @internal The records that this peer has (section 14), as of its latest step. */
+  /** @internal This peer's records as of its latest step (protocol section 14). */
   get records(): Pick<RecordTable, 'all' | 'get' | 'isSure' | 'names' | 'resultLoad' | 'size'> {
     return this.#records.table;
   }
@@ -250,7 +252,7 @@ export class Node {
     return this.#voters;
   }
 
-  /** @internal Whether a peer of version 2 may hold locks (rule 14.10). */
+  /** @internal Whether a version 2 peer may hold locks (rule 14.10). */
   get hasOldPeer(): boolean {
     return this.#records.hasOldPeer;
   }
@@ -349,17 +351,23 @@ export class Node {
     return this.#changes.kept;
   }
 
-  /** @internal The first input for the next node, as of the latest step (rule 13.17). */
+  /**
+   * @internal The input that carries the locks held at the latest step over to the next node
+   * (rule 13.17).
+   */
   get carry(): Carry {
     return { type: 'carry', locks: this.#coordinator.heldLocks(), serial: this.#records.serial };
   }
 
-  /** @internal The peers that have sent their locks to this founder, until it opens (13.17). */
+  /**
+   * @internal The peers that have sent their locks to this bootstrapping peer. Empty once the mesh
+   * has opened (rule 13.17).
+   */
   get gathered(): readonly PeerId[] {
     return this.#roles.recovery?.gathered ?? [];
   }
 
-  /** @internal Whether this voter keeps a round of that peer. */
+  /** @internal Returns whether this voter has an entry for any of the given peer's rounds. */
   hasEntriesOf(peer: PeerId): boolean {
     return this.#voter.sessions.withEntries().some((sender) => sender.peer === peer);
   }
@@ -388,7 +396,10 @@ export class Node {
     this.#at.lease = leaseNow(this.#leaseClock, time);
   }
 
-  /** Whether the turn of the last step went on until `now`, or a `wake` is late (rule 5.7). */
+  /**
+   * Returns whether this peer was busy or paused until `now`: either the previous step's event loop
+   * turn is still running, or a `wake` is overdue (rule 5.7).
+   */
   #wasBusyUntil(now: TimeMs): boolean {
     if (this.#links.isSending) return true;
     if (now - this.#at.now < lateMsMin) return false;
@@ -443,18 +454,22 @@ export class Node {
     }
   }
 
-  /** Renews the votes that no voter can take back (rule 13.21). */
+  /** Renews the votes that can never be withdrawn (rule 13.21). */
   #renew(exited: readonly PeerId[]): void {
     const { leases } = this.#coordinator.rounds;
     const { lease } = this.#at;
     for (const peer of exited) {
-      // Undecided rounds must first lose its votes, because an INQUIRE may be lost (4.11, 5.10).
+      // Skip a voter that is still linked. Its last INQUIRE may have been lost, so undecided rounds
+      // must first discard its votes, which they do when the link closes (rules 4.11, 5.10).
       if (!this.#links.byPeer.has(peer)) leases.renewExited(this.#voters.indexOf(peer), lease);
     }
     if (this.#roles.isRecoveringVoter) leases.renewOrphans(lease);
   }
 
-  /** The driver sends `wake` after all frames that had arrived (rule 5.7). */
+  /**
+   * Expires sessions, unresponsive links and waits. This runs only on `wake`, which the driver
+   * sends after all frames that have already arrived (rule 5.7).
+   */
   #judgeSilence(): void {
     for (const expired of this.#voter.expire(this.#at.now)) {
       if (this.#isLinked(expired)) this.#links.close(expired.peer, 'silent');
@@ -470,7 +485,7 @@ export class Node {
     const { echo, messages } = frame;
     const [first] = messages;
     if (this.#roles.isVoter) this.#voter.sessions.renew(link, this.#at.now);
-    // HELLO comes before the echo, because it names the session that the echo renews.
+    // Handle HELLO before the echo, because HELLO names the session that the echo renews.
     if (first?.type === 'hello') {
       this.#records.beforeHello(link);
       this.#roles.onHello(link, first);
@@ -492,24 +507,28 @@ export class Node {
     this.#links.echo(link);
   }
 
-  /** An echo shows that the voter has renewed the session, so its votes last longer (6.4). */
+  /** Extends a voter's votes, because its echo shows that it has renewed the session (rule 6.4). */
   #countEcho(link: Link, echo: LeaseTimeMs): void {
     if (link.countedSession !== 0 && this.#changes.agrees(link)) {
       this.#coordinator.rounds.onEcho(this.#voters.indexOf(link.peer), echo);
-      // Once the new mesh is open, a carried lock needs a vote like any other (rule 13.21).
+      // Echoes renew orphaned locks only until the new mesh opens. After that, a carried-over lock
+      // needs a vote like any other lock (rule 13.21).
       if (link.recovering && echo !== 0) this.#coordinator.rounds.leases.renewOrphans(echo);
     }
     this.#coordinator.decideChanged();
   }
 
-  /** Whether a round that this peer's LIVE omits has ended, and has not just left this voter. */
+  /**
+   * Returns whether a round that the sender's LIVE omits has certainly ended, rather than moved to
+   * different voters.
+   */
   #isLiveSure({ peer }: Sender): boolean {
     const link = this.#links.byPeer.get(peer);
     if (link === undefined || isFirstState(this.mesh)) return true;
     return this.#changes.agrees(link) && this.#voters.whole !== null;
   }
 
-  /** Each message may add more to the list. */
+  /** Delivers this peer's messages to itself, including any that are added during delivery. */
   #receiveOwn(): void {
     if (this.#local.length === 0) return;
     for (const message of this.#local) this.#route(this.#self, message);
@@ -565,7 +584,7 @@ export class Node {
     return this.#links.byPeer.get(peer)?.incarnation === incarnation;
   }
 
-  /** Reports the changes of voters, of leaders and of the durable mark. */
+  /** Reports changes to voter states, election leaders and the durable mark. */
   #emitChanges(): void {
     if (this.#roles.hasChanged) {
       this.#roles.hasChanged = false;
