@@ -1,4 +1,4 @@
-/** Writes the steps of discovery to the log, and warns of each fault once while it lasts. */
+/** Logs the progress of discovery, and warns once about each problem for as long as it lasts. */
 
 import type { ResignReason } from '../../protocol/discovery/own-state.ts';
 import type { Pod } from '../../protocol/discovery/pods.ts';
@@ -11,13 +11,19 @@ import { describeSource, type Source } from '../options/resolve-discovery.ts';
 import { RateLimit } from '../runtime/rate-limit.ts';
 import { isMismatch, portCure, silentPodCure, zoneCure } from './explanations.ts';
 
-/** A shorter fault is normal while instances start and stop. */
+/** Minimum duration of a problem before a warning. Shorter ones are normal as instances restart. */
 const faultMsMin = 1_500;
 
-/** A pod may be silent for a shorter time as it ends, or as it boots behind a proxy. */
+/**
+ * Minimum time that a pod must be unresponsive before a warning. A shorter time is normal while it
+ * shuts down, or starts behind a proxy.
+ */
 const podMsMin = 60_000;
 
-/** A rollout often has no pod in one of three availability zones. */
+/**
+ * Delay before the `one-zone` warning if zones come from pod labels. During a rolling update, one
+ * of three availability zones often has no pod.
+ */
 const rolloutMs = 300_000;
 
 type Silence = Extract<Result, { kind: 'silent' }> & { readonly since: number };
@@ -27,9 +33,9 @@ export class DiscoveryLog {
   readonly #source: Source;
   readonly #limit = new RateLimit(60_000);
   #wait: { readonly code: Wait['code']; readonly sinceMs: number } | null = null;
-  /** The causes of this wait that the log has. Another cause has another cure. */
+  /** Causes already logged for the current wait. Each is logged, because each has its own fix. */
   readonly #told = new Set<string | undefined>();
-  /** When to warn; Infinity after the warning, and `null` while the voters are spread. */
+  /** Due time of the `one-zone` warning. Infinity once sent, `null` while the voters are spread. */
   #oneZoneDueMs: number | null = null;
   #hasToldPort = false;
   #hasToldDoubt = false;
@@ -87,7 +93,7 @@ export class DiscoveryLog {
     this.#warnSeldom(`pod ${pod.name}`, { type: 'silent-address', message: printable(message) });
   }
 
-  /** @param isByLabel whether the zones come from the labels of pods */
+  /** @param isByLabel whether the zones come from pod labels */
   onZones(isOneZone: boolean, isByLabel: boolean): void {
     const now = this.#context.runtime.monotonic();
     this.#oneZoneDueMs = isOneZone
@@ -95,7 +101,7 @@ export class DiscoveryLog {
       : null;
     if (this.#oneZoneDueMs === null || now < this.#oneZoneDueMs) return;
     this.#oneZoneDueMs = Infinity;
-    // All peers of a folder share one machine, and the user knows that.
+    // In single-host mode, the user already knows that all peers share one machine.
     if (this.#source.kind === 'folder') return;
     const message =
       'Most voters are in the same zone. If that zone fails, no locks can be granted until a new ' +
@@ -152,7 +158,7 @@ export class DiscoveryLog {
   }
 }
 
-/** The warning for a wait that does not end by itself. */
+/** Returns the warning type for a wait, or `null` if the wait is a normal step of discovery. */
 function warningTypeOf({ code }: Wait): WarningType | null {
   const isStep = code === 'asking' || code === 'joining' || code === 'discovery-delay';
   return isStep || code === 'old-locks' ? null : code;

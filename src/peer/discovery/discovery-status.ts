@@ -1,4 +1,4 @@
-/** Describes discovery for `peer.status()`. */
+/** Builds the discovery section of `peer.status()`. */
 
 import type { Contact } from '../../protocol/discovery/contacts.ts';
 import type { Discovery } from '../../protocol/discovery/discovery.ts';
@@ -13,23 +13,23 @@ export interface DiscoveryView extends Omit<Setting, 'list' | 'unanswered'> {
   readonly nowMs: number;
   readonly zone: string;
   readonly foundedAt: number | null;
-  /** The ids of the linked peers, by address. */
+  /** IDs of the linked peers, by address. */
   readonly peers: ReadonlyMap<string | null | undefined, string>;
 }
 
-/** A peer that still asks an address repeats its question sooner than this. */
+/** Age at which a query result is outdated. A peer that still polls an address queries sooner. */
 const oldMs = 10_000;
 
 export function describeDiscovery(discovery: Discovery, view: DiscoveryView): DiscoveryStatus {
   const { address, answer, contacts } = discovery;
   const stopped = new Set(answer.stopped);
-  // Discovery learns of a quorum only at the end of the turn.
+  // Ignore an outdated wait: discovery learns of a quorum only at the end of the turn.
   const wait = view.hasQuorum && !isAboutList(discovery.wait) ? null : discovery.wait;
   const list = [...contacts.list, ...stopped].sort();
   const unanswered: string[] = [];
   const addresses = contacts.all
     .filter((contact) => {
-      // The silence of a stopped container is no fault (rule 13.19).
+      // A stopped container is expected to be unresponsive (rule 13.19).
       if (stopped.has(contact.address)) return contact.result?.kind !== 'silent';
       return contact.report !== null || !contacts.isExtra(contact, view.nowMs);
     })
@@ -60,14 +60,14 @@ function isAboutList(wait: Wait | null): boolean {
 
 function describeAddress(contact: Contact, wait: Wait | null, view: DiscoveryView): AddressStatus {
   const { address, report, result } = contact;
-  // A peer that has asked since its last result is running, too.
+  // A query received from the address since its last result also shows that a peer runs there.
   const known = view.addresses.includes(address)
     ? view.id
     : (view.peers.get(address) ?? report?.id);
   if (known !== undefined) return { address, result: 'answers', detail: known };
   const isOld = view.nowMs - contact.askedAt > oldMs;
   const own = isOld ? null : result;
-  // A follower asks only its founder, which names the address that blocks it.
+  // A following peer queries only the bootstrapping peer, which reports the blocking address.
   const told = wait?.code === 'silent-address' && wait.address === address ? wait : null;
   const silence = own?.kind === 'silent' ? own : told;
   if (silence === null) return { address, result: own?.kind ?? 'unasked', detail: null };

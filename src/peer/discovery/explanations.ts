@@ -1,4 +1,4 @@
-/** Says what discovery waits for. The log, the errors of calls and all tools use this text. */
+/** Explains what discovery is waiting for and how to fix it, for logs, errors and tools. */
 
 import type { Pod } from '../../protocol/discovery/pods.ts';
 import type { Wait } from '../../protocol/discovery/report.ts';
@@ -9,24 +9,24 @@ import { describeSource, type Source } from '../options/resolve-discovery.ts';
 
 export interface Setting {
   readonly source: Source;
-  /** The latest answer of the source. */
+  /** Latest address list from the discovery source. */
   readonly list: readonly string[];
-  /** Where this peer accepts connections. */
+  /** Addresses at which this peer accepts connections. */
   readonly addresses: readonly string[];
   readonly advertise?: string | undefined;
-  /** The listed addresses that refuse, or whose first answer is missing. */
+  /** Listed addresses that refuse connections, or have not responded to their first query yet. */
   readonly unanswered: readonly string[];
   readonly hasQuorum: boolean;
   readonly pidAt?: (address: string) => number | undefined;
   readonly pods?: readonly Pod[];
 }
 
-/** One or more sentences, the last without its full stop. */
+/** Describes a wait in one or more sentences, without the final period. */
 export function describeWait(wait: Wait, setting: Setting): string {
   const { addresses, hasQuorum } = setting;
   const source = describeSource(setting.source);
   const start = hasQuorum ? 'Cannot find new instances' : 'Cannot form a mesh';
-  // A follower repeats the wait of its founder, which may be unable to reach that follower.
+  // A following peer repeats the bootstrapping peer's wait, which may name the follower's address.
   const named = (it: string): string => (addresses.includes(it) ? `${it} (this peer)` : it);
   switch (wait.code) {
     case 'asking':
@@ -98,7 +98,10 @@ export function describeWait(wait: Wait, setting: Setting): string {
   }
 }
 
-/** This is normal at a start. But the first warning must not promise a mesh that will not come. */
+/**
+ * Describes which addresses are still missing. Missing addresses are normal at startup, but the
+ * first warning must not promise a mesh that may never form.
+ */
 function describeMissing({ addresses, list, unanswered }: Setting): string {
   if (list.length > 0 && addresses.length > 0 && !addresses.some((it) => list.includes(it))) {
     return `. So far, discovery lists ${fewOf(list)} but not this peer`;
@@ -117,7 +120,7 @@ function describeUnlisted({ addresses, advertise, list, source }: Setting): stri
     );
   }
   const what = `${lists} peer (${fewOf(addresses.toSorted(loopbackLast))})`;
-  // For each other cause, this source reports an obstacle.
+  // The Kubernetes source reports every other cause as a bootstrap blocker.
   if (source.kind === 'kubernetes') {
     if (addresses.some((address) => list.includes(address))) {
       return (
@@ -146,7 +149,7 @@ export function describeObstacle(obstacle: string, hasQuorum: boolean): string {
   return `${hasQuorum ? 'Split brain is possible' : 'Cannot form a mesh'}: ${obstacle}`;
 }
 
-// The faults of `lockmesh doctor` and of the page give these cures, too.
+// `lockmesh doctor` and the dashboard suggest these fixes too.
 
 const natCure =
   'If this instance is behind NAT or a port mapping, set the "advertise" option to an address ' +
@@ -187,7 +190,7 @@ const eitherSide =
   'Either side may be misconfigured. If only one side is granting locks, fix the options on ' +
   'the side that is not';
 
-/** By the code of the fault. A peer cannot tell which side has the intended options. */
+/** Fixes by fault code. They name both sides, because a peer cannot tell which is misconfigured. */
 const mismatchCures: ReadonlyMap<unknown, string> = new Map([
   [
     'secret',
@@ -205,12 +208,19 @@ const mismatchCures: ReadonlyMap<unknown, string> = new Map([
   ['version', 'Upgrade lockmesh on the peer with the older version'],
 ]);
 
-/** Whether a process answers, but does not accept this peer until an operator acts. */
+/**
+ * Returns whether the cause is a process that responds, but rejects this peer until an operator
+ * intervenes.
+ */
 export function isMismatch(cause: string | undefined): boolean {
   return mismatchCures.has(cause);
 }
 
-/** @param cause the code of the fault. An older founder does not report it */
+/**
+ * Returns the fix for an unresponsive address.
+ *
+ * @param cause the fault code, which a bootstrapping peer of an older release does not report
+ */
 export function silentCure(cause: string | undefined, isInFolder: boolean, pid?: number): string {
   const cure = mismatchCures.get(cause);
   if (cure !== undefined) return cure;
@@ -254,7 +264,10 @@ export function podAt(address: string, pods: readonly Pod[] = []): Pod | undefin
   return pods.find(({ addresses, container }) => container !== null && addresses[0] === address);
 }
 
-/** The API cannot know whether a process on a lost node still runs. Only an operator can. */
+/**
+ * Returns the fix for an unresponsive pod. Only an operator can confirm that a lost node is off,
+ * because the Kubernetes API cannot tell whether its processes are still running.
+ */
 export function silentPodCure({ name, node }: Pod, cause: string | undefined): string {
   const which = `The address belongs to pod ${name}${node ? ` on node ${node}` : ''}`;
   if (cause !== 'timeout' && cause !== 'no-route') return `${which}. ${silentCure(cause, false)}`;

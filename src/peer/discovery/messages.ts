@@ -1,7 +1,7 @@
 /**
- * Reports and notes on the wire: `noteMark`, then one MessagePack map. Unknown fields are allowed,
- * because later versions may add some. A field may be absent if older peers do not send it. Only
- * authenticated peers send these messages.
+ * Encodes and validates discovery reports and peer notes. Each message is the byte `noteMark`,
+ * followed by one MessagePack map. Unknown fields are allowed, because later versions may add some.
+ * Fields that older peers do not send are optional. Only authenticated peers send these messages.
  */
 
 import type {
@@ -39,26 +39,29 @@ import {
 } from '../options/shapes.ts';
 import type { Service } from './service.ts';
 
-/** What every message says about its sender. */
+/** Sender information that every message includes. */
 export interface Sender extends Service {
-  /** Set if the sender listens, and does not know its address. */
+  /** The sender's port. A receiver uses it if the sender listens but does not know its address. */
   readonly port: number | null;
 }
 
-/** `list` is `null` if it equals that of the last report on this connection. */
+/** A report as sent. `list` is `null` if unchanged since the last report on this connection. */
 type SentReport = Omit<Report, 'list'> & Sender & { readonly list: Report['list'] | null };
 
 export function encodeMessage(message: SentReport | (Note & Sender)): Uint8Array {
   return Buffer.concat([Uint8Array.of(noteMark), encode(message)]);
 }
 
-/** The reports of one connection. A list may have hundreds of addresses, and seldom changes. */
+/**
+ * Encodes and parses the reports on one connection. It omits an unchanged address list, because a
+ * list may contain hundreds of addresses and rarely changes.
+ */
 export class ReportCodec {
   readonly #remote: string;
   #sent: Report['list'] = [];
   #received: Report['list'] = [];
 
-  /** @param remote as in `Connection` */
+  /** @param remote the address of the other end, as in `Connection.remote` */
   constructor(remote: string) {
     this.#remote = remote;
   }
@@ -80,7 +83,10 @@ export function parseNote(bytes: Uint8Array, remote: string): (Note & Sender) | 
   return parse(bytes, remote, isNote);
 }
 
-/** A peer that offers no address yet has the address of its connection (rule 13.2). */
+/**
+ * Parses a message. If the sender offers a port but no address yet, the address is taken from the
+ * connection (rule 13.2).
+ */
 function parse<T extends Instance & Sender>(
   bytes: Uint8Array,
   remote: string,
@@ -119,7 +125,7 @@ const hasConfigurationFields = objectOf<Configuration>({
   addresses: listOf(isText),
 });
 
-/** Accepts only what a core can run on, and can send in STATE. */
+/** Accepts only a configuration that a core can run with, and can send in a STATE message. */
 function isConfiguration(value: unknown): value is Configuration {
   if (!hasConfigurationFields(value)) return false;
   const { addresses, quorum, replicas, voters } = value;

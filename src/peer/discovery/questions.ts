@@ -1,6 +1,6 @@
 /**
- * Carries the reports of founding. They have their own connections, because peers of different
- * meshes do not link (rule 13.9). A connection stays open while questions come.
+ * Sends and answers discovery queries. Queries use their own connections, because peers of
+ * different meshes do not link (rule 13.9). A connection stays open while it is in use.
  */
 
 import type { Report, Result } from '../../protocol/discovery/report.ts';
@@ -13,19 +13,22 @@ import { isMismatch } from './explanations.ts';
 import { ReportCodec, type Sender } from './messages.ts';
 import { compareServices, type Service } from './service.ts';
 
-/** A connection that this peer has dialled. */
+/** A query connection that this peer has dialed. */
 interface Line {
   readonly dial: Dial;
   readonly reports: ReportCodec;
 }
 
-/** An address is unresponsive if it takes longer to answer. */
+/** Time after which an address that has not responded counts as unresponsive. */
 const timeoutMs = 5_000;
 
-/** The asking side closes an unused connection. The other side waits twice as long. */
+/** Time after which the dialer closes an idle connection. The listener waits twice as long. */
 const idleMs = 5_000;
 
-/** A connection also ends with its process or its core. Only the next dial shows which. */
+/**
+ * Maximum number of dials per query. A connection can close because the other process exited or
+ * because it replaced its core, and only a new dial shows which.
+ */
 const dialsMax = 3;
 
 export function urlAt(address: string, { options }: SharedContext): string {
@@ -37,11 +40,11 @@ export class Questions {
   readonly #makeReport: () => Report & Sender;
   readonly #onAsked: (report: Report) => void;
   readonly #lines = new Map<string, Line>();
-  /** When each connection, in either direction, is closed unless it is used. */
+  /** Time at which each inbound or outbound connection is closed, unless it is used again. */
   readonly #expiries = new Map<Pick<Dial, 'connection'>, number>();
   #isClosed = false;
 
-  /** @param onAsked comes after the answer has left */
+  /** @param onAsked called with an incoming query, after the response has been sent */
   constructor(
     context: SharedContext,
     makeReport: () => Report & Sender,
@@ -52,7 +55,7 @@ export class Questions {
     this.#onAsked = onAsked;
   }
 
-  /** One question at a time for each address. Never rejects, except for a bug. */
+  /** Queries an address. The caller must not overlap queries to it. Rejects only on a bug. */
   async ask(address: string): Promise<Result> {
     for (let dials = 1; ; dials++) {
       try {
@@ -68,7 +71,7 @@ export class Questions {
     }
   }
 
-  /** Answers the questions on an authenticated connection. */
+  /** Responds to the queries that arrive on an authenticated connection. */
   accept(connection: Connection): void {
     const { options, runtime } = this.#context;
     if (this.#isClosed) return connection.destroy('Peer closed');
@@ -124,7 +127,7 @@ export class Questions {
     if (theirs === undefined) throw new DialError({ code: 'other-service', detail: unreadable });
     const service = compareServices(own, theirs);
     if (service === 'same') return { kind: 'answers', report: theirs, question: own };
-    // Another service has the address now, so no instance of this service runs there.
+    // A different service uses the address, so no instance of this service runs there.
     if (service === 'other') return { kind: 'refuses' };
     const detail = `${theirs.id} ${describeService(theirs)}, but this peer ${describeService(own)}`;
     throw new DialError({ code: 'mesh', detail });
@@ -142,7 +145,7 @@ export class Questions {
     const line = { dial, reports: new ReportCodec(address) };
     this.#lines.set(address, line);
     this.#expiries.set(dial, Infinity);
-    // A peer with fixed voters may grant the same locks, so its address counts as silent (13.3).
+    // A peer with fixed voters may grant the same locks, so it counts as unresponsive (rule 13.3).
     if ((await dial.greet()).founded === undefined) {
       const detail = `${dial.peer} is running without the "discover" option`;
       throw new DialError({ code: 'mesh', detail });
@@ -153,7 +156,7 @@ export class Questions {
 
   #roundTrip(address: string, dial: Dial, question: Uint8Array): Promise<Uint8Array | undefined> {
     return wait({ runtime: this.#context.runtime, ms: timeoutMs }, (resolve, reject): undefined => {
-      // These handlers stay after the answer, to notice an end between two questions.
+      // These handlers stay attached after the response, to detect a close between queries.
       dial.connection.attach({
         onOpen() {},
         onMessage: (bytes) => resolve(Buffer.from(bytes)),

@@ -1,6 +1,6 @@
 /**
- * Knows the linked peers by their notes. It proposes the voters that the core's policy chooses,
- * and holds a closing peer back until its vote has moved (rules 13.10 to 13.12).
+ * Tracks the linked peers and exchanges peer notes with them. It also proposes the voters that
+ * `chooseTarget` selects, and decides when a closing peer may leave (rules 13.10 to 13.12).
  */
 
 import {
@@ -28,14 +28,14 @@ import { Takeovers } from './takeovers.ts';
 export type DiscoveryContext = PeerContext & { readonly settings: ResolvedDiscovery };
 
 interface Linked {
-  /** When the peer started at the latest, by the monotonic clock of this peer. */
+  /** Upper bound on the peer's start time, on this peer's monotonic clock. */
   startedAtMs: number;
   note: Note | null;
-  /** The changing fields of the last note that was sent. */
+  /** The variable fields of the last note sent to the peer, joined for comparison. */
   sent: string;
 }
 
-/** A url that has failed its test. It gets no vote until it passes. */
+/** A URL that failed its address test. Its peer is not made a voter until the URL passes. */
 interface Failure {
   readonly url: string;
   testedAt: number;
@@ -44,58 +44,64 @@ interface Failure {
 
 const retestMs = 1_000;
 
-/** From a failed proposal to the next one. */
+/** Delay between a failed proposal and the next one. */
 const retryMs = 100;
 
-/** From the proof of an end until the voters have abandoned a target with that peer. */
+/** Time allowed for the voters to abandon a target once one of its peers has provably exited. */
 const abandonMs = 100;
 
-/** From the listing of a peer to its next look-up. */
+/** Time allowed for a peer's next lookup once discovery has listed that peer. */
 const listingMs = 1_000;
 
-/** A new mesh waits for scripts to exit for this many steps, and for at most a lease (13.17). */
+/**
+ * Maximum number of step times for which a new mesh waits for short scripts to exit. The wait is
+ * also limited to one lease (rule 13.17).
+ */
 const scriptStepsMax = 12;
 
-/** The address refuses, another process has it, or the voter has resigned. */
+/**
+ * Fault codes that show that a voter is gone: its address refuses connections, a different process
+ * uses the address, or the voter has resigned.
+ */
 const endings: readonly string[] = ['connection-refused', 'wrong-peer', 'mesh'];
 
 export class Roster {
-  /** The ids and the addresses of the linked peers. */
+  /** IDs and addresses of the linked peers. */
   ids: ReadonlySet<PeerId> = new Set();
   addresses: ReadonlySet<string> = new Set();
-  /** When `review` is next due, by the monotonic clock. */
+  /** Monotonic time at which `review` is next due. */
   wakeAt: number = Infinity;
-  /** Whether so many voters refuse that no dial can bring a quorum. */
+  /** Whether too many voters refuse connections for a quorum to be possible. */
   hasLostVoters = false;
-  /** Whether one zone had a quorum of the voters, when this peer last had nothing to propose. */
+  /** Whether one zone held a quorum of the voters when this peer last had nothing to propose. */
   isOneZone = false;
   readonly #context: DiscoveryContext;
   readonly #proposals: Proposals;
   readonly #onNews: () => void;
   readonly #linked = new Map<PeerId, Linked>();
-  /** The last notes of the voters, which outlast their links. */
+  /** Last note from each voter, kept even after its link closes. */
   #voterNotes = new Map<PeerId, Note | null>();
   readonly #failures = new Map<PeerId, Failure>();
   readonly #takeovers: Takeovers;
-  /** Where this peer offers to vote. */
+  /** Address at which this peer offers to vote. */
   #address: string | null = null;
   #terminating: ReadonlySet<string | null> = new Set();
-  /** The epoch that this voter finds settled; else 0. */
+  /** The current epoch if this peer is a voter and considers the mesh settled, and otherwise 0. */
   #settledEpoch = 0;
   #proposal: MeshOptions | null = null;
   #retryAt = 0;
   #epoch = { key: '', atMs: 0 };
-  /** Since when this peer is a voter in force, without a break. */
+  /** Time since which this peer has continuously been a voter in the configuration in force. */
   #votesSinceMs = Infinity;
-  /** Since when too few voters of the target have a link. */
+  /** Time since which too few of the target's voters have been linked to form a quorum. */
   #blockedAtMs = Infinity;
-  /** When that block ends the quorum of this peer. */
+  /** Time at which this peer counts as having no quorum, if the target is still blocked. */
   #stuckAtMs = Infinity;
-  /** Since when this peer votes with a quorum, and when a link has last ended. */
+  /** Time since which this peer has been a voter with a quorum, and time of the last link loss. */
   #openedAtMs = Infinity;
   #unlinkedAtMs = -Infinity;
 
-  /** @param onNews a proposal or a test has ended, so `review` has work */
+  /** @param onNews called when `review` has work, such as after a proposal or an address test */
   constructor(context: DiscoveryContext, proposals: Proposals, onNews: () => void) {
     this.#context = context;
     this.#proposals = proposals;
@@ -103,7 +109,7 @@ export class Roster {
     this.#takeovers = new Takeovers(context, onNews);
   }
 
-  /** The ids of the linked peers, by address. */
+  /** IDs of the linked peers, by address. */
   get peers(): ReadonlyMap<string | null | undefined, PeerId> {
     return new Map([...this.#linked].map(([id, { note }]) => [note?.address, id]));
   }
@@ -112,20 +118,26 @@ export class Roster {
     return this.#takeovers.exitedVoters;
   }
 
-  /** A target that may be decided cannot be abandoned (rule 12.12). Only a founding ends that. */
+  /**
+   * Whether a configuration change has been blocked for too long. Only a bootstrap can end it,
+   * because a target that may have been decided cannot be abandoned (rule 12.12).
+   */
   get isStuck(): boolean {
     const { mesh, runtime } = this.#context;
     return mesh.state.target !== null && runtime.monotonic() >= this.#stuckAtMs;
   }
 
-  /** Each voter must say so, because it knows only its own links (rule 13.11). */
+  /**
+   * Whether the mesh is settled. Every voter must confirm this, because each knows only its own
+   * links (rule 13.11).
+   */
   get isSettled(): boolean {
     const { mesh, options } = this.#context;
     const { epoch } = mesh.state;
     return mesh.voters.every((id) => {
       if (id === options.id) return this.#settledEpoch === epoch;
       const note = this.#linked.get(id)?.note;
-      // An older voter does not say it.
+      // A voter of an older release does not send `settledEpoch`.
       return note && (note.settledEpoch ?? epoch) === epoch;
     });
   }
@@ -136,7 +148,7 @@ export class Roster {
     this.#takeovers.onLinkUp(peer);
   }
 
-  /** @returns whether the note is valid */
+  /** Records a peer note, and returns whether it is valid. */
   onNote(peer: PeerId, bytes: Uint8Array, remote: string): boolean {
     const linked = this.#linked.get(peer);
     const note = parseNote(bytes, remote);
@@ -148,10 +160,11 @@ export class Roster {
   }
 
   /**
-   * Call this after each change, and about once a second.
+   * Updates the roster, proposes new voters if needed, and sends changed notes. Call this after
+   * each change, and about once a second.
    *
-   * @param own the note of this peer
-   * @param terminating the addresses whose processes the platform will end soon
+   * @param own this peer's note
+   * @param terminating the addresses whose processes the platform is about to terminate
    */
   review(own: Note & Sender, hasQuorum: boolean, terminating: readonly string[]): void {
     const { core, mesh, runtime } = this.#context;
@@ -170,11 +183,11 @@ export class Roster {
     const electorate = isVoter && target === null ? this.#electorate(own, links) : null;
     this.#settledEpoch = electorate && isSettled(electorate) ? epoch : 0;
     if (electorate && this.#proposal === null && this.#retryAt <= now) this.#choose(electorate);
-    // A voter counts a peer from its first note, so this also delays `ready()` (rule 13.18).
+    // Voters count a peer only after its first note, so this also delays `ready()` (rule 13.18).
     if (!this.#awaitsListing(own)) this.#sendNotes(this.#withDeletion(own));
   }
 
-  /** Call `review` first. */
+  /** Returns the time at which this closing peer may leave. Call `review` first. */
   leavesAt(own: Pick<Departure, 'endedAt' | 'hasQuorum' | 'successor'>): number {
     const { mesh, options } = this.#context;
     const linked = new Map([...this.#linked].map(([id, { note }]) => [id, note]));
@@ -205,7 +218,8 @@ export class Roster {
     const key = `${mesh.state.origin} ${mesh.state.epoch}`;
     if (key !== this.#epoch.key) this.#epoch = { key, atMs: now };
     const { configuration, epoch, target } = mesh.state;
-    // A founder knows all members, and a folder lists them all.
+    // No need to wait for peers to link: a bootstrapping peer knows all members, and a discovery
+    // directory lists them all.
     const knowsAll = epoch === 1 || !this.#context.settings.platform.hasUnlistedPeers;
     const sinceMs = knowsAll ? -Infinity : Math.min(this.#votesSinceMs, now);
     this.#votesSinceMs = configuration.voters.includes(options.id) ? sinceMs : Infinity;
@@ -215,15 +229,16 @@ export class Roster {
     const isLost = ({ quorum, voters }: MeshOptions): boolean =>
       voters.filter((id) => !isRefusing(links.get(id))).length < quorum;
     this.hasLostVoters = isLost(configuration);
-    // A founding costs no lock there. But the voters first get their time to abandon the target
-    // (rule 13.16), because a quorum that returns in a founding ends the carried locks (13.3).
+    // In single-host mode, a bootstrap carries locks over, so the wait can be shorter. The voters
+    // still get time to abandon the target (rule 13.16), because carried locks are lost if the
+    // quorum returns during a bootstrap (rule 13.3).
     const { delayMs, platform } = this.#context.settings;
     const isFutile = platform.carriesLocks && target !== null && isLost(target);
     const waitMs = Math.min(mesh.options.leaseMs, isFutile ? delayMs + abandonMs : Infinity);
     this.#stuckAtMs = this.#blockedAtMs + waitMs;
   }
 
-  /** A peer that has failed the test of its url may only be busy, so it is tested again (13.10). */
+  /** Repeats failed address tests, because the peer may only have been busy (rule 13.10). */
   #reviewFailures(isVoter: boolean, now: number): void {
     for (const [id, failure] of this.#failures) {
       if (!isVoter || this.#offeredUrl(id) !== failure.url) {
@@ -256,10 +271,11 @@ export class Roster {
     const { address, phase, port, takeoverMs, wish, zone } = own;
     const common = [address, port, phase, takeoverMs, zone, ...Object.values(wish)].join();
     for (const [peer, linked] of this.#linked) {
-      // A leaving member waits for this, because a target with an ended peer blocks grants (13.12).
+      // A closing member waits to be dismissed, because a target that includes an exited peer
+      // blocks grants (rule 13.12).
       const mayVote = voters.includes(peer) || this.#proposal?.voters.includes(peer);
       const dismisses = linked.note?.phase === 'leaving' && !mayVote;
-      // Only after its first note has this voter counted that peer (rule 13.11).
+      // This voter has counted a peer only once it has received that peer's note (rule 13.11).
       const settledEpoch = linked.note === null ? 0 : this.#settledEpoch;
       const fields = `${common} ${dismisses} ${settledEpoch}`;
       if (fields === linked.sent) continue;
@@ -269,7 +285,10 @@ export class Roster {
     }
   }
 
-  /** Scripts that wait for their turns would get votes, and end the mesh as they exit (13.17). */
+  /**
+   * Earliest time at which a new single-host mesh may add voters. Without this delay, scripts that
+   * are waiting for a lock would become voters, and destroy the mesh by exiting (rule 13.17).
+   */
   get #growsAtMs(): number {
     const { core, mesh, settings } = this.#context;
     if (!settings.platform.carriesLocks || mesh.state.epoch !== 1) return -Infinity;
@@ -280,7 +299,10 @@ export class Roster {
     return Math.min(calmAtMs, this.#openedAtMs + scriptsMsMax);
   }
 
-  /** The application of a Terminating pod may never call `close()` (rule 13.20). */
+  /**
+   * Marks the note of a Terminating pod as draining, because its application may never call
+   * `close()` (rule 13.20).
+   */
   #withDeletion<Sent extends Note>(note: Sent): Sent {
     const isDeleted = note.phase === 'open' && this.#terminating.has(note.address);
     return isDeleted ? { ...note, phase: 'draining' } : note;
@@ -294,14 +316,16 @@ export class Roster {
       const hasMoved = this.#urlOf(id) !== configuration.addresses[at];
       const voter = { id, hasMoved, isUnreachable: this.#failures.has(id) };
       if (id === own.id) return { ...voter, link: 'up', note: this.#withDeletion(own) };
-      // A voter reports its own deletion. Else a voter with an older list would take it back.
+      // Rely on the voter to report its own deletion. Otherwise, a voter with an older pod list
+      // would give the vote back to it.
       const note = this.#voterNotes.get(id) ?? null;
       return { ...voter, link: this.#linkOf(links.get(id), note !== null, now), note };
     });
     const mayGrow = now >= this.#growsAtMs;
     const members = [...this.#linked].flatMap(([id, { note, startedAtMs }]) => {
       if (note === null || configuration.voters.includes(id)) return [];
-      // Two killed commands must not end the mesh of a service, on any platform (rule 13.10).
+      // In every mode, killing two `lockmesh run` commands must not destroy a service's mesh
+      // (rule 13.10).
       const leases = note.isCommand ? 1 : this.#context.settings.platform.probationLeases;
       const isProven = mayGrow && now - startedAtMs >= leases * configuration.leaseMs;
       return {
@@ -315,8 +339,9 @@ export class Roster {
   }
 
   /**
-   * A voter that this peer has never linked gets a whole lease. Two peers that cannot reach each
-   * other would otherwise get and lose their votes without a pause (rule 13.10).
+   * Classifies the link to a voter. A voter that was never linked counts as gone only after a full
+   * lease. Otherwise, two peers that cannot reach each other would constantly gain and lose their
+   * votes (rule 13.10).
    */
   #linkOf(link: LinkStatus | undefined, wasLinked: boolean, now: number): Voter['link'] {
     if (link?.state !== 'down') return link?.state ?? 'down';
@@ -331,7 +356,7 @@ export class Roster {
     return address ? urlAt(address, this.#context) : null;
   }
 
-  /** A voter keeps its url while a new one fails the test. */
+  /** Returns the URL to propose. A voter keeps its URL until a new one passes the address test. */
   #urlOf(id: PeerId): string {
     const { addresses, voters } = this.#context.mesh.state.configuration;
     const offered = this.#failures.has(id) ? null : this.#offeredUrl(id);
@@ -352,7 +377,7 @@ export class Roster {
     let absent: readonly string[] = [];
     try {
       const { voters } = (await this.#proposals.propose({ ...choice, addresses })).configuration;
-      // The mesh has abandoned a change to one voter, so that voter may be silent (rule 13.10).
+      // A change to a single voter was abandoned, so that voter may be unresponsive (rule 13.10).
       if (choice.voters.length === 1 && voters.length > 1) absent = choice.voters;
     } catch (error) {
       log.write('info', messageOf(error));

@@ -1,22 +1,28 @@
-/** Compares the services of two peers. A reused address must not merge two (rule 13.3). */
+/**
+ * Decides whether two peers belong to the same service, so that a reused address cannot merge two
+ * services (rule 13.3).
+ */
 
 import { describeSource, type Source } from '../options/resolve-discovery.ts';
 
 export interface Service {
-  /** Both parts as one text. Older peers send and compare only this. */
+  /** Mesh name and discovery source as one string. Older peers send and compare only this field. */
   readonly service: string;
   readonly serviceParts?: { readonly mesh: string; readonly source: string } | undefined;
 }
 
-/** @param namespace that of the pods, if the source is Kubernetes */
+/** @param namespace the pods' namespace, if the discovery source is Kubernetes */
 export function serviceOf(mesh: string, from: Source, namespace?: string): Service {
-  // Containers may mount one folder at different paths.
+  // Omit the path, because containers may mount the same directory at different paths.
   const list = 'port' in from ? describeSource(from) : `a ${from.kind}`;
   const source = namespace === undefined ? list : `${list} in ${namespace}`;
   return { service: `mesh ${mesh} of ${source}`, serviceParts: { mesh, source } };
 }
 
-/** `unclear`: only one part differs. That may be a slip in an instance of this service. */
+/**
+ * Compares two services. Returns `unclear` if only the mesh name or only the source differs,
+ * because the other peer may be a misconfigured instance of this service.
+ */
 export function compareServices(one: Service, other: Service): 'same' | 'other' | 'unclear' {
   if (one.service === other.service) return 'same';
   if (!one.serviceParts || !other.serviceParts) return 'unclear';
@@ -31,16 +37,16 @@ export function isSameSource(one: string, other: string): boolean {
   const pods = parsePods(one);
   const otherPods = parsePods(other);
   if (pods && otherPods) return isWithin(pods, otherPods) || isWithin(otherPods, pods);
-  // A rollout moves a service between Kubernetes and a name or a function.
+  // A rolling update may move a service between Kubernetes and a DNS name or a function.
   if (pods || otherPods) return true;
-  // A resolver completes a short name, so a final dot or more labels name the same list.
+  // A resolver expands short names, so names that differ by a final dot or extra labels match.
   const [name = '', port] = one.replace(/\.?:/, '.:').split(':');
   const [otherName = '', otherPort] = other.replace(/\.?:/, '.:').split(':');
   return port === otherPort && (name.startsWith(otherName) || otherName.startsWith(name));
 }
 
 interface Pods {
-  /** The port and the namespace. */
+  /** Port and namespace. */
   readonly place: string;
   readonly terms: readonly string[];
 }
@@ -49,11 +55,14 @@ function parsePods(source: string): Pods | null {
   const [, selector, place] = /^kubernetes:([^:]+):(.+)$/.exec(source) ?? [];
   if (selector === undefined || place === undefined) return null;
   const plain = selector.replaceAll(' ', '').replaceAll('==', '=');
-  // A comma in `tier in (web,api)` ends no term.
+  // Split at commas, except those in parentheses, as in `tier in (web,api)`.
   return { place, terms: plain.match(/(?:[^,(]|\([^()]*\))+/g) ?? [] };
 }
 
-/** A rollout can add terms to a selector, or remove terms. */
+/**
+ * Returns whether `narrow` only adds selector terms to `wide`. A rolling update may add or remove
+ * terms.
+ */
 function isWithin(narrow: Pods, wide: Pods): boolean {
   return narrow.place === wide.place && wide.terms.every((term) => narrow.terms.includes(term));
 }

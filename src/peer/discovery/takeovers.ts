@@ -1,10 +1,11 @@
 /**
- * Frees the locks of a process in a folder that has ended, before their lease ends (rule 13.16).
+ * Frees the locks of an exited process before their lease expires, in single-host mode
+ * (rule 13.16).
  *
- *     its link ends ─▶ its file refuses ─▶ its `takeoverMs` pass ─▶ its file refuses ─▶ ended
+ *     link closes ─▶ socket file refuses ─▶ wait `takeoverMs` ─▶ file refuses again ─▶ takeover
  *
- * The time between the two refusals lets the last writes of the process arrive. The first refusal
- * already shows that a voter can no longer take a vote back (rule 13.21).
+ * The wait lets the last writes of the process arrive. The first refusal already proves that a
+ * voter can never take a vote back (rule 13.21).
  */
 
 import type { Note } from '../../protocol/discovery/report.ts';
@@ -19,14 +20,14 @@ interface Suspect {
   timer?: Timer;
 }
 
-/** The link of a process may end before its listener does. */
+/** Interval for rechecking a suspect, because its link may close before its listener does. */
 const retryMs = 100;
 
 export class Takeovers {
   readonly #context: PeerContext;
   readonly #suspects = new Map<PeerId, Suspect>();
   readonly #onVoterExit: () => void;
-  /** Outlasts the files that proved these exits. */
+  /** Voters known to have exited, remembered even after their socket files are deleted. */
   #exited: readonly PeerId[] = [];
 
   constructor(context: PeerContext, onVoterExit: () => void) {
@@ -34,7 +35,7 @@ export class Takeovers {
     this.#onVoterExit = onVoterExit;
   }
 
-  /** The voters of the present mesh whose processes have provably exited. */
+  /** Voters of the current mesh whose processes have provably exited. */
   get exitedVoters(): readonly PeerId[] {
     return this.#exited.filter((id) => this.#context.mesh.voters.includes(id));
   }
@@ -44,7 +45,7 @@ export class Takeovers {
     this.#exited = this.#exited.filter((other) => other !== id);
   }
 
-  /** @param note the last note on the link */
+  /** @param note the last peer note received on the link */
   onLinkDown({ address, id, takeoverMs }: Note): void {
     if (address === null || takeoverMs === undefined) return;
     const suspect = { id, address, takeoverMs };
@@ -64,7 +65,7 @@ export class Takeovers {
   async #test(suspect: Suspect, hasRefused: boolean): Promise<void> {
     const { address, id, takeoverMs } = suspect;
     const { core, mesh, runtime } = this.#context;
-    // Only its entries, or its vote, make the suspect's exit matter to this peer.
+    // The suspect's exit matters only if it is a voter or has entries at this peer.
     if (!mesh.voters.includes(id) && !core.driver.node.hasEntriesOf(id)) return this.#forget(id);
     const refuses = (await runtime.discovery?.showsEndOf?.(address)) === true;
     if (this.#suspects.get(id) !== suspect) return;
