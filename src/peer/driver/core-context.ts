@@ -1,6 +1,4 @@
-/**
- * The objects that all parts of one peer share. They outlive a restart of its core.
- */
+/** Defines the objects that all parts of a peer share. They survive a replacement of its core. */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
@@ -21,7 +19,7 @@ import type { DurableState } from './durable-state.ts';
 
 export interface SharedContext {
   readonly options: ResolvedOptions;
-  /** Replaces `options.mesh` and `options.addresses`, which are only those of the start. */
+  /** Current configuration. `options.mesh` and `options.addresses` hold only the initial one. */
   readonly mesh: CurrentMesh;
   readonly runtime: Runtime;
   readonly durable: DurableState;
@@ -33,41 +31,44 @@ export interface SharedContext {
   readonly life: Readonly<Life>;
 }
 
-/** What the cores of a peer need, and where they report. */
+/** Dependencies and callbacks that each core of a peer uses. */
 export interface CoreContext extends SharedContext {
   readonly observers: ObserverGate;
-  /** `null` without `discover`. Discovery is built after the first core, and before its start. */
+  /**
+   * Returns `null` without `discover`. This is a function because discovery is created after the
+   * first core, although before that core starts.
+   */
   discoveryHooks(): DiscoveryHooks | null;
-  /** Never called for a core that has ended. */
+  /** Receives an output. Never called for a core that has stopped. */
   onOutput(output: PeerOutput): void;
-  /** The remaining messages of this turn are about to leave. New claims still go with them. */
+  /** Called just before this turn's remaining messages are sent. New claims are still included. */
   onTurnEnding(): void;
-  /** The running core ends. Only a founding in a folder keeps its locks (rule 13.17). */
+  /** Called before the core is replaced. Only a single-host bootstrap keeps locks (rule 13.17). */
   onRestarting(keepsLocks: boolean): void;
-  /** A new core runs, and has no claims. The listener must first give it these inputs. */
+  /** Called once a new core, without claims, is running. It must be given these inputs first. */
   onRestarted(inheritedInputs: readonly Input[]): void;
-  /** The peer cannot continue. */
+  /** Called when the peer cannot continue. */
   onFatal(error: LockmeshError): void;
 }
 
-/** The driver handles frames, links and saves. `MeshPeer` gets all other outputs. */
+/** Outputs that go to `MeshPeer`. The driver itself handles frames, links and saves. */
 export type PeerOutput = Exclude<Output, { type: OfDriver }>;
 type OfDriver = 'frame' | 'unlink' | 'clock-ahead' | 'persist' | 'save';
 
-/** The first byte of a message of discovery. A frame begins with the head of an array. */
+/** First byte of a discovery message. A frame starts with a MessagePack array header instead. */
 export const noteMark = 0xc0;
 
-/** What each core tells the discovery of its peer. No method throws. */
+/** Callbacks through which a driver notifies its peer's discovery. None of them throws. */
 export interface DiscoveryHooks {
   onSeeker(connection: Connection): void;
   onLinkUp(peer: PeerId): void;
-  /** @returns whether the message is valid */
+  /** Handles a peer note, and returns whether it is valid. */
   onNote(peer: PeerId, bytes: Uint8Array, remote: string): boolean;
-  /** A link or a dial has ended. */
+  /** Called when a link has closed or a dial has finished. */
   onNews(): void;
-  /** Whether the next `checkPause` replaces the core. */
+  /** Returns whether the next `checkPause` call will replace the core. */
   hasSlept(): boolean;
-  /** Comes before each use of the core, and replaces the core after a long pause (rule 13.9). */
+  /** Replaces the core after a long pause (rule 13.9). Called before each use of the core. */
   checkPause(): void;
 }
 
@@ -75,11 +76,11 @@ export interface DiscoveryHooks {
  * The life cycle of a peer. Only `MeshPeer` changes it.
  *
  *     open ──close({ drain })──▶ draining ──▶ closing ──▶ closed
- *       └──close(), a bug, or another process with this id──▶ closing
+ *       └──close(), a bug, or another process with this ID──▶ closing
  */
 export class Life {
   state: 'open' | 'draining' | 'closing' | 'closed' = 'open';
-  /** Why the peer closed by itself. */
+  /** The fatal error that closed the peer, if any. */
   failure: LockmeshError | undefined;
 
   /** @param act the start of the message, such as `Cannot query` */

@@ -1,19 +1,19 @@
-/** Tells the callers of `release()` when their messages have left. */
+/** Notifies the callers of `release()` once their messages have been sent. */
 
 import type { Runtime } from '../runtime/runtime.ts';
 
-/** The releases of one turn, which leave at its end. */
+/** The releases of one event loop turn, which are sent at its end. */
 interface Departure {
   readonly resolve: () => void;
-  /** Whether older messages were waiting. They may take long, so `sent` waits only one turn. */
+  /** Whether older messages were queued. They may take long, so `sent` then waits only one turn. */
   readonly isBehind: boolean;
 }
 
 export class Departures {
-  /** The promise of the latest departure. */
+  /** Promise that resolves once the latest batch of releases has been sent. */
   sent: Promise<void> = Promise.resolve();
   readonly #runtime: Runtime;
-  /** `null` while no release waits to be sent. */
+  /** The pending batch, or `null` if no release is waiting to be sent. */
   #open: Departure | null = null;
 
   constructor(runtime: Runtime) {
@@ -28,7 +28,7 @@ export class Departures {
     return this.#open?.isBehind ?? false;
   }
 
-  /** A release waits to be sent. */
+  /** Records that a release is waiting to be sent. */
   add(isBehind: boolean): void {
     if (this.#open !== null) return;
     this.sent = new Promise((resolve) => {

@@ -1,7 +1,10 @@
 /**
- * Keeps one core running. Replaces the core with a newer incarnation if other peers know a later
- * start of this peer, if the hybrid clock is too far ahead (rule 7.6), after a wait for the old
- * process (succession.ts), or if discovery moves the peer to another mesh.
+ * Keeps one core running, and replaces it with a newer incarnation when:
+ *
+ * - other peers know a later start of this peer;
+ * - the hybrid clock is too far ahead (rule 7.6);
+ * - a wait for the previous process with this ID has ended (succession.ts);
+ * - discovery moves the peer to a different mesh.
  */
 
 import { olderBy } from '../../protocol/links/record-ages.ts';
@@ -26,16 +29,16 @@ import { type CoreContext, crashError } from './core-context.ts';
 import { Driver, type DriverStart } from './driver.ts';
 import { DurableState } from './durable-state.ts';
 
-/** More than a hybrid clock can advance, by new tokens alone, before the end of a turn. */
+/** Upper bound on how far new tokens can advance the hybrid clock within one event loop turn. */
 const turnMs = 60_000;
 
-/** What a peer brings to its next mesh. */
+/** State that a peer takes into its next mesh. */
 export interface Move {
-  /** Where the hybrid clock of the new core starts at least. */
+  /** Minimum initial value of the new core's hybrid clock. */
   readonly clock: Stamp;
-  /** Only for a mesh whose founder gathers the locks (rule 13.17). */
+  /** Whether to carry held locks over. Only if the bootstrapping peer gathers them (rule 13.17). */
   readonly keepsLocks?: boolean;
-  /** The peers that may bring records to a founder. */
+  /** Peers that may have records for the bootstrapping peer to copy. */
   readonly survivors?: readonly PeerId[];
 }
 
@@ -56,9 +59,9 @@ export class DriverSupervisor {
   }
 
   /**
-   * Saves the incarnation before other peers can see it.
+   * Starts the first core. Its incarnation is saved before other peers can see it.
    *
-   * @throws {ConfigError} when it cannot listen, or the state file cannot be written
+   * @throws {ConfigError} if the peer cannot listen, or the state file cannot be written
    */
   async start(): Promise<void> {
     const started = this.#begin(this.driver);
@@ -66,13 +69,14 @@ export class DriverSupervisor {
     await started;
   }
 
-  /** Sends the waiting messages, and closes all links and the port. Never rejects. */
+  /** Sends the queued messages, and closes all links and the port. Never rejects. */
   close(): Promise<void> {
     this.#closing ??= this.#starting.then(async () => {
       const { options, port, runtime } = this.#context;
       this.driver.close();
-      // The next process with a fixed id waits for the port. But a founder takes a closed port for
-      // an ended process, so the last messages must leave before (rule 13.2).
+      // With a fixed ID, close the port first, because the next process is waiting for it. With
+      // discovery, send the last messages first, because a bootstrapping peer treats a closed port
+      // as an exited process (rule 13.2).
       if (options.discovery === null) await port.close();
       await port.drain(runtime);
       await port.close();
@@ -80,7 +84,10 @@ export class DriverSupervisor {
     return this.#closing;
   }
 
-  /** Replaces the core with one in this mesh, or in none. It is a member, or the founder. */
+  /**
+   * Replaces the core with one in the given mesh, as a member or as the bootstrapping peer. If
+   * `state` is `null`, the new core has no mesh.
+   */
   moveTo(state: MeshState | null, { clock, keepsLocks = false, survivors = [] }: Move): void {
     const isFounder = state?.configuration.voters.includes(this.#context.options.id) ?? false;
     const kept = state === null ? undefined : { state, promised: 0, isBound: false };
@@ -91,7 +98,7 @@ export class DriverSupervisor {
       ...(keepsLocks && (isFounder ? { gathers: true } : { follows: true })),
     };
     this.#restart(this.driver.incarnation, null, { kept, entry, keepsLocks });
-    // A founder must report its quorum before it answers another founder (rule 13.4).
+    // A bootstrapping peer must report its quorum before it responds to a rival (rule 13.4).
     this.driver.tell({ type: 'wake' });
   }
 
@@ -108,9 +115,9 @@ export class DriverSupervisor {
     const { log, options, runtime } = this.#context;
     const { id, listen, mesh } = options;
     if (options.discovery !== null) return undefined;
-    // This process has the port, so the other process is not the old one of this instance.
+    // This process owns the port, so a process with the same ID cannot be its predecessor.
     if (listen !== null && !('server' in listen)) return undefined;
-    // Such a voter needs no link to grant locks, so it must close before its recovery ends.
+    // This voter can grant locks without a link, so a duplicate must close before recovery ends.
     if (mesh.quorum === 1 && mesh.voters.includes(id)) return undefined;
     const message =
       `Another process is using the id ${id}. Waiting up to ${oldProcessMsMax / 1_000} s for ` +
@@ -124,7 +131,10 @@ export class DriverSupervisor {
     });
   }
 
-  /** Reads the state file again, because the old process has written it since this start. */
+  /**
+   * Takes over from the previous process. Rereads the state file, which that process has written
+   * since this one started.
+   */
   async #succeed(): Promise<void> {
     const { durable, options, runtime } = this.#context;
     try {
@@ -137,11 +147,14 @@ export class DriverSupervisor {
     }
   }
 
-  /** A hybrid clock never goes back, so a new core must start at the wall clock (rule 7.6). */
+  /**
+   * Replaces the core with one that starts at the wall clock, because a core's hybrid clock never
+   * goes back (rule 7.6).
+   */
   #onClockAhead(aheadMs: number): void {
     const { durable, runtime } = this.#context;
     const old = this.driver;
-    // This step may have more outputs, which must not count as outputs of the new core.
+    // Defer the restart, so that this step's remaining outputs are not attributed to the new core.
     runtime.endOfTurn(() => {
       if (this.driver !== old) return;
       durable.setBack(stampAt(wallMs(Math.floor(runtime.wall()) + aheadMs + turnMs)));
@@ -155,12 +168,12 @@ export class DriverSupervisor {
     if (warning !== null) this.#context.warner.warn(warning);
     const keepsLocks = start?.keepsLocks === true;
     this.#context.onRestarting(keepsLocks);
-    // The last step of the old core reports the locks that are no longer valid.
+    // Closing runs a last step, in which the old core reports the locks that are no longer valid.
     old.close();
     const carry = keepsLocks ? old.node.carry : null;
     const inheritedInputs: Input[] = carry && carry.locks.length > 0 ? [carry] : [];
     this.driver = this.#createDriver(incarnation(newest + 1), start ?? { kept: old.node.kept });
-    // This process may be the only one that still has a record (rule 14.7).
+    // This process may have the only remaining copy of a record (rule 14.7).
     const slots = recordsOf(old, this.driver.time.now);
     if (slots.length > 0) inheritedInputs.push({ type: 'inherit', slots });
     this.#starting = this.#beginNext(this.driver);
@@ -169,7 +182,7 @@ export class DriverSupervisor {
 
   async #beginNext(next: Driver): Promise<void> {
     const { options, port, runtime } = this.#context;
-    // A peer that still has the old link would report a fixed id as a duplicate.
+    // Let the old links close first, or other peers would report this fixed ID as a duplicate.
     if (options.discovery === null) await port.drain(runtime);
     try {
       if (this.#closing === undefined) await this.#begin(next);
@@ -187,15 +200,18 @@ export class DriverSupervisor {
   }
 }
 
-/** The old core has not seen the pause that may have ended it. */
+/**
+ * Returns the old core's records, aged by the time since its last step. That time may include a
+ * long pause that caused the restart.
+ */
 function recordsOf(old: Driver, now: number): RecordSlot[] {
   const sinceMs = now - old.time.now;
   return old.node.records.all().map((slot) => olderBy(slot, sinceMs));
 }
 
 /**
- * A number greater than that of every earlier start. A state file guarantees this. Without one, the
- * wall clock decides, plus a random part for starts within one millisecond.
+ * Returns an incarnation greater than that of every earlier start. A state file guarantees this.
+ * Without one, it relies on the wall clock, plus a random part for starts within one millisecond.
  */
 function firstIncarnation({ durable, runtime }: CoreContext): Incarnation {
   const byClock =

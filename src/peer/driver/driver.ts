@@ -1,11 +1,11 @@
 /**
- * Runs the core of one incarnation: gives it inputs, carries out its outputs, and owns the timer.
+ * Runs the core of one incarnation: feeds it inputs, executes its outputs, and owns its timer.
  *
  *     links, calls, timer ──▶ tell ──▶ node.step ──▶ outputs, in order ──▶ links, state file, peer
  *
- * The messages of one turn of the event loop are sent at its end, in one frame for each peer, or
- * earlier by early-frames.ts. A bug in the core ends only this driver, which then calls `onFatal`
- * once.
+ * The messages of one event loop turn are sent at its end, in one frame per peer, unless
+ * early-frames.ts allows them to be sent earlier. A bug in the core stops only this driver, which
+ * then calls `onFatal` once.
  */
 
 import { noStamp } from '../../protocol/model/clock.ts';
@@ -45,22 +45,22 @@ import type { Unsaved } from './durable-state.ts';
 import { EarlyFrames } from './early-frames.ts';
 import { type Interruption, Interruptions } from './interruptions.ts';
 
-/** What a new core takes over, and how it asks to be replaced. */
+/** State that a new core inherits, and the callbacks that request its replacement. */
 export interface DriverStart {
   readonly incarnation: Incarnation;
-  /** Set if this core may have to wait for the old process with its id. */
+  /** Set if this core may have to wait for the previous process with its ID to exit. */
   readonly succession?: Succession | undefined;
-  /** What the last core knew of changes of the mesh, so that it keeps its promises (rule 12.16). */
+  /** The previous core's Paxos state, so that the new core keeps its promises (rule 12.16). */
   readonly kept?: Node['kept'];
-  /** Set for the first core in a mesh that discovery has found. */
+  /** Set for the first core in a mesh that the peer joins or bootstraps through discovery. */
   readonly entry?: DiscoveryStart;
-  /** Other peers know a newer incarnation of this peer. */
+  /** Called if other peers know a newer incarnation of this peer. */
   onStale(newest: Incarnation): void;
-  /** The hybrid clock of this peer is too far ahead of its wall clock. */
+  /** Called if this peer's hybrid clock is too far ahead of its wall clock. */
   onClockAhead(aheadMs: number): void;
 }
 
-/** What other parts of the peer may read of the core. To change the core, they call `tell`. */
+/** Read-only view of the core for other parts of the peer. To change the core, they call `tell`. */
 export type NodeView = Readonly<
   Pick<
     Node,
@@ -83,7 +83,7 @@ const flush = { type: 'flush' } as const;
 export class Driver implements WatchedCore {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
-  /** By the monotonic clock. */
+  /** Start time on the monotonic clock. */
   readonly startedMs: number;
   readonly #context: CoreContext;
   readonly #runtime: Runtime;
@@ -92,18 +92,18 @@ export class Driver implements WatchedCore {
   readonly #node: Node;
   readonly #links: Connections;
   readonly #alarm: Alarm;
-  /** The outputs of steps that listeners caused while earlier outputs were carried out. */
+  /** Outputs of the steps that listeners triggered while earlier outputs were being executed. */
   readonly #laterOutputs: Output[] = [];
   #isCarryingOut = false;
-  /** The time of the latest step. */
+  /** Time of the latest step. */
   #lastTime: Time;
   readonly #interruptions: Interruptions;
-  /** When this driver should run next, unless something happens before. */
+  /** Latest time at which this driver expects to run again. Running later indicates a pause. */
   #expectedAt = Number.POSITIVE_INFINITY;
   #isTurnOpen = false;
   readonly #early = new EarlyFrames();
   readonly #departures: Departures;
-  /** Whether messages of earlier turns wait, because a frame or a link was full. */
+  /** Whether messages from earlier turns are still queued, because a frame or a link was full. */
   #isBehind = false;
   #announced: Promise<void> | null = null;
   #hasEnded = false;
@@ -145,36 +145,38 @@ export class Driver implements WatchedCore {
     );
   }
 
-  /** Whether this voter waits for voters with other mesh options (rule 7.7). */
+  /** Whether this voter stays in recovery because another has different mesh options (rule 7.7). */
   get givesWay(): boolean {
     return this.#node.precedence === 'gives-way';
   }
 
   /**
-   * Starts to listen and to dial.
+   * Starts listening and dialing.
    *
-   * @throws {ConfigError} when it cannot listen
+   * @throws {ConfigError} if the peer cannot listen
    */
   async start(): Promise<void> {
     this.tell({ type: 'wake' });
     const { options, port } = this.#context;
-    // The old process may still have the port, and no dial must take its links. Discovery has
-    // unique ids, and opens the port when it can.
+    // Open the port before dialing: the previous process may still hold it, and a dial would
+    // displace that process's links. With discovery, IDs are unique, and the port opens when it
+    // can.
     if (options.listen !== null && options.discovery === null) await port.open();
     this.#links.start();
     this.#openTurn();
   }
 
   /**
-   * Gives one input to the core, and carries out its outputs.
+   * Passes one input to the core, and executes its outputs.
    *
-   * @param maySend whether a frame may leave within this call. Not if a signal has yet to abort
+   * @param maySend whether a frame may be sent during this call. Pass `false` if a signal has yet
+   * to be aborted
    */
   tell(input: Input, maySend = true): void {
     if (!this.#tryToEnter()) return;
     try {
       const hasOutputs = this.#step(input);
-      // The application must get all outputs of a step, such as losses, before a frame leaves.
+      // The application must see all outputs of a step, such as lost locks, before a frame is sent.
       const mayLeave = maySend && !hasOutputs && !this.#isCarryingOut && this.#node.unsent;
       if (mayLeave && this.#early.countInput(input, this.#links)) this.#flush();
       this.#openTurn(this.#lastTime);
@@ -185,12 +187,12 @@ export class Driver implements WatchedCore {
     this.#departures.add(this.#isBehind);
   }
 
-  /** Resolves once the releases of this turn have been sent. One promise serves all of them. */
+  /** Resolves once this turn's releases have been sent. They all share one promise. */
   sent(): Promise<void> {
     return this.#departures.sent;
   }
 
-  /** Resolves once the news of the latest grants has left; `null` if it has (rule 5.11). */
+  /** Resolves once the latest grants have been announced; `null` if they have been (rule 5.11). */
   get announced(): Promise<void> | null {
     return this.#announced;
   }
@@ -199,12 +201,15 @@ export class Driver implements WatchedCore {
     return this.#lastTime;
   }
 
-  /** A recent pause or clock jump that may have ended leases. */
+  /** A recent pause or clock jump that may have caused leases to expire. */
   get interruption(): Interruption | null {
     return this.#interruptions.recent();
   }
 
-  /** Notes a pause that has just ended, and from now on each one of twice `everyMs` or more. */
+  /**
+   * Records a pause that has just ended, and ensures that every later pause of at least twice
+   * `everyMs` is detected.
+   */
   checkPauses(everyMs: number): void {
     const { pauses } = this.#context.journal;
     this.#interruptions.note(this.#time(), this.#expectedAt);
@@ -221,7 +226,7 @@ export class Driver implements WatchedCore {
     return this.#node.sizes;
   }
 
-  /** How long the claim stays held if no voter renews it; 0 if the claim is not held. */
+  /** Returns how long the claim stays valid if no voter renews it, or 0 if it is not held. */
   validForMs(claim: ClaimId): number {
     return this.#mayHold ? this.#node.validForMs(claim, this.#time()) : 0;
   }
@@ -234,7 +239,7 @@ export class Driver implements WatchedCore {
     return this.#node;
   }
 
-  /** For the messages of observers and discovery, which do not pass through the core. */
+  /** Link access for observer and discovery messages, which bypass the core. */
   get links(): Pick<Connections, 'toReporter' | 'write' | 'send'> {
     return this.#links;
   }
@@ -243,7 +248,7 @@ export class Driver implements WatchedCore {
     return this.#links.status();
   }
 
-  /** Releases the cached locks, and sends all waiting messages now. */
+  /** Releases the cached locks, and sends all queued messages immediately. */
   retire(): void {
     this.tell({ type: 'retire' });
     this.#guard(() => {
@@ -251,7 +256,7 @@ export class Driver implements WatchedCore {
     });
   }
 
-  /** Sends the waiting messages, and closes all links. */
+  /** Sends the queued messages, and closes all links. */
   close(): void {
     this.retire();
     this.#end(null);
@@ -276,7 +281,7 @@ export class Driver implements WatchedCore {
       onMessage: (peer, bytes, remote) => this.#guard(() => this.#receive(peer, bytes, remote)),
       onRefused: (refusal) =>
         this.#guard(() => {
-          // With discovery, voters end and addresses are reused all the time.
+          // With discovery, it is normal for voters to exit and for addresses to be reused.
           if (options.discovery && ['wrong-peer', 'mesh'].includes(refusal.code)) return;
           journal.noteRefusal(refusal);
           warner.warn(refusedWarning(refusal));
@@ -289,7 +294,7 @@ export class Driver implements WatchedCore {
         }),
       onDuplicate: (detail) =>
         this.#guard(() => {
-          // With discovery, only an older core of this process can have this id.
+          // With discovery, only an older core in this process can have the same ID.
           if (options.discovery !== null) return;
           this.#context.onFatal(new ConfigError(`Closed this peer: ${detail}`, { field: 'id' }));
         }),
@@ -315,7 +320,7 @@ export class Driver implements WatchedCore {
     this.tell({ type: 'link-down', peer });
   }
 
-  /** @returns whether the step had outputs */
+  /** Runs one step of the core, and returns whether it had outputs. */
   #step(input: Input): boolean {
     const time = this.#time();
     this.#lastTime = time;
@@ -331,7 +336,10 @@ export class Driver implements WatchedCore {
     return true;
   }
 
-  /** Behind a backlog, a TLS socket keeps the frame for one turn, which a holder may block. */
+  /**
+   * Makes new holders wait one turn. A TLS socket with a backlog sends the grant announcement only
+   * in the next turn, which a holder could delay by blocking the event loop.
+   */
   #announceNextTurn(): void {
     const announced = new Promise<void>((resolve) => {
       this.#runtime.endOfTurn(() => {
@@ -343,7 +351,7 @@ export class Driver implements WatchedCore {
     this.#announced = announced;
   }
 
-  /** Keeps the outputs in order, although a listener may call `tell` again. */
+  /** Executes outputs in order, even if a listener calls `tell` reentrantly. */
   #carryOut(outputs: readonly Output[]): void {
     if (this.#isCarryingOut) {
       for (const output of outputs) this.#laterOutputs.push(output);
@@ -352,7 +360,7 @@ export class Driver implements WatchedCore {
     this.#isCarryingOut = true;
     try {
       for (const output of outputs) this.#perform(output);
-      // The array may grow during this loop. `shift` would move all its items each time.
+      // The array may grow during this loop. Avoid `shift`, which moves all items on each call.
       for (const output of this.#laterOutputs) this.#perform(output);
     } finally {
       if (this.#laterOutputs.length > 0) this.#laterOutputs.length = 0;
@@ -362,7 +370,7 @@ export class Driver implements WatchedCore {
 
   #perform(output: Output): void {
     if (this.#hasEnded) return;
-    // The old process still votes, and owns the state file.
+    // The previous process is still voting, and owns the state file.
     const isOfVoter =
       output.type === 'persist' || output.type === 'save' || output.type === 'voter';
     if (isOfVoter && this.#start.succession?.hasWaited) return;
@@ -393,7 +401,10 @@ export class Driver implements WatchedCore {
     }
   }
 
-  /** Closes the link before the core's `unlink` does, so that the reason names the difference. */
+  /**
+   * Handles a clock that is too far ahead. For another peer's clock, it closes the link before the
+   * core's `unlink` output does, so that the close reason includes the clock difference.
+   */
   #onClockAhead({ peer, aheadMs }: ClockAhead): void {
     if (peer === this.peer) return this.#start.onClockAhead(aheadMs);
     const detail = `clock of ${peer} is ${aheadMs} ms ahead of the wall clock of ${this.peer}`;
@@ -403,9 +414,9 @@ export class Driver implements WatchedCore {
   }
 
   /**
-   * Sends the waiting messages and sets the timer, at the end of this turn.
+   * Schedules the end of this turn, which sends the queued messages and sets the timer.
    *
-   * @param begun when the turn began. The idle time before it must not count as a pause
+   * @param begun the start of the turn. The idle time before it must not count as a pause
    */
   #openTurn(begun: Time = this.#time()): void {
     if (this.#isTurnOpen || this.#hasEnded) return;
@@ -414,7 +425,7 @@ export class Driver implements WatchedCore {
     this.#runtime.endOfTurn(() => this.#guard(() => this.#endTurn()));
   }
 
-  /** @returns whether a frame has left */
+  /** Sends queued messages, and returns whether a frame was sent. */
   #flush(): boolean {
     if (!this.#node.unsent) return false;
     const { full } = this.#links;
@@ -429,10 +440,11 @@ export class Driver implements WatchedCore {
     const hadBacklog = this.#departures.isOpen && this.#links.hasBacklog;
     const hasSent = this.#flush();
     this.#isBehind = this.#node.unsent;
-    // Later turns send the remaining messages. Full links must drain first.
+    // Send the remaining messages in later turns. If the links are full, they must drain first.
     const goesOn = hasSent && this.#isBehind;
     if (goesOn) this.#openTurn();
-    // A TLS socket takes one frame in a turn. An exit would lose this frame, or its own releases.
+    // A TLS socket writes one frame per turn. With a backlog, resolve `sent` one turn later, so
+    // that a caller that then exits does not lose this frame or its own releases.
     if (this.#departures.isOpen && (!goesOn || this.#departures.isBehind))
       this.#departures.depart(hadBacklog || this.#links.hasBacklog ? 'next-turn' : 'now');
     const wakeAt = this.#nextWakeAt();
@@ -452,7 +464,7 @@ export class Driver implements WatchedCore {
     const nodeWake = this.#node.nextWake();
     const never = Number.POSITIVE_INFINITY;
     const at = Math.min(
-      // The core's clock runs up to 1 ms ahead of the runtime's: see #time.
+      // The core's clock runs up to 1 ms ahead of the runtime's clock (see `#time`).
       nodeWake === undefined ? never : nodeWake - 1,
       this.#links.nextWakeMs() ?? never,
       this.#unsaved.retryAtMs ?? never,
@@ -461,7 +473,7 @@ export class Driver implements WatchedCore {
     return Math.min(at, this.#lastTime.now + this.#context.journal.pauses.checkEveryMs);
   }
 
-  /** In whole milliseconds, and never 0, which means "none" in a frame. */
+  /** Reads the clocks in whole milliseconds. `now` is never 0, which means "none" in a frame. */
   #time(): Time {
     return {
       now: timeMs(Math.floor(this.#runtime.monotonic()) + 1),
@@ -469,18 +481,24 @@ export class Driver implements WatchedCore {
     };
   }
 
-  /** A read of `lock.held` must call no listener, so this does not end the driver. */
+  /**
+   * Whether this core's locks can still be valid. Unlike `#tryToEnter`, it never stops the driver,
+   * because reading `lock.held` must not call any listener.
+   */
   get #mayHold(): boolean {
     return !this.#hasEnded && this.#context.discoveryHooks()?.hasSlept() !== true;
   }
 
-  /** After a long pause, discovery ends this driver before it can grant a lock (rule 13.9). */
+  /**
+   * Returns whether this driver is still running. After a long pause, discovery stops it here,
+   * before it can grant a lock (rule 13.9).
+   */
   #tryToEnter(): boolean {
     if (!this.#hasEnded) this.#context.discoveryHooks()?.checkPause();
     return !this.#hasEnded;
   }
 
-  /** An exception in `act` is a bug in lockmesh. It ends this driver, and not the process. */
+  /** Runs `act`. An exception is a bug in lockmesh, and stops this driver but not the process. */
   #guard(act: () => void): void {
     if (!this.#tryToEnter()) return;
     try {
@@ -504,12 +522,12 @@ export class Driver implements WatchedCore {
   }
 }
 
-/** Such frames are the last outputs of their step. */
+/** Returns whether a step announces a grant. Announcement frames are a step's last outputs. */
 function announcesGrant(outputs: readonly Output[]): boolean {
   return outputs.at(-1)?.type === 'frame' && outputs.some(({ type }) => type === 'granted');
 }
 
-/** The options of one core: those of its peer, and what earlier cores have left. */
+/** Builds a core's options from the peer's options and the state left by earlier cores. */
 function nodeOptionsOf(
   { durable, mesh: { hasFixedIds }, options }: CoreContext,
   { entry, incarnation, kept = hasFixedIds ? durable.kept : undefined }: DriverStart,
@@ -526,7 +544,8 @@ function nodeOptionsOf(
     limits,
     durableMark,
     resultPrefix,
-    // A founder has no other voter to recover from. It has merged the clocks of all reports.
+    // A bootstrapping peer has no other voter to recover from, and has already merged the clocks of
+    // all discovery reports.
     ...(setBackFrom !== undefined && entry === undefined && { setBackFrom }),
     ...(hasFixedIds && { fixedIds: fixedIdsOf(options) }),
     ...(kept !== undefined && { kept }),
@@ -535,20 +554,26 @@ function nodeOptionsOf(
 }
 
 function fixedIdsOf({ addresses, id, listen, mesh, ownUrl }: ResolvedOptions): FixedIdsOptions {
-  // Only other peers dial a voter's own url, and they cannot use one that means "this machine".
+  // Only other peers dial a voter's own URL, and they cannot use one that means "this machine".
   const isOwnUsable = !meansThisMachine(ownUrl) || [...addresses.values()].every(meansThisMachine);
   const urls = mesh.voters.map((voter) => addresses.get(voter) ?? (isOwnUsable ? ownUrl : ''));
-  // A peer without `id` and `voters` listens for observers, and expects no other voter (rule 16.6).
+  // A peer without `id` and `voters` listens only for observers, not other voters (rule 16.6).
   const listens = listen !== null && (id !== defaultId || ownUrl !== '');
   return { addresses: urls.map((url) => (isShareable(url) ? url : '')), listens };
 }
 
-/** Unlike `isLoopback`, this takes a url, and is true for `0.0.0.0` and `[::]`, too. */
+/**
+ * Returns whether a URL points to the local machine. Unlike `isLoopback`, it also matches `0.0.0.0`
+ * and `[::]`.
+ */
 function meansThisMachine(url: string): boolean {
   return /^wss?:\/\/(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1?\])(?![\w.-])/i.test(url);
 }
 
-/** A password or a token in a url must reach no other peer, trace or state file. */
+/**
+ * Returns whether a URL may be shared. A password or token in a URL must never reach another peer,
+ * a trace or the state file.
+ */
 function isShareable(url: string): boolean {
   return !/[@?]/.test(url) && Buffer.byteLength(url) <= addressBytesMax;
 }

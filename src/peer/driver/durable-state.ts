@@ -1,10 +1,10 @@
 /**
- * The values that a peer keeps across restarts: its incarnation and, as a voter, the high-water
- * mark of its tokens (rule 7.5) and its part in the agreement (rule 16.9). Without storage, the
+ * Stores the values that a peer keeps across restarts: its incarnation and, for a voter, the
+ * high-water mark of its tokens (rule 7.5) and its Paxos state (rule 16.9). Without storage, the
  * peer relies on the wall clock and on other peers.
  *
- * The core casts no vote that needs an unsaved mark, and counts no unsaved step. So a failed save
- * is safe, and is tried again.
+ * A failed save is safe, and is retried: the core casts no vote that needs an unsaved mark, and
+ * counts no Paxos step until it is saved.
  */
 
 import { createHash } from 'node:crypto';
@@ -21,27 +21,30 @@ import type { ResolvedOptions } from '../options/resolve-options.ts';
 import { isCount } from '../options/shapes.ts';
 import type { Runtime, Storage } from '../runtime/runtime.ts';
 
-/** The format of the file. A file of another format is refused. */
+/** Version of the file format. A file with a different version is rejected. */
 const contentVersion = 1;
 
 const retryMs = 1_000;
 
-/** The saves that one core waits for. Each core has its own, so that it hears of no other's. */
+/**
+ * The saves that one core is waiting for. Each core has its own object, so that it is never
+ * notified of another core's saves.
+ */
 export interface Unsaved {
-  /** The greatest mark that no write has taken yet. */
+  /** Greatest mark that is not part of a write yet. */
   mark?: Stamp | undefined;
-  /** The number of the latest `save` output that no write has taken yet. */
+  /** Number of the latest `save` output that is not part of a write yet. */
   number?: number | undefined;
-  /** When `retry` is due, after a failure. Until then, new values wait. */
+  /** Time at which a failed write is retried. New values are not written until then. */
   retryAtMs?: number | undefined;
   readonly clock: Pick<Runtime, 'monotonic'>;
-  /** Both callbacks come later, never from within `save` or `retry`. They must not throw. */
+  /** Neither callback is called synchronously from `save` or `retry`. They must not throw. */
   onSaved(input: Persisted | Saved): void;
   onFailed(error: unknown): void;
 }
 
 export class DurableState {
-  /** What the next core starts with. The next write takes it along. */
+  /** Paxos state that the next core starts with. Every write includes it. */
   kept: AgreementState | undefined;
   readonly #storage: Storage | null;
   readonly #owner: string;
@@ -50,13 +53,13 @@ export class DurableState {
   #setBackFrom: Stamp | undefined;
   #last: Promise<void> = Promise.resolve();
   #fault: Error | null = null;
-  /** Called when saves begin to fail, and when they succeed again. */
+  /** Called when saves start failing, and when they succeed again. */
   onFault: () => void = () => {};
 
   private constructor(storage: Storage | null, peer: Identity, last: Content) {
     this.#storage = storage;
     this.#owner = ownerOf(peer);
-    // Other voters are another mesh (rule 16.9).
+    // A saved state without any of this peer's voters belongs to a different mesh (rule 16.9).
     const { configuration, target } = last.kept?.state ?? {};
     const voters = [...(configuration?.voters ?? []), ...(target?.voters ?? [])];
     this.kept = voters.some((voter) => peer.mesh.voters.includes(voter)) ? last.kept : undefined;
@@ -65,10 +68,10 @@ export class DurableState {
   }
 
   /**
-   * Reads the state of the last start.
+   * Reads the state that the previous start saved.
    *
-   * @throws {ConfigError} if the file is unreadable or belongs to another peer. A start without the
-   * state could let tokens decrease
+   * @throws {ConfigError} if the file is unreadable or belongs to a different peer. Starting
+   * without the state could let tokens decrease
    */
   static async load(storage: Storage | null, peer: Identity): Promise<DurableState> {
     if (storage === null) return new DurableState(storage, peer, nothing);
@@ -80,13 +83,13 @@ export class DurableState {
     }
   }
 
-  /** The incarnation of the last start; 0 if unknown. */
+  /** Incarnation of the latest start, or 0 if unknown. */
   get incarnation(): Incarnation {
     return this.#incarnation;
   }
 
   /**
-   * The first mark of the next core: the saved mark, unless the clock was set back. `null` without
+   * Initial mark for the next core: the saved mark, unless the clock was set back. `null` without
    * storage.
    */
   get mark(): Stamp | null {
@@ -100,14 +103,14 @@ export class DurableState {
   }
 
   /**
-   * Makes the next core in this process start at the wall clock (rule 7.6). The saved mark stays
-   * until the recovered voter saves a new mark, so an earlier crash loses nothing.
+   * Makes the next core in this process start at the wall clock (rule 7.6). The saved mark is kept
+   * until the recovered voter saves a new one, so a crash before then loses nothing.
    */
   setBack(from: Stamp): void {
     this.#setBackFrom = greater(greater(from, this.#mark), this.#setBackFrom ?? noStamp);
   }
 
-  /** Why the last save failed; `null` if it did not. */
+  /** Error of the last save, or `null` if it did not fail. */
   get fault(): (Error & { readonly detail?: string }) | null {
     return this.#fault;
   }
@@ -122,20 +125,20 @@ export class DurableState {
     return this.#enqueue(() => this.#write({ mark }));
   }
 
-  /** Carries out an output of a core. All outputs that wait in the queue share one write. */
+  /** Executes a core's `persist` or `save` output. All queued outputs share one write. */
   save(output: Persist | Save, unsaved: Unsaved): void {
     const isQueued = unsaved.mark !== undefined || unsaved.number !== undefined;
     if (output.type === 'persist') unsaved.mark = output.mark;
     else {
       this.kept = output.kept;
-      // The core does not wait for such a step, so it needs no write of its own.
+      // The core does not wait for a save with number 0, so it needs no write of its own.
       if (output.number === 0) return;
       unsaved.number = output.number;
     }
     if (!isQueued) void this.#enqueue(() => this.#writeUnsaved(unsaved));
   }
 
-  /** Early and extra calls are harmless. */
+  /** Retries a failed write if the retry is due. Early or repeated calls are harmless. */
   retry(unsaved: Unsaved): void {
     if (unsaved.retryAtMs === undefined || unsaved.retryAtMs > unsaved.clock.monotonic()) return;
     unsaved.retryAtMs = undefined;
@@ -159,14 +162,14 @@ export class DurableState {
     }
   }
 
-  /** Runs one save at a time: each writes all values, and must not restore an older value. */
+  /** Runs one save at a time, because each writes all values and could restore an older one. */
   #enqueue(change: () => Promise<void>): Promise<void> {
     const done = this.#last.then(change);
     this.#last = done.catch(() => {});
     return done;
   }
 
-  /** A new value counts only once it is durable. */
+  /** Writes the file. New values take effect only once they are durable. */
   async #write(change: Partial<Pick<Content, 'incarnation' | 'mark'>>): Promise<void> {
     const content = { incarnation: this.#incarnation, mark: this.#mark, ...change };
     try {
@@ -184,7 +187,7 @@ export class DurableState {
   #encode(content: Content): Uint8Array {
     const owner = this.#owner;
     const checksum = checksumOf(content, owner);
-    // Earlier releases verify `checksum` and ignore other fields, so `kept` has its own.
+    // Earlier releases verify `checksum` and ignore unknown fields, so `kept` has its own checksum.
     const kept = JSON.stringify(this.kept ?? null);
     const fields = { ...content, owner, checksum, kept, keptChecksum: hashOf(kept) };
     return encode({ version: contentVersion, ...fields });
@@ -200,13 +203,13 @@ export class DurableState {
 interface Content {
   readonly incarnation: Incarnation;
   readonly mark: Stamp;
-  /** Absent in a new file, and in a file of an earlier release. */
+  /** Absent in a new file, and in a file written by an earlier release. */
   readonly kept?: AgreementState | undefined;
 }
 
 type Identity = Pick<ResolvedOptions, 'id' | 'mesh'>;
 
-/** Do not change this text: existing state files contain it. */
+/** Returns the file's owner field. Do not change the wording: existing state files contain it. */
 function ownerOf({ id, mesh }: Identity): string {
   return `peer ${id} of mesh ${mesh.name}`;
 }
@@ -249,14 +252,14 @@ function contentOf(value: unknown, owner: string): Content {
 }
 
 function keptOf({ kept, keptChecksum }: Record<string, unknown>): AgreementState | undefined {
-  // Damage to the name of one field leaves the other, so it does not look like an earlier release.
+  // Both fields must be missing, so that one corrupt field name cannot pass as an earlier release.
   if (kept === undefined && keptChecksum === undefined) return undefined;
   if (typeof kept === 'string' && keptChecksum === hashOf(kept))
     return JSON.parse(kept) ?? undefined;
   return refuseContent('a corrupt file (checksum mismatch)');
 }
 
-/** Hashes text, because another version of the codec may encode the values differently. */
+/** Hashes the values as JSON, because a different codec version may encode them differently. */
 function checksumOf({ incarnation, mark }: Content, owner: unknown): string {
   return hashOf(JSON.stringify([incarnation, mark, owner]));
 }

@@ -1,6 +1,6 @@
 /**
- * Detects pauses of this process and forward jumps of the wall clock. Both end leases although the
- * network works (rule 6.7). The error of a lost lock names the interruption.
+ * Detects process pauses and forward jumps of the wall clock. Either can expire leases even though
+ * the network is working (rule 6.7), so the error for a lost lock reports the interruption.
  */
 
 import type { Time } from '../../protocol/model/input.ts';
@@ -8,15 +8,15 @@ import type { Journal } from '../events/journal.ts';
 
 export interface Interruption {
   /**
-   * - `pause`: the process ran late, since it was stopped or its event loop was busy.
-   * - `jump`: the wall clock gained on the monotonic one. The clock was set, or the machine was
-   *   suspended, which stops the monotonic clock.
+   * - `pause`: the process ran late, because it was stopped or its event loop was busy.
+   * - `jump`: the wall clock advanced more than the monotonic clock. Either the clock was set, or
+   *   the machine was suspended, which stops the monotonic clock.
    */
   readonly kind: 'pause' | 'jump';
   readonly ms: number;
 }
 
-/** The journal records a pause of this length, even if the pause ends no lease. */
+/** Pause length from which the journal records a pause, even if no lease expires. */
 const stallMs = 1_000;
 
 export class Interruptions {
@@ -36,8 +36,8 @@ export class Interruptions {
   }
 
   /**
-   * Compares the clocks with their last reading, and with `expectedAt`, when the process should
-   * have run. Only an interruption of half a lease or more counts.
+   * Compares the clocks with their last reading, and with `expectedAt`, the time at which the
+   * process should have run. `recent` reports only interruptions of at least half a lease.
    */
   note(time: Time, expectedAt: number): void {
     const elapsedMs = time.now - this.#last.now;
@@ -48,15 +48,15 @@ export class Interruptions {
     const notedMs = Math.min(stallMs, this.#mesh.options.leaseMs / 2);
     if (ms < Math.min(notedMs, this.#journal.pauses.checkEveryMs)) return;
     if (pauseMs >= notedMs) this.#journal.noteStall(pauseMs);
-    // A pause may have begun right after the last step.
+    // Count all the elapsed time, because the pause may have begun right after the last step.
     this.#journal.pauses.add(time.now, jumpMs > pauseMs ? jumpMs : elapsedMs);
     if (ms < this.#mesh.options.leaseMs / 2) return;
     this.#latest = { kind: jumpMs > pauseMs ? 'jump' : 'pause', ms, at: time.now };
   }
 
   /**
-   * The latest interruption, if it can explain a lease that expires now. It took half a lease or
-   * more. If over half a lease has passed since, a voter has renewed the lease in between.
+   * Returns the latest interruption if it can explain a lease that expires now. It cannot once more
+   * than half a lease has passed, because a voter has renewed the lease in the meantime.
    */
   recent(): Interruption | null {
     const latest = this.#latest;

@@ -1,9 +1,9 @@
-/** What each part of a peer gets, besides its neighbours. */
+/** Defines the context that every part of a peer receives: the shared objects and the core. */
 
 import type { SharedContext } from './core-context.ts';
 import type { DriverSupervisor } from './driver-supervisor.ts';
 
 export interface PeerContext extends SharedContext {
-  /** Read `core.driver` for each use, because a restart replaces it, even during `tell`. */
+  /** Never cache `core.driver`, because a restart replaces it, even during `tell`. */
   readonly core: DriverSupervisor;
 }

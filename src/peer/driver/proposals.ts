@@ -1,6 +1,6 @@
 /**
- * Lets a part of this peer ask for another configuration (rule 12.15). It is no public call: each
- * process of such a mesh needs an id that no earlier process had.
+ * Proposes configuration changes on behalf of this peer (rule 12.15). This is not a public API,
+ * because it requires every process in the mesh to have an ID that no earlier process had.
  */
 
 import type { Configuration, MeshState } from '../../protocol/model/configuration.ts';
@@ -25,11 +25,11 @@ interface Call {
   reject(error: unknown): void;
 }
 
-/** The mesh did not change. Only after `timeout` and `restarted`, it may still do so. */
+/** A failed configuration change. It may still complete only after `timeout` or `restarted`. */
 export class ChangeError extends Error {
   override readonly name = 'ChangeError';
   readonly reason: Reason;
-  /** The peers that the reason is about. */
+  /** The peers that `reason` refers to. */
   readonly peers: readonly string[];
 
   constructor(reason: Reason, peers: readonly string[] = [], bad?: BadUrl) {
@@ -74,11 +74,12 @@ export class Proposals {
   }
 
   /**
-   * Resolves with the state in force, once a quorum of its voters knows it. That may be another
-   * peer's target, or the old configuration, so compare it. Only then may a removed voter stop.
+   * Proposes a configuration, and resolves with the state in force once a quorum of its voters
+   * knows that state. Only then may a removed voter stop. The caller must check the result, which
+   * may be another peer's target or the old configuration.
    *
-   * @throws {Error} for an invalid or a repeated url
-   * @throws {ChangeError} also if a voter does not answer at a new or changed url
+   * @throws {Error} for an invalid or duplicate URL
+   * @throws {ChangeError} if the change fails, or a voter does not respond at a new or changed URL
    */
   async propose(configuration: Configuration): Promise<MeshState> {
     const { life, options } = this.#context;
@@ -98,7 +99,10 @@ export class Proposals {
     });
   }
 
-  /** An added voter has dialled this peer as a member, so its link says nothing about its url. */
+  /**
+   * Tests each new URL, and then passes the proposal to the core. An added voter's link does not
+   * verify its URL, because that voter dialed this peer as a member.
+   */
   async #begin(call: Call, configuration: Configuration): Promise<void> {
     const checks = configuration.voters.flatMap((voter, at) => {
       const url = configuration.addresses[at];
@@ -130,7 +134,10 @@ export class Proposals {
   }
 }
 
-/** The urls come from other peers. A new process may offer the url of a voter that has ended. */
+/**
+ * Rejects invalid and duplicate URLs. They come from other peers, and a new process may offer the
+ * URL of a voter that has exited.
+ */
 function checkUrls({ addresses, voters }: Configuration): void {
   const keys = addresses.map((url) => (isWebSocketUrl(url) ? new URL(url).href : null));
   for (const [at, key] of keys.entries()) {
