@@ -1,5 +1,5 @@
 /**
- * Acquires the lock of an election, and runs the leader's work under it, one term at a time.
+ * Acquires an election's lock, and runs the leader's work while holding it, one term at a time.
  *
  *     lead ──▶ waits for the lock ──▶ works ──returned, threw──▶ released
  *                   ▲      │            │
@@ -25,8 +25,8 @@ export interface CampaignContext extends PeerContext {
   readonly calls: Calls;
   readonly namesakes: Namesakes;
   /**
-   * The terms of this peer whose work has not settled, by name. A work may outlast its lock, so the
-   * lock alone does not keep two campaigns of one name apart.
+   * This peer's terms whose work has not settled, by name. Work can outlast its lock, so the lock
+   * alone does not stop two campaigns for the same name from overlapping.
    */
   readonly working: Map<string, Set<Term>>;
 }
@@ -37,7 +37,7 @@ export type Outcome<T> =
   | { readonly state: 'threw'; readonly error: unknown }
   | { readonly state: 'over' | 'released' };
 
-/** The pauses after a failed claim are short, because the mesh may recover at any moment. */
+/** Backoff after a failed claim. It is short, because the mesh may recover at any moment. */
 const waits: Waits = { firstMs: 50, maxMs: 1_000 };
 
 export class Campaign {
@@ -55,17 +55,17 @@ export class Campaign {
     context.namesakes.add(claim.resources[0]?.name ?? '', kind, this.#stop.signal);
   }
 
-  /** Whether this campaign holds the lock now, by the clock. */
+  /** Whether this campaign currently holds the lock. Each read checks the clock. */
   get leads(): boolean {
     return this.#term?.lock.held ?? false;
   }
 
-  /** Whether the caller is the leader's work. */
+  /** Whether the caller is running inside the leader's work. */
   get isWithin(): boolean {
     return this.#term !== null && isWithin(this.#term.lock.grant);
   }
 
-  /** Leads for one term. Rejects with the reason of `stop`, or if the peer has closed. */
+  /** Leads for one term. Rejects with the reason passed to `stop`, or if the peer has closed. */
   async lead<T>(work: LeaderWork<T>): Promise<Outcome<Awaited<T>>> {
     const term = new Term(this.#context, await this.#obtain(), this.#kind);
     term.lock.grant.callSite = this.#callSite;
@@ -93,7 +93,7 @@ export class Campaign {
     this.#term?.abort(reason);
   }
 
-  /** Waits longer after more attempts. Rejects as soon as the campaign stops. */
+  /** Waits for a backoff that grows with `attempts`. Rejects as soon as the campaign stops. */
   pause(grown: Waits, attempts: number): Promise<void> {
     const { signal } = this.#stop;
     const { runtime } = this.#context;
@@ -108,7 +108,7 @@ export class Campaign {
       try {
         const lock = await this.#context.calls.obtain(this.#claim);
         if (this.#overdue === undefined) return lock;
-        // The other work may never settle, so let another peer lead.
+        // An earlier term's work is still running and may never settle, so let another peer lead.
         await lock.release();
       } catch (error) {
         if (!(error instanceof NoQuorumError || error instanceof OverloadedError)) throw error;
@@ -117,7 +117,10 @@ export class Campaign {
     }
   }
 
-  /** A term of this name that has lost its lock. Work around the caller may await the caller. */
+  /**
+   * A term for this name whose work is still running although its lock is lost. Terms whose work
+   * encloses the caller are skipped, because that work may be awaiting the caller.
+   */
   get #overdue(): Term | undefined {
     const terms = this.#context.working.get(this.#claim.resources[0]?.name ?? '') ?? [];
     return [...terms].find(({ lock: { grant, held } }) => {
@@ -125,7 +128,7 @@ export class Campaign {
     });
   }
 
-  /** Never rejects. */
+  /** Runs the work, and then releases the lock. Never rejects. */
   async #work<T>(term: Term, work: LeaderWork<T>): Promise<Outcome<Awaited<T>>> {
     const { lock, signal } = term;
     const { calls, working } = this.#context;
@@ -143,14 +146,18 @@ export class Campaign {
       term.onSettled();
       terms.delete(term);
       if (terms.size === 0) working.delete(lock.name);
-      // The outcome stands. Otherwise, work that always blocks for a lease would repeat for ever.
+      // Keep the outcome even if the lease has expired. Otherwise, work that always blocks the
+      // event loop for a lease would be repeated forever.
       lock.grant.endIfExpired();
       await lock.release();
     }
   }
 }
 
-/** `released` if the work released the lock, before or after its signal aborted. */
+/**
+ * Returns the outcome of an aborted term: `released` if the work released the lock, whether before
+ * or after its signal aborted.
+ */
 function overBy({ grant }: HeldLock): Outcome<never> {
   return { state: grant.state === 'released' ? 'released' : 'over' };
 }

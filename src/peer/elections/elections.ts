@@ -1,6 +1,6 @@
 /**
- * All that leads on one peer: its elections, and its singletons that always run. Reports each
- * change of leader to the election objects.
+ * Manages a peer's elections and its singletons with `per: 'always'`, and reports each leader
+ * change to the election objects.
  */
 
 import { stamp } from '../../protocol/model/ids.ts';
@@ -22,14 +22,14 @@ import { StandingSingleton } from './standing-singleton.ts';
 interface Observed {
   readonly objects: Set<MeshElection>;
   current: Leader | null;
-  /** The greatest token of a reported leader. */
+  /** Greatest token of any reported leader. */
   floor: number;
 }
 
 export class Elections {
   readonly #context: CampaignContext;
   readonly #byName = new Map<string, Observed>();
-  /** Each election object, until it is closed and its work has settled. */
+  /** All election objects. Each is removed once it is closed and its work has settled. */
   readonly #active = new Set<MeshElection>();
   readonly #standing = new Set<StandingSingleton>();
 
@@ -42,7 +42,7 @@ export class Elections {
     };
   }
 
-  /** @throws as `peer.elect` */
+  /** Implements `peer.elect`. @throws the same errors as `peer.elect` */
   elect(name: string, options: ElectOptions | undefined): Election {
     const value = valueIn(options);
     const asked = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
@@ -59,7 +59,11 @@ export class Elections {
     return election;
   }
 
-  /** `peer.singleton` with `per: 'always'`. @throws `TypeError` for an invalid name or option */
+  /**
+   * Implements `peer.singleton` with `per: 'always'`.
+   *
+   * @throws `TypeError` for an invalid name or option
+   */
   singleton(name: string, work: LeaderWork<unknown>, options: object): RunningSingleton {
     const act = 'create a singleton';
     const given = Object.entries(options).filter(([, value]) => value !== undefined);
@@ -88,7 +92,7 @@ export class Elections {
     for (const election of [...observed.objects]) election.onLeader(leader);
   }
 
-  /** The core ends, so no leader is known, except this peer if it keeps its locks. */
+  /** Forgets all leaders before the core is replaced, except this peer if it keeps its locks. */
   onRestarting(keepsLocks: boolean): void {
     for (const [name, { current }] of [...this.#byName]) {
       const isKept = keepsLocks && current?.peer === this.#context.options.id;
@@ -101,12 +105,13 @@ export class Elections {
     for (const [name, observed] of this.#byName) {
       const { current: kept, floor } = observed;
       this.#context.core.driver.tell({ type: 'observe', name, floor: stamp(floor) });
-      // The core reports a carried term within that call, unless the term has just ended.
+      // The core reports a carried-over term during the call above. If it did not, the term has
+      // just ended.
       if (kept !== null && observed.current === kept) this.onLeader(name, null);
     }
   }
 
-  /** Ends all election objects and singletons, and aborts their work. */
+  /** Closes all election objects and singletons, and aborts their work. */
   close(errorFor: (act: string) => LockmeshError): void {
     const cannotLead = errorFor('Cannot lead');
     const cannotRun = errorFor('Cannot run');
@@ -141,7 +146,7 @@ export class Elections {
   }
 }
 
-/** @throws `TypeError` */
+/** Returns the validated `value` option. @throws `TypeError` if the options are invalid */
 function valueIn(options: unknown): string {
   const { value = '' } = optionsOf(options, act, ['value']);
   if (typeof value !== 'string') return refuse(act, 'the "value" option must be a string', value);

@@ -1,5 +1,6 @@
 /**
- * The object that `peer.elect` returns. It reports the leader, and campaigns during `run`.
+ * Implements the object that `peer.elect` returns. It reports the current leader, and campaigns for
+ * leadership during `run`.
  */
 
 import type { CampaignOptions, Election, Leader, LeaderWork } from '../api/election.ts';
@@ -16,7 +17,7 @@ import { nameHeldBy } from '../runtime/reentrancy.ts';
 import { Campaign, type CampaignContext } from './campaign.ts';
 import { resignedFrom } from './term.ts';
 
-/** @param settled resolves once no work of the election runs */
+/** @param settled resolves once the election's work is no longer running */
 type OnClosed = (settled: Promise<unknown>) => void;
 
 export class MeshElection extends CheckedEmitter implements Election {
@@ -25,14 +26,14 @@ export class MeshElection extends CheckedEmitter implements Election {
   readonly #claim: ClaimRequest;
   readonly #onClosed: OnClosed;
   #current: Leader | null = null;
-  /** The changes that the listeners have not received yet. */
+  /** Leader changes that have not been emitted yet. */
   #changes: (Leader | null)[] = [];
-  /** Changes wait while the program adds its first listeners, and while listeners run. */
+  /** Whether to queue changes, so that the first listeners can be added or running ones finish. */
   #isDeferring = true;
   #campaign: Campaign | null = null;
-  /** The last run. Never rejects. */
+  /** The latest run. Never rejects. */
   #running: Promise<unknown> = Promise.resolve();
-  /** Why this object is closed; `undefined` while it is open. */
+  /** Reason why this object was closed, or `undefined` while it is open. */
   #closedBy: unknown;
 
   constructor(context: CampaignContext, claim: ClaimRequest, onClosed: OnClosed) {
@@ -76,7 +77,7 @@ export class MeshElection extends CheckedEmitter implements Election {
       return await running;
     } catch (error) {
       if (this.#closedBy === undefined || !isClosedByProgram(error)) throw error;
-      // The public type has no `undefined`. The cast is exact for work that returns nothing.
+      // The public type omits `undefined`. The cast is accurate for work that returns nothing.
       return undefined as Awaited<T>;
     }
   }
@@ -110,7 +111,7 @@ export class MeshElection extends CheckedEmitter implements Election {
     this.#isDeferring = false;
   }
 
-  /** Stops observing. An active run rejects with `reason`, unless the program closed the peer. */
+  /** Stops observing. An active run rejects with `reason`, unless the user closed the peer. */
   end(reason: DOMException | LockmeshError): void {
     if (this.#closedBy === undefined) {
       this.#closedBy = reason;
@@ -128,7 +129,7 @@ export class MeshElection extends CheckedEmitter implements Election {
   ): Promise<Awaited<T>> {
     const stopListening = listen(signal, (reason) => campaign.stop(reason));
     const announced: LeaderWork<T> = (ended, lock) => {
-      // A mesh of one grants the lock in the turn of `elect`, while the changes still wait.
+      // A single-peer mesh grants the lock in the same turn as `elect`, with changes still queued.
       this.#emitChanges();
       ended.throwIfAborted();
       return work(ended, lock);
@@ -152,7 +153,7 @@ export class MeshElection extends CheckedEmitter implements Election {
   }
 }
 
-/** Whether the program, and not a fault, closed the election or its peer. */
+/** Returns whether the application, rather than a failure, closed the election or its peer. */
 function isByProgram(reason: unknown): boolean {
   return isDomException(reason) || isClosedByProgram(reason);
 }

@@ -1,13 +1,13 @@
 /**
- * Warns if one peer campaigns twice for a name. A hot reload does that: it runs a module again, and
- * does not stop the work of the old copy.
+ * Warns if a peer runs two campaigns for the same name. A hot reload causes this, because it runs a
+ * module again without stopping the old copy's work.
  */
 
 import { describeNames } from '../api/words.ts';
 import type { Warner } from '../events/warnings.ts';
 import type { CampaignKind } from './term.ts';
 
-/** A program that does this for more names does it on purpose. */
+/** Maximum number of names to warn about. With more names, the duplicates are intentional. */
 const warningsMax = 100;
 
 export class Namesakes {
@@ -27,7 +27,7 @@ export class Namesakes {
       if (--entry.count === 0) this.#byName.delete(name);
     });
     if (++entry.count === 1) return;
-    // The program may stop the earlier campaign in its next line.
+    // Defer the check, because the application may stop the earlier campaign on its next line.
     void Promise.resolve().then(() => {
       if (entry.count < 2 || this.#warned.has(name) || this.#warned.size === warningsMax) return;
       this.#warned.add(name);

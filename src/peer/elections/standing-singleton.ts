@@ -1,5 +1,6 @@
 /**
- * Work that runs on one instance at a time: the holder of its lock runs it, again and again.
+ * Implements a singleton with `per: 'always'`. The instance that holds the lock runs the work,
+ * which is restarted whenever it finishes.
  */
 
 import type { LeaderWork } from '../api/election.ts';
@@ -12,14 +13,14 @@ import { bindMethods } from '../runtime/bind-methods.ts';
 import { runHoldingNothing } from '../runtime/reentrancy.ts';
 import { Campaign, type CampaignContext } from './campaign.ts';
 
-/** The pauses between runs. Another instance may take over during a pause. */
+/** Backoff between runs. Another instance may take over in the meantime. */
 const waits: Waits = { firstMs: 100, maxMs: 10_000 };
 
 export class StandingSingleton implements RunningSingleton {
   readonly name: string;
   readonly #context: CampaignContext;
   readonly #campaign: Campaign;
-  /** Resolves when the work has stopped for good on this instance. Never rejects. */
+  /** Resolves once the work has stopped permanently on this instance. Never rejects. */
   readonly ended: Promise<void>;
 
   constructor(context: CampaignContext, claim: ClaimRequest, work: LeaderWork<unknown>) {
@@ -61,7 +62,7 @@ export class StandingSingleton implements RunningSingleton {
         await this.#campaign.pause(waits, attempts);
       }
     } catch {
-      // The singleton was stopped, or the peer has closed. The peer reports its own faults.
+      // The singleton was stopped, or the peer has closed. The peer reports its own failures.
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The time from a leader's grant to the end of its work. The peer waits for work that ignores its
- * signal, because one peer must never run two works at once. So the term reports such work.
+ * Tracks a leader's term, from the grant until its work finishes. A peer must never run the work
+ * twice concurrently, so it waits for work that ignores its abort signal, and warns about it.
  */
 
 import { LockLostError } from '../api/errors.ts';
@@ -14,10 +14,10 @@ import { Waiters } from '../runtime/wait.ts';
 
 export type CampaignKind = 'election' | 'singleton';
 
-/** The time before each of the first warnings. */
+/** Delays before the first warnings about an ignored signal. */
 const warnAfterMs = [1_000, 60_000, 600_000];
 
-/** The calls that wait for the work. `peer.close()` does not. */
+/** The calls that wait for the work, as named in the warning. `peer.close()` does not wait. */
 const blockedCalls: Readonly<Record<CampaignKind, string>> = {
   election: "the election's current run() call and any outside call to resign() or close()",
   singleton: "any outside call to the singleton's stop() method",
@@ -27,7 +27,7 @@ export class Term {
   readonly lock: HeldLock;
   /** Resolves once the work has finished and the lock is released. */
   finished: Promise<unknown> = Promise.resolve();
-  /** The campaigns of this name that wait for the work, because it has outlasted its lock. */
+  /** Campaigns for this name that are waiting for the work, because it has outlasted its lock. */
   readonly settled: Waiters = new Waiters();
   readonly #context: PeerContext;
   readonly #kind: CampaignKind;
@@ -52,12 +52,15 @@ export class Term {
     lock.grant.onReleased = () => this.abort(resignedFrom(lock.name));
   }
 
-  /** Aborts if the term ends before the work. */
+  /** Signal that aborts if the term ends before the work finishes. */
   get signal(): AbortSignal {
     return this.#end.signal;
   }
 
-  /** Call this again when the peer closes, so that no timer keeps the process alive. */
+  /**
+   * Aborts the work's signal. Call this again when the peer closes, so that no timer keeps the
+   * process alive.
+   */
   abort(reason: unknown): void {
     if (!this.#isWorking) return;
     const { life, runtime } = this.#context;
@@ -70,7 +73,7 @@ export class Term {
     runHoldingNothing(() => this.#end.abort(reason));
   }
 
-  /** The work is done, so its signal need not abort any more. */
+  /** Records that the work has settled. Its signal no longer aborts after this. */
   onSettled(): void {
     this.#isWorking = false;
     this.settled.resolve();
@@ -92,7 +95,7 @@ export class Term {
   }
 }
 
-/** The abort reason for a leader that resigns. */
+/** Returns the abort reason for a leader that resigns. */
 export function resignedFrom(name: string): DOMException {
   return new DOMException(`Resigned from ${describeNames([name])}`, 'AbortError');
 }
