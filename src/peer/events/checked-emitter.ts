@@ -1,6 +1,6 @@
 /**
- * An emitter of Node that refuses unknown events. If a listener throws or rejects, the error is
- * reported, and disturbs neither the caller nor the other listeners.
+ * Provides an `EventEmitter` that rejects listeners for unknown events. If a listener throws or
+ * rejects, the error is logged, and affects neither the caller nor the other listeners.
  */
 
 import { EventEmitter } from 'node:events';
@@ -16,8 +16,9 @@ const fields = Symbol('fields of EventEmitter');
 type WithFields = { readonly [fields]?: Map<PropertyKey, unknown> };
 
 export class CheckedEmitter extends EventEmitter {
-  // Node writes the fields of an emitter for each listener, and a program may freeze its peer. So
-  // they are kept in a map. Node's constructor writes them before any private field exists.
+  // Keep the fields of `EventEmitter` in a map, because Node writes them for each listener and an
+  // application may freeze its peer. The map has a symbol key, because Node's constructor writes
+  // the fields before any private field exists.
   static {
     for (const key of Reflect.ownKeys(new EventEmitter())) {
       Object.defineProperty(CheckedEmitter.prototype, key, {
@@ -35,7 +36,7 @@ export class CheckedEmitter extends EventEmitter {
   readonly #events: readonly string[];
   readonly #log: Log | undefined;
 
-  /** @param events all that it emits. It also accepts `error`, for which node:events listens */
+  /** @param events all emitted events. `error` is also accepted, as node:events listens for it */
   constructor(events: readonly string[], log: Log | undefined) {
     super();
     this.setMaxListeners(0);
@@ -59,7 +60,7 @@ export class CheckedEmitter extends EventEmitter {
     return super.prependListener(...this.#checked(args));
   }
 
-  /** Unlike Node's, it ignores a listener that is not a function. */
+  /** Removes a listener. Unlike Node's `off`, it ignores a listener that is not a function. */
   override off(...[event, listener]: Registration): this {
     return typeof listener === 'function' ? super.off(event, listener) : this;
   }
@@ -82,7 +83,7 @@ export class CheckedEmitter extends EventEmitter {
   /** Called before a listener is added. */
   protected onListen(_event: string | symbol): void {}
 
-  /** @throws `TypeError` */
+  /** @throws `TypeError` for an unknown event, or a listener that is not a function */
   #checked([event, listener]: Registration): Registration {
     if (event !== 'error' && !this.#events.some((known) => known === event)) {
       const valid = this.#events.join(', ');

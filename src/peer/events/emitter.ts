@@ -1,6 +1,4 @@
-/**
- * The events of a peer. They are queued until the application can listen.
- */
+/** Emits a peer's events, and queues them until the application can add listeners. */
 
 import type { EventEmitter } from 'node:events';
 import type { PeerEvents, PeerListener } from '../api/events.ts';
@@ -21,7 +19,7 @@ export const peerEvents: readonly Name[] = [
 
 export class Emitter {
   readonly #peer: Pick<EventEmitter, 'emit'>;
-  /** The listeners of lockmesh itself, which `peer.removeAllListeners()` must not remove. */
+  /** Internal listeners, kept separate so that `peer.removeAllListeners()` cannot remove them. */
   readonly #own: CheckedEmitter;
   /** The queued events; `null` after `open`. */
   #early: (() => void)[] | null = [];
@@ -44,7 +42,7 @@ export class Emitter {
     else this.#early.push(tell);
   }
 
-  /** Keeps listeners from running while `act` runs. Its events follow at once. */
+  /** Queues events while `act` runs, and emits them immediately afterward. */
   defer(act: () => void): void {
     if (this.#early !== null) return act();
     this.#early = [];
@@ -55,7 +53,7 @@ export class Emitter {
     }
   }
 
-  /** Emits the queued events. Later events are emitted at once. */
+  /** Emits the queued events. Later events are emitted immediately. */
   open(): void {
     const early = this.#early ?? [];
     this.#early = null;

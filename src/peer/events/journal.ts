@@ -1,4 +1,7 @@
-/** What happened lately, for observers. Each kind has a list, so a burst hides no other kind. */
+/**
+ * Records a peer's recent events for observers. Each kind of event has its own bounded list, so
+ * that a burst of one kind cannot evict the others.
+ */
 
 import type { VoterState } from '../api/events.ts';
 import type { Refusal } from '../connections/refusal-reports.ts';
@@ -46,7 +49,7 @@ export class Journal {
       const { warnings } = this;
       warnings.push({ at: now(), type: 'warning', warning, message: message.slice(0, 1_000) });
       if (warnings.length <= itemsMax) return;
-      // The latest of each type stays: doctor must still find two-meshes after a flood.
+      // Keep the latest of each type, so that `lockmesh doctor` finds `two-meshes` after a flood.
       const repeated = warnings.findIndex((one) =>
         warnings.some((other) => other !== one && other.warning === one.warning),
       );
@@ -73,24 +76,24 @@ export class Journal {
 
 const pausesMax = 64;
 
-/** The recent times in which this process did not run: pauses, and suspensions of its machine. */
+/** Recent periods in which this process was paused, or its machine was suspended. */
 export class Pauses {
-  /** Only a late timer shows a pause, so a peer with links sets one at least this often. */
+  /** Maximum timer interval of a peer with links, because only a late timer reveals a pause. */
   checkEveryMs: number = Number.POSITIVE_INFINITY;
-  /** `endedAt` is by the monotonic clock. */
+  /** Recent pauses, oldest first. `endedAt` is on the monotonic clock. */
   readonly #recent: { readonly endedAt: number; readonly ms: number }[] = [];
 
   add(endedAt: number, ms: number): void {
     if (this.#recent.push({ endedAt, ms }) > pausesMax) this.#recent.shift();
   }
 
-  /** The time before `at` since which this process has run for `ms`. */
+  /** Returns the time that lies `ms` of running time before `at`, not counting pauses. */
   before(at: number, ms: number): number {
     const earlier = this.#recent.filter(({ endedAt }) => endedAt <= at);
     return earlier.reduceRight((from, it) => (it.endedAt > from ? from - it.ms : from), at - ms);
   }
 
-  /** The whole length of the pauses that have ended after `at`. */
+  /** Returns the total length of the pauses that ended after `at`. */
   since(at: number): number {
     return this.#recent.reduce((sum, { endedAt, ms }) => (endedAt > at ? sum + ms : sum), 0);
   }

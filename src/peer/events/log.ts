@@ -1,6 +1,4 @@
-/**
- * The log of a peer. It accepts any logger with pino's methods. The only file that imports pino.
- */
+/** Writes a peer's log to any logger that has pino's methods. No other file imports pino. */
 
 import { createRequire } from 'node:module';
 import type Pino from 'pino';
@@ -13,12 +11,12 @@ import { printableFields } from './printable-fields.ts';
 
 /** Adds the peer's fields, escapes hidden characters, and ignores a logger that throws. */
 export class Log {
-  /** Lets a simulation see the errors of the application that the peer catches. */
+  /** Hook that lets a simulation see the application errors that the peer catches. */
   onCaught: StepWatcher['onCaught'];
   readonly #logger: Logger | undefined;
   readonly #fields: object;
 
-  /** @param option the option `logger`; `null` for the default logger */
+  /** @param option the `logger` option, or `null` for the default logger */
   constructor(option: Logger | false | null, fields: object) {
     this.#logger = option === false ? undefined : (option ?? defaultLogger);
     this.#fields = fields;
@@ -41,14 +39,14 @@ const defaultLogger: Logger = {
   error: (fields, message) => writeToStderr('error', fields, message),
 };
 
-/** Created at the first warning or error, because pino takes as long to load as all the rest. */
+/** Created on the first warning or error, because pino takes as long to load as everything else. */
 let shared: Logger | undefined;
 
 function writeToStderr(level: 'warn' | 'error', fields: object, message: string): void {
   try {
     shared ??= createPino();
   } catch {
-    // A deploy may have removed the files, or the process has no file descriptor left.
+    // A deployment may have removed pino's files, or the process may be out of file descriptors.
     const own = { time: wallNow(), pid: process.pid, name: 'lockmesh' };
     const line = { level: level === 'warn' ? 40 : 50, ...own, ...fields, msg: message };
     const json = JSON.stringify(line, (_, value) => (isError(value) ? value.stack : value));
@@ -58,12 +56,15 @@ function writeToStderr(level: 'warn' | 'error', fields: object, message: string)
   shared[level](fields, message);
 }
 
-/** `import()` would lose a warning right before an exit. A bundler follows only `require`. */
+/**
+ * Loads pino synchronously, because `import()` would lose a warning logged just before an exit. It
+ * prefers `require`, because bundlers do not follow `createRequire`.
+ */
 function loadPino(): typeof Pino {
   return typeof require === 'function' ? require('pino') : createRequire(import.meta.url)('pino');
 }
 
-/** Jest gives this to each module. It fails a run in which a module loads after the last test. */
+/** Defined in every module under Jest, which fails a run if a module loads after the last test. */
 declare const jest: unknown;
 const preloaded = typeof jest === 'undefined' ? undefined : loadPino();
 
@@ -73,13 +74,13 @@ function createPino(): Logger {
 }
 
 /**
- * The log goes to stderr, because stdout belongs to the application. PM2 and test runners collect
- * it by replacing `process.stderr.write`, so a write to the descriptor would miss their log.
+ * Writes a line to stderr, because stdout belongs to the application. PM2 and test runners capture
+ * output by replacing `process.stderr.write`, and would miss a write to the file descriptor.
  */
 function write(line: string): void {
   const { stderr } = process;
   stderr.write(line, 'utf8', (error) => {
-    // The event follows this callback. A closed or full stderr must not bring the application down.
+    // An `error` event follows this callback. A closed or full stderr must not crash the process.
     if (error && !stderr.listeners('error').includes(ignore)) stderr.once('error', ignore);
   });
 }

@@ -1,23 +1,24 @@
 /**
- * Reduces a thrown value to its type, code, message and stack, and those of its causes. Other
- * properties may be secret: HTTP clients attach the request, and database drivers the parameters.
+ * Reduces a thrown value and its causes to their type, code, message and stack, for logging. Other
+ * properties may contain secrets: HTTP clients attach the request, and database drivers attach the
+ * query parameters.
  */
 
 import { inspect, types } from 'node:util';
 import { printable } from '../api/printable.ts';
 import { describeValue, truncate } from '../api/words.ts';
 
-/** The maximum number of errors in one log line. It also ends a circular chain of causes. */
+/** Maximum number of errors in one log line. The limit also cuts off a circular chain of causes. */
 const errorsMax = 5;
 
 const lengthsMax = { name: 100, message: 1_000, stack: 4_000 };
 
-/** How many more errors the log line may have. */
+/** Number of errors that can still be added to the log line. */
 interface Budget {
   errors: number;
 }
 
-/** Never changes `thrown`, and returns the same error if nothing has to be removed. */
+/** Returns a loggable form of `thrown`, or the same error if it is safe. Never modifies it. */
 export function loggedError(thrown: unknown, budget: Budget = { errors: errorsMax }): unknown {
   if (typeof thrown === 'string') return clean(thrown, lengthsMax.message);
   if (thrown === undefined || budget.errors === 0) return undefined;
@@ -25,7 +26,7 @@ export function loggedError(thrown: unknown, budget: Budget = { errors: errorsMa
     const hasMessage = typeof Object(thrown).message === 'string';
     return hasMessage ? reduce(Object(thrown), budget) : describeValue(thrown);
   } catch {
-    // A getter of the application has thrown.
+    // One of the object's getters threw.
     return 'an unreadable object';
   }
 }
@@ -51,7 +52,7 @@ function reduce(error: Error & Record<string, unknown>, budget: Budget): Error {
   };
   if (hasOnly(error, fields)) return error;
   const copy = new Error();
-  // Loggers show the name of the constructor as the type of an error.
+  // Loggers show the constructor's name as the error's type.
   const type = typeof error.constructor === 'function' ? error.constructor : undefined;
   for (const [key, value] of Object.entries({ ...fields, constructor: type })) {
     if (value === undefined) continue;
@@ -61,7 +62,7 @@ function reduce(error: Error & Record<string, unknown>, budget: Budget): Error {
   return copy;
 }
 
-/** The stack keeps its own line breaks, but not those of the message. */
+/** Returns the escaped, truncated stack. Line breaks are kept, except those inside the message. */
 function stackOf({ message, stack }: Error, shownMessage: string): string {
   if (typeof stack !== 'string') return '';
   // The application may have replaced the message, for example to redact it.
@@ -83,7 +84,7 @@ function hasOnly(error: Error, fields: object): boolean {
   );
 }
 
-/** Escaping makes a string longer, so it is truncated again afterwards. */
+/** Escapes and truncates a string. It truncates twice, because escaping can lengthen the string. */
 function clean(value: unknown, lengthMax: number): string | undefined {
   if (typeof value !== 'string') return undefined;
   return truncate(printable(truncate(value, lengthMax)), lengthMax);

@@ -1,31 +1,29 @@
-/**
- * Explains a missing quorum. The log, the errors of calls and `ready()` all use this text.
- */
+/** Explains why a quorum is missing, for the log and for the errors of calls and `ready()`. */
 
 import type { VoterStatus } from '../api/status.ts';
 import { describeList, describeMs } from '../api/words.ts';
 import type { FaultCode } from '../runtime/cause.ts';
 
-/** A voter, and what keeps it from voting. */
+/** A voter, and the reason why it is not voting. */
 export interface Candidate {
   readonly id: string;
-  /** Why the voter does not vote; `null` if it votes. */
+  /** Reason why the voter is not voting, or `null` if it is. */
   readonly why: string | null;
-  /** The longest time until the voter votes without intervention; `null` if unknown. */
+  /** Maximum time until the voter starts voting without intervention, or `null` if unknown. */
   readonly votesInMs: number | null;
 }
 
 export interface MissingQuorum {
-  /** How many of the voters must vote. */
+  /** Number of votes required. */
   readonly needed: number;
   readonly voters: readonly Candidate[];
-  /** Whether the mesh has the option `members`. */
+  /** Whether the mesh has the `members` option set. */
   readonly hasMembers: boolean;
-  /** Names the group if not every voter decides on every name, for example `of "x"`. */
+  /** Phrase that identifies the voter group, such as `of "x"`, if voters differ by lock name. */
   readonly whose?: string;
 }
 
-/** One or more sentences, the last without its full stop. */
+/** Describes the missing quorum in one or more sentences, without the final period. */
 export function describeMissing({ hasMembers, needed, voters, whose = '' }: MissingQuorum): string {
   const missing = voters.filter(isMissing).map((voter) => `${voter.id} (${voter.why})`);
   const available = voters.length - missing.length;
@@ -49,19 +47,19 @@ export function describeMissing({ hasMembers, needed, voters, whose = '' }: Miss
   return `${count}, but ${needed} ${needed === 1 ? 'is' : 'are'} required. ${check}`;
 }
 
-/** Whether the voter does not vote, and waiting does not help. */
+/** Returns whether the voter is not voting, and waiting alone will not change that. */
 function isMissing({ votesInMs, why }: Candidate): boolean {
   return why !== null && votesInMs === null;
 }
 
-/** No voter knows all members, so none can know that all of them have lost their locks. */
+/** Explains the wait. No voter knows all members, so none can tell when their locks are gone. */
 const becauseOfMembers =
   'Until then, non-voting members may still hold locks granted before the voters started. ' +
   'To shorten this wait, reduce the "lease" option. If all of your peers are voters, you can ' +
   'set members: false instead';
 
-/** A voter as this peer sees it, with what keeps it from voting. */
+/** A voter as this peer sees it, including the reason why it is not voting. */
 export interface VoterView extends VoterStatus, Candidate {
-  /** Why the last dial or link ended, while the voter has no link. */
+  /** Reason why the last dial failed or the last link closed, while the voter is not linked. */
   readonly fault?: FaultCode | undefined;
 }

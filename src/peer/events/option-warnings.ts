@@ -1,4 +1,4 @@
-/** Warns of options that are valid, but unsafe in most deployments. */
+/** Warns about options that are valid, but unsafe in most deployments. */
 
 import type { PeerWarning } from '../api/events.ts';
 import type { ListenServer, PeerOptions } from '../api/options.ts';
@@ -7,7 +7,7 @@ import { isMeantAlone } from '../options/meant-alone.ts';
 import { isLoopback, isPrivate, secretLengthMin } from '../options/resolve-access.ts';
 import { defaultId, type ResolvedOptions } from '../options/resolve-options.ts';
 
-/** A shorter text has too few values, even if it is random. */
+/** Minimum length of a strong key. Even a random string has too little entropy if shorter. */
 const keyLengthMin = 16;
 
 export function warnOfOptions(
@@ -20,18 +20,21 @@ export function warnOfOptions(
   if (usesSwarmDns(resolved)) warn(swarmWarning);
   if (secrets.some(isUnparsed)) warn(secretFormatWarning);
   if (mesh.voters.length > 1 && mesh.voters.includes(defaultId)) warn(defaultIdWarning);
-  // A listener proves that it knows each secret before the client proves anything.
+  // A listener sends its proofs to unauthenticated clients, so a weak secret can be brute-forced.
   if (listen === null || !secrets.some(isWeak)) return;
   if ('server' in listen) whenExposed(listen.server, () => warn(weakSecretWarning));
   else if (!isPrivate(listen) && !tls?.ca) warn(weakSecretWarning);
 }
 
-/** As with `discover: process.env.PEERS`, if that variable is not set. */
+/**
+ * Returns whether the peer seems to run alone by accident, as with `discover: process.env.PEERS`
+ * when that environment variable is not set.
+ */
 function lacksDiscover(given: PeerOptions): boolean {
   if (given.discover !== undefined || given.voters !== undefined) return false;
   if (isMeantAlone(given)) return false;
   if ('discover' in given) return true;
-  // With a port, the secret may serve only the commands.
+  // If the peer listens, the secret may be intended only for the CLI.
   return ('voters' in given || !given.listen) && Boolean(given.secret ?? given.tls);
 }
 
@@ -62,10 +65,10 @@ const swarmWarning: PeerWarning = {
     'node, and set "discover" to a directory on a named volume. See docs/single-host.md.',
 };
 
-/** Whether `optionsFromEnv` would take other secrets from this text. */
+/** Returns whether `optionsFromEnv` would split or trim this string. */
 function isUnparsed(secret: string): boolean {
   if (secret !== secret.trim() || secret.includes('\n')) return true;
-  // A comma beside a short part belongs to a password.
+  // If any part is too short to be a secret, the commas are part of a single password.
   const parts = secret.split(',');
   return parts.length > 1 && parts.every((part) => part === '' || part.length >= secretLengthMin);
 }
@@ -80,7 +83,7 @@ const secretFormatWarning: PeerWarning = {
     'have all restarted.',
 };
 
-/** A peer without `id` and `voters` waits for no other voter (rule 16.6). */
+/** Needed because a peer without `id` and `voters` does not wait for other voters (rule 16.6). */
 const defaultIdWarning: PeerWarning = {
   type: 'mesh-options',
   message:
@@ -91,12 +94,12 @@ const defaultIdWarning: PeerWarning = {
 };
 
 function isWeak(secret: string): boolean {
-  // White space around a key has its own warning.
+  // Whitespace around a key has its own warning.
   const lines = secret.trim().split(/\s*\n\s*/);
   return lines.every((line) => line.length < keyLengthMin || !isGeneratedKey(line));
 }
 
-/** Calls back if the server listens beyond loopback. The application may start it later. */
+/** Calls `then` if the server listens on a non-loopback address, now or once it is started. */
 function whenExposed(server: ListenServer['server'], then: () => void): void {
   const place = server.address();
   if (place === null) server.once('listening', () => whenExposed(server, then));

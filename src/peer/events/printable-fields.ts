@@ -3,7 +3,7 @@
 import { printable } from '../api/printable.ts';
 import { loggedError } from './logged-error.ts';
 
-/** @param fields plain data of lockmesh, except for `err`, which may be any thrown value */
+/** @param fields plain data from lockmesh, except for `err`, which may be any thrown value */
 export function printableFields(fields: object): object {
   const entries = Object.entries(fields).map(([key, value]) => {
     return [printable(key), key === 'err' ? loggedError(value) : printableValue(value)];

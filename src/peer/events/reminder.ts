@@ -1,4 +1,4 @@
-/** Reports a state if it lasts, and again while it lasts. A short state causes no line. */
+/** Reports a condition once it has lasted for a while, and repeats the report until canceled. */
 
 import { after } from '../runtime/alarm.ts';
 import type { Runtime } from '../runtime/runtime.ts';
@@ -12,7 +12,7 @@ export class Reminder {
   #cancel: () => void;
   hasReported = false;
 
-  /** @param delaysMs the time before each of the first reports. Later reports come every hour */
+  /** @param delaysMs the delays before the first reports. Later reports come every hour */
   constructor(runtime: Runtime, delaysMs: readonly number[], report: (lastedMs: number) => void) {
     const [firstMs = hourMs, ...later] = delaysMs;
     this.#runtime = runtime;
@@ -32,11 +32,12 @@ export class Reminder {
   #remind([nextMs = hourMs, ...later]: readonly number[]): void {
     const again = (): void => this.#remind(later);
     this.#cancel();
-    // Only the collector's timer lets the process end, which an idle mesh of one must allow.
+    // Prefer the collector's timer, the only one that does not keep the process alive. An idle
+    // single-peer mesh must let its process exit.
     const timer = this.#runtime.collector?.repeat(nextMs, again);
     this.#cancel = timer ? () => timer.cancel() : after(this.#runtime, nextMs, again);
     this.hasReported = true;
-    // The report comes last, because its listener may end the state.
+    // Report last, because the callback may cancel this reminder.
     this.#report(this.lastedMs);
   }
 }

@@ -1,16 +1,16 @@
 /**
- * Calls that a program may start without awaiting them. Node ends a process with 1 if a promise
- * rejects without a handler. That must not happen only because the program closed its own peer.
+ * Wraps calls that an application may start without awaiting them. An unhandled rejection makes
+ * Node exit with code 1, which must not happen merely because the application closed its own peer.
  */
 
 import { PeerClosedError } from '../api/errors.ts';
 
-/** Whether the program closed the peer: a peer that a fault closed names the fault as `cause`. */
+/** Returns whether the application closed the peer. After a failure, the error has a `cause`. */
 export function isClosedByProgram(error: unknown): boolean {
   return error instanceof PeerClosedError && error.cause === undefined;
 }
 
-/** Settles as `call` does. A rejection with an `isExpected` error needs no handler. */
+/** Settles like `call`, but marks the rejection as handled if `isExpected` accepts the error. */
 export function unawaited<T>(
   call: () => Promise<T>,
   isExpected: (error: unknown) => boolean = isClosedByProgram,

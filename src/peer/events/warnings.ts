@@ -1,6 +1,6 @@
 /**
- * The warnings of a peer. Unauthenticated clients cannot fill the log, because `RefusalReports` or
- * `Warner` limits the rate of the warnings that they cause.
+ * Builds, logs and emits a peer's warnings. Unauthenticated clients cannot flood the log, because
+ * `RefusalReports` or `Warner` rate-limits the warnings that they cause.
  */
 
 import type { PeerWarning } from '../api/events.ts';
@@ -15,7 +15,7 @@ import type { Emitter } from './emitter.ts';
 import type { Log } from './log.ts';
 import type { VoterView } from './missing-quorum.ts';
 
-/** At most one warning of a kind about a peer in this time. */
+/** Minimum interval between rate-limited warnings of the same type about the same peer. */
 const intervalMs = 10_000;
 
 /** Logs and emits warnings. */
@@ -46,7 +46,7 @@ export class Warner {
     this.#emitter.emit('warning', { ...warning, message: printable(message) });
   }
 
-  /** Like `warn`, with a rate limit for each pair of the warning's type and `about`. */
+  /** Warns like `warn`, but with a rate limit for each combination of warning type and `about`. */
   warnSeldom(warning: PeerWarning, about: string = warning.peer ?? ''): void {
     const suppressed = this.#limit.pass(`${warning.type} ${about}`, this.#monotonic());
     if (suppressed === null) return;
@@ -67,7 +67,7 @@ export function refusedWarning(refusal: Refusal): PeerWarning {
   return { type, message, ...(peer !== null && { peer }) };
 }
 
-/** By how much a clock is ahead, and by how much it may be. */
+/** How far a clock is ahead, and how far ahead it is allowed to be. */
 export interface Lead {
   readonly aheadMs: number;
   readonly allowedMs: number;
@@ -85,7 +85,7 @@ export function clockAheadWarning(peer: string, { aheadMs, allowedMs }: Lead): P
 export interface MissingVoters {
   readonly why: string;
   readonly voters: readonly VoterView[];
-  /** How many votes decide on a name. */
+  /** Number of votes required for a lock. */
   readonly quorum: number;
   /** Whether the peer has never been ready. */
   readonly isFirst: boolean;
@@ -95,17 +95,17 @@ export function noQuorumWarning({ why, voters, quorum, isFirst }: MissingVoters)
   const others = voters.filter(({ self }) => !self);
   const isVoter = others.length < voters.length;
   const isAlone = others.length > 0 && others.every(isNotStarted);
-  // A voter gets this advice from `givesWayWarning`.
+  // A voter already gets this fix from `givesWayWarning`.
   const isOdd = !isVoter && others.some(({ fault }) => fault === 'mesh');
   const advice = isOdd ? howToChange : isFirst && isVoter && isAlone ? startTogether : null;
   const hint = advice === null ? '' : ` ${advice}`;
-  // With `replicas`, the remaining voters can be a quorum for some names.
+  // With `replicas`, the remaining voters can form a quorum for some lock names.
   const isPartial = voters.filter(({ state }) => state === 'voting').length >= quorum;
   const effect = isPartial ? 'Some locks cannot be granted' : 'No locks can be granted';
   return { type: 'no-quorum', message: `${effect}: ${why}.${hint}` };
 }
 
-/** Whether a dial failed because the listener, the host or its name does not exist yet. */
+/** Returns whether a dial failed because the listener, host or DNS name does not exist yet. */
 function isNotStarted({ fault }: VoterView): boolean {
   return fault === 'connection-refused' || fault === 'no-route' || fault === 'unresolved';
 }
@@ -119,14 +119,14 @@ const startTogether =
   'it to start them in parallel. For a Kubernetes StatefulSet, set podManagementPolicy: ' +
   'Parallel, and set publishNotReadyAddresses: true on its Service.';
 
-/** A call that waits, and a lock that its caller holds. */
+/** A waiting call whose caller already holds a lock. */
 export interface NestedCall {
   readonly wanted: string;
   readonly held: readonly string[];
-  /** The places of the waiting call and of the call that got the lock; `null` if unknown. */
+  /** Locations of the waiting call and of the call that acquired the lock; `null` if unknown. */
   readonly inner: string | null;
   readonly outer: string | null;
-  /** Whether the call waits for that very lock. */
+  /** Whether the call is waiting for the same lock that its caller holds. */
   readonly isOwn: boolean;
 }
 
