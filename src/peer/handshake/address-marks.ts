@@ -1,6 +1,6 @@
 /**
- * Distinguishes two services with the same mesh name, secret and ids by their voters' addresses. A
- * mark is a four-byte hash of one address, so that all marks fit into a handshake.
+ * Compares voter addresses, to distinguish two services with the same mesh name, secret and IDs. A
+ * mark is a four-byte hash of one address, short enough for all marks to fit in a handshake.
  */
 
 import { createHash } from 'node:crypto';
@@ -8,7 +8,7 @@ import type { PeerId } from '../../protocol/model/ids.ts';
 
 const markBytes = 4;
 
-/** The marks of all voters, in their order. Zeros stand for a voter without an address. */
+/** Returns the marks of all voters, in order. A voter without an address gets a zero mark. */
 export function markAddresses(
   voters: readonly PeerId[],
   addresses: ReadonlyMap<PeerId, string>,
@@ -22,8 +22,8 @@ export function markAddresses(
 }
 
 /**
- * Whether two peers have different addresses for all other voters. This can also happen within one
- * mesh, if each peer has its own network, or if a rolling restart changes the addresses.
+ * Returns whether two peers have different addresses for all the other voters. This can also happen
+ * within one mesh, if each peer has its own network, or a rolling restart changes the addresses.
  */
 export function hasOtherAddresses(
   voters: readonly PeerId[],
@@ -41,7 +41,7 @@ export function hasOtherAddresses(
   return compared > 0;
 }
 
-/** The marks of the voters `to`, out of those of the voters `from`. */
+/** Rearranges the marks of the voters in `from` to match the voters in `to`. */
 export function marksFor(
   marks: Uint8Array,
   from: readonly PeerId[],

@@ -1,12 +1,13 @@
 /**
- * Proves that a peer knows a secret, without sending it. A proof is an HMAC-SHA256 of the handshake
- * so far, with a fresh challenge from each side. So it is valid for one handshake, role and pair of
- * peers. Without a secret, the key is empty, and a proof shows only that both saw the same bytes.
+ * Proves that a peer knows a secret, without sending the secret. A proof is an HMAC-SHA256 of the
+ * handshake so far, which includes a fresh challenge from each side. It is therefore valid only for
+ * one handshake, role and pair of peers. Without a secret, the key is empty, and a proof shows only
+ * that both sides saw the same bytes.
  */
 
 import { createHmac, timingSafeEqual } from 'node:crypto';
 
-/** How many secrets may be in use during a rotation. */
+/** Maximum number of secrets in use during a rotation. */
 export const secretsMax = 4;
 
 export const nonceBytes = 32;
@@ -17,7 +18,7 @@ export type Side = 'dialler' | 'listener';
 
 const domain = Buffer.from('lockmesh handshake');
 
-/** The bytes that a proof covers. Each part has a length prefix, so the bytes are unambiguous. */
+/** Returns the bytes that a proof covers. Each part is length-prefixed to avoid ambiguity. */
 export function transcript(purpose: Side | 'seal', parts: readonly Uint8Array[]): Uint8Array {
   const chunks: Uint8Array[] = [];
   for (const part of [domain, Buffer.from(purpose), ...parts]) {
@@ -28,12 +29,12 @@ export function transcript(purpose: Side | 'seal', parts: readonly Uint8Array[])
   return Buffer.concat(chunks);
 }
 
-/** One proof for each of our secrets. */
+/** Returns one proof for each of this peer's secrets. */
 export function makeProofs(secrets: readonly string[], covered: Uint8Array): Uint8Array[] {
   return keysOf(secrets).map((key) => makeProof(key, covered));
 }
 
-/** Whether one of `proofs` was made with one of our secrets. */
+/** Returns whether any of `proofs` was made with one of this peer's secrets. */
 export function hasProof(
   secrets: readonly string[],
   covered: Uint8Array,
@@ -42,7 +43,7 @@ export function hasProof(
   return provenSecrets(keysOf(secrets), covered, proofs).length > 0;
 }
 
-/** Those of our secrets that the other side has too. */
+/** Returns the secrets that the other side has proved it knows. */
 export function provenSecrets(
   secrets: readonly string[],
   covered: Uint8Array,

@@ -1,9 +1,9 @@
 /**
- * The messages of the handshake. On the wire, each is `['lockmesh', kind, body, proofs]`.
+ * Encodes and parses handshake messages. On the wire, each is `['lockmesh', kind, body, proofs]`.
  *
- * The body is a separately encoded array. Proofs cover exactly its bytes, so encoders need not
- * agree on how to write a value. The envelope and the first fields of a greeting (versions, id)
- * must never change, so that any two versions can name each other in a refusal.
+ * The body is a separately encoded array. Proofs cover its exact bytes, so encoders need not agree
+ * on how to write a value. The envelope and the first fields of a greeting (versions and ID) must
+ * never change, so that peers of any two versions can identify each other in a refusal.
  */
 
 import { types } from 'node:util';
@@ -26,37 +26,40 @@ export interface Greeting {
   readonly versions: VersionRange;
   readonly id: PeerId;
   readonly incarnation: Incarnation;
-  /** Unpredictable, never used before. */
+  /** Unpredictable bytes that have never been used before. */
   readonly nonce: Uint8Array;
   readonly role?: Role | undefined;
-  /** Whether the sender sees neither TLS nor loopback. Absent in version 2, which cannot seal. */
+  /**
+   * Whether the sender's end uses neither TLS nor loopback. Absent in version 2, which has no link
+   * encryption.
+   */
   readonly isExposed?: boolean | undefined;
-  /** Only with `discover`: the origin of the sender's mesh, or 0 without a mesh (rule 13.9). */
+  /** With `discover` only: the origin of the sender's mesh, or 0 if it has none (rule 13.9). */
   readonly founded?: number | undefined;
 }
 
 /**
- * A `reporter` is a peer that answers observers. A `seeker` asks for the reports of founding.
- * Earlier versions send no role, and ignore it.
+ * The sender's role. A `reporter` is a peer that responds to observers, and a `seeker` sends
+ * discovery queries. Earlier versions send no role, and ignore this field.
  */
 export type Role = (typeof roles)[number];
 
 const roles = ['reporter', 'observer', 'seeker'] as const;
 
 /**
- * Why two peers do not link.
+ * Reason why two peers do not link.
  *
- * - `secret`: the proof does not match any of our secrets.
- * - `version`: no protocol version in common.
- * - `malformed`: not this protocol, or a message that breaks it.
+ * - `secret`: the proof does not match any of this peer's secrets.
+ * - `version`: the peers have no protocol version in common.
+ * - `malformed`: the other side uses a different protocol, or sent an invalid message.
  * - `timeout`: the handshake took too long.
- * - `wrong-peer`: another peer than the one that should be at this address.
- * - `mesh`: the mesh options differ; the detail names the field and both values.
- * - `not-a-member`: neither of the two is a voter, or the mesh takes voters only.
- * - `duplicate`: another process with this id is linked; the detail names both addresses.
+ * - `wrong-peer`: the peer at this address is not the expected one.
+ * - `mesh`: the mesh options differ. The detail names the option and both values.
+ * - `not-a-member`: neither peer is a voter, or the mesh allows only voters.
+ * - `duplicate`: another process with this ID is linked. The detail names both addresses.
  * - `stale-incarnation`: a newer incarnation of the peer is known.
- * - `crossing`: both dialled at once and the other connection stays. Normal, never reported.
- * - `crowded`: more members or unauthenticated clients than allowed.
+ * - `crossing`: both dialed concurrently, and the other connection is kept. Normal, never reported.
+ * - `crowded`: there are more members or unauthenticated clients than allowed.
  */
 export type RefusalCode = (typeof refusalCodes)[number];
 
@@ -74,32 +77,32 @@ export const refusalCodes = [
   'crowded',
 ] as const;
 
-/** Why one side refuses the other. */
+/** Reason why one side refuses the other. */
 export interface Objection {
   readonly code: RefusalCode;
   readonly detail: string;
   /** The newest known incarnation, for `stale-incarnation`; `null` otherwise. */
   readonly newest: Incarnation | null;
-  /** The mesh options of the listener, for `mesh`. Earlier versions do not send them. */
+  /** The listener's mesh options, for `mesh`. Earlier versions do not send them. */
   readonly options?: ShownOptions;
 }
 
-/** The mesh options of a peer, and whether it votes by them. */
+/** A peer's mesh options, and whether it is voting under them. */
 export interface ShownOptions {
   readonly mesh: MeshFingerprint;
-  /** `null` for a peer that is no voter by these options. */
+  /** `null` if these options do not make the peer a voter. */
   readonly precedence: Precedence | null;
 }
 
-/** What the dialler sends after it has authenticated the listener. */
+/** Body of the `prove` message, which the dialer sends after authenticating the listener. */
 export interface ProveBody extends ShownOptions {
-  /** Where the dialler dials the voters (address-marks.ts). Earlier versions do not send this. */
+  /** Marks of the dialer's voter addresses (address-marks.ts). Earlier versions omit them. */
   readonly addresses: Uint8Array;
-  /** The hash of the first configuration, once the mesh has begun a change (rule 12.2). */
+  /** Hash of the first configuration, once a configuration change has begun (rule 12.2). */
   readonly origin?: number | undefined;
-  /** Only with fixed ids: whether the dialler is a voter by its own options (rule 16.10). */
+  /** With fixed voters only: whether the dialer's own options make it a voter (rule 16.10). */
   readonly wantsToVote?: boolean | undefined;
-  /** Set if the dialler refuses. The proof authenticates the refusal. */
+  /** Set if the dialer refuses the link. The proof authenticates the refusal. */
   readonly objection: Objection | null;
 }
 
@@ -186,7 +189,7 @@ export function parseObjection(body: Uint8Array): Objection | undefined {
 }
 
 function objectionFields({ code, detail, newest, options }: Objection): unknown {
-  // Cut between characters: half of one would make the message unreadable.
+  // Truncate by code point, because half of a surrogate pair would make the message unreadable.
   const fields = [code, [...detail].slice(0, detailLengthMax).join(''), newest];
   return options === undefined
     ? fields
@@ -210,7 +213,7 @@ function parseObjectionFields(value: unknown): Objection | undefined {
 function parseShownOptions([shown, word]: readonly unknown[]): ShownOptions | undefined {
   const mesh = parseMesh(shown);
   if (mesh === undefined) return undefined;
-  // If the peer does not say whether it votes, assume that it does.
+  // If the peer does not report whether it is voting, assume that it is.
   return { mesh, precedence: word === null || isOneOf(precedences, word) ? word : 'voting' };
 }
 
@@ -219,7 +222,7 @@ function meshFields(mesh: MeshFingerprint): unknown {
   return [name, voters, quorum, leaseMs, maxClockDrift, members, replicas, allowSteal];
 }
 
-/** Makes received text safe for a log. */
+/** Makes a received string safe to log. */
 function printable(text: string): string {
   return text.slice(0, 2 * detailLengthMax).replaceAll(/\p{Cc}/gu, ' ');
 }
@@ -240,7 +243,7 @@ function parseMesh(value: unknown): MeshFingerprint | undefined {
   return { name, voters: all, quorum, leaseMs, maxClockDrift, members, replicas, allowSteal };
 }
 
-/** Returns no fields if `body` is not an array. */
+/** Decodes `body`, and returns an empty array if it is not an array. */
 function parseArray(body: Uint8Array): readonly unknown[] {
   const decoded = decode(body);
   return decoded.ok && Array.isArray(decoded.value) ? decoded.value : [];

@@ -1,6 +1,6 @@
 /**
- * How a handshake ends in a refusal: what each side sends, and how it reads what it receives. An
- * unauthenticated side receives only a code, and only its code is trusted.
+ * Builds and interprets the refusals that end a handshake. Until the other side is authenticated,
+ * it is sent only a refusal code, and only the code of its own refusal is trusted.
  */
 
 import type { Incarnation, PeerId } from '../../protocol/model/ids.ts';
@@ -20,26 +20,26 @@ import {
   parseObjection,
 } from './handshake-messages.ts';
 
-/** An objection of this side. Its facts do not go over the wire. */
+/** An objection with local details. `facts` is not sent to the other side. */
 export interface OwnObjection extends Objection {
   readonly facts?: Omit<FaultFacts, 'detail'>;
 }
 
-/** The end of a handshake: close the connection after `send`, if that is not `null`. */
+/** A refused handshake. The caller sends `send`, unless it is `null`, and closes the connection. */
 export interface Refused {
   readonly state: 'refused';
   readonly send: Uint8Array | null;
   readonly objection: OwnObjection;
   /** Whether this side refused. */
   readonly byUs: boolean;
-  /** The id that the other side gave; `null` if it gave none. */
+  /** The ID that the other side claimed, or `null` if it sent none. */
   readonly peer: PeerId | null;
   readonly authenticated: boolean;
-  /** Set if the other side is of this mesh, and runs with other mesh options. */
+  /** Set if the other side has the same mesh name, but different mesh options. */
   readonly mismatch?: OptionsMismatch | undefined;
 }
 
-/** A peer of this mesh with other mesh options (rule 7.7). */
+/** A peer with the same mesh name, but different mesh options (rule 7.7). */
 export interface OptionsMismatch {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
@@ -52,7 +52,7 @@ export function refuseUnauthenticated(
   detail: string,
   peer: PeerId | null,
 ): Refused {
-  // Only the versions are no secret, because every greeting contains them.
+  // Only the versions are safe to reveal, because every greeting contains them anyway.
   const send = encodeRefusal({ code, detail: code === 'version' ? detail : '', newest: null });
   const objection = { code, detail, newest: null };
   return { state: 'refused', peer, objection, send, byUs: true, authenticated: false };
@@ -64,7 +64,7 @@ export function refusePeer(objection: Objection, peer: PeerId): Refused {
   return { state: 'refused', peer, objection, send, byUs: true, authenticated: true };
 }
 
-/** An authenticated peer refuses us. */
+/** Returns the result for a refusal by an authenticated peer. */
 export function refusedByPeer(objection: Objection, peer: PeerId): Refused {
   return { state: 'refused', peer, objection, send: null, byUs: false, authenticated: true };
 }
@@ -80,7 +80,7 @@ export function refusedBy(
   return { state: 'refused', peer, objection, send: null, byUs: false, authenticated };
 }
 
-/** The cause of a refusal, as the peer `ours` sees it. */
+/** Returns the cause of a refusal, from the point of view of the peer `ours`. */
 export function causeOf(
   { objection, byUs, peer }: Refused,
   ours: PeerMesh & { readonly secrets: readonly string[] },
@@ -90,7 +90,7 @@ export function causeOf(
   if (objection.facts?.withoutSecret) return lackOfSecret(objection.facts.withoutSecret, peer);
   const theirs =
     options && peer ? findMeshDifference(ours, { id: peer, mesh: options.mesh }) : null;
-  // Of the objections of other peers, only `mesh` has fields on the wire.
+  // Among received objections, only `mesh` has structured fields. Others are parsed from `detail`.
   const facts = byUs ? objection.facts : (theirs?.facts ?? readFacts(detail, peer));
   const fault = code === 'crossing' ? 'connecting' : code === 'malformed' ? 'other-service' : code;
   return { ...facts, code: fault, detail };
@@ -105,7 +105,7 @@ export function lackOfSecret(withoutSecret: 'here' | 'there', peer: PeerId | nul
   return { code: 'secret', detail, withoutSecret };
 }
 
-/** Names the first mesh option in which two peers differ. */
+/** Returns an objection that names the first mesh option in which two peers differ, if any. */
 export function findMeshDifference(ours: PeerMesh, theirs: PeerMesh): OwnObjection | null {
   for (const [field, read] of meshFields) {
     const here = read(ours.mesh);
@@ -118,14 +118,14 @@ export function findMeshDifference(ours: PeerMesh, theirs: PeerMesh): OwnObjecti
   return null;
 }
 
-/** Returns the other side if it has the same mesh name, but other mesh options. */
+/** Describes the other side if it has the same mesh name, but different mesh options. */
 export function findOptionsMismatch(
   ours: MeshFingerprint,
   { id, incarnation }: Pick<Greeting, 'id' | 'incarnation'>,
   { code, detail, options }: Pick<Objection, 'code' | 'detail' | 'options'>,
 ): OptionsMismatch | undefined {
   if (code !== 'mesh') return undefined;
-  // Earlier versions say only which option differs. The name comes first.
+  // Earlier versions report only the first option that differs, and compare the mesh name first.
   const isOtherMesh =
     options === undefined
       ? readFacts(detail, id).option?.name === 'mesh'
@@ -142,7 +142,10 @@ export interface PeerMesh {
   readonly mesh: MeshFingerprint;
 }
 
-/** Refuses `proofs` of the bytes `heard`. A side without a secret says so, as its proofs do. */
+/**
+ * Refuses a peer whose `proofs` are not valid for the transcript `heard`. If this side has no
+ * secret, the refusal states that, because its proofs reveal it anyway.
+ */
 export function refuseSecret(
   peer: PeerId,
   secrets: readonly string[],
@@ -197,7 +200,10 @@ const detailByCode: Partial<Record<RefusalCode, string>> = {
   version: 'The other side reports no common protocol version. Upgrade the older peer',
 };
 
-/** Any process can send a refusal. From an unauthenticated side, only a plausible code counts. */
+/**
+ * Returns the trustworthy part of a received objection. Any process can send a refusal, so only a
+ * plausible code is accepted from an unauthenticated side.
+ */
 function trustedPartOf(received: Objection, authenticated: boolean): OwnObjection {
   if (authenticated && received.detail !== '') return received;
   const detail = detailByCode[received.code];

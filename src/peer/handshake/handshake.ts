@@ -1,16 +1,18 @@
 /**
- * Mutual authentication of two peers. It is pure: bytes go in, and a step comes out.
+ * Authenticates two peers to each other. The code does no I/O: it takes the received bytes, and
+ * returns the next step.
  *
- *     dialler                          listener
+ *     dialer                            listener
  *        │ ── greet: versions, id, … ────▶ │
- *        │ ◀─ answer: the same, proof ──── │   the dialler knows the listener
- *        │ ── prove: proof, mesh ────────▶ │   the listener knows the dialler, compares the mesh
+ *        │ ◀─ answer: the same, proof ──── │   listener authenticated
+ *        │ ── prove: proof, mesh ────────▶ │   dialer authenticated, mesh options compared
  *        │ ◀─ welcome ──────────────────── │   both linked
  *
- * Each side may send `refuse` instead of its next message. Until the other side is authenticated,
- * only the code of a refusal is sent or trusted. So an unauthenticated client cannot make a peer
- * take itself for a duplicate. It does get the listener's id and proof, and can test guesses of the
- * secret against that proof offline. A seal (seal.ts) begins with the fourth message.
+ * Either side may send `refuse` instead of its next message. Until the other side is authenticated,
+ * only the code of a refusal is sent or trusted, so an unauthenticated client cannot convince a
+ * peer that it is a duplicate. Such a client does get the listener's ID and proof, and can test
+ * guesses of the secret against that proof offline. Link encryption (seal.ts) starts with the
+ * fourth message.
  */
 
 import { hashOf } from '../../protocol/model/configuration.ts';
@@ -53,33 +55,36 @@ export interface PeerIdentity {
   readonly incarnation: Incarnation;
   /** The protocol version that both sides use. */
   readonly version: number;
-  /** Whether that is version 2, which cannot adopt another configuration (rule 12.13). */
+  /** Whether this is a version 2 peer, which cannot adopt a new configuration (rule 12.13). */
   readonly isOld: boolean;
-  /** Whether the peer dialled us, and has other addresses for the voters (address-marks.ts). */
+  /** Whether the peer dialed this one, and has different voter addresses (address-marks.ts). */
   readonly hasOtherAddresses: boolean;
-  /** Whether the peer dialled us, and knows of a change of the mesh. */
+  /** Whether the peer dialed this one, and knows of a configuration change. */
   readonly hasChanged?: boolean;
-  /** As in `ProveBody`, if the peer dialled us. */
+  /** See `ProveBody.wantsToVote`. Set only if the peer dialed this one. */
   readonly wantsToVote?: boolean;
-  /** As in `Greeting`. */
+  /** Origin of the peer's mesh, as in `Greeting`. */
   readonly founded?: number | undefined;
   readonly role?: Role | undefined;
 }
 
-/** An observer or a seeker only asks questions. It shows no mesh, and makes no link. */
+/** Options for an observer or a seeker, which sends only queries and never creates a link. */
 export interface AskerOptions extends Greeting {
   readonly secrets: readonly string[];
 }
 
 export interface HandshakeOptions extends AskerOptions {
   readonly mesh: MeshFingerprint;
-  /** As in `ProveBody`. */
+  /** Hash of the first configuration, as in `ProveBody`. */
   readonly origin?: number;
-  /** Set if this peer's options are a wish. `voters` are all that it knows or wishes (16.13). */
+  /**
+   * Set with fixed voters, where the options are a desired configuration. `voters` lists every
+   * known or desired voter (rule 16.13).
+   */
   readonly fixedIds?: { readonly wantsToVote: boolean; readonly voters: readonly PeerId[] };
-  /** Where this peer dials the voters (address-marks.ts). */
+  /** Marks of the addresses at which this peer dials the voters (address-marks.ts). */
   readonly addresses: Uint8Array;
-  /** Whether this peer votes now; `null` if it is no voter. */
+  /** Returns whether this peer is currently voting, or `null` if it is not a voter. */
   precedence(): Precedence | null;
   /** Called once the peer is authenticated. Returns `null` to accept the link. */
   admit(peer: PeerIdentity): Objection | null;
@@ -95,15 +100,15 @@ export interface Linked {
   readonly state: 'linked';
   readonly send: Uint8Array | null;
   readonly peer: PeerIdentity;
-  /** The options of this side when the handshake began. An asker has none. */
+  /** This side's mesh options at the start of the handshake. An observer or a seeker has none. */
   readonly mesh: MeshFingerprint | undefined;
-  /** For all later messages; `null` if they travel as they are. */
+  /** Encryption for all later messages, or `null` if the link does not encrypt them. */
   readonly seal: Seal | null;
 }
 
-/** One side of a handshake. After `linked` or `refused` it takes no more messages. */
+/** One side of a handshake. It accepts no more messages after `linked` or `refused`. */
 export interface Handshake {
-  /** The id that the other side gave, perhaps unauthenticated; `null` before its greeting. */
+  /** The ID that the other side claimed, possibly unauthenticated. `null` before its greeting. */
   readonly peer: PeerId | null;
   receive(bytes: Uint8Array): HandshakeStep;
 }
@@ -118,20 +123,20 @@ interface Proved {
   readonly seal: Seal | null;
 }
 
-/** The side that dialled. */
+/** The dialing side of a handshake. */
 export class DiallerHandshake implements Handshake {
-  /** To be sent first. */
+  /** The first message to send. */
   readonly greeting: Uint8Array;
   readonly peer: PeerId | null;
-  /** The greeting of the listener, perhaps unauthenticated. */
+  /** The listener's greeting, possibly unauthenticated. */
   answer: Greeting | undefined;
   readonly #options: AskerOptions;
-  /** `undefined` for an asker. */
+  /** Options for creating a link, or `undefined` for an observer or a seeker. */
   readonly #ofLink: HandshakeOptions | undefined;
   readonly #body: Uint8Array;
   #state: { readonly state: 'greeted' } | Proved = { state: 'greeted' };
 
-  /** @param expected `null` if any peer may answer */
+  /** @param expected the listener's expected ID, or `null` if any peer may respond */
   constructor(options: AskerOptions | HandshakeOptions, expected: PeerId | null) {
     this.#options = options;
     this.#ofLink = 'mesh' in options ? options : undefined;
@@ -215,7 +220,7 @@ type ListenerState =
   | { readonly state: 'listening' }
   | { readonly state: 'answered'; readonly peer: PeerIdentity; readonly greetings: Greetings };
 
-/** The side that was dialled. */
+/** The listening side of a handshake. */
 export class ListenerHandshake implements Handshake {
   readonly #options: HandshakeOptions;
   #state: ListenerState = { state: 'listening' };
@@ -307,12 +312,12 @@ export class ListenerHandshake implements Handshake {
       return { ...refused, mismatch };
     }
     const objection = admit(applicant);
-    // Ignore the objection of a peer that belongs to another service.
+    // Ignore the objection of a peer that belongs to a different service.
     if (theirs !== null && objection?.code !== 'wrong-peer') return refusedByPeer(theirs, peer.id);
     return conclude(applicant, mesh, objection);
   }
 
-  /** Whether a peer with other options belongs to this mesh (rules 12.2, 16.13). */
+  /** Returns whether a peer with different options belongs to this mesh (rules 12.2 and 16.13). */
   #mayFollow(peer: PeerIdentity, theirs: ProveBody): boolean {
     const { fixedIds, mesh } = this.#options;
     if (!fixedIds || peer.wantsToVote === undefined) return isSameMesh(this.#options, theirs);
@@ -326,7 +331,7 @@ function identityOf({ id, incarnation, role, founded }: Greeting, version: numbe
   return { id, incarnation, version, isOld: version < 3, hasOtherAddresses: false, role, founded };
 }
 
-/** Whether two peers have their first or their present configuration in common (rule 12.2). */
+/** Returns whether two peers share their first or their current configuration (rule 12.2). */
 function isSameMesh(...sides: readonly Pick<ProveBody, 'mesh' | 'origin'>[]): boolean {
   if (sides.every(({ origin }) => origin === undefined)) return false;
   if (new Set(sides.map(({ mesh }) => mesh.name)).size > 1) return false;
