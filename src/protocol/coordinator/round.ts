@@ -1,5 +1,6 @@
 /**
- * A round: what the voters know of a claim, and what each has replied (section 5).
+ * The coordinator's state for one round of two-phase commit, including each voter's reply, and the
+ * functions that count those replies (protocol section 5).
  *
  *     PREPARE ─▶ undecided ──a quorum of votes: COMMIT──▶ committed ──RELEASE──▶ ended
  *                    └──────────────────ABORT───────────────────────────────────▶ ended
@@ -24,28 +25,31 @@ import type { Holder, Patience, Prepare, Resource } from '../model/message.ts';
 
 export interface Round {
   readonly number: RoundNumber;
-  /** The claim that has this round now. A committed round can change hands (rule 8.2). */
+  /** The claim that owns the round. A committed round can pass to a later claim (rule 8.2). */
   claim: ClaimId;
   phase: Phase;
   resources: readonly Resource[];
   voters: VoterGroups;
   readonly patience: Patience;
   readonly maxHoldMs: number;
-  /** The value of a leader; `null` outside elections (rule 8.7). */
+  /** The value that an election's leader publishes, or `null` outside elections (rule 8.7). */
   readonly value: string | null;
   readonly ticket: Stamp;
-  /** The last of the round's `span` tokens (rule 8.1). */
+  /** The last of the `span` consecutive tokens that the round reserves (rule 8.1). */
   token: Stamp;
   span: number;
-  /** How many of the tokens have been granted. */
+  /** Number of reserved tokens that have been granted. */
   given: number;
-  /** Whether voters must report waiters: the lock may be cached or is watched (8.3, 8.6). */
+  /**
+   * Whether voters must report waiters, because the lock may be cached or its holder wants to be
+   * notified of contention (rules 8.3 and 8.6).
+   */
   asksForWaiters: boolean;
-  /** Whether a waiter is known. Then the lock is not cached. */
+  /** Whether a waiter is known to exist. A contended lock is not cached. */
   isContended: boolean;
-  /** Whether the round steals, and a quorum has recorded it (rule 8.8). */
+  /** Whether this is a stealing round that a quorum has recorded (rule 8.8). */
   isRecorded: boolean;
-  /** By the index of the voter. */
+  /** Each voter's reply, by voter index. */
   readonly replies: (VoterReply | undefined)[];
   /** The peers that have sent WATCH (rule 10.4). */
   watchers: readonly PeerId[];
@@ -55,13 +59,13 @@ export type Phase =
   | { readonly state: 'undecided' | 'ended' }
   | { readonly state: 'committed'; readonly maxHoldUntil: LeaseTimeMs };
 
-/** What one voter has replied to a round. */
+/** One voter's latest reply to a round. */
 export interface VoterReply {
   answer: 'yielded' | 'voted' | 'queued' | 'busy' | 'overloaded';
-  /** Whether the answer came on the current link, in the current session. */
+  /** Whether the reply arrived on the current link, in the current session. */
   current: boolean;
   vote: CastVote | null;
-  /** The votes up to this generation have been given back. */
+  /** The highest generation of vote that the coordinator has yielded to this voter. */
   yielded: Generation;
   ahead: number;
   holders: readonly Holder[];
@@ -74,7 +78,7 @@ export interface CastVote {
   readonly token: Stamp;
   /** The rounds in `after` that are not known to have ended. */
   readonly pending: readonly RoundId[];
-  /** The greatest of the voter's floor and the tokens of the ended rounds in `after`. */
+  /** The maximum of the voter's floor and the tokens of the ended rounds in `after`. */
   readonly floor: Stamp;
 }
 
@@ -86,16 +90,20 @@ export function firstToken({ token, span }: Round): Stamp {
   return stampsOn(token, 1 - span);
 }
 
-/** The token of the latest grant, or of the first if there was none. */
+/** Returns the most recently granted token, or the first token if none has been granted. */
 export function grantedToken(round: Round): Stamp {
   return stampsOn(firstToken(round), Math.max(0, round.given - 1));
 }
 
-/** Each voter gets all names, because an entry cannot gain names in a change (rule 10.2). */
+/**
+ * Builds the round's PREPARE. Every voter receives all of the round's resources, because an entry
+ * cannot gain names during a configuration change (rule 10.2).
+ */
 export function prepareOf(round: Round): Prepare {
   const { resources, number, ticket, token, patience, maxHoldMs, value } = round;
   const committed = isCommitted(round);
-  // On the wire, this one flag asks for CONTENDED, or allows REVOKE (rules 8.3, 8.8).
+  // This wire flag has two meanings: it requests CONTENDED (rule 8.3), or lets the voter send
+  // REVOKE for a stealing round (rule 8.8).
   const lingers = (round.asksForWaiters && !round.isContended) || (round.isRecorded && !committed);
   return {
     type: 'prepare',
@@ -111,12 +119,15 @@ export function prepareOf(round: Round): Prepare {
   };
 }
 
-/** Whether a vote waits for no other round. */
+/** Returns whether the vote waits for no other round. */
 export function isUnconditional(vote: CastVote): boolean {
   return vote.pending.length === 0;
 }
 
-/** The vote after the end of another round. `token` is `null` if that round was never granted. */
+/**
+ * Returns a copy of the vote that no longer waits for the round `ended`. `token` is that round's
+ * token, or `null` if it was never granted.
+ */
 export function withoutPending(vote: CastVote, ended: RoundId, token: Stamp | null): CastVote {
   const pending = vote.pending.filter((id) => id !== ended);
   const { incarnation, session, generation, token: own } = vote;
@@ -124,7 +135,10 @@ export function withoutPending(vote: CastVote, ended: RoundId, token: Stamp | nu
   return { incarnation, session, generation, token: own, pending, floor };
 }
 
-/** A newer vote of the same generation never waits again for an ended round (rule 5.2). */
+/**
+ * Merges a new vote with the previous vote of the same generation, so that it does not wait again
+ * for a round that has already ended (rule 5.2).
+ */
 export function renewed(vote: CastVote, before: CastVote | null): CastVote {
   const { incarnation, session, generation, token } = vote;
   if (before?.generation !== generation) return vote;
@@ -135,12 +149,15 @@ export function renewed(vote: CastVote, before: CastVote | null): CastVote {
 }
 
 /**
- * Counts the votes in each group. A vote is *effective* if it is for the current token, and waits
- * for no other round (rule 5.2). It must also be *fresh*, with a recent echo, because a voter lets
- * a holder pass an older vote (5.10). And the token must exceed its *floor*, the greatest earlier
- * token that the voter knows (5.3).
+ * Counts the votes in each group, and returns whether they grant the round (rule 5.2). Each group
+ * needs a quorum of votes that meet three conditions:
  *
- * A *group* is the voters of one name. During a change, the old and the new groups both count.
+ * - The vote is *effective*: it carries the current token and waits for no other round.
+ * - The vote is *fresh*, because a voter lets a holder pass a stale vote (rule 5.10).
+ * - The token exceeds the vote's *floor*, the voter's bound on earlier tokens (rule 5.3).
+ *
+ * A *group* is the set of voters for one name. In joint consensus, both the old and the new groups
+ * count.
  */
 export function tally(
   round: Round,
@@ -169,7 +186,7 @@ export function tally(
   return isGranted ? 'granted' : 'token-too-low';
 }
 
-/** Why the refusals in one group leave no quorum; `null` if each group can still have one. */
+/** Returns the refusal reason if refusals rule out a quorum in some group, or `null`. */
 export function refusal({ voters, replies }: Round): 'busy' | 'overloaded' | null {
   for (const { indexes, quorum } of voters.groups) {
     const answers = indexes.map((index) => replies[index]?.current && replies[index].answer);
@@ -180,7 +197,7 @@ export function refusal({ voters, replies }: Round): 'busy' | 'overloaded' | nul
   return null;
 }
 
-/** Whether a quorum in each group has answered. An overloaded voter does not count (rule 5.6). */
+/** Returns whether a quorum in each group has replied, not counting `overloaded` (rule 5.6). */
 export function isAnswered(round: Round): boolean {
   for (const { indexes, quorum } of round.voters.groups) {
     let count = 0;
@@ -193,7 +210,7 @@ export function isAnswered(round: Round): boolean {
   return true;
 }
 
-/** How many rounds are known to be ahead at a voter. */
+/** Returns the number of rounds that are known to be ahead in a voter's queue. */
 export function aheadAt(reply: VoterReply | undefined): number {
   if (reply === undefined) return 0;
   return reply.answer === 'voted' && reply.vote !== null ? reply.vote.pending.length : reply.ahead;
@@ -203,14 +220,17 @@ export function hasOthersAhead({ replies }: Round): boolean {
   return replies.some((reply) => aheadAt(reply) > 0);
 }
 
-/** Whether a voter has no entry for the round, because it refused before any vote. */
+/** Returns whether the voter has no entry for the round, because it refused without voting. */
 export function isDropped(reply: VoterReply | undefined): boolean {
   return reply?.vote === null && (reply.answer === 'busy' || reply.answer === 'overloaded');
 }
 
 const noHolders: readonly Holder[] = [];
 
-/** On one link, only another refusal replaces `busy`: the try has failed at that voter. */
+/**
+ * Records a voter's reply. On the same link, only another refusal replaces `busy`, because the
+ * non-blocking claim has already failed at that voter.
+ */
 export function setAnswer(
   { replies }: Round,
   index: number,
@@ -224,7 +244,7 @@ export function setAnswer(
   return reply;
 }
 
-/** A copy whose time is shifted, and which shares nothing that changes. */
+/** Returns a copy that shares no mutable state, with `maxHoldUntil` shifted by `shiftMs`. */
 export function copyOf(round: Round, shiftMs: number): Round {
   const { phase } = round;
   const copy = { ...round, replies: Array.from(round.replies, (reply) => reply && { ...reply }) };

@@ -1,6 +1,6 @@
 /**
- * Runs the two-phase commit of this peer's rounds with the voters (sections 5 and 6). The order of
- * callers and their timeouts belong to claims.ts.
+ * Runs two-phase commit with the voters for each of this peer's rounds (protocol sections 5 and 6).
+ * claims.ts handles the order of callers and their timeouts.
  */
 
 import { Deadlines } from '../collections/deadlines.ts';
@@ -65,7 +65,7 @@ export interface RoundsSnapshot {
   readonly unanswered: UnansweredSnapshot;
 }
 
-/** A peer accepts no more rounds in one LIVE. */
+/** Maximum number of rounds that a peer accepts in one LIVE message. */
 const liveMax = 10_000;
 
 const none: readonly never[] = [];
@@ -73,7 +73,7 @@ const undecided: Phase = Object.freeze({ state: 'undecided' });
 const ended: Phase = Object.freeze({ state: 'ended' });
 
 export class Rounds {
-  /** The rounds that may have become decidable in this step. The coordinator empties the list. */
+  /** The rounds to reevaluate in this step. The coordinator empties the list. */
   readonly changed: Round[] = [];
   readonly leases: VoteLeases;
   readonly endings: Endings;
@@ -83,9 +83,9 @@ export class Rounds {
   readonly #byNumber = new Table<RoundNumber, Round>();
   #lastNumber = 0;
   readonly #maxHolds = new Deadlines<Round>(isCommitted);
-  /** No round is lost before this time on the lease clock. A renewal does not update it. */
+  /** Earliest lease clock time at which a round can be lost. Renewals do not update it. */
   lossAt: number = Infinity;
-  /** When overloaded voters are asked again (rule 5.6). */
+  /** Time at which to retry overloaded voters (rule 5.6). */
   retryAt: number = Infinity;
   readonly #overloaded = new Set<Round>();
 
@@ -106,8 +106,8 @@ export class Rounds {
   }
 
   /**
-   * Takes a ticket, which is the round's priority and its first token, and sends PREPARE (rule
-   * 5.1). A batch, and a lock that may be cached, get several tokens (rules 5.9, 8.1).
+   * Starts a round: takes a ticket, which is the round's priority and first token, and sends
+   * PREPARE (rule 5.1). A batch or a cacheable lock reserves several tokens (rules 5.9 and 8.1).
    */
   begin(claim: Claim, usedSpan: number): Round {
     const { number, lingerMs } = claim;
@@ -121,7 +121,7 @@ export class Rounds {
     return round;
   }
 
-  /** Begins a round that is committed already, and keeps its deadline (rule 13.17). */
+  /** Creates a committed round for a carried-over lock, which keeps its deadline (rule 13.17). */
   carry(claim: Claim, token: Stamp, validForMs: number): Round {
     const round = this.#create(claim, token, 1);
     round.given = 1;
@@ -161,13 +161,16 @@ export class Rounds {
     return round;
   }
 
-  /** Sends the round to all its voters at once, because any of them may be busy (rule 5.8). */
+  /** Sends PREPARE to all of the round's voters, because any of them may be busy (rule 5.8). */
   prepare(round: Round): void {
     const message = prepareOf(round);
     for (const index of round.voters.indexes) this.#post(index, message);
   }
 
-  /** Takes the least token above all floors. With more, the waiters would raise too (5.3). */
+  /**
+   * Raises the token just above all floors, and resends PREPARE. A greater token would force the
+   * waiters to raise theirs too (rule 5.3).
+   */
   raise(round: Round, floor: Stamp = noStamp): void {
     let token = greater(round.token, floor);
     for (const reply of round.replies) token = greater(token, reply?.vote?.floor ?? noStamp);
@@ -178,7 +181,7 @@ export class Rounds {
     this.prepare(round);
   }
 
-  /** Announces a grant to all voters, because each further vote helps to keep the lock. */
+  /** Announces the grant to all voters, because each additional vote helps keep the lock valid. */
   commit(round: Round): void {
     round.phase = this.#committed(round);
     this.unanswered.delete(round.number);
@@ -186,15 +189,19 @@ export class Rounds {
     const commit: Message = { type: 'commit', round: round.number, token: round.token };
     for (const index of round.voters.indexes) {
       const vote = round.replies[index]?.vote;
-      // Only a vote shows that the voter keeps the entry. A refusal may be on its way (rule 5.2).
+      // A voter without a vote may have refused and dropped the entry, so it gets a committed
+      // PREPARE instead of COMMIT (rule 5.2).
       this.#post(index, vote ? commit : prepareOf(round));
-      // The holder may block its event loop, so the missing votes cannot wait (rule 5.11).
+      // Request the missing votes now, because the holder may block its event loop (rule 5.11).
       if (!vote || !isUnconditional(vote))
         this.#context.sendAtOnce(this.#context.voters.voterAt(index));
     }
   }
 
-  /** The readers of this peer need no new vote to pass a downgraded round (rule 8.9). */
+  /**
+   * Downgrades a round to shared. This peer's own shared rounds stop waiting for it, without
+   * needing new votes (rule 8.9).
+   */
   share(round: Round): void {
     round.resources = sharedOnly(round.resources);
     this.prepare(round);
@@ -238,7 +245,7 @@ export class Rounds {
 
   onVote(round: Round, index: number, message: Vote): void {
     const { generation, token, after: pending, floor } = message;
-    // This peer has given that vote back, so another round may have it now (rule 5.4).
+    // Ignore a yielded vote, because the voter may have given it to another round (rule 5.4).
     if (generation <= (round.replies[index]?.yielded ?? 0)) return;
     const current = this.leases.currentOf(index);
     assert(current !== undefined, 'a voter sends HELLO before it votes');
@@ -252,12 +259,15 @@ export class Rounds {
     reply.holders = none;
     if (isCommitted(round)) return;
     this.#countAnswers(round);
-    // Raise while other rounds are ahead, so that the round trip costs no time later (rule 5.3).
+    // Raise the token early, so that the round trip overlaps the wait for other rounds (rule 5.3).
     if (!isUnconditional(vote) && vote.floor >= firstToken(round)) this.raise(round);
     this.changed.push(round);
   }
 
-  /** Sends WATCH for endings that this peer would not receive as a voter (rule 10.4). */
+  /**
+   * Sends WATCH for the rounds that a vote waits for, unless this peer is a voter in every group
+   * and will receive their RELEASE or ABORT anyway (rule 10.4).
+   */
   #watchEndings({ voters }: Round, { pending }: CastVote): void {
     const { options, post } = this.#context;
     const own = this.#context.voters.indexOf(options.id);
@@ -285,7 +295,7 @@ export class Rounds {
     if (floor >= firstToken(round)) this.raise(round, floor);
   }
 
-  /** @returns why the round can no longer get a quorum; `null` if it can */
+  /** Records a refusal. Returns the reason if the round can no longer get a quorum, or `null`. */
   onRefuse(round: Round, index: number, { reason, holders }: Refuse): Refuse['reason'] | null {
     const reply = setAnswer(round, index, reason);
     reply.ahead = holders.length;
@@ -317,8 +327,8 @@ export class Rounds {
   }
 
   /**
-   * Gives a vote back, or two rounds with half of the votes would wait for each other (rule 5.4).
-   * An INQUIRE for an older generation has been answered before.
+   * Yields a vote, so that two rounds with split votes do not wait for each other (rule 5.4).
+   * Ignores an INQUIRE for an older generation, which was already answered.
    */
   onInquire(round: Round, index: number, asked: Generation): void {
     const reply = round.replies[index];
@@ -328,7 +338,7 @@ export class Rounds {
     this.#yield(round, index, asked);
   }
 
-  /** Gives all votes back, so that a stealing claim can pass (rule 8.8). */
+  /** Yields all of the round's votes, so that a stealing claim can pass it (rule 8.8). */
   yieldAll(round: Round): void {
     for (const index of round.voters.indexes) {
       const vote = round.replies[index]?.vote;
@@ -345,17 +355,20 @@ export class Rounds {
     this.#post(index, { type: 'yield', round: round.number, generation: given });
   }
 
-  /** Starts or stops the time in which a quorum must answer an undecided round (rule 5.6). */
+  /** Starts or stops an undecided round's timeout for replies from a quorum (rule 5.6). */
   #countAnswers(round: Round): void {
     if (!isAnswered(round)) return this.unanswered.add(round.number);
     this.unanswered.answer(round.number, this.#context.at.listened);
     if (round.patience !== 'steal' || round.isRecorded) return;
-    // The stealing round can win, so voters may send REVOKE to the holder (rule 8.8).
+    // A quorum has recorded the stealing round, so voters may now send REVOKE (rule 8.8).
     round.isRecorded = true;
     this.prepare(round);
   }
 
-  /** In a new session, a voter has forgotten the generations of its votes (rules 6.5, 7.2). */
+  /**
+   * Records a voter's session. A new session resets the yielded generations, because the voter has
+   * forgotten them (rules 6.5 and 7.2).
+   */
   onSession(index: number, session: SessionId): void {
     if (!this.leases.enter(index, session, this.#context.at.lease)) return;
     for (const round of this.#byNumber.values()) {
@@ -364,7 +377,7 @@ export class Rounds {
     }
   }
 
-  /** Sends all rounds on a new link, in the order of rule 3.4. */
+  /** Resends all rounds to a voter on a new link, in the order that rule 3.4 requires. */
   resend(index: number): void {
     const rounds = [...this.#byNumber.values()]
       .filter(({ voters }) => voters.indexes.includes(index))
@@ -377,12 +390,15 @@ export class Rounds {
       if (reply?.vote !== null || reply.yielded === 0) continue;
       this.#post(index, { type: 'yield', round: number, generation: reply.yielded });
     }
-    // A voter in recovery keeps this order (rule 7.2).
+    // Committed rounds go first, because a voter in recovery keeps this order (rule 7.2).
     for (const round of rounds) if (isCommitted(round)) this.#prepareAt(round, index);
     for (const round of rounds) if (!isCommitted(round)) this.#prepareAt(round, index);
   }
 
-  /** The voter's answers end with the link. Only held rounds keep its votes (rules 5.6, 5.10). */
+  /**
+   * Discards a voter's replies when its link closes. Only committed rounds keep its votes
+   * (rules 5.6 and 5.10).
+   */
   onUnlinked(index: number): void {
     for (const round of this.#byNumber.values()) {
       const reply = round.replies[index];
@@ -394,29 +410,32 @@ export class Rounds {
     }
   }
 
-  /** Held locks must stay valid until the voters of the next state have answered (12.5). */
+  /**
+   * Saves the deadlines of held locks, which must stay valid until the voters of the next mesh
+   * state have replied (rule 12.5).
+   */
   keepDeadlines(): void {
     this.leases.keepDeadlines(this.#byNumber.values());
   }
 
   /**
-   * Gives all rounds the groups of a new voter set (rule 12.6).
+   * Moves all rounds to the groups of a new voter set (rule 12.6).
    *
-   * @param freed the slots that have lost their voter. Another voter may have them now.
-   * @returns the slots that get further rounds
+   * @param freed the slots whose voter was removed. A different voter may now occupy them.
+   * @returns the slots whose voters must be sent additional rounds
    */
   onVoterSet(freed: readonly number[]): ReadonlySet<number> {
     const { voters } = this.#context;
     this.#tickets = ticketPlaceOf(this.#context);
     this.leases.forgetEchoes(freed);
     const asked = new Set<number>();
-    // Most rounds have the same voters, and share one object for them.
+    // Cache the last result, because most rounds share the same `VoterGroups` object.
     let last: { before: VoterGroups; after: VoterGroups } | undefined;
     for (const round of this.#byNumber.values()) {
       for (const index of freed) this.#forgetReply(round, index);
       if (last?.before !== round.voters || voters.whole === null) {
         const { groups, indexes } = voters.groupsOf(round.resources);
-        // A voter that leaves the groups still gets the messages, so that it removes the entry.
+        // A voter that leaves the groups still receives messages, so that it removes the entry.
         const kept = round.voters.indexes.filter((index) => !freed.includes(index));
         const added = indexes.filter((index) => !kept.includes(index));
         for (const index of added) asked.add(index);
@@ -437,20 +456,25 @@ export class Rounds {
     round.replies[index] = undefined;
   }
 
-  /** New voters do not know the old tokens, but the clock has passed them (rule 12.7). */
+  /**
+   * Raises each undecided round's token above the hybrid clock. New voters do not know the old
+   * tokens, but the clock has passed all of them (rule 12.7).
+   */
   raiseUndecided(): void {
     for (const round of this.#byNumber.values()) {
       if (!isCommitted(round)) this.raise(round, this.#context.clock.last);
     }
   }
 
-  /** Extends all votes of a voter. Votes that were stale may grant a round now (5.10, 6.4). */
+  /**
+   * Extends a voter's votes. Stale votes may become fresh and grant a round (rules 5.10 and 6.4).
+   */
   onEcho(index: number, echo: number): void {
     if (!this.leases.renew(index, echo, this.#context.at.lease)) return;
     for (const round of this.#byNumber.values()) this.changed.push(round);
   }
 
-  /** Whether a committed round is still valid. If so, `lossAt` covers it from now on. */
+  /** Returns whether a committed round is still valid. If so, caps `lossAt` at its deadline. */
   scheduleLossIfValid(round: Round): boolean {
     if (this.leases.isKeeping) this.leases.reviewKept(round, this.#context.at.lease);
     const until = this.leases.validUntil(round);
@@ -459,7 +483,7 @@ export class Rounds {
     return true;
   }
 
-  /** The rounds that have become invalid. It reads all rounds only if a session has expired. */
+  /** Returns the rounds that are no longer valid. Scans all rounds only if a limit has passed. */
   takeLost(): Iterable<Round> {
     const { lease } = this.#context.at;
     const limits = this.leases.limits();
@@ -522,7 +546,10 @@ export class Rounds {
   }
 }
 
-/** The LIVE messages for all numbers up to `lastNumber` (rule 3.4). `numbers` must be sorted. */
+/**
+ * Builds the LIVE messages that cover all round numbers up to `lastNumber` (rule 3.4). `numbers`
+ * must be sorted.
+ */
 export function liveOf(numbers: readonly RoundNumber[], lastNumber: number): Live[] {
   const parts: Live[] = [];
   let first = 1;

@@ -1,17 +1,21 @@
 /**
- * The claims that stay parked until this peer reaches a quorum again (rule 13.15). Their rounds
- * would get a minority of votes, and keep a free lock from the peers that have a quorum.
+ * Tracks stalled claims, which start no round until this peer reaches a quorum again (rule 13.15).
+ * Their rounds would collect only a minority of the votes, and those votes would block a free lock
+ * for peers that do have a quorum.
  */
 
 import type { ClaimId } from '../model/ids.ts';
 import type { Acquire } from '../model/input.ts';
 
 export class StalledClaims {
-  /** A claim that has failed is here before the peer makes it again. */
+  /** The stalled claims, including failed claims that the peer has not yet resubmitted. */
   readonly byId: Map<ClaimId, Acquire> = new Map();
   readonly #countByName = new Map<string, number>();
 
-  /** Whether a claim is stalled, or would pass a stalled claim. Only a stealing claim may. */
+  /**
+   * Returns whether the claim must stall, because it is already stalled or shares a name with a
+   * stalled claim. A stealing claim never stalls.
+   */
   blocks({ patience, resources }: Acquire): boolean {
     if (this.byId.size === 0 || patience === 'steal') return false;
     return resources.some(({ name }) => this.#countByName.has(name));
@@ -30,7 +34,9 @@ export class StalledClaims {
     this.#count(request, -1);
   }
 
-  /** An older claim may have stalled after a younger one, so only the ids tell their order. */
+  /**
+   * Removes all claims and returns their IDs in call order, not the order in which they stalled.
+   */
   takeAll(): ClaimId[] {
     const ids = [...this.byId.keys()].sort((one, other) => one - other);
     for (const id of ids) this.delete(id);

@@ -1,20 +1,21 @@
 /**
- * The rounds or queries that wait for answers (rules 5.6, 10.5). The time of a question starts when
- * it has left, and skips this peer's stalls. So a busy peer blames no voter (rule 5.7).
+ * Tracks reply timeouts for rounds and queries (rules 5.6 and 10.5). A timeout starts when the
+ * request is sent and discounts this peer's own stalls, so a busy peer does not mistake its voters
+ * for unresponsive (rule 5.7).
  */
 
 import { Table } from '../collections/table.ts';
 import type { RoundNumber } from '../model/ids.ts';
 
-/** When each question times out, the earliest first. */
+/** The time left until each request times out, earliest first. */
 export type UnansweredSnapshot<Key = RoundNumber> = readonly (readonly [Key, dueInMs: number])[];
 
 export class Unanswered<Key extends number> {
   readonly #timeoutMs: number;
-  /** Infinity until `start`. */
+  /** Time at which each request times out, or `Infinity` until `start` is called. */
   readonly #dueAt = new Table<Key, number>();
   readonly #unstarted: Key[] = [];
-  /** No question times out before this time. */
+  /** Earliest time at which any request can time out. */
   #graceUntil = -Infinity;
 
   constructor(timeoutMs: number) {
@@ -35,14 +36,17 @@ export class Unanswered<Key extends number> {
     this.#unstarted.push(key);
   }
 
-  /** Starts the time of the questions that were added since the last call. */
+  /** Starts the timeouts of the requests that were added since the last call. */
   start(now: number): void {
     for (let key = this.#unstarted.pop(); key !== undefined; key = this.#unstarted.pop()) {
       if (this.#dueAt.has(key)) this.#dueAt.set(key, now + this.#timeoutMs);
     }
   }
 
-  /** Voters answer in order. So an answer to the oldest question restarts the time for all. */
+  /**
+   * Marks a request as answered. Voters reply in order, so a reply to the oldest request restarts
+   * the timeout for all the others.
+   */
   answer(key: Key, now: number): void {
     if (this.#dueAt.firstKey() === key) this.#graceUntil = now + this.#timeoutMs;
     this.#dueAt.delete(key);

@@ -1,6 +1,7 @@
 /**
- * Until when votes count, and so until when a committed round is valid (rules 6.4 to 6.6). All
- * votes of one session share one limit, which each echo extends. Times are on the lease clock.
+ * Tracks how long each voter's votes count, and computes a committed round's deadline from that
+ * (rules 6.4 to 6.6). All votes of one session share one *limit*, which each echo extends. All
+ * times are on the lease clock.
  */
 
 import type { Incarnation, RoundNumber, SessionNumber } from '../model/ids.ts';
@@ -14,13 +15,13 @@ export interface SessionId {
 }
 
 export interface SessionLease extends SessionId {
-  /** The votes of this session count before this time. */
+  /** Time at which this session's votes stop counting. */
   limit: number;
-  /** The voter exited while these votes counted, so it can never take them back (rule 13.21). */
+  /** Set if the voter exited while its votes counted, so it cannot withdraw them (rule 13.21). */
   hasExited?: true;
 }
 
-/** By the index of the voter: its current session, then earlier ones that may still count. */
+/** For each voter index: the current session, followed by earlier ones that may still count. */
 export type VoteLeasesSnapshot = readonly (readonly SessionLease[])[];
 
 /** The kept deadline of each round that has one (rule 12.5). */
@@ -31,19 +32,20 @@ const none: readonly never[] = [];
 export class VoteLeases {
   readonly #context: Pick<NodeContext, 'options' | 'voters'>;
   #countMs = 0;
-  /** A vote is fresh while it counts for longer than this (rule 5.10). */
+  /** Time that a vote must have left before its limit in order to be fresh (rule 5.10). */
   #reserveMs = 0;
   #sessions: SessionLease[][] = [];
-  /** The deadlines that held rounds had before the latest state (rule 12.5). */
+  /** Kept deadlines: those that held rounds had before the latest state change (rule 12.5). */
   readonly #kept = new Map<RoundNumber, number>();
   /**
-   * The carried rounds that no earlier mesh can pass. Only their kept deadlines are ever extended
-   * (rule 13.21). While there are any, the bootstrapping peer is the only voter.
+   * Carried-over rounds against which no earlier mesh can grant a conflicting lock. Only their kept
+   * deadlines are ever extended (rule 13.21). While there are any, the bootstrapping peer is the
+   * only voter.
    */
   readonly #orphans = new Set<RoundNumber>();
-  /** The values in `#kept`, each once. */
+  /** The distinct values in `#kept`. */
   #keptLimits: number[] = [];
-  /** Reused, because each read of `lock.held` sorts limits. */
+  /** Scratch array, reused because every read of `lock.held` sorts the limits. */
   readonly #limits: number[] = [];
 
   constructor(context: Pick<NodeContext, 'options' | 'voters'>) {
@@ -56,7 +58,7 @@ export class VoteLeases {
     return this.#kept.size > 0;
   }
 
-  /** The state is about to change. Each held round stays valid as long as it is now (rule 12.5). */
+  /** Saves each held round's current deadline, before the mesh state changes (rule 12.5). */
   keepDeadlines(rounds: Iterable<Round>): void {
     this.#orphans.clear();
     for (const round of rounds) {
@@ -65,7 +67,10 @@ export class VoteLeases {
     this.#keptLimits = [...new Set(this.#kept.values())];
   }
 
-  /** The founder may have a shorter lease, and its session must outlast this deadline (13.17). */
+  /**
+   * Sets the kept deadline of a carried-over lock. The deadline is capped by the new mesh's lease,
+   * because the session at the bootstrapping peer must outlast it (rule 13.17).
+   */
   keepCarried({ number }: Round, validForMs: number, now: number): void {
     const until = now + Math.min(validForMs, this.#countMs);
     this.#kept.set(number, until);
@@ -76,7 +81,10 @@ export class VoteLeases {
     this.#orphans.add(number);
   }
 
-  /** The bootstrapping peer keeps this peer's session for a lease after `since` (rule 13.21). */
+  /**
+   * Extends the orphans' kept deadlines, given that the bootstrapping peer keeps this peer's
+   * session for one lease after `since` (rule 13.21).
+   */
   renewOrphans(since: number): void {
     if (this.#orphans.size === 0) return;
     for (const [number, until] of this.#kept) {
@@ -85,17 +93,23 @@ export class VoteLeases {
     this.#keptLimits = [...new Set(this.#kept.values())];
   }
 
-  /** An exited voter expires no session, so the proof of its exit counts as an echo (13.21). */
+  /**
+   * Counts proof of a voter's exit as an echo, because an exited voter cannot expire a session
+   * (rule 13.21).
+   */
   renewExited(index: number, now: number): void {
     const current = this.currentOf(index);
-    // After the limit, the voter may have voted for a rival before it exited.
+    // Once the limit has passed, the voter may have voted for a rival before it exited.
     if (current === undefined || current.limit <= now) return;
     current.limit = now + this.#countMs;
     current.hasExited = true;
     this.renewOrphans(now);
   }
 
-  /** Whether each quorum has a vote for the round that outlasts this peer's departure (13.21). */
+  /**
+   * Returns whether every quorum contains a vote for the round that can never be withdrawn: this
+   * peer's own, or that of an exited voter (rule 13.21).
+   */
   isOrphan({ number, replies, voters }: Round): boolean {
     const isFinal = (index: number): boolean => {
       const current = this.currentOf(index);
@@ -111,7 +125,9 @@ export class VoteLeases {
     );
   }
 
-  /** Drops a kept deadline once the votes are as good, or are fresh (rule 12.6). */
+  /**
+   * Drops a kept deadline once the round's votes last at least as long or are fresh (rule 12.6).
+   */
   reviewKept(round: Round, now: number): void {
     const kept = this.#kept.get(round.number);
     if (kept === undefined) return;
@@ -128,7 +144,7 @@ export class VoteLeases {
     this.#orphans.delete(number);
   }
 
-  /** The lease may have changed, so no earlier echo counts (rule 12.5). */
+  /** Discards all echoes when the mesh state changes, because the lease may differ (rule 12.5). */
   forgetEchoes(freed: readonly number[]): void {
     const { options, voters } = this.#context;
     this.#countMs = countMs(options);
@@ -146,7 +162,10 @@ export class VoteLeases {
     return this.#sessions[index]?.[0];
   }
 
-  /** @returns whether the session is new. It extends no vote of an earlier one (rule 6.5). */
+  /**
+   * Makes a session the voter's current one, and returns whether it is new. A new session does not
+   * extend the votes of an earlier one (rule 6.5).
+   */
   enter(index: number, { incarnation, session }: SessionId, now: number): boolean {
     const before = this.currentOf(index);
     if (before?.incarnation === incarnation && before.session === session) return false;
@@ -159,7 +178,7 @@ export class VoteLeases {
     return true;
   }
 
-  /** @returns whether the echo makes stale votes fresh again */
+  /** Extends the current session's limit. Returns whether its stale votes became fresh again. */
   renew(index: number, echo: number, now: number): boolean {
     const current = this.currentOf(index);
     const limit = echo + this.#countMs;
@@ -169,7 +188,7 @@ export class VoteLeases {
     return isRevived;
   }
 
-  /** Whether a vote may grant a round now (rule 5.10). */
+  /** Returns whether a vote is fresh, and can therefore grant a round (rule 5.10). */
   isFresh(index: number, vote: SessionId, now: number): boolean {
     return this.limitOf(index, vote) > now + this.#reserveMs;
   }
@@ -181,13 +200,13 @@ export class VoteLeases {
     return -Infinity;
   }
 
-  /** The limits of all sessions. A round can lose its votes only at one of these times. */
+  /** Returns all session limits and kept deadlines, the only times at which votes can run out. */
   limits(): number[] {
     const limits = this.#sessions.flat().map(({ limit }) => limit);
     return this.isKeeping ? [...limits, ...this.#keptLimits] : limits;
   }
 
-  /** The deadline of a held lock. Until then, no rival can have a quorum (rule 6.6). */
+  /** Returns a held lock's deadline, before which no rival can get a quorum (rule 6.6). */
   validUntil(round: Round): number {
     const { phase } = round;
     if (phase.state !== 'committed') return -Infinity;
@@ -199,7 +218,10 @@ export class VoteLeases {
     return this.isKeeping ? Math.max(until, this.#kept.get(round.number) ?? until) : until;
   }
 
-  /** The (N − q + 1)-th latest limit in the weakest group. So many votes meet every quorum. */
+  /**
+   * Returns the (N − q + 1)-th latest limit, in the group where it is earliest. That many votes
+   * intersect every quorum.
+   */
   #byVotes({ replies, voters }: Round): number {
     let until = Infinity;
     for (const { indexes, quorum } of voters.groups) {
@@ -232,7 +254,7 @@ export class VoteLeases {
   }
 }
 
-/** One step of an insertion sort, among the first `count` limits. */
+/** Inserts `limit` among the first `count` limits, which are sorted in descending order. */
 function insertLatestFirst(limits: number[], limit: number, count: number): void {
   let at = count;
   for (; at > 0 && (limits[at - 1] ?? limit) < limit; at--) limits[at] = limits[at - 1] ?? limit;

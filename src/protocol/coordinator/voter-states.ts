@@ -1,4 +1,7 @@
-/** Which voters vote now, and which have voted at some time since this peer started (rule 5.1). */
+/**
+ * Tracks which voters are currently voting, and which have been seen voting since this peer started
+ * (rule 5.1).
+ */
 
 import type { Group, Groups } from '../model/groups.ts';
 import type { PeerId } from '../model/ids.ts';
@@ -8,18 +11,18 @@ import type { NodeContext } from './node-context.ts';
 
 export interface VoterStatesSnapshot {
   readonly states: readonly (readonly [PeerId, VoterState])[];
-  /** `null` once each group has had a quorum. */
+  /** The voters that have been seen voting, or `null` once they form a quorum in every group. */
   readonly seen: readonly PeerId[] | null;
   readonly hasQuorum: boolean;
   readonly claimsEarly: boolean;
 }
 
 export class VoterStates {
-  /** Whether all voters vote. Only then may a message wait to save work (rule 5.9). */
+  /** Whether all voters are voting outside joint consensus, which batches require (rule 5.9). */
   isComplete = true;
-  /** Whether a quorum of the voters in force votes. */
+  /** Whether a quorum of the voters in force is voting. */
   hasQuorum = false;
-  /** Whether a claim may begin before the founder, the only voter, has opened (rule 13.17). */
+  /** Whether claims may start before the bootstrapping peer opens its mesh (rule 13.17). */
   claimsEarly: boolean;
   readonly #context: NodeContext;
   #states = new Map<PeerId, VoterState>();
@@ -30,7 +33,7 @@ export class VoterStates {
     this.claimsEarly = context.options.discovery?.follows === true;
   }
 
-  /** The state that was last reported. */
+  /** Returns the voter's state as of the last `update`. */
   stateOf(voter: PeerId): VoterState {
     return this.#states.get(voter) ?? 'unlinked';
   }
@@ -44,7 +47,11 @@ export class VoterStates {
     return this.#context.voters.hasQuorumIn(group, (voter) => this.#seen?.includes(voter) ?? true);
   }
 
-  /** Reports each change once. @returns whether a group may have its first quorum now */
+  /**
+   * Refreshes the voter states, and emits an output for each change.
+   *
+   * @returns whether a group may have reached its first quorum
+   */
   update(): boolean {
     const { emit, stateOf, voters } = this.#context;
     const states = voters.all.map((voter) => [voter, stateOf(voter)] as const);

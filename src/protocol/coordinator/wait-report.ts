@@ -1,4 +1,4 @@
-/** Explains why a claim waits: each voter's answer, the holders, and the number of claims ahead. */
+/** Reports why a claim is waiting: each voter's reply, the holders, and the claims ahead. */
 
 import type { Group } from '../model/groups.ts';
 import { ownerOf, type PeerId } from '../model/ids.ts';
@@ -11,10 +11,13 @@ import type { NodeContext } from './node-context.ts';
 import { aheadAt, hasOthersAhead, isUnconditional, type Round, type VoterReply } from './round.ts';
 import type { VoterStates } from './voter-states.ts';
 
-/** Thousands of followers may fail together, so each must take few steps. */
+/** Maximum number of queue positions to walk, because thousands of followers may fail together. */
 const walkMax = 256;
 
-/** Whether the claim waits for another claim, or for voters that other names do not need. */
+/**
+ * Returns whether the claim is waiting for another claim, or for a quorum in a group that contains
+ * only some of the voters. In both cases, a claim on a different name might succeed.
+ */
 export function isBlocked({ resources, round, state }: Claim, context: NodeContext): boolean {
   if (state === 'following' || (round !== null && hasOthersAhead(round))) return true;
   const { voters } = context;
@@ -25,7 +28,7 @@ export function isBlocked({ resources, round, state }: Claim, context: NodeConte
   );
 }
 
-/** A follower gets the answers to the round that it follows. */
+/** Builds a claim's wait report. A follower reports the replies to the round that it follows. */
 export function waitReportOf(
   claim: Claim,
   context: NodeContext,
@@ -43,7 +46,7 @@ export function waitReportOf(
   });
   const decides = (group: Group, resource: Resource): boolean =>
     context.voters.groupsOf([resource]).groups.some((other) => isSameGroup(group, other));
-  // Such a claim waits for a quorum as it would at a start (rule 13.15).
+  // Report a stalled claim like one that waits for the first quorum at startup (rule 13.15).
   const isStalled = claim.state === 'parked' && voterStates.wasSeenFor(claim.resources);
   const groups = asked.groups.map((group) => ({
     names: claim.resources.filter((it) => decides(group, it)).map(({ name }) => name),
@@ -58,7 +61,10 @@ export function waitReportOf(
   return { voters, groups, holders, ahead };
 }
 
-/** The head and the followers ahead. Far back, it counts the whole queue, as voters do. */
+/**
+ * Counts the claims ahead of a follower: the claim that owns the round, and the earlier followers.
+ * Beyond `walkMax`, it counts the whole queue, as voters do.
+ */
 function aheadInLine({ place: own }: Claim): number {
   let count = 0;
   for (let place = own; place?.item.state === 'following'; place = place.previous) {
@@ -75,7 +81,7 @@ function answerOf(reply: VoterReply | undefined): VoterAnswer['answer'] {
   return isUnconditional(vote) ? 'yes' : 'behind';
 }
 
-/** The holders that voters have named. If there are none, the peers that the votes wait for. */
+/** Returns the holders that voters have reported, or else the peers that the votes wait for. */
 function holdersOf(replies: Round['replies'], local: readonly Holder[]): KnownHolder[] {
   const known = new Map<PeerId, KnownHolder>();
   for (const { peer, heldForMs } of local.concat(replies.flatMap((it) => it?.holders ?? []))) {
