@@ -1,28 +1,30 @@
-/** Chooses the voters of a mesh with `discover`, and its options (rules 13.10, 13.14). */
+/** Chooses the voters and options of a mesh that uses `discover` (rules 13.10 and 13.14). */
 
 import type { Configuration, MeshOptions } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
 import { byAge, type Note, type Wish } from './report.ts';
 
-/** A voter in force, as one voter sees it. */
+/** A voter of the configuration in force, as seen by this peer. */
 export interface Voter {
   readonly id: PeerId;
-  /** `gone`: it has been silent for a lease, or has ended, or has left this mesh (rule 13.10). */
+  /** `gone` if the voter was unresponsive for a lease, exited, or left this mesh (rule 13.10). */
   readonly link: 'up' | 'down' | 'gone';
-  /** Its latest note; `null` if none has come. */
+  /** The voter's latest peer note, or `null` if none has arrived. */
   readonly note: Note | null;
-  /** Whether it offers another address than the configuration has (rule 13.2). */
+  /** Whether the voter's address differs from the one in the configuration (rule 13.2). */
   readonly hasMoved: boolean;
-  /** Whether it has failed to answer, and has not passed the test of its address since. */
+  /** Whether the voter has failed to respond, and has not passed an address test since. */
   readonly isUnreachable: boolean;
 }
 
 /** A linked peer that does not vote. */
 export interface Member {
   readonly id: PeerId;
-  /** Whether it has run for a lease, or is an instance in a folder. */
+  /**
+   * Whether the member has run for a lease. Single-host mode requires this only of `lockmesh run`.
+   */
   readonly isProven: boolean;
-  /** Whether its address has failed the latest test. */
+  /** Whether the member failed its latest address test. */
   readonly isUnreachable: boolean;
   readonly note: Note;
 }
@@ -30,23 +32,23 @@ export interface Member {
 export interface Electorate {
   readonly self: PeerId;
   readonly configuration: Configuration;
-  /** In the order of the configuration. */
+  /** The voters, in configuration order. */
   readonly voters: readonly Voter[];
   readonly members: readonly Member[];
 }
 
 type Chosen = Voter | Member;
 
-/** Two voters would stop at either crash, so a mesh has this many voters, or one. */
+/** Number of voters in a mesh that has more than one. Two voters would stop if either crashed. */
 const manyVoters = 3;
 
-/** @returns what this voter must propose; `null` if nothing */
+/** Returns the configuration that this voter should propose, or `null` if there is none. */
 export function chooseTarget(electorate: Electorate): MeshOptions | null {
   const { configuration, self, voters } = electorate;
   // Only the first linked voter proposes, so that ballots seldom compete (rule 13.10).
   if (voters.find(({ link }) => link === 'up')?.id !== self) return null;
   const open = chooseVoters(electorate, 'open');
-  // The locks of a draining peer need a voter (rule 13.12).
+  // Fall back to a draining peer, because its locks still need a voter (rule 13.12).
   const chosen = open.length > 0 ? open : chooseVoters(electorate, 'draining');
   if (chosen.length === 0) return null;
   const wish = commonWish(chosen) ?? configuration;
@@ -59,8 +61,8 @@ export function chooseTarget(electorate: Electorate): MeshOptions | null {
 }
 
 /**
- * Whether the mesh has the voters that it should have, and all are linked (rule 13.11). A peer that
- * is too young or too busy for a vote counts too, because the mesh may still need it.
+ * Returns whether the mesh has the voters that it should have, and all are linked (rule 13.11). An
+ * unproven or unreachable member counts as a candidate too, because it may soon become one.
  */
 export function isSettled(electorate: Electorate): boolean {
   const { members, voters } = electorate;
@@ -70,7 +72,7 @@ export function isSettled(electorate: Electorate): boolean {
   return isComplete && voters.every(({ link, note }) => link === 'up' && note?.phase === 'open');
 }
 
-/** Whether one zone has a quorum of the voters, and no other zone can help. */
+/** Returns whether one zone contains a quorum of the voters, and no member is in an unused zone. */
 export function dependsOnOneZone({ members, voters }: Electorate): boolean {
   const isCrowded = voters.some((voter) => sharesZone(voter, voters));
   return isCrowded && members.every((member) => sharesZone(member, voters));
@@ -79,15 +81,15 @@ export function dependsOnOneZone({ members, voters }: Electorate): boolean {
 function chooseVoters({ members, voters }: Electorate, phase: Note['phase']): readonly Chosen[] {
   const staying = voters.filter((it) => it.link !== 'gone' && (it.note?.phase ?? 'open') === phase);
   const spare = members.filter((it) => isCandidate(it.note, phase) && !it.isUnreachable);
-  // Two instances of a release that crashes early must not be a quorum.
+  // Growing needs a proven member, so that two instances that crash early cannot form a quorum.
   const mayBeMany = phase === 'open' && (voters.length > 1 || spare.some((it) => it.isProven));
   const lasting = spare.filter((it) => !isBrief(it));
   const size = mayBeMany && staying.length + lasting.length >= manyVoters ? manyVoters : 1;
   const linked = staying.filter(({ link }) => link === 'up').sort(byNote);
-  // A silent voter keeps its link for a lease, and must not get the only vote (rule 13.10).
+  // An unresponsive voter stays linked for a lease, and must not get the only vote (rule 13.10).
   linked.sort((one, other) => Number(one.isUnreachable) - Number(other.isUnreachable));
   const chosen: Chosen[] = size === 1 ? linked.slice(0, 1) : staying;
-  // A proven peer comes first, then one in an unused zone or on an unused machine, then the oldest.
+  // Prefer proven peers, then those in an unused zone or on an unused machine, then the oldest.
   const rank = (it: Member): number => 3 * Number(!it.isProven) + closeness(it, chosen);
   const takeBest = (): Member | undefined =>
     spare.sort((one, other) => rank(one) - rank(other) || byNote(one, other)).shift();
@@ -97,7 +99,7 @@ function chooseVoters({ members, voters }: Electorate, phase: Note['phase']): re
     chosen.push(best);
   }
   if (!isSame(chosen, voters) || linked.length < size) return chosen;
-  // A healthy voter loses its vote only to a proven peer that is further from the other voters.
+  // Replace a healthy voter only with a proven peer that is farther from the other voters.
   const worst = Math.max(...linked.map((voter) => closeness(voter, chosen)));
   const crowded = linked.findLast((voter) => closeness(voter, chosen) === worst);
   const best = takeBest();
@@ -105,7 +107,7 @@ function chooseVoters({ members, voters }: Electorate, phase: Note['phase']): re
   return chosen.map((voter) => (voter === crowded ? best : voter));
 }
 
-/** The options that more than half of these voters were started with. */
+/** Returns the options that more than half of these voters request, if any. */
 function commonWish(chosen: readonly Chosen[]): Wish | undefined {
   const wishes = chosen.flatMap(({ note }) => note?.wish ?? []);
   return wishes.find(
@@ -126,11 +128,15 @@ function sharesZone(peer: Chosen, others: readonly Chosen[]): boolean {
   return closeness(peer, others) > 0;
 }
 
-/** 2 on the machine of another, 1 in its zone, else 0. A cluster may have only one zone (13.20). */
+/**
+ * Returns 2 if the peer shares a machine with one of `others`, 1 if it shares only a zone, and 0
+ * otherwise. Machines matter because a cluster may have only one zone (rule 13.20).
+ */
 function closeness(peer: Chosen, others: readonly Chosen[]): number {
   const { note } = peer;
   if (note === null) return 0;
-  // Virtual nodes in several zones may share a kernel. An older peer names only its machine.
+  // Compare zones first, because virtual nodes in different zones may share a kernel. Earlier
+  // versions report only their machine, in `zone`.
   const isNear = (it: Note): boolean =>
     it.zone === note.zone || it.zone === note.machine || it.machine === note.zone;
   const near = others.flatMap((it) => (it === peer ? [] : (it.note ?? []))).filter(isNear);
@@ -138,7 +144,10 @@ function closeness(peer: Chosen, others: readonly Chosen[]): number {
   return Number(near.length > 0);
 }
 
-/** Most commands end within seconds, and some are killed. So the mesh does not grow for them. */
+/**
+ * Returns whether the member is an unproven `lockmesh run`. The mesh does not grow for these,
+ * because most commands exit within seconds, and some are killed.
+ */
 function isBrief({ isProven, note }: Member): boolean {
   return note.isCommand === true && !isProven;
 }

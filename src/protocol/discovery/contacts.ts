@@ -1,11 +1,11 @@
-/** The addresses that a peer knows, with the latest result of each (rule 13.3). */
+/** Tracks the addresses that a peer knows, and the latest query result for each (rule 13.3). */
 
 import type { Report, Result } from './report.ts';
 
-/** How long the word of another peer counts. Peers repeat it every second. */
+/** How long a discovery report or shared list stays valid. Peers resend them every second. */
 export const freshMs = 3_000;
 
-/** Before every time of a peer. Unlike `-Infinity`, it can be subtracted from itself. */
+/** A time earlier than any clock reading. Unlike `-Infinity`, it can be subtracted from itself. */
 export const longAgo: number = Number.MIN_SAFE_INTEGER;
 
 export interface Question {
@@ -15,19 +15,19 @@ export interface Question {
 
 export interface Contact {
   readonly address: string;
-  /** When an answer of discovery last had it; Infinity while this peer's latest answer has it. */
+  /** Time at which the address was last listed, or `Infinity` while in this peer's latest list. */
   listedAt: number;
   heardAt: number;
-  /** Its latest question or answer; `null` after a question without an answer. */
+  /** The latest discovery report from this address, or `null` after a query got no response. */
   report: Report | null;
   askedAt: number;
-  /** The question that is under way. */
+  /** The query in flight. */
   question: Question | null;
   result: (Result & { readonly serial: number; readonly since: number }) | null;
 }
 
 export class Contacts {
-  /** This peer's latest answer from discovery. */
+  /** The result of this peer's latest lookup. */
   list: readonly string[] = [];
   #extra: ReadonlySet<string> = new Set();
   readonly #byAddress = new Map<string, Contact>();
@@ -36,7 +36,7 @@ export class Contacts {
     return [...this.#byAddress.values()];
   }
 
-  /** Adds the address, unless it is known. */
+  /** Returns the contact for an address, creating it if necessary. */
   ensure(address: string): Contact {
     const known = this.#byAddress.get(address);
     if (known !== undefined) return known;
@@ -58,7 +58,12 @@ export class Contacts {
     return contact !== undefined && isListed(contact, now);
   }
 
-  /** @param first where the questions begin. Each peer has its own, so no address gets them all. */
+  /**
+   * Stores the result of a lookup.
+   *
+   * @param first the index at which queries start. It varies by peer, so that the peers do not all
+   *   query the same address first.
+   */
   setList(list: readonly string[], first: number, now: number): void {
     if (list.length === this.list.length && list.every((it, at) => it === this.list[at])) return;
     for (const address of this.list) this.ensure(address).listedAt = now;
@@ -74,24 +79,28 @@ export class Contacts {
     for (const address of addresses) this.ensure(address);
   }
 
-  /** Another peer's list may have an extra address of this peer. It then counts as listed. */
+  /** Returns whether the address is extra. It counts as listed instead if another peer lists it. */
   isExtra(contact: Contact, now: number): boolean {
     return this.#extra.has(contact.address) && !isListed(contact, now);
   }
 
-  /** Lets an extra address count as listed, for as long as the word of another peer would. */
+  /** Makes an extra address count as listed for `freshMs`. */
   listExtra({ address }: Contact, now: number): void {
     if (this.#extra.has(address)) this.addList([address], now);
   }
 
-  /** Adds the answer that another peer got from discovery. */
+  /** Adds the result of another peer's lookup. */
   addList(list: readonly string[], now: number): void {
     for (const contact of list.map((address) => this.ensure(address))) {
       contact.listedAt = Math.max(contact.listedAt, now);
     }
   }
 
-  /** @returns those of other peers that have left the list, and were not asked since */
+  /**
+   * Removes the contacts that are no longer listed, extra or in use.
+   *
+   * @returns the removed contacts of other peers that were not queried after they were last listed
+   */
   forgetOld(now: number, own: readonly string[]): readonly Contact[] {
     const missed: Contact[] = [];
     for (const contact of this.#byAddress.values()) {
@@ -103,7 +112,7 @@ export class Contacts {
     return missed;
   }
 
-  /** Keeps only the questions that are under way. */
+  /** Forgets everything except the queries in flight. */
   clear(): void {
     this.list = [];
     this.#extra = new Set();
@@ -118,12 +127,15 @@ export function isListed({ listedAt }: Contact, now: number): boolean {
   return now - listedAt <= freshMs;
 }
 
-/** Whether it was listed after its last question. Only the next shows if its peer has ended. */
+/**
+ * Returns whether the address was still listed after its last query. If so, only another query can
+ * show whether its peer has exited.
+ */
 export function isUnasked({ askedAt, listedAt }: Contact): boolean {
   return askedAt < listedAt;
 }
 
-/** Ends its listing at once, also for the question that is under way. */
+/** Marks the address as unlisted immediately, including for the query in flight. */
 export function unlist(contact: Contact): void {
   contact.listedAt = longAgo;
   contact.question &&= { ...contact.question, wasListed: false };

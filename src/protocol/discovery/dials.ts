@@ -1,21 +1,24 @@
 /**
- * Limits the new connections of a peer that looks for a mesh (rule 13.4). Hundreds of peers may
- * start at once on one machine. If each dialled several addresses, all dials would time out.
+ * Limits the concurrent dials of a peer that is looking for a mesh (rule 13.4). Hundreds of peers
+ * may start together on one machine. If each dialed several addresses, all dials would time out.
  */
 
 import type { Contact } from './contacts.ts';
 
-/** A dial that takes this long lets another begin, because its address may be dead. */
+/** Time after which a dial is slow. Its address may be dead, so another dial may start. */
 export const dialMs = 500;
 
 const dialsMax = 16;
 
-/** A peer that has answered has an open connection. */
+/** Returns whether a query needs a new connection. A peer that responded is still connected. */
 export function needsDial({ result }: Contact): boolean {
   return result?.kind !== 'answers';
 }
 
-/** How many more dials may begin now. The first is alone, and each two results allow one more. */
+/**
+ * Returns how many more dials may start now. The limit starts at one, and grows by one for every
+ * two addresses that have responded or refused.
+ */
 export function freeDials(contacts: readonly Contact[], now: number, slowMax: number): number {
   const results = contacts.filter(({ result }) => result !== null && result.kind !== 'silent');
   const running = contacts.filter((it) => it.question !== null && needsDial(it));
@@ -24,7 +27,7 @@ export function freeDials(contacts: readonly Contact[], now: number, slowMax: nu
   return allowed + Math.min(slowMax, slow.length) - running.length;
 }
 
-/** Sorts the peers first that are known to run, then those that have waited longest. */
+/** Sorts peers that are known to be running first, then the least recently queried. */
 export function byUrgency(one: Contact, other: Contact): number {
   return Number(one.report === null) - Number(other.report === null) || one.askedAt - other.askedAt;
 }

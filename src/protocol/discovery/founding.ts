@@ -1,26 +1,31 @@
 /**
- * Decides when a peer may open a new mesh (rules 13.5 to 13.8).
+ * Decides when a bootstrapping peer may open a new mesh (rules 13.5 to 13.8).
  *
- *     asks all ─▶ waits for discoveryDelay ─▶ announces ─▶ all resign ─▶ waits a lease ─▶ opens
- *        ▲─────────── a sign that a vote may have moved, or another founder ───────────┘
+ *     query all ─▶ wait discoveryDelay ─▶ announce ─▶ all resign ─▶ wait a lease ─▶ open
+ *         ▲────── a sign that a vote may have moved, or a rival bootstrap ──────┘
  *
- * A new mesh is safe if no old mesh can grant again, and no old lock is valid. The founder assumes
- * that each instance is listed from `discoveryDelay` after its start until its end, and that a
- * running peer does not refuse. The danger is thus a voter that is too young to be listed.
+ * A new mesh is safe if no old mesh can grant a lock again, and no old lock is valid. The bootstrap
+ * assumes that each instance is listed from `discoveryDelay` after it starts until it exits, and
+ * that a running peer does not refuse connections. The remaining danger is a voter that is too
+ * young to be listed.
  *
  * 1. `tryToBegin` finds a moment at which no listed peer has a quorum.
- * 2. `advance` waits for `discoveryDelay`, until all instances of that moment are listed. A younger
- *    instance can get a vote only from one of them. `Discovery` asks them all the time, and starts
- *    again at each sign that one may have had a quorum. So the founder knows all old voters.
- * 3. `#tryToAnnounce` makes each question say that this peer founds. Each asked peer *resigns* once
- *    its locks have ended: it leaves its mesh, and forgets its votes. So no old quorum can return.
- * 4. `#tryToOpen` waits until all have resigned, and then for the lease of any unlisted holder.
- *    The new mesh starts above the clocks of all these peers, so tokens go on rising.
+ * 2. `advance` waits for `discoveryDelay`, after which all instances that ran at that moment are
+ *    listed. A younger instance can get a vote only from one of them. `Discovery` keeps querying
+ *    them, and restarts the wait at any sign that one may have had a quorum. A completed wait has
+ *    therefore found every running old voter.
+ * 3. `#tryToAnnounce` adds the announcement to every query. Each queried peer *resigns* once its
+ *    locks are released or lost: it leaves its mesh and discards its votes, so no old quorum can
+ *    return.
+ * 4. `#tryToOpen` waits until all peers have resigned, and then one lease for unlisted holders.
+ *    The new mesh starts above the clocks of all these peers, so tokens keep increasing.
  *
- * In a folder, all holders are listed. So the announcement names the new mesh, and each peer joins
- * it with its locks instead of resigning. The founder opens once it has them all (rule 13.17).
+ * In single-host mode, all holders are listed. The announcement therefore names the new mesh, and
+ * each peer joins it with its locks instead of resigning. The mesh opens once the bootstrapping
+ * peer has received all those locks (rule 13.17).
  *
- * Questions and look-ups have serial numbers. They show which answers were asked for after a step.
+ * Queries and lookups have serial numbers, which show whether a request was sent after a given step
+ * of the bootstrap.
  */
 
 import { greater, noStamp } from '../model/clock.ts';
@@ -33,31 +38,33 @@ import { Survivors } from './survivors.ts';
 
 interface Announcement {
   readonly at: number;
-  /** Since when no peer has reported a mesh; `null` while one does. */
+  /** Time at which all peers had resigned, or `null` while any peer reports a mesh. */
   resignedAt: number | null;
-  /** When it first lacked only the claims of some peers. */
+  /** Time at which opening first became safe, apart from the optional wait for other claims. */
   readyAt: number | null;
-  /** The last list must be later than `serial`; `null` until all else is done. */
+  /** State of the final lookup, which must come after `serial`. `null` until all else is done. */
   done: {
     readonly serial: number;
-    /** Of the arrival of that list. A folder's last answers must be later. */
+    /**
+     * The serial when the final list arrived. In single-host mode, final queries must follow it.
+     */
     listedSerial: number | null;
-    /** The addresses that were not awaited before that list. */
+    /** The addresses that were not awaited before the final list. */
     added: ReadonlySet<string>;
   } | null;
 }
 
-/** What one review knows. */
+/** The inputs for one evaluation of the bootstrap. */
 export interface Survey {
   readonly now: number;
-  /** The latest serial that was used. */
+  /** The latest serial number in use. */
   readonly serial: number;
-  /** The serial of the look-up that gave the list. */
+  /** The serial of the lookup that returned the current list. */
   readonly listSerial: number;
-  /** The result of `selectAwaited`, for all contacts except this peer. */
+  /** The contacts that `selectAwaited` chose. They exclude this peer. */
   readonly contacts: readonly Contact[];
   readonly stopped: readonly string[];
-  /** The addresses whose refusal a restart may explain. */
+  /** The addresses whose refusals a container restart may explain. */
   readonly booting: readonly string[];
   readonly holdsLocks: boolean;
   readonly gathered: readonly PeerId[];
@@ -68,29 +75,30 @@ export type Progress =
   | { readonly step: 'wait'; readonly wait: Wait; readonly until: number }
   | { readonly step: 'announce'; readonly clock: Stamp; readonly leaseMs: number }
   | { readonly step: 'list' }
-  /** With what the new mesh takes over from the earlier ones. */
+  /** `clock` and `survivors` are what the new mesh inherits from earlier meshes. */
   | { readonly step: 'open'; readonly clock: Stamp; readonly survivors: Survivors };
 
 const asking: Progress = { step: 'wait', wait: { code: 'asking' }, until: Infinity };
 
-/** How many of the refusing addresses a message names. */
+/** Maximum number of refusing addresses to name in a message. */
 const namedMax = 3;
 
-/** One wait. A restart replaces the whole object, and so forgets all that it has learned. */
+/** One bootstrap attempt. Restarting the wait replaces the object, which discards all its state. */
 export class Founding {
   readonly #options: DiscoveryOptions;
-  /** Of the restart, and later of the announcement. Only the results of later questions count. */
+  /** The serial at the restart or, later, the announcement. Only later queries count. */
   #sinceSerial: number;
   /** The moment at which no listed peer had a quorum. */
   #begun: { readonly at: number; readonly serial: number } | null = null;
   #announcement: Announcement | null = null;
   /**
-   * No process at these addresses has an old vote, or can found without this peer. So their silence
-   * restarts nothing, and a mesh can form beside new instances that crash or pause (rule 13.6).
+   * The *clear* addresses, where no process has an old vote or can bootstrap without this peer. The
+   * wait does not restart if they become unresponsive, so a mesh can form even while new instances
+   * crash or pause (rule 13.6).
    */
   readonly #clear = new Map<string, 'refused' | 'followed'>();
   readonly #survivors = new Survivors();
-  /** In single-host mode: the addresses known at the start of this wait, or at its last list. */
+  /** In single-host mode, the addresses known when this wait started, or in its final list. */
   #awaited: ReadonlySet<string> | null = null;
   #clock: Stamp = noStamp;
   #leaseMs = 0;
@@ -109,10 +117,11 @@ export class Founding {
   }
 
   /**
-   * Notes the arrival of the last list, and chooses the contacts of a survey.
+   * Records the arrival of the final list, and returns the contacts that the bootstrap awaits.
    *
-   * In single-host mode, a process that starts during the wait counts only from the last list on,
-   * which shows all that run. A stream of scripts would otherwise outrun a busy peer (rule 13.17).
+   * In single-host mode, a process that starts during the wait counts only from the final list on,
+   * which shows all running processes. A stream of short scripts would otherwise outrun a busy peer
+   * (rule 13.17).
    */
   selectAwaited(
     contacts: readonly Contact[],
@@ -123,11 +132,11 @@ export class Founding {
     const addresses = contacts.map(({ address }) => address);
     const done = this.#announcement?.done;
     if (done?.listedSerial === null && listSerial > done.serial) {
-      // During a slow lookup, an unlisted voter may pass its vote to a peer that has answered.
+      // During a slow lookup, an unlisted voter may pass its vote to a peer that has responded.
       done.listedSerial = serial;
       done.added = new Set(addresses.filter((address) => !this.#awaited?.has(address)));
       this.#awaited = new Set(addresses);
-      // Such a peer may have passed a vote on, and exited, after the list was read.
+      // A newly listed peer may have handed off a vote and exited after the list was read.
       const hasExited = contacts.some((it) => this.#isAdded(it) && it.result?.kind === 'refuses');
       if (hasExited) this.#repeatLastList();
     }
@@ -138,7 +147,7 @@ export class Founding {
     });
   }
 
-  /** Takes back the announcement. The time that has been waited still counts. */
+  /** Withdraws the announcement. The time already waited still counts. */
   withdraw(): void {
     this.#announcement = null;
   }
@@ -147,70 +156,79 @@ export class Founding {
     return this.#clear.has(address);
   }
 
-  /** Whether its result is for a question since the restart, or since the announcement. */
+  /**
+   * Returns whether the contact's result is from a query sent after the restart or announcement.
+   */
   isCurrent({ result }: Contact): boolean {
     return result !== null && result.serial > this.#sinceSerial;
   }
 
-  /** Whether the contact is clear, or showed no old mesh at a question after the announcement. */
+  /** Returns whether the contact is clear, or showed no old mesh after the announcement. */
   hasResigned(contact: Contact, gathered: readonly PeerId[]): boolean {
     const { result } = contact;
     if (this.isClear(contact)) return true;
     if (!this.isCurrent(contact)) return false;
     if (result?.kind !== 'answers' || result.report.mesh === null) return true;
     const { holdsLocks, id } = result.report;
-    // A vote must not come before the committed rounds of a holder (rule 13.17).
+    // A holder's committed rounds must arrive before the new mesh casts any vote (rule 13.17).
     return hasJoined(result) && (!holdsLocks || gathered.includes(id));
   }
 
-  /** Whether a question to the contact can take an announced founding further at once. */
+  /** Returns whether querying the contact now can advance an announced bootstrap. */
   needsAnswerOf(contact: Contact): boolean {
     if (!this.isCurrent(contact)) return !this.isClear(contact);
     return mustJoin(contact.result) || (this.#hasLastList && this.#lacksLastAnswer(contact));
   }
 
-  /** A peer that has read the announcement, and is in another mesh, needs a new one (13.17). */
+  /**
+   * Returns whether a peer is in a different mesh although it has read the announcement. The
+   * bootstrap then needs a new announcement (rule 13.17).
+   */
   isDesertedBy(contact: Contact, next: Result): boolean {
     return this.isAnnounced && this.isCurrent(contact) && mustJoin(next);
   }
 
-  /** Whether the peer there may have passed a vote to an unlisted instance (rule 13.5). */
+  /** Returns whether the contact may have handed off a vote to an unlisted instance (rule 13.5). */
   isDisturbedBy(contact: Contact, next: Result, unopened: ReadonlySet<number>): boolean {
     if (this.isClear(contact)) return false;
     if (next.kind === 'silent') return true;
     const { report, result } = contact;
     const latest = [report, result?.kind === 'answers' ? result.report : null];
-    // A peer that has ended cannot say whether it had a quorum in its last second.
+    // A peer that has exited cannot report whether it had a quorum just before.
     const isLost = latest.some((it) => it && mayHaveVote(it, unopened) && showsEnd(next, it.id));
     return this.#begun !== null && isLost;
   }
 
-  /** `hear` must follow for an answer. */
+  /**
+   * Records a query result. If a peer responded, the caller must then pass its report to `hear`.
+   */
   onResult(contact: Contact, { serial, wasListed }: Question, result: Result): void {
     const { address } = contact;
     if (wasListed) this.#survivors.takeEnded(address, result);
     const hasEnded = result.kind === 'refuses' && this.#lacksLastAnswer(contact);
-    // It gives no last answer, and a list from before its end may lack its successor (rule 13.17).
+    // The peer exited before its final response, and a list from before its exit may omit its
+    // successor (rule 13.17).
     if (hasEnded) this.#repeatLastList();
-    // A peer that is new in the last list may have voted after that list, unless it has no clock.
+    // A peer that is new in the final list may have voted since then, unless it reports no clock.
     const mayHaveVoted =
       result.kind === 'answers' ? result.report.clock !== noStamp : contact.result === null;
     if (mayHaveVoted && this.#isAdded(contact)) this.#repeatLastList();
     if (!this.#options.platform.clearsAddresses) return;
-    // After an earlier question, a process there may have got a vote before the wait began.
+    // Only queries sent during this wait count. After an earlier one, a process at that address may
+    // still have received a vote before the wait began.
     if (this.#begun === null || serial <= this.#begun.serial || result.kind === 'silent') return;
     if (result.kind === 'refuses') {
       this.#clear.set(address, this.#clear.get(address) ?? 'refused');
       return;
     }
     const { question, report: answer } = result;
-    // That peer has heard of a founder ahead of it, and so has restarted its own wait.
+    // A following peer has seen a bootstrapping peer ahead of it, and has restarted its own wait.
     const follows = question.leads && !answer.isFounding && byPlaceInLine(question, answer) < 0;
     if (follows) this.#clear.set(address, 'followed');
     else this.#clear.delete(address);
   }
 
-  /** Takes the report of a peer without a quorum. */
+  /** Records the discovery report of a peer without a quorum. */
   hear({ clock, id, leaseMs, mesh }: Report, address: string | null): void {
     this.#clock = greater(this.#clock, clock);
     this.#leaseMs = Math.max(this.#leaseMs, leaseMs);
@@ -218,11 +236,14 @@ export class Founding {
     if (clock !== noStamp) this.#survivors.add(id, address);
     // A peer with a mesh may have a vote, or get one (rule 13.6).
     if (mesh !== null && address !== null) this.#clear.delete(address);
-    // It may also have renewed the lock of an unlisted holder, so the lease begins again.
+    // It may also have renewed an unlisted holder's lock, so the wait of one lease restarts.
     if (mesh !== null && this.#announcement !== null) this.#announcement.resignedAt = null;
   }
 
-  /** A silent peer may be paused or cut off, and may still grant locks (rule 13.5). */
+  /**
+   * Returns a reason to wait if a listed address that is not clear is unresponsive. Its peer may be
+   * paused or partitioned, and may still grant locks (rule 13.5).
+   */
   silenceIn({ contacts, now }: Survey): Wait | null {
     for (const { address, result } of this.#watched(contacts, now)) {
       if (result?.kind !== 'silent') continue;
@@ -233,15 +254,18 @@ export class Founding {
   }
 
   /**
-   * Begins the wait once each address has refused or answered. None has a quorum, because that
-   * would have replaced this object. This peer need not be listed yet.
+   * Begins the wait once every address has refused or responded. None of them has a quorum, or this
+   * object would have been replaced. This peer need not be listed yet.
    */
   tryToBegin({ contacts, now, serial }: Survey): void {
     const hasAskedAll = this.#watched(contacts, now).every((it) => this.isCurrent(it));
     if (hasAskedAll) this.#begun ??= { at: now, serial };
   }
 
-  /** The caller has checked that this peer is listed, and that no address is silent. */
+  /**
+   * Returns the next step of the bootstrap. The caller must have checked that this peer is listed
+   * and that no address is unresponsive.
+   */
   advance(survey: Survey): Progress {
     if (this.#begun === null) return asking;
     const calmUntil = this.#begun.at + this.#options.delayMs;
@@ -252,16 +276,16 @@ export class Founding {
 
   #tryToAnnounce(survey: Survey): Progress {
     const { contacts, holdsLocks, leaseMs, now, serial } = survey;
-    // An address that has entered the list during the wait may be the young voter.
+    // An address that was first listed during the wait may belong to a young voter.
     if (!contacts.every((it) => this.isClear(it) || this.isCurrent(it))) return asking;
     const objection = this.#objectionIn(survey);
     if (objection !== null) return objection;
-    // The founder resigns as it announces, which must not end a lock before its deadline (13.7).
+    // This peer resigns when it announces, which must not cut a lock's deadline short (rule 13.7).
     const mustWait = holdsLocks && !this.#options.platform.carriesLocks;
     if (mustWait) return waitUntil('old-locks', now + leaseMs, now);
     this.#sinceSerial = serial;
     this.#announcement = { at: now, resignedAt: null, readyAt: null, done: null };
-    // A shorter lease would end a carried lock before the deadline that its holder has read.
+    // With a shorter lease, a carried-over lock could expire before the deadline its holder read.
     const leases = contacts.map(({ report }) => (report?.holdsLocks ? report.leaseMs : 0));
     const neededMs = Math.max(holdsLocks ? leaseMs : 0, ...leases);
     return { step: 'announce', clock: this.#clock, leaseMs: neededMs };
@@ -271,16 +295,17 @@ export class Founding {
     const { contacts, gathered, now } = survey;
     const haveResigned = contacts.every((it) => this.hasResigned(it, gathered));
     if (haveResigned) announcement.resignedAt ??= now;
-    // An address may enter the list during the lease. It must answer too.
+    // An address that is first listed during the wait of one lease must respond too.
     const objection =
       this.#oldLocksIn(announcement, survey) ?? (haveResigned ? this.#objectionIn(survey) : asking);
     if (objection !== null) {
-      // If each new peer repeated the last list, a stream of scripts would outrun it (rule 13.17).
+      // New peers alone do not repeat the final lookup, or a stream of short scripts would prevent
+      // the opening (rule 13.17).
       const awaited = contacts.filter((it) => !this.hasResigned(it, gathered));
       if (haveResigned || !awaited.every((it) => this.#isAdded(it))) announcement.done = null;
       return objection;
     }
-    // A peer that has ended may have given its vote to a peer that the last list lacks.
+    // Read the list once more: an exited peer may have given its vote to one that is not yet known.
     announcement.done ??= { serial: survey.serial, listedSerial: null, added: new Set() };
     if (survey.listSerial <= announcement.done.serial) return { step: 'list' };
     if (contacts.some((it) => this.#lacksLastAnswer(it))) return asking;
@@ -302,8 +327,9 @@ export class Founding {
   }
 
   /**
-   * A late report may have led a peer back to voters that had not left yet. Without the wait of a
-   * lease, only an answer from after the last voter has left shows that it got no lock (13.17).
+   * Returns whether the contact still needs its final query, in single-host mode. A late report may
+   * have led the peer back to voters that had not left yet. This mode does not wait a lease, so
+   * only a response from after the last voter left shows that the peer got no lock (rule 13.17).
    */
   #lacksLastAnswer({ result }: Contact): boolean {
     if (!this.#options.platform.carriesLocks || result?.kind !== 'answers') return false;
@@ -321,28 +347,30 @@ export class Founding {
   #oldLocksIn({ resignedAt }: Announcement, { leaseMs: ownMs, now }: Survey): Progress | null {
     const leaseMs = Math.max(this.#leaseMs, ownMs);
     if (resignedAt === null) return waitUntil('old-locks', now + leaseMs, now);
-    // A peer that is not listed may hold locks until its lease ends (rule 13.7).
+    // An unlisted peer may hold locks until its lease expires (rule 13.7).
     const opensAt = resignedAt + (this.#options.platform.hasUnlistedPeers ? leaseMs : 0);
     return now < opensAt ? waitUntil('old-locks', opensAt, now) : null;
   }
 
   #objectionIn({ booting, contacts, now, stopped }: Survey): Progress | null {
-    // Each founder announces before it asks, so one of two founders sees the other (rule 13.4).
+    // Peers announce before their final queries, so at least one of two rivals sees the other
+    // (rule 13.4).
     if (contacts.some(({ report }) => report?.isFounding)) return asking;
-    // A firewall that refuses would give each instance its own mesh. So the founder and the
-    // answering addresses must outnumber the refusing addresses (rule 13.8).
+    // A firewall that refuses connections would give each instance its own mesh. This peer and the
+    // responding addresses together must therefore outnumber the refusing addresses (rule 13.8).
     if (!this.#options.platform.hasFirewalls) return null;
     const listed = contacts.filter((it) => isListed(it, now));
     const answering = listed.filter(({ report, result }) => report && result?.kind === 'answers');
     const refusing = listed.filter(({ address, result }) => {
-      // The platform explains this refusal, so it is no sign of a firewall (rule 13.19).
+      // A stopped container explains this refusal, so it is no evidence of a firewall (rule 13.19).
       if (stopped.includes(address)) return false;
-      // A peer that has followed was reachable, so its refusal shows only its end.
+      // A peer that followed this one was reachable, so its refusal only shows that it exited.
       const mark = this.#clear.get(address);
       return mark === undefined ? result?.kind === 'refuses' : mark === 'refused';
     });
     if (refusing.length <= answering.length) return null;
-    // Behind a firewall, a majority would found too. So restarts only break a tie (rule 13.19).
+    // Restarts only break a tie, because a majority behind a firewall could bootstrap too
+    // (rule 13.19).
     const isTie = refusing.length === answering.length + 1;
     if (isTie && refusing.every(({ address }) => booting.includes(address))) return null;
     const addresses = refusing.slice(0, namedMax).map(({ address }) => address);
@@ -351,17 +379,23 @@ export class Founding {
   }
 }
 
-/** A newcomer in a mesh that has never opened equals a peer without a mesh (rule 13.17). */
+/**
+ * Returns whether the peer may have a vote. One that has never had a quorum, and whose mesh never
+ * opened, is equivalent to a peer without a mesh (rule 13.17).
+ */
 function mayHaveVote({ lastQuorum, mesh }: Report, unopened: ReadonlySet<number>): boolean {
   return mesh !== null && (lastQuorum !== null || !unopened.has(mesh.state.origin));
 }
 
-/** Whether the peer is in the mesh that the question has announced. */
+/** Returns whether the peer is in the mesh that the query announced. */
 function hasJoined({ question, report }: Extract<Result, { kind: 'answers' }>): boolean {
   return report.mesh?.state.origin === question.mesh?.state.origin;
 }
 
-/** A peer answers before it reads the question. So its first answer has its old mesh. */
+/**
+ * Returns whether the peer has yet to join the announced mesh. A peer responds before it processes
+ * the query, so its first response still shows its old mesh.
+ */
 function mustJoin(result: Result | null): boolean {
   if (result?.kind !== 'answers' || result.report.holdsLocks === undefined) return false;
   return result.report.mesh !== null && !hasJoined(result);

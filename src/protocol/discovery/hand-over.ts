@@ -1,37 +1,40 @@
-/** Decides when a closing peer may end its links (rule 13.12). */
+/** Decides how long a closing peer keeps its links open to hand off its vote (rule 13.12). */
 
 import type { MeshState } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
 import { type Note, votersIn } from './report.ts';
 
-/** What the last look of a leaving voter has found at the unlinked addresses. */
+/** Whether a closing voter's final queries found a successor at an unlinked address. */
 export type Successor = 'unknown' | 'answers' | 'none';
 
 export interface Departure {
   readonly self: PeerId;
   readonly state: MeshState;
   readonly hasQuorum: boolean;
-  /** The linked peers, each with its note; `null` until the note has come. */
+  /** Each linked peer's note, or `null` until the note arrives. */
   readonly linked: ReadonlyMap<PeerId, Note | null>;
   readonly successor: Successor;
-  /** When the work of this peer ended. */
+  /** Time at which this peer finished its work. */
   readonly endedAt: number;
-  /** When this peer adopted the epoch of `state`. */
+  /** Time at which this peer adopted the epoch of `state`. */
   readonly epochAt: number;
-  /** When this peer got its vote; -Infinity if no member can be unknown to it. */
+  /** Time at which this peer became a voter, or `-Infinity` if it is sure to know all members. */
   readonly voteAt: number;
 }
 
-/** How long a peer waits for the answers of running peers. */
+/** How long a closing peer waits for running peers to respond. */
 const graceMs = 1_000;
 
-/** How long a voter without a successor waits for a silent address, or for its list. */
+/** How long a voter without a successor waits for an unresponsive address or a lookup. */
 const searchMs = 5_000;
 
-/** A vote may reach a peer as that peer begins to close, so a second change may be needed. */
+/**
+ * Maximum number of configuration changes to wait for. A peer may be given a vote just as it begins
+ * to close, which requires a second change.
+ */
 const changesMax = 2;
 
-/** @returns when the peer leaves unless something happens; a time in the past for at once */
+/** Returns the time at which the peer leaves if nothing changes. A past time means immediately. */
 export function leavesAt(departure: Departure): number {
   const { endedAt, epochAt, hasQuorum, linked, self, state, successor, voteAt } = departure;
   // Only a quorum can move a vote.
@@ -40,26 +43,27 @@ export function leavesAt(departure: Departure): number {
   const until = (ms: number): number =>
     Math.min(Math.max(endedAt, epochAt) + ms, endedAt + changesMax * ms);
   if (!voters.includes(self)) {
-    // Until then, a voter may propose this peer, or may not know that its vote has moved.
+    // Until a voter dismisses this peer, that voter may still propose it, or may not know that this
+    // peer's vote has moved.
     const isDismissed = voters.every((it) => !linked.has(it) || linked.get(it)?.dismisses);
     return isDismissed ? endedAt : until(graceMs);
   }
   const { configuration } = state;
   const target = state.target ?? configuration;
-  // A silent peer with entries delays a change by one lease (rule 12.11).
+  // An unresponsive peer with entries delays a configuration change by one lease (rule 12.11).
   const changeMs = Math.max(configuration.leaseMs, target.leaseMs) + graceMs;
   if (![...linked.values()].some(needsVoters) && successor !== 'answers') {
     // A new peer needs a moment to link.
     if (successor === 'unknown') return until(Math.min(searchMs, changeMs));
-    // The members dial a voter only when they hear of it, so a new voter cannot know them yet.
+    // Members dial a voter only after learning of it, so a new voter may not know them yet.
     if (state.target !== null) return until(graceMs);
     return Math.min(Math.max(endedAt, voteAt + graceMs), until(graceMs));
   }
-  // Even one of three voters waits, because a linked voter may have failed without a sign.
+  // Even one of three voters must wait, because another linked voter may have failed unnoticed.
   return until(changeMs);
 }
 
-/** Whether a peer can take a vote, or still finishes its work. */
+/** Returns whether a peer can take over a vote, or is still finishing its work. */
 function needsVoters(note: Note | null): boolean {
   if (note === null || note.phase === 'draining') return true;
   return note.phase === 'open' && note.address !== null;

@@ -1,26 +1,29 @@
-/** What the look-ups of one peer have shown about its source (rule 13.3). */
+/** Tracks a peer's lookups in the discovery source, and whether they succeed (rule 13.3). */
 
 import { freshMs, longAgo } from './contacts.ts';
 import type { Wait } from './report.ts';
 
-/** For how long a founder may have no list before its wait begins again: one slow look-up. */
+/** Maximum time without a list before a bootstrap's wait restarts. It allows one slow lookup. */
 export const blindMs = 8_000;
 
-/** A source may fail because all instances share its quota. So look-ups then slow down. */
+/**
+ * Number of consecutive failures after which lookups slow down. The discovery source may be failing
+ * because all instances share its quota.
+ */
 const quickFailuresMax = 3;
 
 export class LookUps {
-  /** The serial of the look-up that gave the list; 0 without a list. */
+  /** The serial of the lookup that returned the current list, or 0 if there is no list. */
   listSerial = 0;
-  /** The serial of the latest look-up that has ended. */
+  /** The serial of the latest lookup that succeeded or failed. */
   endedSerial = 0;
-  /** Of the latest look-up. */
+  /** The error of the latest lookup, if it failed. */
   fault: Wait | null = null;
-  /** Of the latest list. */
+  /** The bootstrap blocker in the latest list, if any. */
   obstacle: Wait | null = null;
   #serial = 0;
   #askedAt = longAgo;
-  /** When the source last answered, with a list or without. */
+  /** Time at which the discovery source last returned a list or "no such name". */
   #answeredAt = longAgo;
   #failures = 0;
 
@@ -33,12 +36,15 @@ export class LookUps {
     return this.#askedAt + Math.max(usualMs, restMs);
   }
 
-  /** A voter may have come and gone in such a time (rule 13.5). */
+  /** Returns whether this peer has had no list for long enough to miss a voter (rule 13.5). */
   isBlind(now: number): boolean {
     return now - this.#answeredAt > blindMs;
   }
 
-  /** One failure must not end a founding, or a source that fails often would allow none. */
+  /**
+   * Returns whether the lookups permit a bootstrap. A single failure is tolerated, because an
+   * unreliable discovery source would otherwise prevent every bootstrap.
+   */
   allowsFounding(now: number): boolean {
     const isStale = this.fault !== null && now - this.#answeredAt > freshMs;
     return this.obstacle === null && this.listSerial > 0 && !isStale;
@@ -56,7 +62,7 @@ export class LookUps {
     this.obstacle = obstacle ? { code: 'not-listed', obstacle } : null;
   }
 
-  /** @param isEmpty whether the source knows no such name. That is an answer */
+  /** @param isEmpty whether the source reported "no such name", which counts as a response */
   onFailure(now: number, detail: string, isEmpty = false): void {
     this.endedSerial = this.#serial;
     this.fault = { code: 'no-list', detail };
@@ -66,7 +72,7 @@ export class LookUps {
     this.listSerial = 0;
   }
 
-  /** Keeps only the look-up that is under way. */
+  /** Forgets the lookup results, but not the lookup in flight. */
   clear(): void {
     this.listSerial = 0;
     this.fault = null;

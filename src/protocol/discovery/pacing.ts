@@ -1,6 +1,7 @@
 /**
- * Decides when discovery sends its questions and lookups. Nothing here affects exclusion: the
- * conditions in founding.ts require answers, and a late answer only delays or restarts a bootstrap.
+ * Decides when discovery sends its queries and lookups. Nothing here affects mutual exclusion: the
+ * conditions in founding.ts require responses, and a late response only delays or restarts a
+ * bootstrap.
  */
 
 import type { Contact, Contacts } from './contacts.ts';
@@ -11,7 +12,7 @@ import { type Platform, pollMs, quickPollMs } from './platform.ts';
 import type { Role } from './role.ts';
 import type { Survivors } from './survivors.ts';
 
-/** What pacing may read of `Discovery`. */
+/** The part of the `Discovery` state that pacing may read. */
 export interface PacingView {
   readonly platform: Platform;
   readonly own: OwnState;
@@ -21,7 +22,7 @@ export interface PacingView {
   readonly survivors: Pick<Survivors, 'isAt'>;
   /** The time since this peer was created. */
   readonly ageMs: number;
-  /** The serial at which the work of a closing peer had finished. */
+  /** The serial number at which this peer, while closing, finished its work. */
   readonly leavingSerial: number;
   readonly hasHadQuorum: boolean;
   readonly isPolling: boolean;
@@ -32,23 +33,27 @@ export interface PacingView {
 
 export interface DueQuestions {
   readonly due: readonly Contact[];
-  /** The times at which more questions may become due. */
+  /** The times at which more queries may become due. */
   readonly wakeTimes: readonly number[];
 }
 
-/** A firewall may drop the dials to many extra addresses. They must delay nothing (rule 13.4). */
+/**
+ * Returns the queries that are due. Extra addresses have a separate dial limit, because a firewall
+ * may drop all dials to them, and that must not delay the listed addresses (rule 13.4).
+ */
 export function questionsDue(view: PacingView, contacts: readonly Contact[]): DueQuestions[] {
   const { now } = view.own;
   const listed = contacts.filter((it) => !view.contacts.isExtra(it, now));
   const extra = contacts.filter((it) => view.contacts.isExtra(it, now));
-  // Each peer leads until it has met an older one, and hundreds must not dial all at once.
+  // Require a result from every listed address first. Each peer tries to bootstrap until it finds
+  // an older one, and hundreds of peers must not all dial concurrently.
   const isFounder = view.role === 'founding' && listed.every((it) => it.result !== null);
-  // Only one peer of a host gathers, and each round of dials costs it several turns.
+  // Only one peer per host gathers locks, and each batch of dials takes several event loop turns.
   const isGathering = view.founding.isAnnounced && view.platform.carriesLocks;
   return [dueAmong(view, listed, isGathering), dueAmong(view, extra, isFounder)];
 }
 
-/** @param isUrgent whether the first dial to each address begins at once */
+/** @param isUrgent whether the first dial to each address starts regardless of the dial limit */
 function dueAmong(view: PacingView, contacts: readonly Contact[], isUrgent: boolean): DueQuestions {
   const { now } = view.own;
   const idle = contacts.filter(({ question }) => question === null);
@@ -58,7 +63,7 @@ function dueAmong(view: PacingView, contacts: readonly Contact[], isUrgent: bool
   const due = ready.filter((contact) => {
     return (isUrgent && contact.result === null) || !needsDial(contact) || dials-- > 0;
   });
-  // A dial that becomes slow may let a waiting one begin.
+  // Wake when a dial becomes slow, because a waiting dial may then start.
   if (dials < 0) {
     for (const { askedAt, question } of contacts) if (question) wakeTimes.push(askedAt + dialMs);
     if (due.length > 0) wakeTimes.push(now + dialMs);
@@ -66,7 +71,10 @@ function dueAmong(view: PacingView, contacts: readonly Contact[], isUrgent: bool
   return { due, wakeTimes };
 }
 
-/** A closing voter and an announced bootstrap need new answers, so they ask at once, and often. */
+/**
+ * Returns when to query a contact next. A closing voter and an announced bootstrap need new
+ * responses, so they query immediately and often.
+ */
 function nextQuestionAt(view: PacingView, contact: Contact): number {
   const { founding, leavingSerial, own, survivors } = view;
   const { askedAt, result } = contact;
@@ -74,14 +82,17 @@ function nextQuestionAt(view: PacingView, contact: Contact): number {
     if ((result?.serial ?? 0) <= leavingSerial) return askedAt;
     if (contact.report !== null) return askedAt + quickPollMs;
   }
-  // Jobs wait for the records of an unlinked survivor, until its address refuses (rule 14.7).
+  // Jobs wait for an unlinked survivor's records until its address refuses (rule 14.7).
   if (own.hasQuorum && survivors.isAt(contact.address)) return askedAt + quickPollMs;
   if (!founding.isAnnounced) return askedAt + questionMs(view);
   if (founding.needsAnswerOf(contact)) return askedAt;
   return askedAt + (founding.hasResigned(contact, own.gathered) ? questionMs(view) : quickPollMs);
 }
 
-/** The guide asks this peer anyway, and its question tells as much as its answer. */
+/**
+ * Returns when to query the one peer that this peer relies on. That peer queries this one anyway,
+ * and a query carries the same report as a response.
+ */
 export function askGuideAt(view: PacingView, guide: Contact): number {
   return guide.heardAt + 1.5 * questionMs(view) + backoffMs(view);
 }
@@ -90,11 +101,11 @@ function questionMs(view: PacingView): number {
   return Math.min(pollMs, lookUpMs(view));
 }
 
-/** The interval between two lookups. */
+/** Returns the interval between two lookups. */
 export function lookUpMs(view: PacingView): number {
   const { ageMs, contacts, own, platform, role } = view;
   if (!view.isPolling) {
-    // A member only waits to be listed, which becomes less likely with its age (rule 13.2).
+    // A member is only waiting to be listed, which becomes less likely over time (rule 13.2).
     const msMax = view.isUnlistable ? platform.obstacleLookUpMsMax : platform.memberLookUpMsMax;
     return Math.min(msMax, pollMs + Math.floor(ageMs / 8));
   }
@@ -104,7 +115,10 @@ export function lookUpMs(view: PacingView): number {
   return Math.max(platform.lookUpMs(peer), backoffMs(view));
 }
 
-/** A new peer that waits long is on a busy host, and its polls make that worse (rule 13.17). */
+/**
+ * Returns the minimum poll interval of a new peer in single-host mode. A long wait indicates a busy
+ * host, and polling would add to the load (rule 13.17).
+ */
 function backoffMs({ ageMs, hasHadQuorum, platform }: PacingView): number {
   return platform.carriesLocks && !hasHadQuorum ? Math.min(pollMs, Math.floor(ageMs / 3)) : 0;
 }

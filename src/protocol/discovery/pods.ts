@@ -1,55 +1,65 @@
 /**
- * Decides what the state of each pod means for discovery (rules 13.18 to 13.20). The real source
- * and the simulator both ask here. Any status may be late, but those of one pod keep their order.
+ * Converts Kubernetes pod statuses into a lookup result (rules 13.18 to 13.20). Both the real
+ * discovery source and the simulator use it. Any status may be late, but each pod's statuses arrive
+ * in order.
  */
 
 import type { Answer } from './own-state.ts';
 
-/** What the API knows of a pod that has not ended. Times are by the wall clock of their writer. */
+/**
+ * The API's view of a pod that has not terminated. Each time comes from the wall clock of the
+ * component that wrote it.
+ */
 export interface Pod {
   readonly name: string;
   readonly node?: string | undefined;
-  /** The availability zone of its node. */
+  /** The availability zone of the pod's node. */
   readonly zone?: string | undefined;
-  /** What replaces it in a rollout, such as `Deployment billing`. A Job does not count. */
+  /**
+   * The workload whose rolling update replaces the pod, such as `Deployment billing`. A Job does
+   * not count.
+   */
   readonly workload?: string | undefined;
-  /** The first has the `podIP`. A second has the other IP version. */
+  /** The address with the `podIP`, followed by one with the other IP version, if any. */
   readonly addresses: readonly string[];
-  /** Of the container that declares the port; `null` if none does. */
+  /** The state of the container that declares the port, or `null` if none does. */
   readonly container: ContainerState | null;
-  /** The latest start of any container that runs. The status is at least that new. */
+  /** The latest start time of any running container. The status is at least that recent. */
   readonly startedAt?: number | undefined;
-  /** The end of its grace period, if it is Terminating. */
+  /** The end of the pod's grace period, if it is Terminating. */
   readonly deletedAt?: number | undefined;
 }
 
-/** `restarted`: it runs after a crash, and has not passed a readiness probe. */
+/**
+ * `restarted` means that the container runs after a crash, and has not passed a readiness probe.
+ */
 export type ContainerState = 'running' | 'restarted' | 'stopped';
 
-/** The peer that has asked. */
+/** The peer that listed the pods. */
 export interface PodReader {
-  /** One of the pods; `undefined` if the selector does not match. */
+  /** The peer's own pod, or `undefined` if the selector does not match it. */
   readonly pod: Pod | undefined;
-  /** When its container started, at the earliest. */
+  /** The earliest time at which the peer's container can have started. */
   readonly startedAt: number;
-  /** When it asked. */
+  /** Wall clock time of the lookup. */
   readonly wall: number;
 }
 
-/** The API drops the fractions of a second. */
+/** Precision of the API's timestamps, which are truncated to whole seconds. */
 const roundingMs = 1_000;
 
-/** The API server ends each request after this time, so no status is on its way for longer. */
+/** The API server's request timeout, and thus the longest that a status can be in transit. */
 export const requestMsMax = 60_000;
 
-/** For how long a restart explains a refusal. */
+/** How long after a container restart the restart can explain a refused connection. */
 const bootMsMax = 60_000;
 
 export function judgePods(pods: readonly Pod[], reader: PodReader): Answer {
   const own = reader.pod;
   const listed = listedOf(pods);
   const list = [...listed];
-  // Pods with `hostNetwork` share an address, and an ending pod may show that of a new one.
+  // Several pods can have one address: `hostNetwork` pods share it, and a terminating pod may still
+  // show the address of a new one.
   const whereAll = (test: (pod: Pod) => boolean): readonly string[] => {
     const others = listedOf(pods.filter((pod) => !test(pod)));
     return list.filter((address) => !others.has(address));
@@ -74,21 +84,28 @@ function listedOf(pods: readonly Pod[]): ReadonlySet<string> {
 }
 
 /**
- * Whether the status is still that of an earlier container. The news of its end is then on the way,
- * and would hide this peer from a founder. So this peer must get no vote yet (rule 13.19).
+ * Returns whether the reader's pod status still describes an earlier container. That container's
+ * "stopped" status is then still to come, and would hide this peer from a bootstrapping peer, so
+ * this peer must not get a vote yet (rule 13.19).
  */
 function isStale({ pod, startedAt, wall }: PodReader): boolean {
   if (pod?.startedAt === undefined || wall > startedAt + requestMsMax) return false;
   return pod.startedAt + roundingMs < startedAt;
 }
 
-/** Only the older of two pods excuses the other, so a firewall lets at most one found (13.19). */
+/**
+ * Returns whether a recent restart explains a pod's refusal. Only the older of two pods accepts
+ * this explanation, so at most one of them bootstraps behind a firewall (rule 13.19).
+ */
 function isBooting({ container, startedAt = -Infinity }: Pod, reader: PodReader): boolean {
   if (container !== 'restarted' || reader.wall > startedAt + bootMsMax) return false;
   return startedAt > (reader.pod?.startedAt ?? -Infinity);
 }
 
-/** Whether no lasting pod would have the port, after a rollout of that workload has dropped it. */
+/**
+ * Returns whether this workload owns all the long-running pods that declare the port. None would
+ * remain after a rolling update that drops the port.
+ */
 function hasAllPorts(workload: string | undefined, pods: readonly Pod[]): boolean {
   const lasting = pods.filter((pod) => pod.container !== null && pod.workload !== undefined);
   return lasting.length > 0 && lasting.every((pod) => pod.workload === workload);

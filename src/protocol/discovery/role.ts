@@ -1,16 +1,16 @@
-/** The roles of a peer in discovery. */
+/** The roles that a peer can take while it looks for a mesh. */
 
-/** What a peer does to get a quorum (rule 13.4). The first role that fits applies. */
+/** What a peer is doing to get a quorum (rule 13.4). The first matching role applies. */
 export type Role =
-  /** It has a quorum, or is hidden. A voter with a quorum still asks the unlinked addresses. */
+  /** The peer has a quorum or is hidden. A voter with a quorum still queries unlinked addresses. */
   | 'none'
-  /** Another peer has a quorum. This peer asks that peer. */
+  /** Another peer has a quorum, and this peer queries it. */
   | 'joining'
-  /** A peer ahead in line leads. This peer asks that peer, and younger peers may follow in turn. */
+  /** The peer follows and queries a peer ahead in line. Younger peers may follow it in turn. */
   | 'following'
-  /** Its list lets it found. It asks all addresses, and younger peers may follow it. */
+  /** The peer is bootstrapping. It queries all addresses, and younger peers may follow it. */
   | 'founding'
-  /** It cannot found, but is first in line. So it asks all addresses. */
+  /** The peer cannot bootstrap but is first in line, so it queries all addresses. */
   | 'searching'
-  /** It cannot found, and asks the first peer in line. */
+  /** The peer cannot bootstrap, and queries the first peer in line. */
   | 'waiting';

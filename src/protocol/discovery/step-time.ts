@@ -1,4 +1,7 @@
-/** How long a bootstrap waits for optional steps of other peers. It does not affect exclusion. */
+/**
+ * Decides how long a single-host bootstrap waits for optional steps of other peers, such as sending
+ * their waiting claims. Nothing here affects mutual exclusion.
+ */
 
 import type { PeerId } from '../model/ids.ts';
 import type { Contact } from './contacts.ts';
@@ -6,10 +9,14 @@ import type { Contact } from './contacts.ts';
 const stepMsMin = 250;
 const stepMsMax = 5_000;
 
-/** How often a bootstrapping peer checks for links, while it waits for claims. */
+/** Number of times that a bootstrapping peer checks for new links while it waits for claims. */
 const linkPolls = 25;
 
-/** @param sinceAnnouncementMs how long the required steps took, which shows how busy the host is */
+/**
+ * Returns the step time: how long to wait for an optional step (rule 13.17).
+ *
+ * @param sinceAnnouncementMs how long the required steps took, which shows how busy the host is
+ */
 export function stepMsAfter(sinceAnnouncementMs: number): number {
   return Math.min(stepMsMax, Math.max(stepMsMin, 2 * sinceAnnouncementMs));
 }
@@ -22,9 +29,10 @@ interface Gathering {
 }
 
 /**
- * If the bootstrapping peer is a script, its exit ends the mesh, so other claims must come first.
+ * Delays the opening until the other peers' claims have arrived. Those claims must come first,
+ * because a bootstrapping peer that is a short script destroys the mesh when it exits.
  *
- * @returns when to check again; `null` to open now
+ * @returns when to check again, or `null` to open now
  */
 export function delayOpeningUntil(
   { contacts, gathered, holdsLocks, now }: Gathering,
@@ -34,7 +42,7 @@ export function delayOpeningUntil(
     ({ report }) => report?.holdsLocks === false && !gathered.includes(report.id),
   );
   if (!lacksClaims) return null;
-  // A carried lock may have no time to spare.
+  // A carried-over lock may be close to its deadline.
   const isUrgent = holdsLocks || contacts.some(({ report }) => report?.holdsLocks);
   const linkMs = stepMsAfter(isUrgent ? 0 : readyAt - announcedAt);
   return now >= readyAt + linkMs ? null : now + Math.ceil(linkMs / linkPolls);

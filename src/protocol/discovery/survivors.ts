@@ -1,10 +1,10 @@
-/** The peers of earlier meshes, which may bring records to a founder (rule 14.7). */
+/** Tracks the peers of earlier meshes, which may have records for a new mesh (rule 14.7). */
 
 import type { PeerId } from '../model/ids.ts';
 import { type Result, showsEnd } from './report.ts';
 
 export class Survivors {
-  /** A peer whose port is in use has no address. */
+  /** Each survivor's address, or `null` if its port is in use. */
   readonly #addresses = new Map<PeerId, string | null>();
 
   get ids(): readonly PeerId[] {
@@ -19,7 +19,10 @@ export class Survivors {
     return [...this.#addresses.values()].includes(address);
   }
 
-  /** The new mesh would wait a lease for the records of a peer that has ended. */
+  /**
+   * Removes and returns the survivors that a query result shows to have exited. The new mesh would
+   * otherwise wait a lease for their records.
+   */
   takeEnded(address: string, result: Result): readonly PeerId[] {
     const ended = this.ids.filter(
       (id) => this.#addresses.get(id) === address && showsEnd(result, id),
