@@ -1,7 +1,8 @@
 /**
- * How far ahead a hybrid clock may be: `maxClockAhead` beyond this machine's wall clock, or beyond
- * the clock that more than half of the voters have reached, if those are further than that (rule
- * 2.1). So one broken clock carries no other peer along, however often it jumps.
+ * Detects hybrid clocks that are too far ahead (rule 2.1). The bound is `maxClockAhead` past this
+ * machine's wall clock. If more than half of the voters have exceeded that, the bound is measured
+ * from the clock value that they have reached. A single broken clock therefore cannot drag other
+ * peers along, however often it jumps.
  */
 
 import { aheadMs, greater, noStamp, stampAfter, stampAt } from '../model/clock.ts';
@@ -21,7 +22,7 @@ export interface ClocksSeen {
 export class ClockBound {
   readonly #options: CoreOptions;
   readonly #voters: VoterSet;
-  /** The clock in the last frame of each voter, even if that frame closed the link. */
+  /** The clock value in each voter's latest frame, even if that frame closed the link. */
   shown: Map<PeerId, Stamp> = new Map();
 
   constructor(options: CoreOptions, voters: VoterSet) {
@@ -30,9 +31,9 @@ export class ClockBound {
   }
 
   /**
-   * Finds a clock that is too far ahead: the sender's, or this peer's own. It blames its own only
-   * if N − q + 1 voters are within the bound, because then no token beyond the bound can have been
-   * granted (rule 7.6).
+   * Checks whether the sender's clock or this peer's own is too far ahead. It reports its own clock
+   * only if N − q + 1 voters are within the bound, because no token beyond the bound can then have
+   * been granted (rule 7.6).
    */
   judge({ peer, theirs, ours, wall }: ClocksSeen): ClockAhead | undefined {
     const { id, maxClockAheadMs } = this.#options;
@@ -47,14 +48,16 @@ export class ClockBound {
     return { type: 'clock-ahead', peer: id, aheadMs: aheadMs(ours, wall) };
   }
 
-  /** Call this before `judge`, because the sender counts towards the majority. */
+  /**
+   * Records a voter's clock. Call it before `judge`, since the sender counts toward the majority.
+   */
   remember(voter: PeerId, clock: Stamp): void {
     if (!this.#voters.has(voter)) return;
     if (this.shown.set(voter, clock).size <= this.#voters.all.length) return;
     for (const peer of this.shown.keys()) if (!this.#voters.has(peer)) this.shown.delete(peer);
   }
 
-  /** The greatest clock that more than half of the voters have reached. */
+  /** Returns the greatest clock value that more than half of the voters have reached. */
   #reachedByMost(ours: Stamp): Stamp {
     const { id } = this.#options;
     const { voters } = this.#voters.inForce;

@@ -1,6 +1,6 @@
 /**
- * The links of a node. It gathers messages into one frame for each link and turn, checks arriving
- * frames, and gives up links that are silent or broken (section 3, rule 6.2).
+ * Manages a node's links. It batches messages into one frame per link and turn, validates incoming
+ * frames, and closes unresponsive or faulty links (protocol section 3, rule 6.2).
  */
 
 import type { NodeContext } from '../coordinator/node-context.ts';
@@ -30,9 +30,9 @@ export interface LinksSnapshot {
 
 export class LinkTable {
   readonly byPeer: Map<PeerId, Link> = new Map();
-  /** No link needs `keepAlive` before this time. A frame does not update it. */
+  /** Earliest time at which a link can need `keepAlive`. Frames do not update it. */
   dueAt: number = Infinity;
-  /** Whether all unsent messages wait for full connections (rule 3.6). */
+  /** Whether all unsent messages are waiting on connections whose buffers are full (rule 3.6). */
   #isHeldBack = false;
   readonly #context: NodeContext;
   readonly #onRemoved: (link: Link) => void;
@@ -52,31 +52,35 @@ export class LinkTable {
     return this.#unsent.length > 0;
   }
 
-  /** Whether messages wait only for the end of a turn. */
+  /** Whether there are messages that will be sent at the end of this turn. */
   get isSending(): boolean {
     return this.#unsent.length > 0 && !this.#isHeldBack;
   }
 
-  /** The linked peers of version 2. They cannot acknowledge, so they stop a change (12.13). */
+  /**
+   * Returns the linked version 2 peers. They cannot acknowledge a proposal, so they block
+   * configuration changes (rule 12.13).
+   */
   oldPeers(): PeerId[] {
     return [...this.byPeer.values()].filter(({ isOld }) => isOld).map(({ peer }) => peer);
   }
 
-  /** Whether a message about records reaches a peer now, which may be this one (rule 14.10). */
+  /** Returns whether record messages can reach a peer, which may be this one (rule 14.10). */
   takesRecords(peer: PeerId): boolean {
     const link = this.byPeer.get(peer);
     return peer === this.#context.options.id || (link?.greeted === true && !link.isOld);
   }
 
   /**
-   * Whether a peer may get records unasked. It cannot tell how late the first frames of a link are,
-   * so it must have read one (rule 14.8). Its OFFER brings that echo.
+   * Returns whether a peer can be sent unsolicited records. To compute their age, it needs an
+   * earlier frame on the link for comparison, so it must have echoed one (rule 14.8). That echo
+   * arrives with its OFFER.
    */
   canDateRecords(peer: PeerId): boolean {
     return this.takesRecords(peer) && this.byPeer.get(peer)?.echoReceived !== 0;
   }
 
-  /** The other peers that take records, in the order in which they linked. */
+  /** Returns the other peers that can receive records, in the order in which they linked. */
   recordTakers(countMax: number = Infinity): PeerId[] {
     const peers: PeerId[] = [];
     for (const peer of this.byPeer.keys()) {
@@ -85,7 +89,7 @@ export class LinkTable {
     return peers;
   }
 
-  /** HELLO is the first message on a link (rule 3.1). */
+  /** Adds a link, and queues HELLO as its first message (rule 3.1). */
   add(remote: LinkUp, hello: Hello): Link {
     const link = new Link(remote.peer, remote.incarnation, this.#context.at);
     link.version = remote.version ?? link.version;
@@ -111,18 +115,26 @@ export class LinkTable {
     this.#context.emit({ type: 'unlink', peer, reason });
   }
 
-  /** Drops the message unless the peer has sent HELLO. A new link gets the full state (3.4). */
+  /**
+   * Queues a message, or drops it if the peer has not sent HELLO. Dropping is safe, because a new
+   * link receives the full state (rule 3.4).
+   */
   post(to: PeerId, message: Message): void {
     const link = this.byPeer.get(to);
     if (link?.greeted) this.#queue(link, message);
   }
 
-  /** STATE does not wait for the peer's HELLO (rule 12.2). OFFER is the first answer to it. */
+  /**
+   * Queues STATE or OFFER, except for a version 2 peer. Unlike `post`, it does not check for the
+   * peer's HELLO: STATE may precede it (rule 12.2), and OFFER is the first reply to it.
+   */
   postState(link: Link, message: State | Offer): void {
     if (!link.isOld) this.#queue(link, message);
   }
 
-  /** The other peer may not know a shorter lease yet, so its link keeps the old one (12.8). */
+  /**
+   * Keeps the old lease for link timeouts, since a peer may not know the new one yet (rule 12.8).
+   */
   onLeaseChanged(oldLeaseMs: number): void {
     for (const link of this.byPeer.values())
       link.oldLeaseMs = Math.max(link.oldLeaseMs, oldLeaseMs);
@@ -149,7 +161,7 @@ export class LinkTable {
     if (carriesRecords(message)) link.recordsQueuedAt.push(this.#context.at.now);
   }
 
-  /** @returns the frame's link; `undefined` if the link is gone, or the frame has closed it */
+  /** Accepts a frame. Returns its link, or `undefined` if there is none or the frame closed it. */
   receive(peer: PeerId, frame: Frame): Link | undefined {
     const link = this.byPeer.get(peer);
     if (link === undefined) return undefined;
@@ -163,7 +175,11 @@ export class LinkTable {
     return link;
   }
 
-  /** Notes the clock of a frame, and reports one that is ahead. @returns why the link must end */
+  /**
+   * Validates a frame, records its clock, and reports a clock that is too far ahead.
+   *
+   * @returns the reason to close the link, if any
+   */
   #screen(link: Link, frame: Frame): UnlinkReason | undefined {
     if (frame.sequence !== link.sequenceReceived + 1) return 'sequence';
     const { at, clock, emit } = this.#context;
@@ -180,23 +196,23 @@ export class LinkTable {
       if (isHello !== mustGreet) return 'hello';
       mustGreet = false;
       if (isHello && message.incarnation !== link.incarnation) return 'hello';
-      // A peer's clock has passed each stamp that the peer sends.
+      // No stamp in a message may exceed the sender's own clock.
       if (latestStamp(message) > frame.clock) return 'stamp';
     }
     return mustGreet ? 'hello' : undefined;
   }
 
-  /** Sends an empty frame at the end of the turn if the peer needs a newer echo (rule 6.2). */
+  /** Schedules a frame for the end of the turn if the peer needs a newer echo (rule 6.2). */
   echo(link: Link): void {
     const isOwed = link.owesEcho(this.#context.options.leaseMs);
     if (isOwed && !this.#unsent.includes(link)) this.#unsent.push(link);
   }
 
-  /** Ends a turn with one frame for each link. The messages for a full link wait (rule 3.6). */
+  /** Sends one frame per link at the end of a turn. Messages for a full link wait (rule 3.6). */
   flush(full: readonly PeerId[] = []): void {
     const { leaseMs, limits } = this.#context.options;
     for (const link of this.#unsent) {
-      // The full state on a new link takes fewer messages.
+      // Resending the full state on a new link takes fewer messages than this backlog.
       if (link.unsentCount > limits.claimsMax + limits.entriesMax) this.close(link.peer, 'slow');
     }
     const links = this.#unsent;
@@ -211,7 +227,7 @@ export class LinkTable {
     this.#isHeldBack = this.hasUnsent && this.#unsent.every(({ isFull }) => isFull);
   }
 
-  /** Closes silent links, and sends a frame on idle links (rule 6.2). */
+  /** Closes unresponsive links, and sends a heartbeat on idle ones (rule 6.2). */
   keepAlive(): void {
     const { at, options } = this.#context;
     if (at.now < this.dueAt) return;
@@ -261,7 +277,7 @@ export class LinkTable {
     this.#unsent = unsent.flatMap((peer) => this.byPeer.get(peer) ?? []);
     this.#isHeldBack = isHeldBack;
     this.#updateDueAt();
-    // An early deadline matters too, because a late `wake` shows that the peer was busy (rule 5.7).
+    // Keep an earlier saved `dueAt`, because a late `wake` shows that the peer was busy (rule 5.7).
     this.dueAt = Math.min(this.dueAt, this.#context.at.now + dueInMs);
   }
 }
