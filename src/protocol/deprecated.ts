@@ -1,4 +1,4 @@
-/** The earlier names of renamed types, and types that no code uses any more. */
+/** Deprecated exports of `lockmesh/protocol`: aliases for renamed types, and unused types. */
 
 import type { LeaderReport } from './coordinator/leaders.ts';
 import type { QuerySnapshot } from './coordinator/queries.ts';
@@ -11,7 +11,7 @@ import type { WaitReport } from './model/output.ts';
 import type { LastAnswer } from './voter/entry.ts';
 import type { SetBackSnapshot } from './voter/recovery.ts';
 
-/** @deprecated A round asks all voters at once, so a snapshot has no such part. */
+/** @deprecated Snapshots do not contain this type, because a round contacts all its voters. */
 export interface BareQuorumSnapshot {
   readonly fastest: readonly number[] | null;
   readonly raceInMs: number;
