@@ -1,6 +1,7 @@
 /**
- * Matches the calls of one peer with the runs of one job, if either has no due time. Each call
- * accounts for one recent run of another peer. A call that finds none is a new fire (rule 15.4).
+ * Matches one peer's singleton calls to a job's recorded runs, when the call or the run has no due
+ * time. Each call matches one recent run by a different peer, and is skipped. A call that matches
+ * no run is a new occurrence (rule 15.4).
  *
  *     runs in the record     1   2   3   4
  *     calls of this peer     ✓   ✓   ↑ the next call matches run 3, unless that run is too old
@@ -12,7 +13,7 @@ import { isRound, nowMsMax } from './fire.ts';
 import { dayMs, type JobRecord, numberAt, type RecentRun } from './job-record.ts';
 
 export interface TalliedCall {
-  /** By the monotonic clock. */
+  /** Time of the call, on the monotonic clock. */
   readonly at: number;
   readonly wall: number;
   readonly due: number | null;
@@ -22,49 +23,49 @@ export interface TalliedCall {
   readonly pauses: Pauses;
 }
 
-/** No cron expression fires more often. */
+/** Shortest interval between two occurrences of a cron expression. */
 const secondMs = 1_000;
 
-/** How late the winner's scheduler may have called. A later reading is of another fire. */
+/** Maximum assumed delay of the winner's scheduler. A later run is a different occurrence. */
 const lateMsMax = 10_000;
 
 export class CallTally {
   /** Whether this peer has warned that the callers of this job pass different times. */
   hasWarned = false;
-  /** The calls that wait for the end of a run, and have accounted for none yet. */
+  /** Number of calls that are waiting for a run to finish, and have not matched a run yet. */
   waitingCalls = 0;
-  /** The origin of the record that `#matched` counts in. */
+  /** The `origin` of the record whose run numbers `#matched` refers to. */
   #origin = 0;
-  /** The number of the latest run that a call has accounted for. */
+  /** The number of the latest run that a call has matched. */
   #matched = 0;
-  /** So many runs have been unmatched after each call since `#lagSince`. */
+  /** Minimum number of runs that were left unmatched after each call since `#lagSince`. */
   #lag = 0;
   #lagSince = 0;
 
-  /** Accounts for all runs up to the one with this time, if the record still has that run. */
+  /** Marks all runs up to the one with this time as matched, if the record still contains it. */
   matchTime(record: JobRecord, time: number): void {
     const at = record.runs.findLastIndex((run) => run[1] === time);
     if (at >= 0) this.matchUpTo(record, numberAt(record, at));
   }
 
-  /** Accounts for the oldest recent run that no call has matched. @returns whether there was one */
+  /** Matches the call to the oldest recent, unmatched run. @returns whether there was one */
   matchRecent(record: JobRecord, call: TalliedCall): boolean {
     const { due } = call;
     const isFirstCall = this.#origin !== record.origin;
     const at = record.runs.findIndex((run, index) => {
       const isUnmatched = isFirstCall || numberAt(record, index) > this.#matched;
-      // The run is recent for a call that waits, so that call and this one may trade their runs.
+      // The run counts as recent for a waiting call, so this call may swap runs with that one.
       const isOpen = isUnmatched && (this.waitingCalls > 0 || isRecent(run, call));
       if (due === null) return isOpen;
       if (mayHave(record, run[1])) return isOpen && mayBeTwoReadings(run, due, call.wall);
-      // A scheduler that passes no time has called for this fire when its clock had reached it.
+      // An untimed run is this occurrence if its scheduler called shortly after the due time.
       const lateMs = timeOf(run, call) - due;
       return (
         lateMs >= -nowMsMax && lateMs < (isOpen ? lateMsMax + pausedSince(run, call) : secondMs)
       );
     });
     if (at < 0) return false;
-    // The record has dropped the older runs, which may be as recent as its oldest.
+    // The record may have dropped unmatched runs that are still recent, so advance by only one.
     const next = at === 0 && !isFirstCall ? this.#matched + 1 : Infinity;
     this.matchUpTo(record, Math.min(next, numberAt(record, at)));
     if (isFirstCall) this.matchUpTo(record, lastPastIn(record, call));
@@ -83,8 +84,9 @@ export class CallTally {
   }
 
   /**
-   * A scheduler that makes up for missed fires lowers its lag. Any other has dropped them, and its
-   * peer would skip as many fires once it is the last instance.
+   * Marks unmatched runs as matched once the lag has not shrunk for `remember`. The scheduler has
+   * then dropped those occurrences. If the lag remained, this peer would skip that many occurrences
+   * when it became the last instance.
    */
   #dropSteadyLag(record: JobRecord, call: TalliedCall): void {
     const lag = Math.max(0, record.count - this.#matched - this.waitingCalls);
@@ -100,8 +102,9 @@ export class CallTally {
 }
 
 /**
- * A cron scheduler calls when its own clock shows the due time, so the readings of one fire are
- * close however much the clocks differ. An interval ignores the clock, so the age counts too.
+ * Returns whether the run is recent by its wall clock time or by its age. Cron schedulers call at
+ * the same clock reading on all instances, regardless of skew. Interval timers ignore the wall
+ * clock, so they need the age.
  */
 function isRecent(run: RecentRun, call: TalliedCall): boolean {
   const limitMs = call.rememberMs + pausedSince(run, call);
@@ -109,26 +112,29 @@ function isRecent(run: RecentRun, call: TalliedCall): boolean {
   return call.recordAgeMs + run[0] < limitMs || (byClocksMs < limitMs && byClocksMs > -lateMsMax);
 }
 
-/** The time of a run counts for a day, as a due time does. */
+/** Returns the run's time, or `-Infinity` after a day, because it expires like a due time. */
 function timeOf([ageMs, time]: RecentRun, { recordAgeMs }: TalliedCall): number {
   return recordAgeMs + ageMs < dayMs ? time : -Infinity;
 }
 
-/** Whether two instances may each have passed their own clock for one fire (rule 15.5). */
+/** Returns whether the two times may be local clock readings for one occurrence (rule 15.5). */
 function mayBeTwoReadings([, time, isNow]: RecentRun, due: number, wall: number): boolean {
   if (isNow === 1) return Math.abs(due - wall) <= nowMsMax || Math.abs(due - time) < secondMs;
   return Math.abs(due - time) <= nowMsMax && !isRound(time) && !isRound(due);
 }
 
-/** A scheduler makes its late calls right after a pause. A pause before that excuses nothing. */
+/**
+ * Returns how long this peer was paused since the run. Only recent pauses count, because a
+ * scheduler makes its late calls right after a pause.
+ */
 function pausedSince([ageMs]: RecentRun, call: TalliedCall): number {
   const { at, pauses, recordAgeMs, rememberMs } = call;
   return pauses.since(Math.max(at - recordAgeMs - ageMs, pauses.before(at, rememberMs)));
 }
 
 /**
- * The number of the latest run for which no later call of this peer can come. Such a call does come
- * if the winner's clock is ahead, or if the scheduler makes up for a pause.
+ * Returns the number of the latest run that this peer's scheduler will not call for again. It may
+ * still call for later runs, if the winner's clock is ahead or if it is catching up after a pause.
  */
 function lastPastIn(record: JobRecord, call: TalliedCall): number {
   const isPast = (run: RecentRun): boolean =>

@@ -1,4 +1,4 @@
-/** The differences between the cron expressions of Unix, Spring, Quartz and AWS EventBridge. */
+/** Converts Unix, Spring, Quartz and AWS EventBridge cron expressions to patterns for croner. */
 
 import { describeValue } from '../api/words.ts';
 import { refuse } from '../options/checks.ts';
@@ -12,7 +12,7 @@ export interface CronExpression {
 
 const act = 'schedule';
 
-/** croner would also take a date, or a field for the year. Such a schedule would end. */
+/** Excludes dates and year fields. croner accepts them, but such a schedule would end. */
 const cronShape = /^(@\w+|[^\s:]+(\s+[^\s:]+){4,5})$/;
 
 /** A number after `#` or `/` is a count, not a weekday. */
@@ -45,7 +45,7 @@ export function expressionOf(when: unknown): CronExpression {
   return isAws(fields) ? fromAws(fields) : { pattern, sunday: 0 };
 }
 
-/** AWS requires `?` as the day or the weekday. Other dialects have the hour and the month there. */
+/** Detects AWS by its required `?` day or weekday. In other dialects, these are hour and month. */
 function isAws(fields: readonly string[]): boolean {
   return fields.length === 6 && (fields[2] === '?' || fields[4] === '?');
 }
@@ -62,7 +62,8 @@ function fromAws(fields: readonly string[]): CronExpression {
   if (year !== '*') reject('the year must be "*"');
   if (fields.filter((field) => field === '?').length > 1) reject('only one field may be "?"');
 
-  // croner lacks two AWS forms: hours that wrap around midnight, and L alone for Saturday.
+  // Rewrite two AWS forms that croner does not support: hour ranges that wrap around midnight, and
+  // a lone L for Saturday.
   const hours = hour.split(',').map((range) => {
     const [, from, to] = /^(\d+)-(\d+)$/.exec(range) ?? [];
     return Number(from) > Number(to) ? `${from}-23,0-${to}` : range;
@@ -72,10 +73,11 @@ function fromAws(fields: readonly string[]): CronExpression {
 }
 
 /**
- * Quartz and Spring both use `?`, but weekday 1 is Sunday in Quartz and Monday in Spring.
+ * Checks for an ambiguous weekday number. Quartz and Spring both use `?`, but weekday 1 is Sunday
+ * in Quartz and Monday in Spring.
  *
  * @param when a value that `timetableOf` has accepted
- * @returns the text of a warning, or `null` if the weekday is unambiguous
+ * @returns the warning message, or `null` if the weekday is unambiguous
  */
 export function ambiguityOf(when: unknown): string | null {
   if (typeof when !== 'string' || !when.includes('?')) return null;

@@ -1,12 +1,12 @@
 /**
- * Decides whether one call runs its fire. One call takes the lock of the fire's record for a
- * moment, and writes its run before the work starts. A lock would end with its process, but the
- * record stays, so a late call skips the fire too (rule 15.1).
+ * Decides whether a singleton call runs its occurrence or skips it. The winning call briefly locks
+ * the occurrence's record, and writes its run there before the work starts. Unlike a lock, the
+ * record outlives the process, so a late call also skips the occurrence (rule 15.1).
  *
- *     try the lock ─▶ read ──the fire is new──▶ take the run's locks ─▶ write ─▶ unlock ─▶ work
+ *     try the lock ─▶ read ──not yet recorded──▶ take the run's locks ─▶ write ─▶ unlock ─▶ work
  *        │             ▲
- *        │             └── wait for the lock ◀──the fire is new──┐
- *        └──busy──▶ wait for a shared lock ─▶ read ──────────────┴──it has run──▶ skip
+ *        │             └── wait for the lock ◀─not yet recorded──┐
+ *        └──busy──▶ wait for a shared lock ─▶ read ──────────────┴──recorded──▶ skip
  */
 
 import type { Recorded } from '../../protocol/model/output.ts';
@@ -21,10 +21,10 @@ import { claimOn, type JobContext, withLock } from './record-access.ts';
 import { recordName } from './record-names.ts';
 import { type Run, type RunLocks, startRun, type Taken } from './run.ts';
 
-/** `null` skips the fire. A text is the name of a lock that must end first. */
+/** The started run, `null` to skip the occurrence, or the name of a lock to wait for first. */
 export type Decided = Run | null | string;
 
-/** The lock of a peer that has crashed ends within so many leases. */
+/** Maximum wait for a crashed peer's lock to expire, in lease periods. */
 const waitLeases = 1.25;
 
 /** What a call needs if it wins. `onRun` starts the work. */
@@ -46,14 +46,14 @@ export class Decision {
     this.#onRun = onRun;
   }
 
-  /** @param hasWaited whether the call began earlier, so that a draining peer still serves it */
+  /** @param hasWaited whether the call began earlier, so that a draining peer still accepts it */
   async attempt(hasWaited: boolean): Promise<Decided> {
     const claim = claimOn(this.#call.recordName, this.#call.job.name);
     const tried = this.#context.calls.obtain({ ...claim, patience: 'try', hasWaited }, true);
     const free = await tried.catch((error: unknown) => {
       if (!mayPass(error)) throw error;
     });
-    // The holder has probably won. With a shared lock, the losers learn that together, not in turn.
+    // The holder has probably won. A shared lock lets all losers learn that concurrently.
     if (!free && (await this.#findRun(await this.#waitFor(shared(claim))))) return null;
     return await withLock(
       (attempt) => (attempt === 1 && free) || this.#waitFor(claim),
@@ -62,20 +62,24 @@ export class Decision {
     );
   }
 
-  /** Begins after other calls of this peer. */
+  /** Makes an attempt after `turn`, which settles when this peer's earlier calls are decided. */
   async attemptAfter(turn: Promise<unknown>): Promise<Decided> {
     try {
       await turn;
     } catch (error) {
-      // Otherwise, each call of a long line would wait for one more lease.
+      // Fail now, or each queued call would wait one more lease for a quorum.
       if (error instanceof NoQuorumError && this.#hasWaitedALease) throw error;
     }
-    // Another instance has often run the fire meanwhile. A skip needs no quorum (rule 15.11).
+    // A different instance has often run the occurrence by now. Skipping it needs no quorum, so the
+    // local copy is enough (rule 15.11).
     const copy = this.#context.records.unlockedCopy(this.#call.recordName);
     return copy !== null && this.#call.matchIn(copy) ? null : await this.attempt(true);
   }
 
-  /** The holder of that lock may have crashed or be closing, and would not run the fire (15.10). */
+  /**
+   * Waits for a lock to be free, and tries again. The call cannot simply skip the occurrence,
+   * because the holder may have crashed or be closing, and would not run it (rule 15.10).
+   */
   async attemptAfterEndOf(lockName: string): Promise<Run | null> {
     const { calls, mesh, runtime } = this.#context;
     const claim = { ...shared(claimOn(lockName, this.#call.job.name)), hasWaited: true };
@@ -90,7 +94,10 @@ export class Decision {
     return this.#call.isOvertaken ? null : this.#skip('overlap');
   }
 
-  /** Reads under a shared lock. If the result is in doubt, the call takes the lock alone. */
+  /**
+   * Reads the record under a shared lock, and returns whether the call must be skipped. After
+   * `false`, which includes an inconclusive read, the caller checks again under the exclusive lock.
+   */
   async #findRun(lock: HeldLock): Promise<boolean> {
     try {
       const { record } = await this.#context.records.read(lock, this.#call.recordName);
@@ -103,7 +110,7 @@ export class Decision {
     }
   }
 
-  /** No other call reads or writes the record while this call has its lock. */
+  /** Decides the call under the record's exclusive lock, which keeps all other calls out. */
   async #decide(lock: HeldLock): Promise<Decided> {
     const { recordName, start } = this.#call;
     const read = await this.#context.records.read(lock, recordName);
@@ -112,7 +119,7 @@ export class Decision {
     return await (read.hasOldPeer ? this.#winBesideOldPeer(lock, read) : this.#win(lock, read));
   }
 
-  /** Also reports each verdict that the program should know of. */
+  /** Evaluates the record, and warns or throws if the application needs to know the verdict. */
   async #judge(record: StoredRecord | null, lock: HeldLock): Promise<Verdict> {
     const { fire, job, tally } = this.#call;
     const verdict = await this.#call.judge(record, lock);
@@ -125,40 +132,47 @@ export class Decision {
     return verdict;
   }
 
-  /** The locks come before the write, because a recorded fire that cannot start is lost. */
+  /**
+   * Acquires the run's locks, and then records and starts it. The locks come first, because an
+   * occurrence that is recorded but cannot start is lost.
+   */
   async #win(lock: HeldLock, read: Recorded): Promise<Decided> {
     const { fire, job, lockName } = this.#call;
-    // Runs without a time share a lock, so they overlap only on one peer, where the scheduler can
-    // prevent that (rule 15.10). A job that never overlaps has a lock for that already.
+    // Untimed runs share a lock, so they overlap only within one peer, whose scheduler can prevent
+    // that (rule 15.10). A job with `overlap: false` already has a job-wide lock.
     const isUntimed = fire.kind === 'untimed';
     const name = isUntimed ? recordName('run', job.name) : lockName;
     const taken = await this.#locks.take(this.#call, isUntimed && !job.overlap ? null : name);
-    // `null`: another run has the lock, so nothing is recorded.
-    // The work of a text may outlast its record, and is still the same fire.
+    // A different run holds the lock, so record nothing. With a string ID, that run is this same
+    // occurrence, whose work has outlasted its record.
     if (taken === null) return fire.kind === 'text' ? null : name;
     return await this.#recordAndStart(lock, read, taken);
   }
 
-  /** An old peer has no records. It knows of a fire only while the fire's lock is held (15.8). */
+  /**
+   * Starts a new occurrence in a mesh with a version 2 peer. Such a peer stores no records, and
+   * detects an occurrence only while the occurrence's lock is held (rule 15.8).
+   */
   async #winBesideOldPeer(lock: HeldLock, read: Recorded): Promise<Run | null> {
     const { fire, lockName } = this.#call;
     const taken = await this.#locks.take(this.#call, lockName);
     if (taken === null && fire.kind === 'untimed') return null;
-    // A fire that the old peer has run is recorded too, because that peer's lock will end.
+    // Record the occurrence even if the version 2 peer ran it, because its lock is temporary.
     return await this.#recordAndStart(lock, read, taken);
   }
 
   /**
-   * Writes the call's run at a quorum. After an error, the locks of the run are released. No
-   * `await` may follow the last check, because other work could close the peer there (rule 15.1).
+   * Writes the call's run to a quorum and starts it, or releases the run's locks on an error. No
+   * `await` may follow the last lock check, because other code could then close the peer before the
+   * work starts (rule 15.1).
    */
   async #recordAndStart(lock: HeldLock, read: Recorded, taken: Taken | null): Promise<Run | null> {
-    // If the voters keep no records, the fire's lock alone decides (rule 15.8).
+    // If the voters store no records, the occurrence's lock alone decides (rule 15.8).
     if (read.outcome === 'old-voters') return taken && this.#start(lock, read, taken);
     const { records } = this.#context;
     const call = this.#call;
     call.tokens.push(lock.token);
-    // A closing peer keeps the record's lock meanwhile, and can still take the run back.
+    // This makes a closing peer keep the record's lock, so that it can still undo the write.
     lock.grant.beginWork();
     try {
       const content = await call.addRun(read.record, lock);
@@ -167,7 +181,8 @@ export class Decision {
       taken?.main?.lock.throwIfLost();
       call.onWritten();
     } catch (error) {
-      // This peer starts no more work, so another instance must find the fire new (rule 15.1).
+      // A closing peer starts no work, so undo the write. A different instance can then run the
+      // occurrence (rule 15.1).
       const takesBack = error instanceof PeerClosedError && !call.hasOwnRun(read.record);
       taken?.end();
       if (takesBack) await this.#takeBack(lock, read);
@@ -178,29 +193,35 @@ export class Decision {
     return taken && this.#start(lock, read, taken);
   }
 
-  /** Waits for a quorum, because the next holder's read could overtake the write (rule 15.1). */
+  /**
+   * Restores the previous record. It waits for a quorum, because the next holder's read could
+   * otherwise overtake this write (rule 15.1).
+   */
   async #takeBack(lock: HeldLock, { record }: Recorded): Promise<void> {
     const call = this.#call;
     try {
       await this.#context.records.writeThroughClose(lock, call.recordName, call.unchanged(record));
     } catch {
-      // The peer has stopped waiting. The call rejects for the close in any case.
+      // The closing peer has stopped waiting. The call rejects with `PeerClosedError` anyway.
     }
   }
 
   #start(ofRecord: HeldLock, read: Recorded, { end, main, ofFire }: Taken): Run | null {
     const call = this.#call;
     if (read.hasOldPeer) ofFire?.rememberFor(call.job.rememberMs);
-    // The work may block the event loop, and the losers wait for this lock.
+    // Release first, because the losers are waiting and the work may block the event loop.
     void ofRecord.release();
     if (main !== null)
       return startRun(this.#context, call, { lock: main.lock, end, onRun: this.#onRun });
-    // The fire stays recorded, so that no other instance runs it a moment later (rule 15.6).
+    // The occurrence stays recorded, so that no other instance runs it a moment later (rule 15.6).
     end();
     return this.#skip('overlap');
   }
 
-  /** For a fire that may run on no instance. A call that has only lost is skipped in silence. */
+  /**
+   * Skips an occurrence and warns, because it might run on no instance. A call that merely lost to
+   * a different instance is skipped without a warning.
+   */
   #skip(reason: Skip): null {
     const { fire, job } = this.#call;
     const { runtime, warner } = this.#context;
@@ -209,7 +230,7 @@ export class Decision {
     return null;
   }
 
-  /** Waits for a holder, also for one that has crashed. Waits a lease for a quorum. */
+  /** Waits for the lock, even behind a crashed holder. Without a quorum, fails after a lease. */
   async #waitFor(claim: ClaimRequest): Promise<HeldLock> {
     const { calls, mesh } = this.#context;
     for (;;) {
@@ -226,7 +247,7 @@ export class Decision {
     return runtime.monotonic() - this.#call.start.at > mesh.options.leaseMs;
   }
 
-  /** Whether an older peer's lock on the fire may have ended since the call (rule 15.8). */
+  /** Whether a version 2 peer may have released the occurrence's lock by now (rule 15.8). */
   get #isLate(): boolean {
     const { job, start } = this.#call;
     const { mesh, options, runtime } = this.#context;
@@ -239,7 +260,7 @@ function shared(claim: ClaimRequest): ClaimRequest {
   return { ...claim, resources: sharedOnly(claim.resources) };
 }
 
-/** After a lost lock or a missing quorum, the next claim may succeed. */
+/** Returns whether the error may be temporary, so that the next claim could succeed. */
 function mayPass(error: unknown): boolean {
   return error instanceof LockLostError || error instanceof NoQuorumError;
 }

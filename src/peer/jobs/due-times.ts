@@ -1,7 +1,8 @@
 /**
- * The due times for which a job has run (rule 15.3). Times with equal steps form one series, so a
- * regular job needs a few bytes for any number of fires. Each call reads the job's record, so that
- * has only the latest series. The others move to pages, which are records that expire.
+ * Tracks the due times for which a job has already run (rule 15.3). Evenly spaced times form a
+ * series, so a regular job needs only a few bytes for any number of occurrences. Every call reads
+ * the job's record, so it contains only the latest series. Older series move to pages, which are
+ * separate records that expire.
  *
  *     the job's record ──its older series───▶ a page ──over a day later──▶ forgotten
  *                                               └──no room──▶ only their range is known
@@ -11,44 +12,47 @@ import type { RecordContent } from '../../protocol/model/record.ts';
 import { OverloadedError } from '../api/errors.ts';
 import { aheadMsMax } from './fire.ts';
 
-/** A single time has the step 0. */
+/** Evenly spaced due times. A single time has a step of 0. */
 export type Series = readonly [first: number, last: number, step: number];
 
-/** Why times are in no page: there was no room, or a peer without pages has dropped them. */
+/** Why times were lost: there was no space, or a 0.1.0 peer, which has no pages, dropped them. */
 export type Loss = 'no-room' | 'too-old';
 
-/** Times that have left the job's record. `leftMs` counts from the write of that record. */
+/** Times that were moved out of the job's record. They expire `leftMs` after its last write. */
 export type Range = readonly [leftMs: number, first: number, last: number, page: number | Loss];
 
 export interface DueTimes {
   readonly series: readonly Series[];
   readonly ranges: readonly Range[];
-  /** Past times up to here may have left `series`. A peer without pages skips them all. */
+  /** Latest past time that may have left `series`. A 0.1.0 peer skips all times up to it. */
   readonly horizon: number;
 }
 
-/** The pages of one job, for a call that holds the lock of the job's record. */
+/** Access to a job's pages, for a call that holds the lock on the job's record. */
 export interface Pages {
   readonly wall: number;
   readonly keepMs: number;
-  /** Reads a page, or writes it. @returns its text; an empty text if it has expired */
+  /** Reads a page, or writes `content` to it. @returns the page's value, or `''` if it expired */
   ask(page: number, content?: RecordContent): Promise<string>;
 }
 
 export const noDueTimes: DueTimes = { series: [], ranges: [], horizon: 0 };
 
-/** So many past series stay, and so many in the future. Peers without pages guarantee both. */
+/** Number of past series, and of future series, that stay in the record, as in 0.1.0. */
 const stayingMax = 32;
 
-/** Full voters still take a record of this size (rule 14.9). */
+/** Number of series at which paging starts. Full voters still accept such a record (rule 14.9). */
 const seriesMax = 2 * stayingMax;
 
 export const pagesMax = 16;
 
-/** A page of this size takes no more times. */
+/** Size at which a page is full. */
 export const pageBytesMax = 48_000;
 
-/** In units of `keepMs`: the life of a page, and what must be left for new times. Clocks drift. */
+/**
+ * A page's lifetime, and the minimum that must remain for an append, as multiples of `keepMs`. Both
+ * exceed 1 to allow for clock drift.
+ */
 const pageLife = { whole: 1.3, leftMin: 1.1 };
 
 export async function findInPages(
@@ -66,12 +70,12 @@ export async function findInPages(
   return loss ?? 'new';
 }
 
-/** Whether this time is in a series, or may be in a page. */
+/** Returns whether this time is in a series, or may be in a page. */
 export function mayHave({ ranges, series }: DueTimes, time: number): boolean {
   return hasTime(series, time) || ranges.some(([, first, last]) => time >= first && time <= last);
 }
 
-/** Extends a series, makes a series of three single times, or adds a single time. */
+/** Adds a time: by extending a series, by forming one with two single times, or on its own. */
 export function withTime(series: readonly Series[], time: number): readonly Series[] {
   const at = series.findIndex(([, last, step]) => step > 0 && last + step === time);
   const extended = series[at];
@@ -85,10 +89,10 @@ export function withTime(series: readonly Series[], time: number): readonly Seri
 }
 
 /**
- * Makes room for `time`, by moving older series to a page. They have run, so a crash before the
- * next write does no harm.
+ * Makes room for `time` by moving older series to a page. Those times are already recorded, so a
+ * crash before the job's record is written is harmless.
  *
- * @returns `null` if the mesh cannot keep `time`
+ * @returns `null` if the mesh has no space for `time`
  */
 export async function withRoom(
   times: DueTimes,
@@ -102,7 +106,7 @@ export async function withRoom(
   const future = times.series.filter(([first]) => first > wall).slice(0, -stayingMax);
   if (oldest.length + future.length === 0) return times;
   const [leftMs, page] = await store([...oldest, ...future], times.ranges, pages);
-  // A lost range in the future would stop the job. So such times stay, and no more of them come.
+  // Losing a future range would stop the job. Keep the future series, and reject new future times.
   if (page === 'no-room' && future.length > 0 && time > wall) return null;
   const moved = page === 'no-room' ? oldest : [...oldest, ...future];
   if (moved.length === 0) return times;
@@ -113,7 +117,7 @@ export async function withRoom(
   return { series: times.series.filter((each) => !moved.includes(each)), ranges, horizon };
 }
 
-/** Each page, and each kind of loss, has one range. */
+/** Adds a range, merging it with any existing range for the same page or the same kind of loss. */
 export function withRange(ranges: readonly Range[], range: Range): readonly Range[] {
   const [leftMs, first, last, page] = range;
   const old = ranges.find((each) => each[3] === page) ?? range;
@@ -123,7 +127,7 @@ export function withRange(ranges: readonly Range[], range: Range): readonly Rang
   ];
 }
 
-/** Appends to the latest page, or overwrites a page that no range names. */
+/** Appends the series to the latest page, or overwrites a page that no range refers to. */
 async function store(
   moved: readonly Series[],
   ranges: readonly Range[],
@@ -138,14 +142,14 @@ async function store(
       text = '';
       while (ranges.some((each) => each[3] === page)) page += 1;
       if (page === pagesMax) return [leftMs, 'no-room'];
-      // Each write must build on all earlier writes, so a writer reads first (rule 14.1).
+      // Read first, because each write must build on all earlier writes (rule 14.1).
       await ask(page);
     }
     const value = text === '' ? packed(moved) : `${text},${packed(moved)}`;
     await ask(page, { value, keepMs: leftMs, isHistory: false });
     return [leftMs, page];
   } catch (error) {
-    // Full voters must not stop a job that they know (rule 14.9).
+    // Full voters must not stop an existing job (rule 14.9).
     if (error instanceof OverloadedError) return [Math.ceil(pageLife.whole * keepMs), 'no-room'];
     throw error;
   }
@@ -161,12 +165,12 @@ export function hasTime(series: readonly Series[], time: number): boolean {
   });
 }
 
-/** A horizon from clocks that were far ahead must not stop the job once they are corrected. */
+/** Ignores a horizon that is far in the future, which would stop the job after a clock is fixed. */
 function horizonAt(horizon: number, wall: number): number {
   return horizon > wall + aheadMsMax ? 0 : horizon;
 }
 
-/** A series in a page. `gap` counts from the start of the series before it, to save digits. */
+/** A series as stored in a page. To save digits, `gap` is relative to the previous one's start. */
 type Packed = number | [gap: number, steps: number, step: number];
 
 function packed(series: readonly Series[]): string {

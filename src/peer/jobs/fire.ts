@@ -1,4 +1,4 @@
-/** Tells what a scheduler has passed to a job: a time, a text, or nothing (rule 15.2). */
+/** Parses the argument that identifies an occurrence: a due time, a string or none (rule 15.2). */
 
 import type { DateLike, Fire, UntimedFire } from '../api/singleton.ts';
 import { describeValue } from '../api/words.ts';
@@ -7,22 +7,22 @@ import { isRecord } from '../options/checks.ts';
 export type JobFire =
   | { readonly kind: 'untimed' }
   | { readonly kind: 'text'; readonly value: string | number }
-  /** `isNow`: the caller may have read its own clock, so other instances pass other times. */
+  /** `isNow`: whether the time may be a local clock reading, which differs between instances. */
   | { readonly kind: 'time'; readonly value: number; readonly isNow: boolean };
 
-/** `new Date()` is this close to the clock, also after a garbage collection. */
+/** Maximum difference between a caller's `new Date()` and the wall clock, allowing for GC. */
 export const nowMsMax = 25;
 
-/** A later fire is far in the future. No clock of a mesh is so far ahead, by default. */
+/** Limit beyond which a time is far in the future. It equals the default `maxClockAhead`. */
 export const aheadMsMax = 3_600_000;
 
-/** In 1973. A smaller number is a counter, or counts seconds. */
+/** Smallest number that is a timestamp (in 1973). A smaller one is a counter, or is in seconds. */
 const timeMin = 1e11;
 
-/** The latest `Date`. */
+/** Timestamp of the latest valid `Date`. */
 const timeMax = 8.64e15;
 
-/** @throws `TypeError` for an invalid fire */
+/** @throws `TypeError` if `fire` is invalid */
 export function fireOf(fire: Fire | undefined, wall: number): JobFire {
   if (fire === undefined || isUntimed(fire)) return { kind: 'untimed' };
   const at: unknown = isRecord(fire) && 'date' in fire ? fire.date : fire;
@@ -43,7 +43,7 @@ export function fireOf(fire: Fire | undefined, wall: number): JobFire {
   return { kind: 'time', value, isNow: !isRound(value) && Math.abs(wall - value) <= nowMsMax };
 }
 
-/** The due times of a cron expression are round, and so are most that a program computes. */
+/** Returns whether the time looks computed, like a cron due time, rather than read from a clock. */
 export function isRound(time: number): boolean {
   return time % 50 === 0;
 }

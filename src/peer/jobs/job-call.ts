@@ -1,6 +1,7 @@
 /**
- * One call of a job, and what it makes of a record: has its fire run, and which record says that
- * it runs now? A text has a record of its own. All other fires share the record of their job.
+ * Represents one call of a singleton job. It checks whether a record already contains the call's
+ * occurrence, and builds the record that adds its run. An occurrence with a string ID has its own
+ * record. All other occurrences share the job's record.
  */
 
 import type { RecordContent, StoredRecord } from '../../protocol/model/record.ts';
@@ -24,22 +25,22 @@ import { recordName } from './record-names.ts';
 
 export interface Job {
   readonly name: string;
-  /** A safe integer. */
+  /** The `remember` option, as a safe integer. */
   readonly rememberMs: number;
-  /** Whether a run may begin while another one works. */
+  /** Whether a run may start while another is in progress. */
   readonly overlap: boolean;
-  /** Absent or `Infinity` without a bound. */
+  /** The `maxHold` option. Absent or `Infinity` if there is no limit. */
   readonly maxHoldMs?: number;
 }
 
 export interface FireOfJob {
   readonly job: Job;
   readonly fire: JobFire;
-  /** The name of the lock that the work gets. Older peers remember the fire by this lock. */
+  /** Name of the occurrence's lock. Version 2 peers detect an occurrence only by this lock. */
   readonly lockName: string;
 }
 
-/** `matched`: the fire has run, but with another time or with none (rule 15.4). */
+/** `matched` means that the occurrence has run, but with a different time or none (rule 15.4). */
 export type Verdict = 'new' | 'done' | 'matched' | Loss;
 
 export function createCall(context: JobContext, of: FireOfJob, tally: CallTally): JobCall {
@@ -53,12 +54,12 @@ export abstract class JobCall implements FireOfJob {
   readonly tally: CallTally;
   readonly recordName: string;
   readonly start: CallStart;
-  /** Whether a run has begun since this call first found its fire new. */
+  /** Whether a different call has started a run since this call first found its occurrence new. */
   isOvertaken = false;
-  /** For the last run. It is known once this call has recorded a job's second or later fire. */
+  /** Interval for the last-run record. Set when this call records the job's second or later run. */
   intervalMs: number | null = null;
   protected readonly context: JobContext;
-  /** The tokens under which this call has tried to record its fire. */
+  /** The lock tokens under which this call has tried to record its run. */
   readonly tokens: number[] = [];
 
   constructor(context: JobContext, { job, fire, lockName }: FireOfJob, tally: CallTally) {
@@ -72,31 +73,32 @@ export abstract class JobCall implements FireOfJob {
   }
 
   protected abstract nameOfRecord(): string;
-  /** Whether an earlier attempt of this call has written its run, and got no answer. */
+  /** Returns whether the record contains this call's run, from an earlier, failed attempt. */
   abstract hasOwnRun(stored: StoredRecord | null): boolean;
-  /** Pairs this call with a run of its fire. It reads no other record, so it may miss a run. */
+  /** Matches this call to a run of its occurrence. It reads no pages, so it may miss a run. */
   abstract matchIn(stored: StoredRecord): boolean;
   /**
-   * An earlier attempt of this call may have written its run, and started no work. That fire is
-   * still new for this call, because all other calls skip it (rule 15.1).
+   * Decides whether the occurrence has already run. If an earlier attempt of this call recorded the
+   * run without starting the work, the verdict is `new`, because all other calls skip the
+   * occurrence (rule 15.1).
    */
   abstract judge(stored: StoredRecord | null, lock: HeldLock): Promise<Verdict>;
-  /** @returns the record with this call's run, to be written under `lock` */
+  /** @returns the record with this call's run added, to be written under `lock` */
   abstract addRun(stored: StoredRecord | null, lock: HeldLock): Promise<RecordContent>;
-  /** The record as it was read, for a write that takes the run back. */
+  /** Returns the record as it was read, for undoing the write of this call's run. */
   abstract unchanged(stored: StoredRecord | null): RecordContent;
   onWritten(): void {}
 }
 
-/** A fire with a due time is looked up by that time. Fires without one can only be counted. */
+/** A call that uses the job's record. Due times are looked up, and untimed calls are counted. */
 class ScheduledCall extends JobCall {
-  /** A fire without a time is known by the clock that its scheduler reads (rule 15.4). */
+  /** Time of the call. An untimed call uses the same wall clock as its scheduler (rule 15.4). */
   readonly #wall = Math.floor(
     (this.fire.kind === 'untimed' && this.context.runtime.applicationWall?.()) || this.start.wall,
   );
-  /** The record with this call's run. */
+  /** The record with this call's run added. */
   #written: JobRecord | null = null;
-  /** The count of runs when this call first found its fire new. */
+  /** The record's run count when this call first found its occurrence new. */
   #firstCount: number | undefined;
 
   protected nameOfRecord(): string {
@@ -123,7 +125,7 @@ class ScheduledCall extends JobCall {
     if (this.matchIn(stored)) return 'done';
     const record = readJobRecord(stored);
     if (fire.kind !== 'time') {
-      // These runs are too old, also if this call has to wait now.
+      // No recorded run is recent. Mark them all as matched, in case this call waits and retries.
       tally.matchUpTo(record, record.count);
       this.#firstCount ??= record.count;
       this.isOvertaken = record.count !== this.#firstCount;
@@ -132,7 +134,7 @@ class ScheduledCall extends JobCall {
     const ageMs = context.records.ageAt(start, stored);
     const times = olderBy(record, Math.max(0, ageMs));
     const found = await findInPages(times, fire.value, this.#pages(lock));
-    // Another instance may have passed its own clock for this fire, or no time (rules 15.4, 15.5).
+    // A different instance may have passed a local clock reading or no time (rules 15.4 and 15.5).
     return found !== 'done' && this.#matchRecent(record, ageMs) ? 'matched' : found;
   }
 
@@ -154,7 +156,7 @@ class ScheduledCall extends JobCall {
     return contentOf(olderBy(readJobRecord(stored), stored?.ageMs ?? 0), this.job.rememberMs);
   }
 
-  /** Otherwise, the next call of this peer would be skipped for this call's run. */
+  /** Marks this call's own run as matched, or this peer's next call would be skipped for it. */
   override onWritten(): void {
     const record = this.#written;
     if (record !== null) this.tally.matchUpTo(record, numberAt(record, this.#ownIn(record)));
@@ -187,9 +189,9 @@ class ScheduledCall extends JobCall {
 }
 
 /**
- * Each text has its own record, because a job may have any number of them at once. The record's
- * name has `job@text`, which several jobs may share: `a` with `b@c`, and `a@b` with `c`. So the
- * record lists their runs, as JSON (rule 15.2).
+ * A call with a string ID. Each ID has its own record, because a job may have any number of IDs at
+ * the same time. The record's name contains `job@id`, which can be identical for two jobs: `a` with
+ * `b@c`, and `a@b` with `c`. The record is therefore a JSON list with a run per job (rule 15.2).
  */
 class TextCall extends JobCall {
   protected nameOfRecord(): string {
@@ -222,14 +224,14 @@ class TextCall extends JobCall {
   }
 }
 
-/** The length of its name tells the job; `null` stands for all. `keepMs` counts from the write. */
+/** `nameLength` identifies the job, and `null` matches any job. `keepMs` starts at the write. */
 type TextRun = readonly [nameLength: number | null, token: number, keepMs: number];
 
-/** @param ms how long after the record's write `keepMs` begins */
+/** @param ms time since the record was written, which is subtracted from each `keepMs` */
 function textRunsOf(stored: StoredRecord | null, ms: number = stored?.ageMs ?? 0): TextRun[] {
   if (!stored?.value) return [];
   const value: number | TextRun[] = JSON.parse(stored.value);
-  // 0.1.0 (`4c293409`) writes only the token, and skips the text if the record has any value.
+  // 0.1.0 (`4c293409`) writes only the token, and skips the ID if the record has any value.
   const runs: TextRun[] = typeof value === 'number' ? [[null, value, stored.keepMs]] : value;
   return runs.map(([nameLength, token, keepMs]) => [nameLength, token, keepMs - ms]);
 }

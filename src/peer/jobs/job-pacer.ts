@@ -11,10 +11,10 @@ const stages = ['work', 'read', 'claim'] as const;
 
 type Stage = (typeof stages)[number];
 
-/** Quick stages share a turn, so that their messages share a frame. */
+/** Maximum number of stages per turn. Stages share a turn so that their messages share a frame. */
 const slotsMax = 48;
 
-/** No stage begins after a turn has lasted this long. */
+/** Time after which a turn admits no more stages. */
 const turnMsMax = 10;
 
 export class JobPacer {
@@ -35,7 +35,7 @@ export class JobPacer {
     });
   }
 
-  /** Microtasks run between two slots, so each slot sees how long the earlier ones took. */
+  /** Schedules a turn's slots. Microtasks run between slots, so the time limit includes them. */
   #scheduleTurn(): void {
     if (this.#isScheduled) return;
     const waiting = this.#queues.reduce((sum, { size }) => sum + size, 0);
@@ -59,7 +59,7 @@ export class JobPacer {
     const id = queue?.firstKey();
     if (id === undefined) return;
     queue?.delete(id)?.();
-    // The simulator must learn that a promise has settled.
+    // Notify the simulator that a promise has settled.
     this.#runtime.watcher?.onSent?.();
   }
 }

@@ -1,24 +1,27 @@
-/** The record of a job: its due times and its recent runs, as JSON (rules 15.1, 15.3). */
+/** Parses and updates a job's JSON record of due times and recent runs (rules 15.1 and 15.3). */
 
 import type { RecordContent, StoredRecord } from '../../protocol/model/record.ts';
 import { type DueTimes, noDueTimes, type Range, withRange, withTime } from './due-times.ts';
 import type { JobFire } from './fire.ts';
 
 /**
- * `ageMs` counts back from the write of the record. `time` is the fire's time, or else the wall
- * clock of the winner. `isNow` is 1 for a time that the winner may have read from its clock.
- * `token` is that of the record's lock, by which the winner knows its own run.
+ * One recorded run.
+ *
+ * - `ageMs`: its age when the record was written.
+ * - `time`: its due time, or the winner's wall clock if it has none.
+ * - `isNow`: 1 if `time` may be the winner's local clock reading.
+ * - `token`: the token of the record's lock, by which the winner recognizes its own run.
  */
 export type RecentRun = readonly [ageMs: number, time: number, isNow: 0 | 1, token: number];
 
 export interface JobRecord extends DueTimes {
-  /** The token of the first write. A record with another origin counts its runs anew. */
+  /** Token of the first write. A record with a different origin has restarted its run numbers. */
   readonly origin: number;
-  /** The number of the latest run, from 1. */
+  /** The number of the latest run. The first run is number 1. */
   readonly count: number;
-  /** The latest run is the last. */
+  /** The most recent runs, oldest first. */
   readonly runs: readonly RecentRun[];
-  /** The number of runs that were in no series at the last write of a peer with pages. */
+  /** Number of runs outside any series, as of the last write by a peer that supports pages. */
   readonly unlisted?: number;
 }
 
@@ -32,12 +35,15 @@ export const dayMs: number = 24 * 3_600_000;
 
 const runsMax = 32;
 
-/** A job that runs on five days of the week shows its weekend among so many gaps. */
+/** Number of gaps that `intervalOf` considers: enough to include a weekday job's weekend. */
 const gapsMax = 8;
 
 const noRecord: JobRecord = { origin: 0, count: 0, runs: [], unlisted: 0, ...noDueTimes };
 
-/** Old history has no due times. Otherwise, a repeated fire would depend on the voters' room. */
+/**
+ * Parses a record. It drops the due times of a long-expired one, because otherwise the voters' free
+ * space would decide whether a repeated occurrence runs.
+ */
 export function readJobRecord(stored: StoredRecord | null): JobRecord {
   if (stored === null) return noRecord;
   const parsed = JSON.parse(stored.value);
@@ -46,11 +52,11 @@ export function readJobRecord(stored: StoredRecord | null): JobRecord {
   const keptMs = Math.max(dayMs, stored.keepMs);
   if (stored.ageMs > 2 * keptMs) return { ...record, ...noDueTimes };
   if (horizon === 0 || unlisted === unlistedIn(record)) return record;
-  // A peer without pages has dropped a series. It passes `unlisted` on unchanged (rule 15.3).
+  // The mismatch shows that a 0.1.0 peer dropped a series: it never updates `unlisted` (rule 15.3).
   return { ...record, ranges: withRange(ranges, [keptMs, 0, horizon, 'too-old']) };
 }
 
-/** The number of runs that are in no series. */
+/** Counts the runs that are outside any series. */
 function unlistedIn({ count, series }: JobRecord): number {
   return series.reduce(
     (left, [first, last, step]) => left - 1 - (last - first) / (step || 1),
@@ -58,7 +64,7 @@ function unlistedIn({ count, series }: JobRecord): number {
   );
 }
 
-/** The record for a write that comes `ms` after its last one. */
+/** Returns the record aged by `ms`, without the ranges that have expired. */
 export function olderBy(record: JobRecord, ms: number): JobRecord {
   const runs = record.runs.map((run): RecentRun => [run[0] + ms, run[1], run[2], run[3]]);
   const ranges = record.ranges.map(([leftMs, ...rest]): Range => [leftMs - ms, ...rest]);
@@ -77,12 +83,12 @@ export function withRun(record: JobRecord, { fire, token, wall }: NewRun): JobRe
   };
 }
 
-/** The number of the run at this index of `runs`. */
+/** Returns the run number for an index into `runs`. */
 export function numberAt({ count, runs }: JobRecord, at: number): number {
   return count - runs.length + 1 + at;
 }
 
-/** A name that has run once without a time may never come again, so it is kept for less. */
+/** Serializes the record. A job with a single untimed run may never recur, so it expires sooner. */
 export function contentOf(record: JobRecord, rememberMs: number): RecordContent {
   const isRecurring = record.count > 1 || record.series.length > 0;
   const keepMs = Math.max(rememberMs, isRecurring ? dayMs : 0);
@@ -90,7 +96,7 @@ export function contentOf(record: JobRecord, rememberMs: number): RecordContent 
   return { value, keepMs, isHistory: true };
 }
 
-/** The longest of the recent times between two fires; `null` before the second fire. */
+/** Returns the longest recent gap between two runs, or `null` before the second run. */
 export function intervalOf({ runs }: JobRecord): number | null {
   const ages = runs.slice(-1 - gapsMax).map(([ageMs]) => ageMs);
   const gaps = ages.slice(1).map((ageMs, at) => (ages[at] ?? 0) - ageMs);

@@ -1,4 +1,4 @@
-/** The messages about jobs, results and records. */
+/** Builds the warnings and errors about singletons, `runOnce` results and records. */
 
 import { OverloadedError } from '../api/errors.ts';
 import type { PeerWarning } from '../api/events.ts';
@@ -117,7 +117,7 @@ function describeFire(job: string, fire: JobFire): string {
   return `${nameFire(fire)} of job ${describeNames([job])}`;
 }
 
-/** The occurrence in parentheses, if it has a time or an ID. */
+/** Returns the occurrence in parentheses, if it has a time or an ID. */
 function noteFire(fire: JobFire): string {
   return fire.kind === 'untimed' ? '' : ` (${nameFire(fire)})`;
 }

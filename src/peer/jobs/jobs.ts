@@ -1,11 +1,12 @@
 /**
- * Every instance calls a job for each fire, and one of them runs the work (section 15).
+ * Implements singleton jobs: every instance calls the job for each occurrence, and one of them runs
+ * the work (protocol section 15).
  *
  *     singleton ─▶ begin ─▶ the call's turn ─▶ Decision ──a Run──▶ work ─▶ the end of the run
- *                                                 └──the record has the fire──▶ undefined
+ *                                                 └──already recorded──▶ undefined
  *
- * This file puts the calls of one peer in order. decision.ts has the steps of one call among those
- * of all peers, job-call.ts interprets the record, and run.ts has the locks of the work.
+ * This file orders the calls within one peer. decision.ts picks the winner among all peers,
+ * job-call.ts interprets the record, and run.ts acquires the locks for the work.
  */
 
 import { Table } from '../../protocol/collections/table.ts';
@@ -41,7 +42,7 @@ const act = 'create a singleton';
 
 const checkEveryMsMin = 100;
 
-/** Room in a lock's name for `@` and the time of a fire. */
+/** Bytes reserved in a lock name for `@` and the due time. */
 const fireBytesMax = 32;
 
 const firedName: NameKind = Object.freeze({
@@ -56,17 +57,17 @@ const withFire: NameKind = Object.freeze({
   what: 'the combined job name and occurrence ID',
 });
 
-/** `size` undecided calls are a burst. */
+/** Limits for a burst, which starts when `size` jobs are undecided (rule 15.11). */
 const burst = { size: 16, checkEveryMs: 25, waitMsMax: 2_000 };
 
 export class Jobs {
   readonly context: JobContext;
   readonly #locks: RunLocks;
-  /** By the name of the job, because a program may make its singleton anew for each fire. */
+  /** Keyed by job name, because an application may create a new singleton for each occurrence. */
   readonly #tallies = new Table<string, CallTally>();
-  /** The latest undecided call of this peer, by the name of its record. */
+  /** This peer's latest undecided call for each record name. */
   readonly #latest = new Map<string, Promise<Decided>>();
-  /** The records of the present burst, and the end of its wait. */
+  /** The record names in the current burst, and a promise that resolves when its wait is over. */
   #burst: { readonly names: string[]; readonly end: Promise<void> } | null = null;
 
   constructor(context: JobContext) {
@@ -74,7 +75,11 @@ export class Jobs {
     this.#locks = new RunLocks(context);
   }
 
-  /** `peer.singleton` with `per: 'fire'`. @throws `TypeError` for an invalid name or option */
+  /**
+   * Implements `peer.singleton` with `per: 'fire'`.
+   *
+   * @throws `TypeError` for an invalid name or option
+   */
   singleton<T>(name: string, work: (lock: Lock) => T, options: object): SingletonFire<T> {
     const { core, mesh, runtime } = this.context;
     const raw = recordOf(options, { act, known: ['maxHold', 'overlap', 'per', 'remember'] });
@@ -86,7 +91,7 @@ export class Jobs {
       overlap: flagOf(overlap, 'overlap', act),
       maxHoldMs: maxHoldOf(raw.maxHold, act),
     };
-    // A pause that the peer misses makes a run look too old, so it must be short (rule 15.4).
+    // An undetected pause makes a run look too old, so check often enough (rule 15.4).
     const checkEveryMs = rememberMs === 0 ? Infinity : Math.max(checkEveryMsMin, rememberMs / 4);
     core.driver.checkPauses(checkEveryMs);
     return (given) =>
@@ -103,8 +108,10 @@ export class Jobs {
   }
 
   /**
-   * @param onRun called as soon as the fire is won, before other work can close the peer
-   * @returns `null` if this call must not run the fire
+   * Decides whether this call runs the occurrence.
+   *
+   * @param onRun called synchronously when the call wins, before other code can close the peer
+   * @returns `null` if the call must skip the occurrence
    */
   begin(of: FireOfJob, onRun: (run: Run) => void = () => {}): Promise<Run | null> {
     return this.context.calls.drain.include(this.#decide(of, onRun));
@@ -130,14 +137,17 @@ export class Jobs {
       if (this.#latest.get(call.recordName) === attempt) this.#latest.delete(call.recordName);
     }
     if (typeof decided !== 'string') return decided;
-    // This call will still account for a run, so its peer is not behind meanwhile (rule 15.10).
+    // A waiting call will match a run later, so that run does not count as lag (rule 15.10).
     call.tally.waitingCalls += 1;
     return decision.attemptAfterEndOf(decided).finally(() => {
       call.tally.waitingCalls -= 1;
     });
   }
 
-  /** The call rejects at once if the lock ends. Without `maxHold`, only the work ends the run. */
+  /**
+   * Runs the work, and rejects immediately if the lock is lost or the peer closes. Without
+   * `maxHold`, the run still lasts until the work settles.
+   */
   async #work<T>(run: Run, work: (lock: Lock) => T, maxHoldMs: number): Promise<Awaited<T>> {
     let hasStarted = false;
     const reported = async (lock: Lock): Promise<Awaited<T>> => {
@@ -159,17 +169,19 @@ export class Jobs {
     }
   }
 
-  /** @returns what the call waits for. A tally needs the calls of its peer in their order. */
+  /** @returns what the call must wait for, because a tally needs its peer's calls in order */
   #queue({ fire, recordName, start }: JobCall): Promise<unknown> | undefined {
     if (this.context.life.state !== 'open') return this.#latest.get(recordName);
-    // Texts often come as a steady stream of events. An old peer's lock may end during a wait.
+    // String IDs often arrive as a steady stream, so they form no burst. Calls also must not wait
+    // in a mesh with a version 2 peer, which may release its lock in the meantime.
     const isBurst = this.#latest.size >= burst.size && fire.kind !== 'text' && !start.hasOldPeer;
     return this.#latest.get(recordName) ?? (isBurst ? this.#joinBurst(recordName) : undefined);
   }
 
   /**
-   * Of many jobs that are due together, each voter begins with its own share, and looks at the
-   * others afterwards. Most have run by then, so the instances do not compete (rule 15.11).
+   * Delays the call unless its name hashes to this voter. Each voter thus starts with its own share
+   * of a burst. Most other jobs have run by the time it checks them, so the instances do not
+   * compete (rule 15.11).
    */
   #joinBurst(name: string): Promise<void> {
     const { core, options } = this.context;
@@ -180,13 +192,16 @@ export class Jobs {
     return (!isOwn && this.#burst?.end) || Promise.resolve();
   }
 
-  /** A crashed holder keeps its locks for a lease, so this waits at most 1 ms for each job. */
+  /**
+   * Waits until no record in the burst is locked. The wait is limited to 1 ms per job, because a
+   * crashed holder keeps its locks for a lease.
+   */
   async #untilUnlocked(): Promise<void> {
     const { core, life, runtime } = this.context;
     for (let ms = burst.checkEveryMs; life.state === 'open'; ms += burst.checkEveryMs) {
       await wait({ runtime, ms: burst.checkEveryMs });
       const names = this.#burst?.names ?? [];
-      // Counts the checks and not the clock, so that a busy peer waits longer.
+      // Count checks instead of reading the clock, so that a busy peer waits longer.
       if (ms > Math.min(names.length, burst.waitMsMax)) break;
       const { queues } = core.driver.node.tables;
       if (!names.some((name) => queues.has(name))) break;
@@ -194,7 +209,7 @@ export class Jobs {
     this.#burst = null;
   }
 
-  /** Forgets the job that was called longest ago, if there are too many. */
+  /** Returns the job's tally, and evicts the least recently used one if there are too many. */
   #useTally(job: string): CallTally {
     const tally = this.#tallies.delete(job) ?? new CallTally();
     this.#tallies.set(job, tally);
@@ -203,7 +218,7 @@ export class Jobs {
   }
 }
 
-/** Whether `per` is `always`. @throws `TypeError` for an invalid `work` or `per` */
+/** Returns whether `per` is `always`. @throws `TypeError` for an invalid `work` or `per` */
 export function isStanding(work: unknown, options: unknown): work is LeaderWork<unknown> {
   requireWork(work, act);
   const per = isRecord(options) ? options.per : options;

@@ -1,4 +1,4 @@
-/** The record of a job's last run (rule 15.7). */
+/** Defines and validates the record that describes a job's last run (rule 15.7). */
 
 import {
   anyOf,
@@ -13,13 +13,13 @@ import {
   type Shape,
 } from '../options/shapes.ts';
 
-/** `completed`: node-cron does not tell whether the work has thrown. */
+/** `completed` is for node-cron, which does not report whether the work threw. */
 export type RunOutcome = 'succeeded' | 'failed' | 'completed';
 
 export interface RunEnd {
   readonly outcome: RunOutcome;
   readonly afterMs: number;
-  /** The start of the message, if an attempt of a schedule has failed. */
+  /** The truncated error message, if a schedule's attempt failed. */
   readonly error?: string | undefined;
   /** Set if a full shutdown interrupted the attempt. `afterMs` is then 0. */
   readonly isDurationUnknown?: boolean | undefined;
@@ -27,24 +27,24 @@ export interface RunEnd {
 
 export interface LastRun {
   readonly peer: string;
-  /** The due time or the start of the text; `null` for a fire without either. */
+  /** The due time or the truncated string ID; `null` for an untimed occurrence. */
   readonly fire: number | string | null;
-  /** By the wall clock of `peer`. */
+  /** Start time, on the wall clock of `peer`. */
   readonly startedAt: number;
   /** `null` until the run has reported its end. */
   readonly end: RunEnd | null;
   /** The name of the lock that is held while the work runs. */
   readonly lock: string;
-  /** The longest of the recent times between two fires; `null` if it is not known. */
+  /** The longest recent gap between two occurrences; `null` if unknown. */
   readonly intervalMs: number | null;
   /** Only a schedule writes the remaining fields. `next` is the due time after `fire`. */
   readonly attempt?: number | undefined;
   readonly retries?: number | undefined;
   readonly next?: number | undefined;
   readonly retryDelayMs?: number | undefined;
-  /** How many attempts at this due time `close()` has interrupted (rule 15.21). */
+  /** Number of attempts for this due time that `close()` has interrupted (rule 15.21). */
   readonly interruptions?: number | undefined;
-  /** Whether this attempt was read from its file, after a full shutdown (rule 15.20). */
+  /** Whether this attempt was restored from the job's file after a full shutdown (rule 15.20). */
   readonly isRestored?: boolean | undefined;
 }
 

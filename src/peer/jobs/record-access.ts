@@ -1,6 +1,7 @@
 /**
- * A record is a small value that the voters keep after its writer has ended. Only the holder of a
- * lock reads or writes it, each time at a quorum, so the next holder sees the write (rule 14.2).
+ * Provides promise-based reads and writes of records: small values that the voters keep even after
+ * the writer has exited. Only a lock holder accesses a record, always at a quorum, so the next
+ * holder sees each write (rule 14.2).
  */
 
 import { Table } from '../../protocol/collections/table.ts';
@@ -27,48 +28,52 @@ export interface JobContext extends PeerContext {
   readonly records: RecordAccess;
 }
 
-/** What this peer had of a record when a call began. */
+/** A snapshot of the clocks and this peer's copy of a record, taken when a call begins. */
 export interface CallStart {
-  /** By the monotonic clock. */
+  /** Time on the monotonic clock. */
   readonly at: number;
   readonly wall: number;
   readonly known: StoredRecord | null;
-  /** Whether a quorum has had `known`. */
+  /** Whether this peer has read or written `known` at a quorum. */
   readonly isSure: boolean;
-  /** Whether this peer knew of an old peer, which keeps no records (rule 14.10). */
+  /** Whether this peer knew of a version 2 peer, which stores no records (rule 14.10). */
   readonly hasOldPeer: boolean;
 }
 
 interface OpenCall {
   readonly call: ReadRecord | WriteRecord;
   readonly lock: HeldLock;
-  /** By the monotonic clock. */
+  /** Time of the request, on the monotonic clock. */
   readonly askedAt: number;
   resolve(result: Recorded): void;
   reject(error: Error): void;
 }
 
-/** What ends a call before its answer. */
+/** The events that cancel a read or write. `when` subscribes to the end of the lock. */
 interface Ends {
   readonly signal?: AbortSignal | undefined;
   readonly when?: typeof whenEnded;
 }
 
-/** A voter may need a lease to recover, and another lease to copy its records (rule 14.5). */
+/**
+ * Timeout for a read or write, in lease periods. A voter may need one lease to recover, and another
+ * to copy its records (rule 14.5).
+ */
 const leasesMax = 3;
 
 const attemptsMax = 5;
 
-/** A record's times must be safe integers, so "for ever" is some 30,000 years. */
+/** Converts a retention time to a safe integer. `Infinity` becomes about 30,000 years. */
 export function keptMs(ms: number): number {
   return Math.min(Math.ceil(ms), 2 ** 50);
 }
 
-/** An exclusive claim on one of lockmesh's own names, which callers know as `shownAs`. */
+/** Returns an exclusive claim on an internal name. The lock and its errors show `shownAs`. */
 export function claimOn(name: string, shownAs: string): ClaimRequest {
   const never = Number.POSITIVE_INFINITY;
   const resources = [{ name, mode: 'exclusive' }] as const;
-  // In Node 20, a spread that adds a field is slow, and so is each read of its result.
+  // List the fields that callers override. In Node 20, a spread that adds a field is slow, and so
+  // is each read of its result.
   return {
     resources,
     patience: 'wait',
@@ -82,8 +87,8 @@ export function claimOn(name: string, shownAs: string): ClaimRequest {
 }
 
 /**
- * Takes a record's lock, uses it, and releases it. The lock may end on the way, as in the restart
- * of a voter. So the call begins again after an error that `mayPass`, a few times (rule 15.1).
+ * Acquires a record's lock, uses it, and releases it. The lock may be lost midway, for example when
+ * a voter restarts, so errors that `mayPass` accepts are retried a few times (rule 15.1).
  */
 export async function withLock<T>(
   take: (attempt: number) => HeldLock | Promise<HeldLock>,
@@ -104,7 +109,7 @@ export async function withLock<T>(
 
 export class RecordAccess {
   readonly #context: PeerContext;
-  /** The oldest call is the first, so one timer serves all. */
+  /** Pending requests, oldest first, so that one timer is enough for all their timeouts. */
   readonly #waiting = new Table<ClaimId, OpenCall>();
   readonly #alarm: Alarm;
 
@@ -118,13 +123,13 @@ export class RecordAccess {
     const { hasOldPeer, records } = core.driver.node;
     const at = runtime.monotonic();
     const record = records.get(name)?.record ?? null;
-    // The core's time is that of its last step, and up to 1 ms ahead.
+    // The age is as of the core's last step, and the core's clock is up to 1 ms ahead.
     const sinceMs = Math.max(0, Math.floor(at) + 1 - core.driver.time.now);
     const known = record && { ...record, ageMs: record.ageMs + sinceMs };
     return { at, wall: runtime.wall(), known, isSure: records.isSure(name), hasOldPeer };
   }
 
-  /** The age of a record when the call began. It is negative for a later write (rule 14.8). */
+  /** Returns a record's age when the call began. It is negative for a later write (rule 14.8). */
   ageAt({ at, known, wall }: CallStart, record: StoredRecord): number {
     const { mesh, runtime } = this.#context;
     // The monotonic clock may stop while a machine is suspended.
@@ -134,63 +139,64 @@ export class RecordAccess {
     return known && compareVersions(known, record) === 0 ? Math.max(ageMs, known.ageMs) : ageMs;
   }
 
-  /** This voter's copy, unless the record's lock is taken: its holder may take a write back. */
+  /** Returns this voter's copy, unless the record is locked: the holder may still undo a write. */
   unlockedCopy(name: string): StoredRecord | null {
     const { records, tables, voters } = this.#context.core.driver.node;
     const seesLock = voters.votersOf(name).includes(this.#context.options.id);
     return (seesLock && !tables.queues.has(name) && records.get(name)?.record) || null;
   }
 
-  /** @throws as `write`, or the reason of `signal` */
+  /** @throws the same errors as `write`, or the abort reason of `signal` */
   read(lock: HeldLock, name: string, signal?: AbortSignal): Promise<Recorded> {
     return this.#ask(lock, { type: 'read', claim: lock.grant.claim, name }, { signal });
   }
 
   /**
    * @returns a result with the outcome `ok` or `old-voters`
-   * @throws why the lock has ended; `NoQuorumError` or `OverloadedError`
+   * @throws the error that ended the lock, `NoQuorumError` or `OverloadedError`
    */
   write(lock: HeldLock, name: string, content: RecordContent): Promise<Recorded> {
     return this.#ask(lock, writeOf(lock, name, content));
   }
 
   /**
-   * Like `write`, but goes on after `close` has ended the lock for its holder. The caller must have
-   * begun work under the lock, so that the core keeps it for a moment.
+   * Writes like `write`, but continues after `close` has aborted the lock's signal. The caller must
+   * have called `beginWork` on the lock, so that the core keeps the lock briefly.
    */
   writeThroughClose(lock: HeldLock, name: string, content: RecordContent): Promise<Recorded> {
     return this.#ask(lock, writeOf(lock, name, content), { when: whenGone });
   }
 
-  /** Writes a record, and waits for no answer. */
+  /** Writes a record without waiting for a response. */
   send(lock: HeldLock, name: string, content: RecordContent): void {
     this.#context.core.driver.tell(writeOf(lock, name, content));
   }
 
   onRecorded(result: Recorded): void {
     const open = this.#waiting.get(result.claim);
-    // Only a later holder, or a peer from another mesh, brings a greater token.
+    // `stale` means that a voter saw a greater token, from a later holder or a different mesh.
     if (result.outcome === 'stale') open?.reject(lostError(open.lock, 'lease'));
     else if (result.outcome === 'full') open?.reject(fullError(open.lock));
     else if (open !== undefined) this.#answer(open, result);
   }
 
   /**
-   * The only voter may crash in the work that follows a write, so the copy for its heirs must have
-   * left (rule 14.7). TLS sends one frame at once, and the others at the end of the turn.
+   * Resolves a request. The only voter may crash in the work that follows a write, so the copies
+   * for its backup peers must be sent first (rule 14.7). TLS sends one frame immediately and the
+   * rest at the end of the turn, so with TLS a write resolves only then.
    */
   #answer(open: OpenCall, result: Recorded): void {
     const { core, options, runtime } = this.#context;
     if (options.tls === null || open.call.type === 'read') return open.resolve(result);
     const { driver } = core;
     runtime.endOfTurn(() => {
-      // A new core gets the call again, and gives its own answer.
+      // If the core was replaced, the new core receives the request again and responds to it.
       if (core.driver === driver) open.resolve(result);
       runtime.watcher?.onSent?.();
     });
   }
 
-  /** A new core holds the carried locks, but knows none of their calls (rule 13.17). */
+  /** Resends pending requests to a new core, which inherits only their locks (rule 13.17). */
   onRestarted(): void {
     const { driver } = this.#context.core;
     for (const { call } of [...this.#waiting.values()])
@@ -223,7 +229,7 @@ export class RecordAccess {
     });
   }
 
-  /** Ends the calls that have waited too long, and sets the timer for the next one. */
+  /** Rejects the requests that have timed out, and sets the timer for the next one. */
   #expire(): void {
     const { mesh, runtime } = this.#context;
     const waitMs = leasesMax * mesh.options.leaseMs;
@@ -236,17 +242,22 @@ export class RecordAccess {
   }
 }
 
-/** @returns stops listening. @throws if the lock has ended already */
+/**
+ * Calls `reject` when the lock is lost or the peer closes.
+ *
+ * @returns a function that unsubscribes
+ * @throws if that has already happened
+ */
 function whenEnded(lock: HeldLock, reject: (error: Error) => void): () => void {
   lock.throwIfLost();
   return lock.grant.whenEnded(reject);
 }
 
-/** Like `whenEnded`, for the moment at which the peer forgets the lock. */
+/** Works like `whenEnded`, but waits until the peer forgets the lock. */
 function whenGone(lock: HeldLock, reject: (error: Error) => void): () => void {
   const { grant } = lock;
   if (!grant.owner.unfinished.has(grant) || !grant.owner.held.has(grant.id)) lock.throwIfLost();
-  // The reason of a loss is set just afterwards.
+  // A lost lock gets its error only just after `onGone`, so wait for that error.
   grant.onGone = () => grant.whenEnded(reject);
   return () => {
     grant.onGone = null;

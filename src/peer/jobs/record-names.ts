@@ -1,27 +1,30 @@
-/** The names of the records and locks of jobs. Their prefix keeps them from an application's. */
+/** Builds the names of job records and locks. A prefix separates them from application names. */
 
 import { createHash } from 'node:crypto';
 import { nameBytesMax } from '../../protocol/model/resources.ts';
 
 /**
- * - `job`: the recent runs of a job, and the lock under which a call reads them.
- * - `fire`: the same for one fire that is a text.
- * - `last`: the last run of a job, for people.
- * - `run`: the lock that one peer holds while it runs fires without a time, or one text (15.2).
- *   Also the lock of one run with `maxHold`.
- * - `running`: the lock of the only run of a job with `overlap: false`.
+ * - `job`: a job's recent runs, and the lock under which a call reads them.
+ * - `fire`: the same, for one occurrence with a string ID.
+ * - `last`: a job's last run (rule 15.7).
+ * - `run`: the lock that a peer holds while it runs untimed occurrences, or one string ID
+ *   (rule 15.2). This kind is also used for the lock of a single run with `maxHold`.
+ * - `running`: the job-wide lock of a job with `overlap: false`.
  * - `once`: the result and the lock of `runOnce`.
  */
 export type RecordKind = 'job' | 'fire' | 'last' | 'run' | 'running' | 'once';
 
-/** A UTF-16 unit takes at most 3 bytes, so this many leave room for the prefix and the hash. */
+/** Length of a truncated name, in UTF-16 units. At 3 bytes each, the prefix and hash still fit. */
 const shortenedMax = 300;
 
 export function prefixOf(kind: RecordKind | 'times'): string {
   return `lockmesh:${kind}:`;
 }
 
-/** A name that would be too long ends with a hash. `times` is a page of due times (15.3). */
+/**
+ * Returns the prefixed name. A name that would be too long is truncated and ends with a hash. The
+ * kind `times` is a page of due times (rule 15.3).
+ */
 export function recordName(kind: RecordKind | 'times', name: string): string {
   const whole = `${prefixOf(kind)}${name}`;
   if (Buffer.byteLength(whole) <= nameBytesMax) return whole;

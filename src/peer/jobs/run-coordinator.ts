@@ -1,4 +1,4 @@
-/** Answers node-cron's question whether this instance runs a fire. */
+/** Implements node-cron's run coordinator, which decides which instance runs an occurrence. */
 
 import { nameBytesMax } from '../../protocol/model/resources.ts';
 import type { RunCoordinator, RunCoordinatorOptions } from '../api/singleton.ts';
@@ -18,7 +18,7 @@ const cronKey: NameKind = Object.freeze({
   bytesMax: nameBytesMax - cron.length,
 });
 
-/** A task that never completes keeps so many locks beyond their `ttlMs`. */
+/** Maximum number of locks that one task keeps past their `ttlMs`, if its runs never complete. */
 const overdueMax = 10;
 
 /** @throws `TypeError` for an invalid option */
@@ -30,9 +30,9 @@ export function createRunCoordinator(
   const act = 'create a run coordinator';
   const { overlap: given = true } = optionsOf(options, act, ['overlap']);
   const overlap = flagOf(given, 'overlap', act);
-  /** Ends the run of each key. */
+  /** For each running key, the function that ends its run. */
   const running = new Map<string, () => void>();
-  /** The task of each key whose run has outlasted its `ttlMs`, oldest first. */
+  /** For each key whose run has outlasted its `ttlMs`, the task name. The oldest key is first. */
   const overdue = new Map<string, string>();
   return {
     shouldRun: async (key, ttlMs) => {
@@ -47,7 +47,8 @@ export function createRunCoordinator(
         throw error;
       });
       if (run === null) return false;
-      // The fire is recorded, so it must run here. A closing peer keeps its lock for the task.
+      // The occurrence is recorded, so only this instance can run it. A closing peer therefore
+      // keeps the lock for the task.
       const { claim, held, state } = run.lock.grant;
       if (!held && !(isClosedByProgram(state) && core.driver.holds(claim))) {
         run.end('failed');
@@ -61,13 +62,13 @@ export function createRunCoordinator(
         run.end('completed');
       };
       const onOverdue = (): void => {
-        // A text may run again now. A task of node-cron still runs, until `onComplete`.
+        // A string ID may run again after `ttlMs`. A node-cron task runs until `onComplete`.
         if (fire.kind === 'text') return complete();
         overdue.set(key, name);
         const ofTask = [...overdue].filter(([, task]) => task === name);
         for (const [oldest] of ofTask.slice(0, -overdueMax)) running.get(oldest)?.();
       };
-      // Without overlap, the lock must keep the next run out for as long as this run takes.
+      // With `overlap: false`, ignore `ttlMs`: the lock must be held until this run ends.
       const cancel = overlap && ttlMs < Infinity ? after(runtime, ttlMs, onOverdue) : null;
       let stopListening = (): void => {};
       running.set(key, complete);
@@ -81,7 +82,7 @@ export function createRunCoordinator(
   };
 }
 
-/** A key of node-cron is the name of the task, a colon, and the due time. Any other is a text. */
+/** Splits a node-cron key, `task:dueTime`. A key in any other form is treated as a string ID. */
 function partsOf(key: string): Pick<FireOfJob, 'fire'> & { readonly name: string } {
   const [, name, date = ''] = /^(.*):(\d{4}-\d\d-\d\dT[\d:.]{12}Z)$/s.exec(key) ?? [];
   const value = timeOfIso(date);

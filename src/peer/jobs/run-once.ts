@@ -1,8 +1,9 @@
 /**
- * `peer.runOnce`: one caller in the mesh runs the work, and all callers get its result (rule 15.9).
+ * Implements `peer.runOnce`: one caller in the mesh runs the work, and all callers get its result
+ * (rule 15.9). A call takes the first path that applies:
  *
- *     a fresh result is here ──the voters have no later one──▶ result
- *     a call is under way here ──▶ its result; if its work fails, the next caller begins
+ *     this peer has a fresh result ──the voters have no newer one──▶ result
+ *     a local call is in progress ──▶ its result; if its work fails, the next caller starts
  *     lock ─▶ read ──no fresh result──▶ work ─▶ write ─▶ unlock
  */
 
@@ -27,38 +28,38 @@ interface Call {
   readonly work: (lock: Lock) => unknown;
   readonly keepMs: number;
   readonly signal: AbortSignal | undefined;
-  /** With the locks that the caller holds (rule 9.1). */
+  /** The claim, including the caller's locks for deadlock detection (rule 9.1). */
   request: ClaimRequest;
   readonly start: CallStart;
-  /** Set once the work has started. */
+  /** The lock of the work; `null` until the work has started. */
   lock: HeldLock | null;
 }
 
 interface Result {
-  /** As the work has returned it, if it has run here. */
+  /** The original return value, if the work ran on this peer. */
   readonly value?: unknown;
-  /** Returns the value for each other caller: its own copy, if one can be made. */
+  /** Returns the value for any other caller, as a separate copy if possible. */
   share: () => unknown;
-  /** By the monotonic clock. */
+  /** When the work finished, on the monotonic clock. */
   readonly endedAt: number;
   readonly keepMs: number;
 }
 
-/** The calls for one name that have their own claims. */
+/** State shared by the calls for one name that make their own claims. */
 interface Claimants {
   count: number;
-  /** The last result of this peer of which the record has only a part. */
+  /** This peer's last result with hidden properties, which the record does not contain. */
   whole: { readonly token: number; readonly share: Result['share'] } | null;
 }
 
 interface Follower {
   readonly call: Call;
-  /** With `null`, this call leads. */
+  /** Passes the shared result to the call, or `null` to make it the leader. */
   resolve(result: Result | null): void;
   reject(error: unknown): void;
 }
 
-/** When this peer asked the voters whether its copy of a result is the latest. */
+/** A check with the voters that this peer's copy of a result is the latest, and its time. */
 interface Question extends Pick<CallStart, 'at' | 'wall'> {
   readonly name: string;
   wait: Promise<void> | null;
@@ -66,25 +67,28 @@ interface Question extends Pick<CallStart, 'at' | 'wall'> {
 
 const askAfterMs = 500;
 
-/** With the longest wait, this is the second for which a replaced result may be served. */
+/**
+ * Age of the last check at which a call must wait for a new one. Together with `answerWait`, this
+ * limits the use of a replaced result to one second.
+ */
 const waitAfterMs = 750;
 
-/** The wait has several steps, so that a blocked event loop uses up only one. */
+/** The wait for a peek. It is split into steps, so that a blocked event loop uses up only one. */
 const answerWait = { steps: 5, stepMs: 50 };
 
-/** A peer warns when results fill so much of their room, and again after they have shrunk. */
+/** Fractions of the result quota at which a peer warns, and below which it rearms the warning. */
 const resultLoads = { high: 0.8, low: 0.7 };
 
 const act = 'run once';
 
 export class RunOnce {
   readonly #context: JobContext;
-  /** A name is here while a call leads. Its line has the calls that wait for that call. */
+  /** For each name with a leading call, the queue of calls that wait for it. */
   readonly #lines = new Map<string, Table<number, Follower>>();
   #lastFollower = 0;
   readonly #claimants = new Map<string, Claimants>();
   #isRoomShort = false;
-  /** The last question for each name, the oldest first. */
+  /** The latest check for each name, oldest first. */
   readonly #asked = new Table<string, Question>();
   readonly #peeks = new Table<number, () => void>();
   #lastPeek = 0;
@@ -101,7 +105,7 @@ export class RunOnce {
     let kept = calls.admits(request) ? keptFor(call, start) : null;
     const answer = kept === null ? null : this.#confirm(recordName, start);
     if (answer !== null) {
-      // A drain must not end before this call has made its claim, which follows `answer` at once.
+      // Keep a drain waiting until this call makes its claim, immediately after `answer`.
       void calls.drain.include(answer.then());
       await answer;
       call.request = { ...request, hasWaited: life.state === 'draining' };
@@ -110,7 +114,7 @@ export class RunOnce {
     }
     signal?.throwIfAborted();
     if (kept !== null) return decodeResult(kept);
-    // A caller with locks needs its own claim, or no probe would find its deadlock (section 9).
+    // A caller that holds locks needs its own claim, for deadlock detection (protocol section 9).
     const isAlone = life.state !== 'open' || request.holding?.length;
     const { share, value } = await (isAlone ? this.#lead(call) : this.#join(call));
     return call.lock === null ? share() : value;
@@ -131,8 +135,9 @@ export class RunOnce {
   }
 
   /**
-   * The calls for one name share a claim: one leads, and the others wait for its outcome. If that
-   * does not serve them, only the first of them wakes, and leads. So a failure has a constant cost.
+   * Makes the calls for one name share a claim: one call leads, and the others wait for its
+   * outcome. If they cannot use it, only the first of them wakes and leads, so a failure has a
+   * constant cost.
    */
   async #join(call: Call): Promise<Result> {
     const { name, signal } = call;
@@ -152,7 +157,7 @@ export class RunOnce {
         if (isFresh(other, result, other.start.at - result.endedAt)) resolve(result);
       return result;
     } catch (error) {
-      // A fault of the mesh would meet each follower too. The work and the options are this call's.
+      // Followers would get the same mesh error. Errors from the work or options are not shared.
       const isCut = error instanceof LockLostError && error.reason === 'max-hold';
       const isShared = call.lock === null && !signal?.aborted && !isCut;
       if (isShared) for (const { reject } of [...line.values()]) reject(error);
@@ -171,17 +176,17 @@ export class RunOnce {
       return await withLock(
         () => this.#context.calls.obtain(call.request),
         (lock) => this.#readOrRun(call, lock, claimants),
-        // One call never starts its work twice.
+        // Retry only before the work has started, so that one call never runs it twice.
         (error) => call.lock === null && error instanceof LockLostError,
       );
     } finally {
       if (--claimants.count === 0) this.#claimants.delete(call.name);
-      // A single voter can fill its room within one turn.
+      // Check immediately, because a single voter can fill its quota within one turn.
       this.checkRoom();
     }
   }
 
-  /** Warns before results are refused (rule 14.9). A voter also keeps those of other peers. */
+  /** Warns before the result quota is full (rule 14.9). A voter stores all peers' results. */
   checkRoom(): void {
     const { core, warner } = this.#context;
     const load = core.driver.node.records.resultLoad;
@@ -195,7 +200,7 @@ export class RunOnce {
     const { outcome, record } = await records.read(lock, call.recordName);
     if (outcome === 'old-voters') throw this.#oldVotersError(lock);
     this.#noteQuestion(call.recordName, call.start);
-    // The work of another name may have blocked the event loop since the answer.
+    // Refresh the age, because other work may have blocked the event loop since the response.
     const { known } = records.start(call.recordName);
     const latest = compareVersions(known, record) === 0 ? known : record;
     const ageMs = latest === null ? 0 : records.ageAt(call.start, latest);
@@ -207,12 +212,13 @@ export class RunOnce {
     call.signal?.throwIfAborted();
     call.lock = lock;
     const value = await calls.scope.run(lock, call.work);
-    // A waiter may have called at this same reading of the clock.
+    // Add 1 µs, so that a waiter that called at this same clock reading counts as earlier.
     const endedAt = runtime.monotonic() + 0.001;
     const result: Result = { value, share: () => value, endedAt, keepMs: call.keepMs };
-    // The replaced result would come back from a peer's copy, if it outlived this one.
+    // Keep this result as history if the replaced one would outlive it. A peer's copy could
+    // otherwise revive the replaced result.
     const isHistory = !!record && (record.isHistory || record.keepMs - record.ageMs > call.keepMs);
-    // The work has run, so its caller gets the result whatever happens here.
+    // The work has run, so its caller gets the result even if sharing it fails.
     try {
       const text = encodeResult(value);
       const [hidden] = hiddenIn(value);
@@ -230,10 +236,10 @@ export class RunOnce {
   }
 
   /**
-   * Another peer may replace a result that this peer keeps. So the calls that use a kept result
-   * also ask the voters: frequent calls in the background, and a rare call first (rule 15.9).
+   * Checks with the voters that no other peer has replaced this peer's copy of a result. Frequent
+   * calls check in the background, and an infrequent call waits for the check (rule 15.9).
    *
-   * @returns what the call must wait for, before it may use this peer's copy. It never rejects
+   * @returns a promise to await before using the copy, or `null`. The promise never rejects
    */
   #confirm(name: string, start: CallStart): Promise<void> | null {
     const last = this.#asked.get(name);
@@ -283,7 +289,7 @@ export class RunOnce {
 }
 
 function shareWithHidden(value: unknown): Result['share'] {
-  // A method may know its object by identity, so the waiters get no copy.
+  // A method may depend on its object's identity, so the waiters get the original.
   if ([...hiddenIn(value)].some(({ isMethod }) => isMethod)) return () => value;
   // The first caller may change the original before the others have their copies.
   const snapshot = copyWithHidden(value);
@@ -294,7 +300,7 @@ function isFresh({ keepMs }: Call, result: Pick<Result, 'keepMs'>, ageMs: number
   return ageMs < Math.min(keepMs, result.keepMs);
 }
 
-/** This peer's own copy, if a quorum has had it, and it was fresh at the time of the call. */
+/** Returns this peer's copy, if it was seen at a quorum and was fresh at the time of the call. */
 function keptFor(call: Call, { at, isSure, known }: CallStart): string | null {
   return isSure && known && isFresh(call, known, known.ageMs - (at - call.start.at))
     ? known.value

@@ -1,15 +1,15 @@
-/** The lines of a job's run log. docs/internals/formats.md describes them. */
+/** Formats and parses the lines of a job's run log (see docs/internals/formats.md). */
 
 import { describeValue } from '../api/words.ts';
 import { isCount, isTime, objectOf, orNull } from '../options/shapes.ts';
 import { isLastRun, type LastRun } from './last-run.ts';
 
 export interface SavedRun {
-  /** One more than that of the latest line that the writer read under the job's lock. */
+  /** The latest sequence number that the writer read under the job's lock, plus one. */
   readonly sequence: number;
   /** The token of that lock. It only breaks ties, because a full shutdown can set tokens back. */
   readonly token: number;
-  /** By the wall clock. */
+  /** Time of the save, on the wall clock. */
   readonly savedAt: number;
   /** `null` if the job's first attempt was withdrawn (rule 15.17). */
   readonly run: LastRun | null;
@@ -38,15 +38,16 @@ export function formatSavedRun({ sequence, token, savedAt, run }: SavedRun): str
 }
 
 /**
- * The valid line with the highest sequence, then the highest token, then the last position.
+ * Returns the valid line with the highest sequence number. Ties go to the highest token, and then
+ * to the last line.
  *
- * @param onError learns what is wrong with a line. The error never quotes the run
+ * @param onError called for damaged lines. The error never quotes the run
  */
 export function latestSavedRun(text: string, onError: (error: Error) => void): SavedRun | null {
   const lines: Pick<SavedRun, 'sequence' | 'token'>[] = [];
   const truncated = 'the file is truncated or is not valid JSON';
   const invalid = 'the file has missing or invalid fields';
-  // An append would continue an unfinished line.
+  // Without a final newline, the next append would be joined to the unfinished line.
   if (!text.endsWith('\n')) onError(new Error(truncated));
   // `trim` also removes the byte order mark that an editor may add.
   for (const line of text.trim().split('\n')) {

@@ -1,7 +1,7 @@
 /**
- * Keeps the last run of each schedule through a full shutdown, in an append-only log named
- * `runs/HASH/NUMBER`. Nothing is overwritten, so neither a crash nor a paused writer can damage a
- * later run. A disk error causes a warning, and never stops a job (rule 15.20).
+ * Saves each schedule's last run to disk, so that it survives a full shutdown. Each job has an
+ * append-only log, `runs/HASH/NUMBER`. Nothing is overwritten, so neither a crash nor a paused
+ * writer can damage a later run. A disk error causes a warning, and never stops a job (rule 15.20).
  */
 
 import { createHash } from 'node:crypto';
@@ -13,25 +13,25 @@ import type { LastRun } from './last-run.ts';
 import { formatSavedRun, latestSavedRun, type SavedRun } from './saved-run-format.ts';
 import { unsavedWarning } from './schedule-warnings.ts';
 
-/** A longer file is rotated. With one more attempt, it fills about a disk block. */
+/** Length at which a file is rotated. With one more attempt, it fills about one disk block. */
 const fileLengthMax = 3_200;
 
-/** A flush costs as much as a run. In a larger burst, the operating system flushes the appends. */
+/** Maximum number of queued flushes, each as costly as a run. The rest are left to the OS. */
 const unflushedMax = 100;
 
-/** A job that is overdue by this time counts as removed. */
+/** How long a job must be overdue to count as removed. */
 const removedAfterMs = 35 * dayMs;
 
-/** These errors do not show that a file is damaged. */
+/** Error codes that do not indicate a damaged file. */
 const transientCodes: readonly unknown[] = ['EBUSY', 'EMFILE', 'ENFILE', 'ENOMEM'];
 
-/** The files of one job, as one read found them. */
+/** The result of reading one job's files. */
 export interface RunLog {
   readonly hash: string;
   readonly latest: SavedRun | null;
-  /** The file to append to; `null` if an error hides which file the other holders use. */
+  /** Number of the file to append to; `null` if a read error makes the right file uncertain. */
   readonly target: number | null;
-  /** The existing files, in descending order. */
+  /** Numbers of the existing files, in descending order. */
   readonly numbers: readonly number[];
   readonly unreadable: { readonly path: string; readonly error: unknown } | null;
 }
@@ -46,7 +46,7 @@ interface Unflushed {
 export class SavedRuns {
   readonly #context: PeerContext;
   readonly #directory: Directory;
-  /** By hash. A later save replaces one that still waits. */
+  /** Queued flushes by job hash. A later save replaces a queued one. */
   readonly #unflushed = new Map<string, Unflushed>();
   #isFlushing = false;
   #unswept: string[] = [];
@@ -62,7 +62,7 @@ export class SavedRuns {
     return createHash('sha256').update(names).digest('hex').slice(0, 32);
   }
 
-  /** Never rejects. */
+  /** Reads a job's latest saved run, and chooses the file to append to. Never rejects. */
   async read(hash: string): Promise<RunLog> {
     let unreadable: RunLog['unreadable'] = null;
     let name = hash;
@@ -84,9 +84,9 @@ export class SavedRuns {
       try {
         const text = await this.#directory.read(name);
         latest = latestSavedRun(text, onError);
-        // A full or damaged file stays so. No later holder appends to it, so it can be deleted.
+        // A full or damaged file stays that way, so later holders avoid it and it can be deleted.
         const hasRoom = text === '' || (unreadable === null && text.length < fileLengthMax);
-        // A sweep may be about to delete an abandoned file.
+        // Avoid an abandoned file too, because `#sweep` may be about to delete it.
         if (hasRoom && number === numbers[0] && !this.#isAbandoned(latest)) target = number;
       } catch (error) {
         onError(error);
@@ -98,8 +98,8 @@ export class SavedRuns {
   }
 
   /**
-   * Never rejects. However long this process pauses, its line cannot outrank that of a later
-   * holder, who has read at least the same `sequence`, and has a greater token.
+   * Appends a run to the log, and never rejects. However long this process pauses, its line cannot
+   * outrank a later holder's, which has at least the same `sequence` and a greater token.
    *
    * @param log must have been read while `lock` was held
    * @returns whether the line was written
@@ -147,20 +147,20 @@ export class SavedRuns {
         // A later holder has already replaced the file.
         if (codeOf(error) === 'ENOENT') continue;
         this.#warnUnsaved(job, error);
-        // The oldest file is the one that was flushed last.
+        // Keep the oldest file, because it is the last one that was flushed successfully.
         await this.#remove(hash, older.slice(0, -1));
       }
     }
     this.#isFlushing = false;
   }
 
-  /** Each new job checks two others, so the files of removed jobs cannot pile up. */
+  /** Deletes the files of removed jobs. Each new job checks two others, so files cannot pile up. */
   async #sweep(): Promise<void> {
     const { runtime } = this.#context;
     if (this.#unswept.length === 0 && runtime.monotonic() > this.#listedAt + dayMs) {
       this.#listedAt = runtime.monotonic();
       const hashes = (await this.#directory.list('')).filter((name) => /^[\da-f]{32}$/.test(name));
-      // Short-lived processes must not all check the same two.
+      // Start at a random position, so that short-lived processes do not all check the same two.
       const start = Math.floor(runtime.random() * hashes.length);
       this.#unswept = [...hashes.slice(start), ...hashes.slice(0, start)];
     }
@@ -177,7 +177,7 @@ export class SavedRuns {
     return this.#context.runtime.wall() > (saved.run?.next ?? saved.savedAt) + removedAfterMs;
   }
 
-  /** A file may be in use, for example by a virus scanner. The next save tries again. */
+  /** Deletes files, ignoring errors: a virus scanner may have one open. The next save retries. */
   async #remove(hash: string, numbers: readonly number[]): Promise<void> {
     for (const number of numbers) await this.#directory.remove(`${hash}/${number}`).catch(ignore);
   }

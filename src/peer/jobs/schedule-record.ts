@@ -1,4 +1,4 @@
-/** Reads and writes the last run of one schedule: at the voters, and in its file if it has one. */
+/** Reads and writes a schedule's last run on the voters and, in single-host mode, in a file. */
 
 import type { HeldLock } from '../locks/held-lock.ts';
 import { dayMs } from './job-record.ts';
@@ -19,13 +19,13 @@ const saveAgainMsMax = 600_000;
 export class ScheduleRecord {
   /** The run that this peer last read from the file, or saved. */
   saved: LastRun | null = null;
-  /** How many saves in a row have failed. */
+  /** Number of consecutive failed saves. */
   #failedSaves = 0;
   readonly #context: ScheduleContext;
   readonly #job: ScheduledJob;
   readonly #name: string;
   readonly #hash: string;
-  /** The files as they were read under the lock with this token. */
+  /** The result of the last file read, and the token of the lock that was held for it. */
   #held: { readonly token: number; readonly log: RunLog } | null = null;
 
   constructor(context: ScheduleContext, job: ScheduledJob) {
@@ -35,7 +35,7 @@ export class ScheduleRecord {
     this.#hash = context.savedRuns?.hashOf(job.name) ?? '';
   }
 
-  /** Fills `saved` for the tools, without the lock. @returns whether a file was unreadable */
+  /** Loads `saved` for monitoring, without the lock. @returns whether a file was unreadable */
   async preload(): Promise<boolean> {
     const { pacer, savedRuns } = this.#context;
     if (savedRuns === null) return false;
@@ -45,11 +45,14 @@ export class ScheduleRecord {
     return unreadable !== null;
   }
 
-  /** Released peers save nothing, so the voters' record outranks the file (rule 15.20). */
+  /**
+   * Reads the last run. The voters' record takes precedence over the file, because peers before
+   * 0.4.0 save nothing (rule 15.20).
+   */
   async read(lock: HeldLock, signal: AbortSignal): Promise<Pick<Situation, 'ageMs' | 'last'>> {
     const { records, runtime, savedRuns, warner } = this.#context;
     const log = savedRuns && (await savedRuns.read(this.#hash));
-    // After this check, the log cannot contain a line of a later holder.
+    // If the lock is still held, the log cannot contain a later holder's line.
     lock.throwIfLost();
     this.#held = log && { token: lock.token, log };
     if (log?.unreadable) {
@@ -62,12 +65,12 @@ export class ScheduleRecord {
     if (outcome !== 'ok') throw records.noQuorumError(lock, oldVoters);
     if (record !== null) return { last: JSON.parse(record.value), ageMs: record.ageMs };
     if (!file?.run) return { last: null, ageMs: 0 };
-    // The backoff must also pass if the clock was set back.
+    // Use the absolute value, so that the backoff elapses even if the clock was set back.
     const ageMs = Math.abs(runtime.wall() - file.savedAt);
     return { last: { ...file.run, isRestored: true }, ageMs };
   }
 
-  /** The voters keep the record until a day after the next due time, and then as history. */
+  /** Writes the run. Voters keep it until a day after the next due time, and then as history. */
   async write(lock: HeldLock, run: LastRun | null): Promise<void> {
     const { records, runtime } = this.#context;
     const now = runtime.wall();
@@ -78,7 +81,7 @@ export class ScheduleRecord {
     if (outcome !== 'ok') throw records.noQuorumError(lock, oldVoters);
   }
 
-  /** Saves a run that the file lacks. Call `read` first, under the same lock. Never rejects. */
+  /** Saves the run if it is not in the file. Call `read` first, under this lock. Never rejects. */
   async save(lock: HeldLock, run: LastRun | null): Promise<void> {
     const { savedRuns } = this.#context;
     if (savedRuns === null || this.#held?.token !== lock.token) return;
@@ -89,14 +92,20 @@ export class ScheduleRecord {
     } else this.#failedSaves += 1;
   }
 
-  /** When to retry a failed save, so that a brief disk error does not outlast the next restart. */
+  /**
+   * Delay before retrying a failed save, or `Infinity` if none has failed. Without the retry, a
+   * brief disk error would leave the file outdated at the next restart.
+   */
   get saveAgainMs(): number {
     return this.#failedSaves === 0
       ? Infinity
       : Math.min(500 * 2 ** this.#failedSaves, saveAgainMsMax);
   }
 
-  /** Unlike `lock.held`, this stays true while a closing peer waits for the work (rule 15.17). */
+  /**
+   * Returns whether the lock still allows writes. Unlike `lock.held`, this stays true while a
+   * closing peer waits for the work (rule 15.17).
+   */
   isWritable({ grant }: HeldLock): boolean {
     return grant.owner.held.has(grant.id) && this.#context.core.driver.holds(grant.claim);
   }

@@ -1,5 +1,5 @@
 /**
- * Carries out the step that `nextStep` chooses, under the lock of one schedule.
+ * Executes one step of a schedule, as chosen by `nextStep`, while the job's lock is held.
  *
  *     read the last run ──an attempt is due──▶ write ─▶ save ─▶ work ─▶ save ─▶ write the outcome
  */
@@ -24,11 +24,11 @@ import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
 
 /** A call of `job.run()`. */
 export interface ManualRun {
-  /** Set once the work has settled, or has lost its lock. */
+  /** The work's result. Set once the work has settled or has lost its lock. */
   result?: Promise<unknown>;
 }
 
-/** One hold of the job's lock. */
+/** The context of one step, for which the job's lock is held. */
 export interface Hold {
   readonly lock: HeldLock;
   /** Aborts when the schedule stops. */
@@ -52,7 +52,7 @@ export class ScheduleRunner {
   readonly #context: ScheduleContext;
   readonly #job: ScheduledJob;
   readonly #record: ScheduleRecord;
-  /** The last attempt of this instance, with an outcome that the record may lack. */
+  /** This instance's last attempt, while its outcome may be missing from the record. */
   #unrecorded: Attempt | null = null;
 
   constructor(context: ScheduleContext, job: ScheduledJob, record: ScheduleRecord) {
@@ -83,7 +83,7 @@ export class ScheduleRunner {
     });
     switch (step.type) {
       case 'sleep':
-        // The file lacks this run if a released peer made it, or if the disk was full.
+        // The run may be missing from the file, if a peer before 0.4.0 ran it or the disk was full.
         await this.#record.save(lock, last);
         return { ms: Math.min(step.ms, this.#record.saveAgainMs), until };
       case 'postponed':
@@ -125,7 +125,7 @@ export class ScheduleRunner {
     };
   }
 
-  /** The write comes before the work, so that no crash can hide an attempt (rule 15.14). */
+  /** Records an attempt and then runs it, so that a crash cannot hide the attempt (rule 15.14). */
   async #attempt(hold: Hold, last: LastRun | null, run: Attempt): Promise<Attempt> {
     const { lock, manual, stop } = hold;
     await this.#record.write(lock, run);
@@ -133,7 +133,7 @@ export class ScheduleRunner {
     if (run.attempt === 1 && manual === null) this.#reportDelay(hold, last, run);
     if (!stop.aborted) await this.#record.save(lock, run);
     if (stop.aborted) {
-      // A different instance must find this attempt unused (rule 15.17).
+      // Undo the write, so that a different instance can make this attempt (rule 15.17).
       await this.#record.save(lock, last);
       await this.#record.write(lock, last);
       throw stop.reason;
@@ -141,13 +141,13 @@ export class ScheduleRunner {
     lock.throwIfLost();
     const ended = await this.#work(hold, run);
     this.#unrecorded = ended;
-    // Without the lock, the next holder records the failure.
+    // If the lock is lost, leave it to the next holder to record the failure.
     if (ended.end?.outcome === 'failed' && !this.#record.isWritable(lock)) return ended;
     await this.#recordEnd(lock, ended);
     return ended;
   }
 
-  /** Resolves as soon as the lock is lost, even if the work continues. */
+  /** Runs the work. Resolves as soon as the lock is lost, even if the work continues. */
   async #work(hold: Hold, run: Attempt): Promise<Attempt> {
     const { calls, life, runtime, warner } = this.#context;
     const { work } = this.#job;
@@ -162,7 +162,7 @@ export class ScheduleRunner {
       await result;
       return { ...run, end: { outcome: 'succeeded', afterMs: tookMs() } };
     } catch (error) {
-      // Work may also fail during the drain, because the application is shutting down (15.21).
+      // The shutdown may cause a failure during the drain, so count an interruption (rule 15.21).
       const interruptions = (run.interruptions ?? 0) + (life.state === 'open' ? 0 : 1);
       const failed = { ...run, interruptions };
       const message = this.#reportFailure(hold, failed, error);
@@ -173,7 +173,7 @@ export class ScheduleRunner {
     }
   }
 
-  /** An attempt has failed, unless this instance or the file knows its outcome. */
+  /** Adds the missing outcome to an attempt: `failed`, unless this instance or the file has it. */
   #withEnd(hold: Hold, run: Attempt, ageMs: number): LastRun {
     const known = [this.#unrecorded, this.#record.saved].find((each) => {
       return each?.end && isSameAttempt(each, run);
@@ -186,7 +186,7 @@ export class ScheduleRunner {
     return { ...run, end: { outcome: 'failed', ...duration, error } };
   }
 
-  /** The file comes first, because all voters may be shutting down (rule 15.20). */
+  /** Records the outcome, in the file first, because all voters may be closing (rule 15.20). */
   async #recordEnd(lock: HeldLock, ended: LastRun): Promise<void> {
     await this.#record.save(lock, ended);
     await this.#record.write(lock, ended);
@@ -194,7 +194,7 @@ export class ScheduleRunner {
     this.#context.runtime.meter?.onFire(this.#job.name, ended.end?.outcome ?? 'failed');
   }
 
-  /** @returns the error message for the record */
+  /** Warns about a failed attempt. @returns the error message for the record */
   #reportFailure({ calledAt }: Hold, run: Attempt, error: unknown): string {
     const { runtime, warner } = this.#context;
     const policy = this.#job;

@@ -1,4 +1,4 @@
-/** What the parts of one schedule share. */
+/** Types shared by the classes that implement a schedule. */
 
 import type { ScheduledRun } from '../api/schedule.ts';
 import type { JobPacer } from './job-pacer.ts';
