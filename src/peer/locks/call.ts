@@ -1,6 +1,4 @@
-/**
- * A call for a lock that has no answer yet.
- */
+/** Tracks one pending call for a lock or a permit, until it is granted, fails or is aborted. */
 
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Failure, WaitReport } from '../../protocol/model/output.ts';
@@ -8,26 +6,26 @@ import { listen } from '../runtime/listen.ts';
 import type { HeldLock } from './held-lock.ts';
 import type { ClaimRequest } from './lock-request.ts';
 
-/** The first grant of a call, or the failures of all its claims. */
+/** The first lock that a call is granted, or the failures of all its claims. */
 export type Outcome = HeldLock | readonly Failure[];
 
-/** Gets the answers for calls: from the core, or from the line of a semaphore. */
+/** A handler that settles calls, using either the core or a semaphore's local queue. */
 export interface Asker {
-  /** Set for a line: how often it has moved. */
+  /** Number of permits granted so far. Only a semaphore's queue sets it. */
   readonly grantCount?: number;
-  /** May answer the call at once. */
+  /** Starts handling a call, and may settle it synchronously. */
   add(call: Call): void;
-  /** Forgets a call, and does not answer it. */
+  /** Removes a call without settling it. */
   withdraw(call: Call): void;
-  /** Who is ahead of a call, and what the voters have answered. */
+  /** Returns which claims are ahead of a call, and how the voters have responded. */
   waitReportOf(call: Call): WaitReport;
 }
 
-/** The asker that makes claims in the core. Semaphores make theirs through it. */
+/** The handler that submits claims to the core. Semaphores submit their claims through it. */
 export interface CoreAsker extends Asker {
   withdraw(...calls: readonly Call[]): void;
   askOn(request: ClaimRequest): Promise<Outcome>;
-  /** Calls back once, at the end of this turn, before its last frame leaves. */
+  /** Calls back once, at the end of this event-loop turn, before its last frame is sent. */
   atTurnEnd(callback: () => void): void;
 }
 
@@ -38,16 +36,16 @@ export class Call {
   readonly request: ClaimRequest;
   readonly number: number = ++lastNumber;
   isAnswered = false;
-  /** Whether the line of a semaphore makes this call, and not the application. */
+  /** Whether a semaphore's queue made this call, rather than the application. */
   isOfLine = false;
   /**
-   * When the call was made, by the monotonic clock. It begins in the future, because the first
-   * claim may replace the core after a pause, and the call has not waited by then.
+   * When the call was made, on the monotonic clock. It starts as `Infinity` so that the waiting
+   * time is 0 if submitting the first claim replaces the core, which can happen after a pause.
    */
   askedAt: number = Number.POSITIVE_INFINITY;
-  /** The same moment, in milliseconds since 1970; `null` while the call has no claim. */
+  /** The same time on the wall clock, in milliseconds; `null` while the call has no claim. */
   since: number | null = null;
-  /** The call's claims in the core, and the failures so far. A call in a line has none. */
+  /** The call's claims in the core, and the failures so far. A queued permit call has none. */
   claims: readonly ClaimId[] = noClaims;
   failures: Failure[] | null = null;
   /** Called once, when the call is known to wait for another claim. Set it before `start`. */
@@ -64,7 +62,7 @@ export class Call {
     this.#reject = answer.reject;
   }
 
-  /** What one of the call's claims asks for. Alternatives have consecutive ids. */
+  /** Returns the resources of one of the call's claims. Alternatives have consecutive IDs. */
   resourcesOf(claim: ClaimId): ClaimRequest['resources'] {
     const { isAny, resources } = this.request;
     const index = claim - (this.claims[0] ?? claim);
@@ -77,7 +75,7 @@ export class Call {
     this.asker.add(this);
   }
 
-  /** Calls back at the answer, to stop a timer or a listener. */
+  /** Registers a cleanup, such as canceling a timer, to run when the call settles. */
   atEnd(cleanUp: (() => void) | null | undefined): void {
     if (!cleanUp) return;
     this.#cleanUps ??= [];
@@ -94,7 +92,7 @@ export class Call {
     this.#reject(reason);
   }
 
-  /** Stops asking, and answers with `outcome` instead. */
+  /** Withdraws the call's pending claims, and resolves it with `outcome`. */
   giveUp(outcome: Outcome): void {
     this.asker.withdraw(this);
     this.resolve(outcome);

@@ -1,6 +1,6 @@
 /**
- * Runs callbacks under the locks of one peer, and so knows which locks a caller holds. The core
- * needs these locks to find deadlocks (rule 9.1).
+ * Runs callbacks under a peer's locks, and tracks which locks the current caller holds. The core
+ * needs those locks to detect deadlocks (rule 9.1).
  */
 
 import type { Lock } from '../api/lock.ts';
@@ -13,10 +13,10 @@ import { reentrantError } from './failures.ts';
 import { type Grant, HeldLock, type LockEnd } from './held-lock.ts';
 import { type ClaimRequest, slotsRequestOf } from './lock-request.ts';
 
-/** A call site costs a quarter of a lock, so only so many calls in a second get one. */
+/** Maximum call sites captured per second. Each adds about a quarter to the cost of a lock. */
 const sampledMax = 1_000;
 
-/** Three frames in this library, and two of the caller. */
+/** Stack depth of a sample: three frames in this library, and two in the caller. */
 const sampledFrames = 5;
 
 export class CallbackScope {
@@ -27,12 +27,12 @@ export class CallbackScope {
     this.#context = context;
   }
 
-  /** The locks of the callbacks around the caller, innermost first. Only `work` adds them. */
+  /** Returns the locks of the enclosing callbacks, innermost first. Only `work` adds such locks. */
   around(): readonly Grant[] {
     return locksAround(this) as readonly Grant[];
   }
 
-  /** The place of a call with a callback, for a warning about a call within that callback. */
+  /** Captures the call site for warnings about nested calls, or returns `null` if rate-limited. */
   sampleCallSite(): CallSite | null {
     const second = Math.floor(this.#context.core.driver.time.now / 1_000);
     if (second !== this.#sampled.second) this.#sampled = { second, count: 0 };
@@ -53,7 +53,7 @@ export class CallbackScope {
     }
   }
 
-  /** Returns the result of the callback. Rejects at once if the lock ends before the callback. */
+  /** Returns the callback's result. Rejects immediately if the lock is lost or the peer closes. */
   run<T>(lock: HeldLock, callback: (lock: Lock) => T): Promise<Awaited<T>> {
     return new Promise<Awaited<T>>((resolve, reject) => {
       let end: LockEnd | undefined;
@@ -71,15 +71,15 @@ export class CallbackScope {
         if (end === undefined) reject(error);
         else if (error !== end) this.onLateFailure(lock, error);
       };
-      // The peer has closed since the grant, so another caller may have the lock already.
+      // Skip the callback: the peer has closed since the grant, so the lock may have a new holder.
       if (end !== undefined && this.#context.life.state !== 'open') return;
       this.work(lock, () => callback(lock)).then(onSuccess, onFailure);
     });
   }
 
   /**
-   * Runs a callback to its end. It also counts as work under the locks of the callbacks around it,
-   * because these callbacks stop waiting for it when the peer closes.
+   * Runs a callback to completion. It also counts as work under the locks of the enclosing
+   * callbacks, because they stop waiting for it when the peer closes.
    */
   async work<T>({ grant }: HeldLock, callback: () => T): Promise<Awaited<T>> {
     const outer = this.around();
@@ -93,7 +93,7 @@ export class CallbackScope {
     }
   }
 
-  /** A callback failed after its lock had ended, so no caller waits for the error. */
+  /** Logs the error of a callback that failed after losing its lock, when no caller awaits it. */
   onLateFailure(lock: Lock, error: unknown): void {
     const message = `A callback failed after it lost the lock on ${describeNames(lock.names)}`;
     this.#context.log.write('debug', message, { err: error });
@@ -101,9 +101,9 @@ export class CallbackScope {
   }
 
   /**
-   * Adds the caller's locks to a request. Without the option `holding`, these are the locks of the
-   * callbacks around the call. That is a guess: a queue, an event emitter or a server may run the
-   * caller in the async context of a callback that does not wait for the call.
+   * Adds the caller's locks to a request. Without the `holding` option, these are the locks of the
+   * enclosing callbacks. That is only a guess: a queue, an event emitter or a server may run the
+   * caller in the async context of a callback that does not await the call.
    *
    * @throws `TypeError` for invalid locks in `holding`
    * @throws {ReentrantError} if the request would wait for a lock in `holding`
@@ -116,7 +116,7 @@ export class CallbackScope {
     const { isAny, patience, resources, semaphore } = request;
     // A non-blocking claim cannot deadlock.
     if (patience === 'try') return { ...request, outer };
-    // One free name ends a wait for any of several, unless the caller holds all the names.
+    // A call for any of several names declares no locks, unless the caller holds all those names.
     if (isAny && semaphore !== undefined && outer.length < semaphore.permits) {
       return { ...request, outer };
     }

@@ -1,7 +1,7 @@
 /**
- * Turns the calls of an application into claims of the core, and the core's answers into locks or
- * errors. A call has one claim. A call for any of several names has one claim for each name.
- * A call with invalid arguments rejects, and never throws.
+ * Turns the application's lock calls into claims for the core, and the core's outputs into locks or
+ * errors. A call normally has one claim, but a call for any of several names has one per name.
+ * Invalid arguments cause a rejection, never a synchronous exception.
  *
  *     acquire ──▶ obtain ──▶ add ──▶ the core ──▶ onGranted ──▶ a lock, which `Grants` keeps
  *                                        └──────▶ onFailed ───▶ an error, or `null`
@@ -38,25 +38,25 @@ import { watchNested } from './nested-calls.ts';
 import { PermitPools } from './permit-pools.ts';
 import { covers } from './shared-claims.ts';
 
-/** What an error says about the mesh. */
+/** Returns the current state of the mesh, for error messages. */
 type ViewMesh = () => Pick<FailureContext, 'voters' | 'whyNoMesh'>;
 
 const emptyWaitReport: WaitReport = { voters: [], groups: [], holders: [], ahead: 0 };
 
 export class Calls implements CoreAsker {
-  /** The undecided claims, in the order in which they were made, each with its call. */
+  /** The undecided claims and their calls, oldest first. */
   readonly waiting: Table<ClaimId, Call> = new Table();
   readonly grants: Grants;
   readonly scope: CallbackScope;
   readonly drain: Drain;
   readonly pools: PermitPools;
-  /** Off until a caller forgets a release, because a call site doubles the cost of a call. */
+  /** Whether to capture call sites, which doubles a call's cost. Off until a lock is leaked. */
   recordsCallSites = false;
-  /** How many locks the callers have got. */
+  /** Number of locks granted to callers so far. */
   lockCount = 0;
   readonly #context: PeerContext;
   readonly #viewMesh: ViewMesh;
-  /** The claims whose calls wait for `onBlocked`. */
+  /** The claims whose calls have a pending `onBlocked` callback. */
   readonly #watched = new Table<ClaimId, Call>();
   readonly #atTurnEnd = new Set<() => void>();
   #lastId = 0;
@@ -103,21 +103,24 @@ export class Calls implements CoreAsker {
     }
   }
 
-  /** A drain still serves the calls that have begun, and those of work that holds a lock. */
+  /**
+   * Returns whether the peer accepts the call. A draining peer still accepts calls that began
+   * earlier, and calls from work that holds a lock.
+   */
   admits(request?: ClaimRequest): boolean {
     const { state } = this.#context.life;
     if (state !== 'draining') return state === 'open';
     return Boolean(request?.hasWaited || request?.outer?.length || this.scope.around().length);
   }
 
-  /** Every call goes this way, after its arguments were checked. */
+  /** Obtains a lock for a validated request, with metrics and tracing. Every call passes here. */
   obtain(request: ClaimRequest): Promise<HeldLock>;
   obtain(request: ClaimRequest, nullIfBusy: boolean): Promise<HeldLock | null>;
   obtain(request: ClaimRequest, nullIfBusy = false): Promise<HeldLock | null> {
     const { meter } = this.#context.runtime;
     if (meter === undefined && !isTraced()) return this.#answer(request, nullIfBusy);
     const answer = () => this.#answer(request, nullIfBusy);
-    // A call with several claims in turn is measured once.
+    // A call that makes several claims in sequence is measured only once.
     const isMeasured = meter !== undefined && !request.hasWaited && !request.isCampaign;
     const call = isMeasured ? () => meter.measure(answer) : answer;
     if (!isTraced()) return call();
@@ -126,16 +129,16 @@ export class Calls implements CoreAsker {
     return acquiring.tracePromise(call, trace);
   }
 
-  /** Makes the error after an `await`, so that the error's stack shows the caller. */
+  /** Awaits the outcome. Errors are created after an `await`, so their stack shows the caller. */
   async #answer(request: ClaimRequest, nullIfBusy: boolean): Promise<HeldLock | null> {
     const { core, life, mesh, runtime } = this.#context;
     const isAllowed = this.admits(request);
-    // Only the simulator pauses here, to try other orders of calls.
+    // Only the simulator pauses here, to explore different call orders.
     const pause = runtime.watcher?.onAsk?.({ isRefused: !isAllowed });
     if (pause !== undefined) await pause;
     if (!isAllowed) throw life.closedError(`Cannot acquire ${describeRequest(request)}`);
     const answer = await this.#ask(request);
-    // A holder may block the event loop, so the news of its grant must leave first (rule 5.11).
+    // The holder may block the event loop, so the grant must be announced first (rule 5.11).
     const { announced } = core.driver;
     if (announced !== null) await announced;
     const outcome = unlessAborted(request, answer);
@@ -161,14 +164,14 @@ export class Calls implements CoreAsker {
     return patience === 'try' ? this.drain.include(tries.try(request)) : this.#wait(request, line);
   }
 
-  /** Makes a further claim for a call. Rejects if the peer has closed. */
+  /** Makes a follow-up claim for an accepted call. Rejects if the peer has closed. */
   askOn(request: ClaimRequest): Promise<Outcome> {
     const { life } = this.#context;
     if (life.state === 'open' || life.state === 'draining') return this.#ask(request);
     return Promise.reject(life.failure ?? life.closedError('Cannot acquire'));
   }
 
-  /** Does not use `wait`, because each lock passes here, and `Call` costs less. */
+  /** Starts a call and awaits it. It avoids `wait`, which is too slow for this hot path. */
   #wait(request: ClaimRequest, asker: Asker): Promise<Outcome> {
     return new Promise((answer, reject) => {
       const resolve = this.recordsCallSites ? withCallSite(answer) : answer;
@@ -184,18 +187,18 @@ export class Calls implements CoreAsker {
     });
   }
 
-  /** Makes the claims of a call that has started. */
+  /** Submits the claims of a started call to the core. */
   add(call: Call): void {
     const { isAny, resources } = call.request;
     call.claims = isAny ? resources.map(() => claimId(++this.#lastId)) : [claimId(++this.#lastId)];
     for (const id of call.claims) {
-      // If the core grants a claim at once, the later alternatives are not needed.
+      // If the core grants a claim synchronously, the remaining alternatives are not needed.
       if (call.isAnswered) return;
       this.waiting.set(id, call);
       if (call.onBlocked !== null) this.#watched.set(id, call);
       this.#claim(id, call, 0);
       if (id !== call.claims[0]) continue;
-      // It takes time to read the clocks, and the driver has just read them.
+      // Reuse the driver's fresh timestamps, because reading the clocks takes time.
       const { now, wall } = this.#context.core.driver.time;
       call.askedAt = now;
       call.since = wall;
@@ -206,7 +209,7 @@ export class Calls implements CoreAsker {
     const { core, options } = this.#context;
     const { claims, request } = call;
     const { holding, isAny, isGuess, maxHoldMs, patience, value = null } = request;
-    // A non-blocking claim waits only for the voters' answers, even if this peer is not ready.
+    // A non-blocking claim waits only for the voters' responses, even if this peer is not ready.
     const timeoutMs = patience === 'try' ? options.prepareTimeoutMs : request.timeoutMs;
     core.driver.tell({
       type: 'acquire',
@@ -224,7 +227,7 @@ export class Calls implements CoreAsker {
   }
 
   onGranted(claim: ClaimId, token: number): void {
-    // The next core gets the claim again, or the call rejects.
+    // Ignore a grant from a core that is stopping. The claim moves to the next core, or rejects.
     if (this.grants.isCoreEnding) return;
     const call = this.#take(claim);
     if (call === undefined) return this.#context.core.driver.tell({ type: 'release', claim });
@@ -239,7 +242,7 @@ export class Calls implements CoreAsker {
     else call.resolve(lock);
   }
 
-  /** Grants a blocked shared call on the claim of its caller. */
+  /** Grants a blocked shared call by reusing the claim of a lock that its caller holds. */
   #shareClaim(call: Call, around: readonly Grant[]): void {
     const { maxHoldMs, resources } = call.request;
     const outer = around.find((grant) => grant.held && covers(grant, call.request));
@@ -247,7 +250,7 @@ export class Calls implements CoreAsker {
     if (outer === undefined || !this.grants.shared.join(outer, id)) return;
     const { claim, token } = outer;
     const grant = new Grant(this.grants, call.request, { claim, id, resources, token });
-    // The core knows only the `maxHold` of the first lock.
+    // The core enforces only the first lock's `maxHold`, so this lock needs its own timer.
     if (maxHoldMs !== Infinity) {
       const { runtime } = this.#context;
       grant.until = runtime.monotonic() + maxHoldMs;
@@ -256,17 +259,18 @@ export class Calls implements CoreAsker {
     call.giveUp(grant.lock());
   }
 
-  /** A call fails once all its claims have failed. */
+  /** Handles a failed claim. The call fails once all its claims have failed. */
   onFailed(id: ClaimId, failure: Failure): void {
     const { core, options } = this.#context;
     const call = this.waiting.get(id);
     if (call === undefined) return;
     const goesOn = options.discovery !== null && call.request.patience === 'wait';
-    // The new round waits behind the claims of other peers (rule 13.15).
+    // With discovery, a waiting claim outlasts a missing quorum. Its new round waits behind the
+    // claims of other peers (rule 13.15).
     if (goesOn && failure.reason === 'no-quorum') {
       return this.#claim(id, call, core.driver.time.now - call.askedAt);
     }
-    // `onBlocked` may still grant the call, on the claim of its caller.
+    // `onBlocked` may still grant the call, by reusing its caller's claim.
     if (failure.reason === 'busy') this.#watched.delete(id)?.onBlocked?.();
     if (this.#take(id) === undefined) return;
     call.failures ??= [];
@@ -275,13 +279,13 @@ export class Calls implements CoreAsker {
     this.grants.onChange?.();
   }
 
-  /** Removes a claim. @returns its call, unless the claim was removed before */
+  /** Removes a claim. @returns its call, or `undefined` if the claim was already removed */
   #take(id: ClaimId): Call | undefined {
     this.#watched.delete(id);
     return this.waiting.delete(id);
   }
 
-  /** The calls that wait for a lock or a permit. */
+  /** Returns the application's calls that are waiting for a lock or a permit. */
   waitingCalls(): readonly Call[] {
     const inLines = [...this.pools.active.values()].flatMap(({ line }) => [...line.calls.values()]);
     return [...new Set(this.waiting.values())].filter(({ isOfLine }) => !isOfLine).concat(inLines);
@@ -291,7 +295,10 @@ export class Calls implements CoreAsker {
     this.#atTurnEnd.add(callback);
   }
 
-  /** Also calls `onBlocked` where it is due, even for the claims that these callbacks make. */
+  /**
+   * Runs the `atTurnEnd` callbacks, and `onBlocked` for each blocked claim. It loops, because these
+   * callbacks may make new claims.
+   */
   onTurnEnding(): void {
     while (this.#watched.size + this.#atTurnEnd.size > 0) {
       for (const callback of this.#atTurnEnd) {
@@ -312,15 +319,15 @@ export class Calls implements CoreAsker {
     return reports.toSorted((one, other) => one.ahead - other.ahead)[0] ?? emptyWaitReport;
   }
 
-  /** Forgets all claims before it releases any, because a release may grant another claim. */
+  /** Withdraws calls. All claims are removed before any release, which could grant one of them. */
   withdraw(...calls: readonly Call[]): void {
     const ids = calls.flatMap(({ claims }) => claims.filter((id) => this.#take(id)));
     this.#release(ids);
   }
 
-  /** @param error rejects each call, before the core gets the releases */
+  /** @param error if given, each call rejects with it before its claims are released */
   withdrawAll(error?: LockmeshError): void {
-    // The newest claim ends first, because no other claim of this peer waits behind it.
+    // Release the newest claim first, because no other local claim waits behind it.
     const ids = [...this.waiting.keys()].reverse();
     const calls = new Set(ids.flatMap((id) => this.#take(id) ?? []));
     if (error !== undefined) for (const call of calls) call.reject(error);
@@ -332,16 +339,17 @@ export class Calls implements CoreAsker {
     this.grants.onChange?.();
   }
 
-  /** Gives the claims to a new core, in their order, after `inheritedInputs`. */
+  /** Sends `inheritedInputs` to a new core, and then resubmits the waiting claims in order. */
   onRestarted(inheritedInputs: readonly Input[]): void {
     const { core, mesh } = this.#context;
     const { now } = core.driver.time;
     this.grants.onRestarted();
-    // A carried lock may end in any step. Its listener may then make a claim in the new core.
+    // Copy the list first. A carried-over lock may be lost in any step, and its listener may then
+    // submit a claim to the new core.
     const claims = [...this.waiting];
     for (const input of inheritedInputs) core.driver.tell(input);
     for (const [id, call] of claims) {
-      // A peer with discover learns the options in force only when it joins (rule 13.14).
+      // With discovery, a peer learns the mesh's options only when it joins (rule 13.14).
       const isSteal = call.request.patience === 'steal';
       const why = isSteal ? whyNotStolen(call.request, mesh.allowsSteal) : null;
       if (why !== null) call.abort(new TypeError(`Cannot acquire: ${why}`));
@@ -351,8 +359,9 @@ export class Calls implements CoreAsker {
 }
 
 /**
- * The caller sees a grant some microtasks after it happened. If the call's signal has aborted in
- * between, this releases the lock and throws the reason of the signal.
+ * Returns the outcome, unless the call's signal has aborted. In that case, it releases the lock and
+ * throws the abort reason. The caller sees a grant a few microtasks late, so the signal can abort
+ * in between.
  */
 export function unlessAborted<T>({ signal }: ClaimRequest, outcome: T): T {
   if (signal?.aborted !== true) return outcome;
@@ -360,7 +369,7 @@ export function unlessAborted<T>({ signal }: ClaimRequest, outcome: T): T {
   throw signal.reason;
 }
 
-/** Makes `resolve` record where its lock was requested. */
+/** Wraps `resolve` so that the granted lock records where it was requested. */
 function withCallSite(resolve: (outcome: Outcome) => void): (outcome: Outcome) => void {
   const callSite = captureCallSite();
   return (outcome) => {
@@ -369,10 +378,10 @@ function withCallSite(resolve: (outcome: Outcome) => void): (outcome: Outcome) =
   };
 }
 
-/** Publishes calls as `tracing:lockmesh:acquire:start` and so on. Free without a subscriber. */
+/** Publishes `tracing:lockmesh:acquire:start` and related events. Free without a subscriber. */
 const acquiring = tracingChannel<AcquireTrace, AcquireTrace>('lockmesh:acquire');
 
-/** Whether the channel has a subscriber. */
+/** Returns whether any of the tracing channels has a subscriber. */
 function isTraced(): boolean {
   const { start, end, asyncStart, asyncEnd, error } = acquiring;
   return (

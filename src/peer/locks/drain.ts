@@ -1,4 +1,4 @@
-/** Ends the locks of a closing peer: first it waits for their holders, then it takes them back. */
+/** Drains a closing peer: waits for the lock holders, then aborts them and releases their locks. */
 
 import type { Table } from '../../protocol/collections/table.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
@@ -15,9 +15,9 @@ const workMsMax = 1_000;
 export class Drain {
   readonly #waiting: Table<ClaimId, Call>;
   readonly #grants: Grants;
-  /** The locks of callbacks that may wait for `close()`. A drain does not wait for them. */
+  /** Locks of callbacks that may be awaiting `close()`. The drain does not wait for them. */
   readonly #ofClosers: Grant[] = [];
-  /** The calls that make several claims in turn, and have not ended. */
+  /** Number of pending calls that make several claims in sequence. */
   #longCalls = 0;
 
   constructor(waiting: Table<ClaimId, Call>, grants: Grants) {
@@ -25,7 +25,7 @@ export class Drain {
     this.#grants = grants;
   }
 
-  /** A drain waits for `call`, also between its claims. */
+  /** Makes the drain wait for `call`, even between its claims. */
   include<T>(call: Promise<T>): Promise<T> {
     this.#longCalls += 1;
     const end = (): void => {
@@ -36,7 +36,7 @@ export class Drain {
     return call;
   }
 
-  /** A drain ignores these locks, and their waiters. */
+  /** Makes the drain ignore these locks and their waiters. */
   exempt(grants: readonly Grant[]): void {
     for (const grant of grants) {
       this.#ofClosers.push(grant);
@@ -45,7 +45,7 @@ export class Drain {
     this.#grants.onChange?.();
   }
 
-  /** Resolves once no call waits and no holder works, or after `ms`. A peer drains only once. */
+  /** Resolves when no calls or held locks remain, or after `ms`. A peer drains only once. */
   untilIdle(ms: number): Promise<void> {
     return this.#until(ms, () => {
       const exempt = this.#ofClosers.filter((grant) => grant.held);
@@ -60,15 +60,15 @@ export class Drain {
   }
 
   /**
-   * Takes every lock back from its holder. A lock is released once its work has ended. If that
-   * takes too long, the voters keep the lock until it expires.
+   * Aborts every holder's signal, and releases each lock once its work has finished. If that takes
+   * too long, the voters keep the lock until its lease expires.
    */
   async takeBack(): Promise<void> {
     const { context, held, unfinished } = this.#grants;
     for (const grant of [...held.values()]) {
       // Abort the holder's signal first: the holder must stop before the next one may start.
       grant.end(context.life.closedError(`Cannot keep ${describeNames(grant.names)}`));
-      // Without a release, the voters keep a remembered lock for one more lease.
+      // Do not release a lock kept for `remember`. The voters then keep it for one more lease.
       if (!grant.isRemembered) this.#grants.releaseAfterWork(grant);
     }
     if (unfinished.size > 0) await this.#until(workMsMax, () => unfinished.size === 0);
@@ -83,7 +83,7 @@ export class Drain {
     context.log.write('warn', message);
   }
 
-  /** The locks of jobs stay, because a peer of version 2 would repeat the fire. */
+  /** Releases locks at process exit, except job locks: a version 2 peer would repeat the run. */
   releaseAtExit(): void {
     for (const grant of [...this.#grants.held.values(), ...this.#grants.unfinished]) {
       if (!grant.isOfJob && !grant.isRemembered) this.#grants.release(grant);
@@ -92,7 +92,7 @@ export class Drain {
 
   #until(ms: number, isIdle: () => boolean): Promise<void> {
     return wait({}, (end) => {
-      // Unlike the timer of `wait`, `after` never ends early, and takes `Infinity`.
+      // Unlike the timer in `wait`, `after` never fires early, and accepts `Infinity`.
       const cancel = after(this.#grants.context.runtime, ms, end);
       this.#grants.onChange = () => isIdle() && end();
       this.#grants.onChange();

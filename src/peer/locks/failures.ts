@@ -1,6 +1,4 @@
-/**
- * Makes the errors for failed claims and lost locks, from the core's report and the voters' state.
- */
+/** Builds the errors for failed claims and lost locks, from the core's report and voter states. */
 
 import { unreachable } from '../../protocol/model/assert.ts';
 import type { Hop } from '../../protocol/model/message.ts';
@@ -28,25 +26,25 @@ type Reply = WaitReport['voters'][number];
 export interface FailureContext {
   readonly request: ClaimRequest;
   readonly quorum: number;
-  /** Whether the mesh has the option `members`. */
+  /** Whether the mesh has the `members` option. */
   readonly hasMembers: boolean;
-  /** Whether not every voter decides on every name. */
+  /** Whether the mesh has several voter groups, so that each name uses only some voters. */
   readonly isDivided: boolean;
   /** All voters, as this peer sees them now. */
   readonly voters: readonly VoterView[];
   readonly wallMs: number;
-  /** What discovery or a change of the mesh options waits for, if the peer has no quorum. */
+  /** What discovery or a configuration change is waiting for, if the peer has no quorum. */
   readonly whyNoMesh?: string | null;
 }
 
-/** Whether the claim failed because the lock is taken, and not because voters are missing. */
+/** Returns whether the claim failed because the lock is taken, rather than for lack of voters. */
 export function isBusy(failure: Failure, quorum: number): boolean {
   if (failure.reason !== 'busy' && failure.reason !== 'timeout') return false;
   if (failure.reason === 'busy' && isTaken(failure.standing, quorum)) return true;
   return groupWithoutQuorum(failure.standing, quorum) === undefined;
 }
 
-/** Whether a claim ahead holds the lock, or has enough voters to get it. */
+/** Returns whether a claim ahead holds the lock, or has enough voters to acquire it. */
 function isTaken(report: WaitReport, quorum: number): boolean {
   if (isHeld(report)) return true;
   const voting = report.voters.filter((it) => it.answer !== 'unlinked' && !it.isRecovering);
@@ -57,7 +55,7 @@ function isHeld({ holders, voters }: WaitReport): boolean {
   return voters.some((it) => it.answer === 'busy') || holders.some((it) => it.heldForMs !== null);
 }
 
-/** The failure with the fewest claims ahead. It explains best why no alternative was granted. */
+/** Returns the failure with the fewest claims ahead, which best explains why the call failed. */
 export function nearestToGrant(failures: readonly Failure[]): Failure {
   return failures.reduce((best, each) => (aheadOf(each) < aheadOf(best) ? each : best));
 }
@@ -71,7 +69,7 @@ export function errorOf(failure: Failure, context: FailureContext): LockmeshErro
   switch (failure.reason) {
     case 'busy':
     case 'timeout':
-      // Too few voters answered to know whether the lock is taken, and the caller set no timeout.
+      // Report a missing quorum if too few voters responded, unless the caller set the timeout.
       return !hasOwnTimeout(context.request) && !isBusy(failure, context.quorum)
         ? noQuorumError(failure.standing, context)
         : timeoutError(failure.standing, context);
@@ -131,7 +129,7 @@ function describeInterruption({ kind, ms }: Interruption): string {
         'host was not suspended, configure its time service (NTP) to adjust the clock gradually';
 }
 
-/** The error of a call for a lock that its caller holds. */
+/** Returns the error for requesting a lock that is listed in the `holding` option. */
 export function reentrantError(name: string): ReentrantError {
   const message =
     `Cannot acquire ${describeNames([name])}: the caller already holds this lock. ` +
@@ -139,7 +137,7 @@ export function reentrantError(name: string): ReentrantError {
   return new ReentrantError(message, { held: name });
 }
 
-/** The error of a call for a lock that the callback around the call holds. */
+/** Returns the error for requesting a lock that an enclosing callback holds. */
 function guessedReentrantError(holds: readonly string[], request: ClaimRequest): ReentrantError {
   const names = namesAskedBy(request);
   const held = holds.find((name) => names.includes(name)) ?? holds[0] ?? '';
@@ -152,7 +150,7 @@ function guessedReentrantError(holds: readonly string[], request: ClaimRequest):
   return new ReentrantError(message, { held });
 }
 
-/** The last hop is the failed claim. The error lists that claim first. */
+/** Returns the error for a cycle. The failed claim is the last hop, but is listed first. */
 function deadlockError(
   hops: readonly Hop[],
   { request }: FailureContext,
@@ -221,7 +219,7 @@ function overloadedError(
   return new OverloadedError(`Cannot acquire ${describeRequest(request)}: ${why}`, { names, by });
 }
 
-/** A job and `runOnce` show the caller's name, and not that of their own lock. */
+/** Returns the names for an error. Jobs and `runOnce` show the caller's name, not the lock's. */
 function namesShownFor(request: ClaimRequest): readonly string[] {
   return request.shownAs === undefined ? namesAskedBy(request) : [request.shownAs];
 }
@@ -232,7 +230,7 @@ const emptyGroup: GroupAsked = { names: [], voters: [], seen: true };
 
 const noAnswer: readonly Reply['answer'][] = ['silent', 'unasked', 'unlinked'];
 
-/** The first group that never had a quorum, or else the first in which no quorum has answered. */
+/** Returns the first group that never had a quorum, or else the first with too few responses. */
 function groupWithoutQuorum(report: WaitReport, quorum: number): GroupAsked | undefined {
   const { groups, voters } = report;
   if (isBehindOlder(report)) return undefined;
@@ -241,7 +239,7 @@ function groupWithoutQuorum(report: WaitReport, quorum: number): GroupAsked | un
   return unseen ?? groups.find((group) => !isQuorum(answered, group, quorum));
 }
 
-/** Whether the claim is not sent because an older claim of this peer waits for a quorum. */
+/** Returns whether the claim is unsent because an older local claim is waiting for a quorum. */
 function isBehindOlder({ groups, voters }: WaitReport): boolean {
   return groups.every(({ seen }) => seen) && voters.some(({ answer }) => answer === 'unasked');
 }
@@ -251,12 +249,12 @@ function isQuorum(replies: readonly Reply[], group: GroupAsked, quorum: number):
   return count >= (group.quorum ?? quorum);
 }
 
-/** Whether a voter has recorded the claim, and keeps a free lock from it because it cannot vote. */
+/** Returns whether the voter has queued the claim but cannot vote, although the lock is free. */
 function withholds({ answer, isRecovering }: Reply, report: WaitReport): boolean {
   return answer === 'queued' && (isRecovering ? !isHeld(report) : report.ahead === 0);
 }
 
-/** Why a quorum of this group does not vote for the claim. */
+/** Explains why the claim gets no quorum of votes in this group. */
 function describeNoQuorum(group: GroupAsked, report: WaitReport, context: FailureContext): string {
   const { hasMembers, isDivided, quorum, voters, whyNoMesh } = context;
   if (whyNoMesh) return whyNoMesh;
@@ -272,7 +270,7 @@ function describeNoQuorum(group: GroupAsked, report: WaitReport, context: Failur
   });
 }
 
-/** Adds why a voter in the state `voting` has not voted for this claim. */
+/** Adds the reason why a voter in the `voting` state has not voted for this claim. */
 function candidateOf(view: VoterView, { ahead, voters }: WaitReport): Candidate {
   const answer = voters.find(({ voter }) => voter === view.id)?.answer;
   if (view.why !== null || answer === undefined) return view;
@@ -318,12 +316,15 @@ function describeHolders(holders: readonly KnownHolder[]): string {
     return heldForMs === null ? peer : `${peer} for ${describeMs(heldForMs)}`;
   });
   const more = holders.length > shown.length ? ` and ${holders.length - shown.length} more` : '';
-  // A vote names the claims ahead, but not whether they are granted.
+  // A vote lists the claims ahead, but does not show whether they are granted.
   const isSure = holders.every(({ heldForMs }) => heldForMs !== null);
   return `${isSure ? 'held' : 'held or requested'} by ${shown.join(', ')}${more}`;
 }
 
-/** Voters name only a few holders, and count the other holders together with the waiters. */
+/**
+ * Describes the other claims ahead. Voters list only a few holders, and count the remaining holders
+ * together with the waiters.
+ */
 function describeAhead({ ahead, holders }: WaitReport): string {
   const count = ahead - holders.length;
   if (count <= 0) return '';
