@@ -1,4 +1,4 @@
-/** The two tools that a peer loads at their first use. No other file here imports `src/tools`. */
+/** Lazily loads the observer service and the dashboard. No other peer file imports `src/tools`. */
 
 import type { RequestListener } from 'node:http';
 import type { PageHandler } from './api/page.ts';
@@ -9,7 +9,7 @@ import { optionsOf, refuse } from './options/checks.ts';
 import { isPlaceholder } from './options/placeholder.ts';
 import { peerParts } from './peer-parts.ts';
 
-/** The code that answers observers. */
+/** Loads the service that responds to observers, such as the CLI. */
 export async function loadService(peer: Peer, log: Log): Promise<ObserverService | undefined> {
   try {
     const { serviceOf } = await import('../tools/observer/service.ts');
@@ -26,7 +26,7 @@ export async function loadService(peer: Peer, log: Log): Promise<ObserverService
   }
 }
 
-/** The handler of `peer.page()`. */
+/** Validates the options of `peer.page()`, and returns a handler that loads the dashboard. */
 export function lazyPage(peer: Peer, secrets: readonly string[], options: unknown): PageHandler {
   const act = 'serve the dashboard';
   const { password, trustLoopback } = optionsOf(options, act, ['password', 'trustLoopback']);

@@ -1,7 +1,7 @@
 /**
- * Encrypts and signs the messages of one connection with AES-256-GCM. Each direction has its own
- * keys. A message's number is its nonce, and is not sent. So a message opens only once, in its
- * place, and on its own connection.
+ * Encrypts and authenticates the messages of one connection with AES-256-GCM. Each direction has
+ * its own keys. The nonce is the message's sequence number, which is not transmitted. A message
+ * therefore fails to decrypt if it is replayed, reordered or sent on a different connection.
  */
 
 import { createCipheriv, createDecipheriv, hkdfSync } from 'node:crypto';
@@ -14,18 +14,19 @@ const ivBytes = 12;
 const tagBytes = 16;
 const cipherOptions = { authTagLength: tagBytes };
 
-/** A link can last for years, and AES-GCM limits how much one key may encrypt. */
+/** Key rotation interval. A link can last for years, and AES-GCM limits the use of one key. */
 export const messagesPerKey = 10_000;
 
-/** The bodies of both greetings, as they went over the wire. The dialler's comes first. */
+/** The bodies of both greetings, as they were transmitted. The dialer's comes first. */
 export type Greetings = readonly [Uint8Array, Uint8Array];
 
 /**
- * Both sides seal if one of them is exposed: the other may be behind a proxy on its own machine.
- * The proofs cover the greetings, so no third party can turn the seal off.
+ * Decides whether to encrypt a connection. Both sides encrypt if either is exposed (neither TLS nor
+ * loopback), because the other may be behind a local proxy. The handshake proofs cover the
+ * greetings, so a third party cannot disable encryption.
  *
- * @param secrets those that the other side has proved
- * @returns `null` if the connection stays unsealed
+ * @param secrets the secrets that the other side has proved it knows
+ * @returns `null` if the connection stays unencrypted
  */
 export function agreeOnSeal(
   side: Side,
@@ -42,7 +43,7 @@ export class Seal {
   readonly #outgoing: Direction;
   readonly #incoming: Direction;
 
-  /** @param salt must be new for each connection */
+  /** @param salt must be unique to the connection */
   constructor(side: Side, secret: string, salt: Uint8Array) {
     this.#outgoing = new Direction(side, secret, salt);
     this.#incoming = new Direction(side === 'dialler' ? 'listener' : 'dialler', secret, salt);
@@ -54,7 +55,7 @@ export class Seal {
     return Buffer.concat([cipher.update(bytes), cipher.final(), cipher.getAuthTag()]);
   }
 
-  /** Returns `undefined` if these bytes are not the next message. The caller must then close. */
+  /** Decrypts the next message. If this returns `undefined`, the caller must close the link. */
   open(bytes: Uint8Array): Uint8Array | undefined {
     const { key, iv } = this.#incoming.next();
     if (bytes.length < tagBytes) return undefined;
@@ -85,7 +86,7 @@ class Direction {
     this.#salt = salt;
   }
 
-  /** The result is valid until the next call. */
+  /** Returns the key and nonce for the next message. They are valid until the next call. */
   next(): { readonly key: Uint8Array; readonly iv: Uint8Array } {
     const place = this.#count % messagesPerKey;
     if (place === 0) {
