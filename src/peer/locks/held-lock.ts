@@ -1,9 +1,9 @@
 /**
- * The locks that the callers of one peer hold. The peer keeps a `Grant` for each, which records how
- * the lock ended. Until then, the core decides whether the lock is held.
+ * Tracks the locks that one peer's callers hold. The peer keeps a `Grant` for each lock, which
+ * records whether it was released or lost. Until then, the core decides whether the lock is held.
  *
  *     held ──release()──▶ released
- *      └──lost, or taken back by `close`──▶ ended (signal aborted)
+ *      └──lost, or taken back by `close`──▶ `LockEnd` (signal aborted)
  */
 
 import { Table } from '../../protocol/collections/table.ts';
@@ -22,19 +22,19 @@ import { lostError } from './failures.ts';
 import { type ClaimRequest, modeOfAll, namesOf } from './lock-request.ts';
 import { SharedClaims } from './shared-claims.ts';
 
-/** Why a lock ended before its holder released it. */
+/** The error for a lock that was lost, or taken back by `close`, before it was released. */
 export type LockEnd = LockLostError | PeerClosedError;
 
 /**
- * The lock object that a caller gets. It is only a handle to the peer's `Grant`, so the garbage
- * collector can take it once the caller drops it (see unreleased.ts).
+ * The lock object that a caller receives. It is only a handle to the peer's `Grant`, so it can be
+ * garbage-collected once the caller drops it (see unreleased.ts).
  */
 export class HeldLock implements Lock {
   readonly acquiredAt: number;
   readonly name: string;
   readonly names: readonly string[];
   readonly token: number;
-  /** Private, so that a log line or a copy of the lock does not show the whole peer. */
+  /** Private, so that logging or copying the lock does not expose the whole peer. */
   readonly #grant: Grant;
 
   constructor(grant: Grant) {
@@ -55,7 +55,7 @@ export class HeldLock implements Lock {
     if (grant.contended === undefined) {
       const { claim, id, owner, state } = grant;
       grant.contended = createController();
-      // A lock uses another lock's claim only because a writer waits.
+      // A lock shares a different lock's claim only if a writer is waiting, so it is contended.
       if (id !== claim) grant.contended.abort();
       else if (state === 'held') owner.context.core.driver.tell({ type: 'heed', claim });
     }
@@ -122,7 +122,10 @@ export class HeldLock implements Lock {
   }
 }
 
-/** To bind a method costs a fiftieth of a lock. So the other methods only explain the mistake. */
+/**
+ * The methods that work when detached from their lock. Each bound method adds about 2% to the cost
+ * of a lock, so the other methods stay unbound and throw an error that explains the mistake.
+ */
 const detachable = ['release'] as const;
 
 function requireLock(lock: unknown, method: string): void {
@@ -133,45 +136,51 @@ function requireLock(lock: unknown, method: string): void {
   );
 }
 
-/** What the peer knows about one lock. */
+/** The peer's state for one granted lock. */
 export class Grant implements HeldByCaller {
   readonly owner: Grants;
   readonly claim: ClaimId;
-  /** Differs from `claim` if the lock uses the claim of a shared lock around it. */
+  /** The lock's id. Differs from `claim` if the lock shares an enclosing shared lock's claim. */
   readonly id: ClaimId;
   readonly token: number;
-  /** In milliseconds since 1970. */
+  /** The time of the grant, in milliseconds since 1970. */
   readonly acquiredAt: number;
   readonly names: readonly string[];
-  /** The number of permits of the semaphore; `null` if this is no permit. */
+  /** The semaphore's number of permits, or `null` if this lock is not a permit. */
   readonly permits: number | null;
   readonly isOfJob: boolean;
   resources: readonly Resource[];
   state: 'held' | 'released' | LockEnd = 'held';
-  /** The end of a `maxHold` that the core does not know, by the monotonic clock. */
+  /** The monotonic time at which `maxHold` expires. Set only if the core does not enforce it. */
   until: number | null = null;
-  /** Returns the caller's object. `Unreleased` makes this reference weak. */
+  /** Returns the caller's lock object. `watchUnreleased` makes this reference weak. */
   lock: () => HeldLock;
-  /** Where the lock was requested, if a warning may need that. */
+  /** Where the lock was requested. Recorded only if a warning may need it. */
   callSite: CallSite | null = null;
-  /** How many scans of `Unreleased` have found this lock. */
+  /** Number of `watchUnreleased` scans that have seen this lock. */
   scans = 0;
-  /** Whether the work is done, and the lock is held only to keep other claims out for a while. */
+  /** Whether the work has finished, and the lock is only kept to block other claims for a while. */
   isRemembered = false;
-  /** The lock of a job's fire, if the work holds it beside this one (rules 15.1, 15.6). */
+  /** The lock on a job's occurrence, if the work also holds that lock (rules 15.1 and 15.6). */
   ofFire: Grant | null = null;
-  /** How many callbacks and jobs run under this lock, nested ones included, even after its end. */
+  /**
+   * Number of callbacks and jobs that run under this lock, including nested ones. They still count
+   * after the lock is lost or released.
+   */
   workCount = 0;
-  /** Both are made on first use, because a controller costs more than a lock. */
+  /** Both controllers are created lazily, because creating one is slower than acquiring a lock. */
   controller: AbortController | undefined;
   contended: AbortController | undefined;
   /** Called when the peer forgets the lock, before the core can grant its name again. */
   onGone: (() => void) | null = null;
-  /** Set only for the lock of a leader. Called after the core has got the release. */
+  /** Called after the core has received the release. Set only for a leader's lock. */
   onReleased: (() => void) | null = null;
   #onEnds: Set<(error: LockEnd) => void> | undefined;
 
-  /** Adds itself to `owner`. It drops `request`, which refers to the caller's signal and locks. */
+  /**
+   * Registers the grant with `owner`. Does not retain `request`, which references the caller's
+   * signal and locks.
+   */
   constructor(
     owner: Grants,
     request: ClaimRequest,
@@ -191,7 +200,10 @@ export class Grant implements HeldByCaller {
     owner.held.set(id, this);
   }
 
-  /** Reads the clock, so it is false after a pause even before a timer reports the loss. */
+  /**
+   * Whether the lock is still valid. Reads the clock, so after a pause it is false even before a
+   * timer reports the loss.
+   */
   get held(): boolean {
     if (this.state !== 'held' || this.holdLeftMs <= 0) return false;
     return this.owner.context.core.driver.holds(this.claim);
@@ -205,7 +217,7 @@ export class Grant implements HeldByCaller {
     return this.onReleased !== null;
   }
 
-  /** Whether the application must release this lock. The peer releases the other locks. */
+  /** Whether the application is responsible for releasing this lock, rather than the peer. */
   get isOfCaller(): boolean {
     return !this.isRemembered && !this.#onEnds?.size && !this.isOfLeader;
   }
@@ -224,9 +236,10 @@ export class Grant implements HeldByCaller {
   }
 
   /**
-   * Calls back when the lock is lost or the peer closes; at once if that has happened.
+   * Calls `callback` when the lock is lost or the peer closes, or immediately if that has already
+   * happened.
    *
-   * @returns removes the callback
+   * @returns a function that removes the callback
    */
   whenEnded(callback: (error: LockEnd) => void): () => void {
     this.#onEnds ??= new Set();
@@ -235,20 +248,20 @@ export class Grant implements HeldByCaller {
     return () => void this.#onEnds?.delete(callback);
   }
 
-  /** Reports a loss that no timer has seen yet, because the event loop was blocked. */
+  /** Reports a loss that no timer has detected yet because the event loop was blocked. */
   endIfExpired(): void {
     if (this.state !== 'held' || this.held) return;
     const { claim, id, owner } = this;
     if (this.holdLeftMs <= 0) return owner.endHold(this);
     const { core } = owner.context;
     core.driver.tell({ type: 'wake' });
-    // The wake-up usually reports the loss. If not, `held` must still stay false.
+    // The wake-up usually reports the loss. If not, report it here so that `held` stays false.
     if (!owner.held.has(id) || core.driver.holds(claim)) return;
     core.driver.tell({ type: 'release', claim }, false);
     owner.onLost(claim, 'lease');
   }
 
-  /** Tells the holder that the lock is lost, or that `close` takes it back. */
+  /** Notifies the holder that the lock was lost, or taken back by `close`. */
   end(error: LockEnd): void {
     if (this.state !== 'held') return;
     this.state = error;
@@ -260,14 +273,14 @@ export class Grant implements HeldByCaller {
 /** All grants of one peer. */
 export class Grants {
   readonly context: PeerContext;
-  /** By id, in the order of the grants. */
+  /** The grants by id, oldest first. */
   readonly held: Table<ClaimId, Grant> = new Table();
-  /** The locks that have ended for their holders. The core keeps them until their work ends. */
+  /** Lost or taken-back locks whose work still runs. The core keeps them until it finishes. */
   readonly unfinished: Set<Grant> = new Set();
   readonly shared: SharedClaims = new SharedClaims();
-  /** A core that ends would never report the loss of a lock that it grants now. */
+  /** Whether the core is stopping. It would never report the loss of a lock that it grants now. */
   isCoreEnding = false;
-  /** Set while a closing peer waits. Called when a lock or a call needs no more waiting. */
+  /** Called when a closing peer can stop waiting for a lock or a call. Set only while it waits. */
   onChange: (() => void) | undefined;
 
   constructor(context: PeerContext) {
@@ -277,11 +290,11 @@ export class Grants {
   release(grant: Grant): void {
     this.forget(grant);
     if (!this.shared.leave(grant)) return;
-    // A leader's signal aborts after this call, so no frame may leave within it.
+    // A leader's signal is aborted only after this call, so the release must not be sent yet.
     this.context.core.driver.tell({ type: 'release', claim: grant.claim }, !grant.isOfLeader);
   }
 
-  /** The next holder must not start while the work of this one still runs. */
+  /** Releases the lock once its work has finished, so that the next holder cannot overlap it. */
   releaseAfterWork(grant: Grant): void {
     if (grant.workCount > 0 && grant.state !== 'released') this.unfinished.add(grant);
     else this.release(grant);
@@ -305,14 +318,14 @@ export class Grants {
     }
   }
 
-  /** Ends one of the locks on a shared claim, at its `maxHold`. */
+  /** Expires a lock that shares a claim, because it has reached its `maxHold`. */
   endHold(grant: Grant): void {
     if (!this.held.has(grant.id)) return;
     this.#lose(grant.id, 'max-hold');
     this.release(grant);
   }
 
-  /** The core ends, so every lock is lost. */
+  /** Marks every lock as lost, because the core is stopping. */
   loseAll(reason: LostReason, cause?: unknown): void {
     this.isCoreEnding = true;
     for (const grant of [...this.held.values()]) {
@@ -321,7 +334,7 @@ export class Grants {
     }
   }
 
-  /** The new core does not know the lost locks, so they need no release any more. */
+  /** Discards the lost locks. The new core has no record of them, so they need no release. */
   onRestarted(): void {
     if (!this.isCoreEnding) return;
     this.isCoreEnding = false;

@@ -1,6 +1,6 @@
 /**
- * Checks the arguments of a call, and makes a request of them. An invalid argument is a mistake in
- * the calling code, so these functions throw a `TypeError`.
+ * Validates the arguments of a lock call and converts them to a `ClaimRequest`. An invalid argument
+ * is a programming error, so these functions throw a `TypeError`.
  */
 
 import type { ClaimId } from '../../protocol/model/ids.ts';
@@ -27,45 +27,45 @@ export interface SemaphoreShape {
   readonly permits: number;
 }
 
-/** The checked arguments of one call. */
+/** The validated arguments of one call. */
 export interface ClaimRequest {
-  /** One or more distinct names, in the caller's order. None while a pool must choose a slot. */
+  /** Distinct resources, in the caller's order. Empty only until a permit pool picks a slot. */
   readonly resources: readonly Resource[];
-  /** `try` does not wait for a holder. `steal` waits until the holder knows of its loss. */
+  /** `try` does not wait for a holder. `steal` waits until the holder has learned of its loss. */
   readonly patience: Patience;
-  /** Infinity without a bound. */
+  /** Maximum time to wait, or Infinity for no limit. */
   readonly timeoutMs: number;
-  /** Infinity without a bound. */
+  /** Maximum time to hold the lock, or Infinity for no limit. */
   readonly maxHoldMs: number;
-  /** 0 for none; Infinity without a bound; `null` for the peer's option `linger`. */
+  /** How long to cache the lock: 0 for never, Infinity for no limit, `null` for the default. */
   readonly lingerMs: number | null;
   readonly signal: AbortSignal | undefined;
   /** Whether one resource is enough. The call then makes one claim for each resource. */
   readonly isAny?: boolean;
-  /** Set for a permit. */
+  /** The semaphore, if the request is for a permit. */
   readonly semaphore?: SemaphoreShape | undefined;
-  /** Whether the call began earlier with another claim. A draining peer still serves it. */
+  /** Whether the call has already made a claim. A draining peer still serves such a call. */
   readonly hasWaited?: boolean;
-  /** Whether the claim waits to lead. That may take for ever, so metrics leave the wait out. */
+  /** Whether this is an election claim. It may wait indefinitely, so metrics exclude its wait. */
   readonly isCampaign?: true;
-  /** Set for a claim of a job or of `runOnce`: the name that its lock and its errors show. */
+  /** The name to show in the lock and its errors. Set only for jobs and `runOnce`. */
   readonly shownAs?: string;
-  /** The value that observers see while the holder leads; absent outside of an election. */
+  /** The value that observers see while the holder is the leader. Set only for elections. */
   readonly value?: string;
-  /** The locks that the caller holds meanwhile; absent for none. */
+  /** The locks that the caller holds during the call, if any. */
   readonly outer?: readonly HeldByCaller[];
-  /** The claims of these locks, if the core can find a deadlock with them. */
+  /** The claims of the `outer` locks. Set only if the core can use them to detect a deadlock. */
   readonly holding?: readonly ClaimId[];
-  /** Whether `holding` comes from the async context, and not from the caller's option. */
+  /** Whether `holding` was inferred from the async context, rather than passed by the caller. */
   readonly isGuess?: true;
 }
 
-/** The checked arguments of `locks.request`. */
+/** The validated arguments of `locks.request`. */
 export interface WebLocksRequest {
   readonly claim: ClaimRequest;
   readonly ifAvailable: boolean;
   readonly steal: boolean;
-  /** The options as the caller gave them. */
+  /** The options exactly as the caller passed them. */
   readonly raw: RawOptions;
 }
 
@@ -76,16 +76,16 @@ const anyOptions: readonly string[] = ['holding', ...tryOptions, 'timeout'];
 const permitOptions: readonly string[] = ['holding', 'linger', 'maxHold', 'signal', 'timeout'];
 const tryPermitOptions: readonly string[] = ['linger', 'maxHold', 'signal'];
 const acquireOptions: readonly string[] = ['holding', ...tryOptions, 'steal', 'timeout'];
-/** The most names of one `acquireAny`. Each name takes an entry at every voter. */
+/** Maximum number of names in one `acquireAny` call. Each name needs an entry at every voter. */
 const alternativesMax = 32;
 
-/** Advice for a call with too many names. Other peers would close the link for such a claim. */
+/** The fix for a call with too many names. Such a claim would make other peers close the link. */
 const inBatches =
   'Either use fewer, coarser-grained locks, or sort the names and acquire them in batches of ' +
   `up to ${namesMax}. If you use batches, set the "holding" option of each call to the ` +
   'locks that you have already acquired';
 
-/** A name that is given as an object. */
+/** A lock request in object form: `{ name, mode }`. */
 const namedLock: RecordKind = Object.freeze({
   act: 'acquire',
   what: 'a request',
@@ -107,7 +107,7 @@ export function acquireRequestOf(
   throw new TypeError(`Cannot acquire: ${why}`);
 }
 
-/** Why the claim must not steal; `null` if it may. */
+/** Returns the reason why the claim cannot steal, or `null` if it can. */
 export function whyNotStolen(claim: ClaimRequest, allowSteal: boolean): string | null {
   if (!allowSteal) return 'the "steal" option requires allowSteal: true on every peer in the mesh';
   if (claim.patience === 'try') {
@@ -156,7 +156,7 @@ export function tryPermitRequestOf(semaphore: SemaphoreShape, options: unknown):
   return permitOf(semaphore, optionsOf(withoutMode(options), act, tryPermitOptions), 0);
 }
 
-/** A shared permit would not limit the number of holders. */
+/** Rejects the `mode` option, because shared permits would not limit the number of holders. */
 function withoutMode(options: unknown): unknown {
   if (!isRecord(options) || !('mode' in options)) return options;
   const { mode, ...others } = options;
@@ -164,23 +164,26 @@ function withoutMode(options: unknown): unknown {
   return refuse(act, 'the "mode" option must be omitted for a semaphore', mode);
 }
 
-/** A single permit is a plain lock. */
+/** Builds a permit request. A semaphore with only one permit is requested as a plain lock. */
 function permitOf(semaphore: SemaphoreShape, raw: RawOptions, timeoutMs: number): ClaimRequest {
   const { lingerMs, maxHoldMs, patience, resources, signal } = termsOf([], raw, timeoutMs);
-  // A spread here costs a fiftieth of a permit.
+  // Object spread would add about 2% to the cost of acquiring a permit.
   const isAny = true;
   const request = { resources, patience, timeoutMs, maxHoldMs, lingerMs, signal, semaphore, isAny };
   return semaphore.permits === 1 ? slotsRequestOf(request, [0]) : request;
 }
 
-/** The request of a line for one slot. Only the calls in the line have a timeout and a signal. */
+/**
+ * Builds a `PermitLine`'s request for one slot. It has no timeout or signal, because those belong
+ * to the calls in the line.
+ */
 export function lineRequestOf(terms: ClaimRequest, slot: number): ClaimRequest {
   const { lingerMs, maxHoldMs, patience, resources, semaphore } = slotsRequestOf(terms, [slot]);
   const timeoutMs = Number.POSITIVE_INFINITY;
   return { resources, patience, timeoutMs, maxHoldMs, lingerMs, signal: undefined, semaphore };
 }
 
-/** The request for any of these slots of a semaphore; by default, for any of all its slots. */
+/** Builds a request for any one of `slots`, which defaults to all of the semaphore's slots. */
 export function slotsRequestOf(request: ClaimRequest, slots?: readonly number[]): ClaimRequest {
   const { lingerMs, maxHoldMs, patience, semaphore, signal, timeoutMs } = request;
   if (semaphore === undefined) return request;
@@ -191,17 +194,17 @@ export function slotsRequestOf(request: ClaimRequest, slots?: readonly number[])
   return resources.length === 1 ? own : { ...own, isAny: true };
 }
 
-/** The slot in the name of a permit. */
+/** Extracts the slot number from a permit's lock name. */
 export function slotOf(name: string): number {
   return Number(name.slice(name.lastIndexOf('#') + 1));
 }
 
-/** The requested names. For a permit, these are the names of all slots. */
+/** Returns the requested names. For a permit, these are the names of all slots. */
 export function namesAskedBy(request: ClaimRequest): readonly string[] {
   return namesOf(slotsRequestOf(request).resources);
 }
 
-/** The requested names, for an error message. */
+/** Describes the requested names for an error message. */
 export function describeRequest({ isAny, resources, semaphore, shownAs }: ClaimRequest): string {
   if (semaphore !== undefined) return `a permit from ${describeNames([semaphore.name])}`;
   const names = describeNames(shownAs === undefined ? namesOf(resources) : [shownAs]);
@@ -214,7 +217,7 @@ export function namesOf(resources: readonly Resource[]): readonly string[] {
   return resources.map(({ name }) => name);
 }
 
-/** `exclusive` if any resource is exclusive. */
+/** Returns `exclusive` if any resource is exclusive, and `shared` otherwise. */
 export function modeOfAll(resources: readonly Resource[]): Mode {
   const [first] = resources;
   if (first !== undefined && resources.length === 1) return first.mode;
@@ -292,7 +295,7 @@ export function maxHoldOf(maxHold: unknown, ofAct: string = act): number {
   return refuse(ofAct, 'maxHold must be a positive number of milliseconds', maxHold);
 }
 
-/** The core counts whole milliseconds. A time too long to count becomes Infinity. */
+/** Rounds up to whole milliseconds, as the core requires. Very large values become Infinity. */
 function wholeMs(ms: number): number {
   return ms > Number.MAX_SAFE_INTEGER / 2 ? Number.POSITIVE_INFINITY : Math.ceil(ms);
 }

@@ -1,7 +1,7 @@
 /**
- * Watches the waiting calls whose callers hold locks. Such a call may wait for its own caller.
- * The core fails a deadlock of locks, but only after a lease if the held locks are a guess (rule
- * 9.5). It finds no deadlock of a call that several holders can end (rule 9.1).
+ * Warns when a nested call may be waiting for a lock that its own caller holds. The core detects
+ * lock deadlocks, but takes a lease to do so if the held locks were inferred (rule 9.5). It cannot
+ * detect a deadlock for a call that any one of several holders could unblock (rule 9.1).
  */
 
 import type { PeerContext } from '../driver/peer-context.ts';
@@ -14,13 +14,16 @@ import { captureCallSite, describeCallSite } from './call-site.ts';
 import type { Grant } from './held-lock.ts';
 import { describeRequest } from './lock-request.ts';
 
-/** A callback often starts a call and ends, without waiting for it. That needs no warning. */
+/**
+ * Delay before the first check. A callback often starts a call and returns without awaiting it,
+ * which needs no warning.
+ */
 const quietMs = 300;
 
-/** The longest pause between two checks of a line that moves. */
+/** Maximum interval between checks while a semaphore's line is making progress. */
 const pauseMsMax = 10_000;
 
-/** Warns if `call` still waits after a while, and its caller's `locks` may be the cause. */
+/** Warns if `call` is still waiting after a delay and the caller's `locks` may be the cause. */
 export function watchNested(
   call: Call,
   locks: readonly Grant[],
@@ -30,7 +33,7 @@ export function watchNested(
   const { isAny, resources } = request;
   const names = resources.map(({ name }) => name);
   const suspects = locks.filter((grant) => {
-    // The candidates of an election wait for a leader's lock, and they hold nothing.
+    // Only election candidates wait for a leader's lock, and they hold no locks.
     return (isAny && !grant.isOfLeader) || grant.resources.some(({ name }) => names.includes(name));
   });
   if (suspects.length === 0) return;
@@ -46,7 +49,8 @@ export function watchNested(
   };
   const checkAfter = (ms: number, grantCount = call.asker.grantCount): void => {
     const check = (): void => {
-      // A cycle stops the line of a semaphore, and needs a claim that waits for the caller's lock.
+      // In a deadlock, the semaphore's line is stalled and some claim is waiting for the caller's
+      // lock, so warn only then.
       if (call.asker.grantCount !== grantCount) return checkAfter(Math.min(2 * ms, pauseMsMax));
       for (const grant of suspects) {
         const { contended } = grant.lock();

@@ -1,10 +1,12 @@
 /**
- * The calls of a peer that wait for a permit of one semaphore. The claims belong to the line, not
- * to its calls: the line has at most one claim on each slot, and a grant goes to the oldest call.
+ * Queues one peer's calls that are waiting for a permit from one semaphore. Each permit is a lock,
+ * called a slot. Claims belong to the queue (the line) rather than to individual calls: the line
+ * has at most one claim per slot, and each grant goes to the oldest call.
  *
- * Each call adds a claim on a slot that is likely free. If too many claims are blocked, the line
- * asks for twice as many slots as before. Under a backlog it so waits for all slots, and asks for
- * each slot again at its grant. The voters then give each slot to the waiting peers in turn.
+ * Each call adds a claim on a slot that is likely to be free. If too many claims are blocked, the
+ * line requests twice as many slots as before. Under a backlog, it therefore waits for all slots,
+ * and requests each slot again as soon as it is granted. The voters then grant each slot to the
+ * waiting peers in turn.
  */
 
 import { Table } from '../../protocol/collections/table.ts';
@@ -18,7 +20,7 @@ import { HeldLock } from './held-lock.ts';
 import { type ClaimRequest, lineRequestOf } from './lock-request.ts';
 import type { Slots } from './slots.ts';
 
-/** How many more slots the line asks for when its first claim is blocked. */
+/** Number of additional slots that the line requests when its first claim is blocked. */
 const firstWidth = 2;
 
 export class PermitLine implements Asker {
@@ -27,9 +29,9 @@ export class PermitLine implements Asker {
   readonly #context: PeerContext;
   readonly #asker: CoreAsker;
   readonly #slots: Slots;
-  /** The call that makes the claim on each slot. */
+  /** The line's internal call for each requested slot. */
   readonly #asked = new Map<number, Call>();
-  /** The asked slots that no call can expect soon: their claims are blocked, or have failed. */
+  /** Requested slots that are unlikely to be granted soon: their claims are blocked or failed. */
   readonly #blocked = new Set<number>();
   readonly #failed = new Set<number>();
   #width = firstWidth;
@@ -57,7 +59,7 @@ export class PermitLine implements Asker {
 
   waitReportOf(call: Call): WaitReport {
     const report = this.#asker.waitReportOf(this.#asking().next().value ?? call);
-    // Without a quorum, the calls ahead are not the cause.
+    // With no round ahead, the cause is a missing quorum, so earlier calls are not counted.
     if (report.ahead === 0) return report;
     return { ...report, ahead: report.ahead + this.calls.countAheadOf(call) };
   }
@@ -66,7 +68,7 @@ export class PermitLine implements Asker {
     for (const asking of this.#asked.values()) if (!asking.isAnswered) yield asking;
   }
 
-  /** How many calls exceed the claims that may be granted soon. */
+  /** Number of waiting calls minus the number of claims that may be granted soon. */
   get #lack(): number {
     return this.calls.size - (this.#asked.size - this.#blocked.size);
   }
@@ -83,7 +85,7 @@ export class PermitLine implements Asker {
     }
   }
 
-  /** This peer holds the other slots, and any of them may be the first to become free. */
+  /** Requests all remaining slots. This peer holds them, and any of them may be released first. */
   #askOthers(): void {
     for (const slot of this.#slots.all()) {
       if (!this.#canAsk) return;
@@ -121,12 +123,13 @@ export class PermitLine implements Asker {
     this.#slots.hold(slot, lock);
     this.#width = firstWidth;
     this.grantCount += 1;
-    // The cause of a failure may be gone, so the line may ask for one such slot again.
+    // The cause of an earlier failure may be gone, so allow one failed slot to be retried.
     const [failed] = this.#failed;
     if (failed !== undefined) this.#leave(failed);
     const taker = this.calls.pickTaker(terms, slot);
     taker?.giveUp(lock);
-    // The callers begin their work first. But a drain would end if the line had no claim.
+    // Defer new claims so that the callers can start their work first. If no claim is pending,
+    // refill immediately, or a drain would consider the line idle and finish.
     if (this.#asked.size > this.#failed.size) this.#asker.atTurnEnd(this.#fill);
     else this.#fill();
     if (taker === undefined) void lock.release();
@@ -143,7 +146,7 @@ export class PermitLine implements Asker {
     for (const call of [...this.calls.values()]) call.giveUp(failures);
   }
 
-  /** Each call waits for a quorum as long as a claim of its own would (rule 5.6). */
+  /** Handles a missing quorum. Each call waits as long as its own claim would (rule 5.6). */
   #onOutage(failures: readonly Failure[]): void {
     const { mesh, options, runtime } = this.#context;
     const now = runtime.monotonic();
@@ -160,14 +163,14 @@ export class PermitLine implements Asker {
     this.#stopAsking();
   }
 
-  /** Withdraws all claims. If calls remain, the line begins again. */
+  /** Withdraws all claims, and starts over if any calls remain. */
   #stopAsking(): void {
     if (this.#asked.size === 0) return;
     const asking = [...this.#asking()];
     const slots = [...this.#asked.keys()].map((slot) => [slot, this.#blocked.has(slot)] as const);
     for (const [slot] of slots) this.#forget(slot);
     this.#width = firstWidth;
-    // Neither a drain nor the pool may find the line without a claim in between.
+    // Refill before withdrawing, or a drain or the pool would briefly see the line as idle.
     this.#fill();
     for (const [slot, isBlocked] of slots) this.#slots.leave(slot, isBlocked ? 'taken' : 'free');
     this.#asker.withdraw(...asking);
@@ -185,19 +188,20 @@ export class PermitLine implements Asker {
   }
 }
 
-/** A line may have thousands of calls, so counts and searches have a limit. */
+/** Limit for counts and searches in a line, which may contain thousands of calls. */
 const aheadMax = 256;
 
 /**
- * The calls in the line of a semaphore, the oldest first. A claim gets its `maxHold` and `linger`
- * when it is made, so only a call with these terms can take it. Each call therefore gives its terms
- * to one claim. If all calls have the same terms, the oldest call takes each grant.
+ * The calls in a semaphore's line, oldest first. A claim's terms (`maxHold` and `linger`) are fixed
+ * when it is made, so only a call with the same terms can take its grant. Each call therefore
+ * supplies the terms for one claim. If all calls have the same terms, every grant goes to the
+ * oldest call.
  */
 class PermitCalls {
   readonly #all = new Table<number, Call>();
-  /** The calls whose terms no claim has got yet. */
+  /** The calls whose terms have not been used for a claim yet. */
   readonly #unasked = new Table<number, Call>();
-  /** How often each slot has passed the oldest call, in the order of the first passes. */
+  /** How often each slot's grant has bypassed the oldest call, in order of first bypass. */
   readonly #passes = new Map<number, number>();
 
   get size(): number {
@@ -219,7 +223,7 @@ class PermitCalls {
     this.#unasked.delete(call.number);
   }
 
-  /** The terms for a new claim on a slot. */
+  /** Picks the call that supplies the terms for a new claim on `slot`, and returns its request. */
   takeTerms(slot: number): ClaimRequest {
     const unasked = this.#isOwedToOldest(slot) ? undefined : this.#unasked.firstValue();
     const call = unasked ?? this.#all.firstValue();
@@ -229,16 +233,17 @@ class PermitCalls {
   }
 
   /**
-   * The claim of the oldest call may wait for a slot that is held for long. So that call also asks
-   * for the first slot that passes it, and for each slot that passes it twice. If it asked for all
-   * that pass it once, many grants would find no call with their terms.
+   * Returns whether the next claim on `slot` should use the oldest call's terms. That call's claim
+   * may be stuck on a long-held slot, so it also requests the first slot that bypasses it, and
+   * every slot that bypasses it twice. If it requested every slot that bypasses it once, many
+   * grants would have no call with matching terms.
    */
   #isOwedToOldest(slot: number): boolean {
     const count = this.#passes.get(slot) ?? 0;
     return count > 1 || (count === 1 && this.#passes.keys().next().value === slot);
   }
 
-  /** The oldest call that can take the grant of a slot with these terms. */
+  /** Returns the oldest call that can take a grant with these terms, and records any bypass. */
   pickTaker(terms: ClaimRequest, slot: number): Call | undefined {
     const taker = this.#oldestWith(terms);
     if (taker !== this.#all.firstValue()) this.#passes.set(slot, (this.#passes.get(slot) ?? 0) + 1);
@@ -246,7 +251,7 @@ class PermitCalls {
   }
 
   #oldestWith({ lingerMs, maxHoldMs }: ClaimRequest): Call | undefined {
-    // If the call that gave the terms has ended, an unasked call may have the same.
+    // If the call that supplied the terms is gone, a call in `#unasked` may have the same terms.
     let left = this.#all.size - this.#unasked.size + aheadMax;
     for (const call of this.#all.values()) {
       if (call.request.maxHoldMs === maxHoldMs && call.request.lingerMs === lingerMs) return call;
@@ -255,7 +260,7 @@ class PermitCalls {
     return undefined;
   }
 
-  /** Far back, it counts all other calls. */
+  /** Counts the calls ahead of `call`. Beyond `aheadMax`, counts all other calls. */
   countAheadOf(call: Call): number {
     let ahead = 0;
     for (const other of this.#all.values()) if (other === call || ++ahead > aheadMax) break;

@@ -1,6 +1,6 @@
 /**
- * The semaphores that a peer uses. Calls with different numbers of permits have different pools, so
- * a call never waits in line behind a call that can use fewer slots.
+ * Keeps a pool of state for each semaphore that a peer uses. Calls with different permit counts use
+ * different pools, so a call never queues behind a call that can use fewer slots.
  */
 
 import { Table } from '../../protocol/collections/table.ts';
@@ -18,7 +18,7 @@ export interface PermitPool {
   readonly tries: PermitTries;
 }
 
-/** A pool without claims still knows which slots were free last time. */
+/** Maximum number of idle pools to keep. An idle pool remembers which slots were last free. */
 const idleMax = 100;
 
 export class PermitPools {
@@ -33,7 +33,7 @@ export class PermitPools {
     this.#asker = asker;
   }
 
-  /** The caller must make a claim in the pool. */
+  /** Returns the semaphore's pool and marks it as active. The caller must make a claim in it. */
   open(semaphore: SemaphoreShape): PermitPool {
     const key = `${semaphore.permits} ${semaphore.name}`;
     const pool = this.active.get(key) ?? this.#idle.delete(key) ?? this.#create(key, semaphore);
@@ -54,7 +54,7 @@ export class PermitPools {
     return pool;
   }
 
-  /** The voters divide the slots evenly. A member begins at a hash of its id. */
+  /** Returns the slot to try first. Voters are spaced evenly, and a member hashes its id. */
   #firstSlot(permits: number): number {
     const { mesh, options } = this.#context;
     const place = mesh.voters.indexOf(options.id);

@@ -1,9 +1,9 @@
 /**
- * The calls of a peer that take a permit of one semaphore only if one is free. A call tries the
- * slot that is likely free, and then searches all others.
+ * Handles one peer's non-blocking calls for a permit from one semaphore. A call first tries the
+ * slot that is most likely to be free, and then searches all other slots.
  *
- * One search runs at a time. If it finds nothing, it also answers the calls that were made before
- * it began. So many calls for a full semaphore cost little more than one.
+ * Only one search runs at a time. If it finds no free slot, its result also applies to all calls
+ * made before it started. Many calls for a full semaphore are therefore nearly as cheap as one.
  */
 
 import type { Failure } from '../../protocol/model/output.ts';
@@ -14,14 +14,14 @@ import { HeldLock } from './held-lock.ts';
 import { type ClaimRequest, slotOf, slotsRequestOf } from './lock-request.ts';
 import type { Slots } from './slots.ts';
 
-/** How many slots a search tries at once. The last number repeats. */
+/** Number of slots in each successive batch of a search. Later batches use the last size. */
 const batchSizes = [8, 32, 256];
 
 export class PermitTries {
   readonly #context: PeerContext;
   readonly #asker: CoreAsker;
   readonly #slots: Slots;
-  /** Settles when the last search in turn has ended. Never rejects. */
+  /** Resolves when the last queued search has finished. Never rejects. */
   #searching: Promise<unknown> = Promise.resolve();
   #searchCount = 0;
   /** The latest search that found no permit. */
@@ -52,19 +52,22 @@ export class PermitTries {
     const untried = [...this.#slots.all()].filter((slot) => !this.#slots.held.has(slot));
     const failures: Failure[] = [];
     for (let round = 0; untried.length > 0 && !this.#isOutage(failures); round++) {
-      // A batch with a slot that has no quorum takes a whole `prepareTimeout`.
+      // A batch takes a full `prepareTimeout` if any slot has no quorum, so use a single batch.
       const isSlow = this.#lacksQuorum(first) || this.#lacksQuorum(failures);
       const size = isSlow ? untried.length : (batchSizes[round] ?? Math.max(...batchSizes));
       const outcome = await this.#tryAny(request, untried.splice(0, size));
       if (outcome instanceof HeldLock) return outcome;
-      // One failure of each kind explains the answer.
+      // One failure per reason is enough to explain the result.
       failures.push(...new Map(outcome.map((failure) => [failure.reason, failure])).values());
     }
     this.#fruitless = { number, failures };
     return failures;
   }
 
-  /** The core grants only one of the slots, so a search makes no other try fail (section 8). */
+  /**
+   * Tries `slots` concurrently. The core grants only one of them, so a search never causes a
+   * different non-blocking call to fail (protocol section 8).
+   */
   async #tryAny(request: ClaimRequest, slots: readonly number[]): Promise<Outcome> {
     let granted: number | undefined;
     for (const slot of slots) this.#slots.enter(slot);
@@ -80,7 +83,7 @@ export class PermitTries {
     }
   }
 
-  /** Whether the other slots would fail for the same lack of voters. */
+  /** Returns whether the quorum is missing for all slots, so that trying others is pointless. */
   #isOutage(failures: readonly Failure[]): boolean {
     return !this.#context.mesh.isDivided && this.#lacksQuorum(failures);
   }

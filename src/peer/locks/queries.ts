@@ -12,7 +12,7 @@ import { lockName, nameOf, optionsOf, refuse } from '../options/checks.ts';
 import { Waiters } from '../runtime/wait.ts';
 import type { Calls } from './calls.ts';
 
-/** A query that the voters have not answered yet. Later callers wait for the next query. */
+/** A query that is waiting for the voters' replies. Later callers wait for the next query. */
 interface Open {
   readonly id: LookNumber;
   readonly callers: Waiters<Looked>;
@@ -22,7 +22,7 @@ interface Open {
 export class Queries {
   readonly #context: PeerContext;
   readonly #calls: Calls;
-  /** By name, or `null` for all names. Replies are large, so each name has one open query. */
+  /** Pending queries by name (`null` for all names). One per name, because replies are large. */
   readonly #open = new Map<string | null, Open>();
   #last = 0;
 
@@ -43,7 +43,8 @@ export class Queries {
     for (const [name, { id, callers, next }] of this.#open) {
       if (id !== reply.look) continue;
       this.#open.delete(name);
-      // Without a mesh, no voter can be named, and an empty list would mean a complete answer.
+      // An empty list would mean a complete result. Without a mesh, there are no voters to list, so
+      // the peer lists itself.
       const { mesh, options } = this.#context;
       const unanswered = mesh.founded === 0 ? [options.id] : reply.unanswered;
       callers.resolve({ ...reply, unanswered });
@@ -52,7 +53,7 @@ export class Queries {
     }
   }
 
-  /** Repeats the open queries to the new core. */
+  /** Resubmits the pending queries to the new core. */
   onRestarted(): void {
     for (const [name, { id }] of [...this.#open]) {
       this.#context.core.driver.tell({ type: 'look', look: id, name });
@@ -105,8 +106,8 @@ export class Queries {
   }
 
   /**
-   * Takes this peer's claims from its own tables, because the voters' knowledge may be outdated.
-   * The reply gives only their places in the queue.
+   * Builds the mesh-wide snapshot. This peer's own claims come from its local tables, because the
+   * voters' view may be out of date. The reply only determines their positions in the queue.
    */
   #snapshotOf({ sights, unanswered, isCut }: Looked, onlyName: string | null): LocksSnapshot {
     const wall = Math.floor(this.#context.runtime.wall());
@@ -142,7 +143,10 @@ function byName(infos: readonly LockInfo[]): ReadonlyMap<string, LockInfo[]> {
   return all;
 }
 
-/** A ticket is taken when the claim is made, by a clock that may be ahead of this machine's. */
+/**
+ * Returns when the round was granted or, if it is waiting, when it began. The latter comes from its
+ * ticket, whose clock may be ahead of this host's, so it is capped at the current time.
+ */
 function sinceOf({ heldForMs, ticket }: RoundInfo, wall: number): number {
   return heldForMs === null ? Math.min(wall, aheadMs(ticket, wallMs(0))) : wall - heldForMs;
 }

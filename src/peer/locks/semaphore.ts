@@ -1,7 +1,7 @@
 /**
- * A lock with several holders. Each permit is a lock of its own, and a caller acquires any one of
- * them. (Voters cannot just count permits: if each of three voters votes for two claims, three
- * claims can have a majority.)
+ * Implements a semaphore as one lock per permit, of which a caller acquires any one. Voters cannot
+ * simply count permits: if each of three voters votes for two claims, three claims can each get a
+ * majority.
  */
 
 import { nameBytesMax } from '../../protocol/model/resources.ts';
@@ -19,7 +19,7 @@ import {
 
 const act = 'create a semaphore';
 
-/** Under a backlog, each waiting peer has a claim for each permit at the voters. */
+/** Maximum number of permits. Under a backlog, voters keep a claim per permit and waiting peer. */
 const permitsMax = 1_024;
 
 export class MeshSemaphore implements Semaphore {
@@ -33,7 +33,7 @@ export class MeshSemaphore implements Semaphore {
     if (!Number.isInteger(permits) || permits < 1 || permits > permitsMax) {
       refuse(act, `the number of permits must be an integer from 1 to ${permitsMax}`, permits);
     }
-    // The number of a permit follows the name.
+    // Leave room for the slot number, which is appended to the name.
     const bytesMax = nameBytesMax - `#${Math.max(10, permits - 1)}`.length;
     this.name = nameOf(name, { act, what: 'the name', bytesMax });
     this.permits = permits;

@@ -1,31 +1,33 @@
 /**
- * Lets a shared call use the claim of the shared lock around it. Otherwise the call would wait
- * behind a writer that waits for the call's own caller. The claim ends with the last of its locks.
+ * Lets a nested call for a shared lock reuse the claim of the enclosing shared lock. Otherwise, the
+ * call would queue behind a writer that is itself waiting for the call's caller. The claim is
+ * released with the last of its locks.
  *
- * The async context only guesses the caller. Jobs that each start the next job could so keep one
- * claim for ever. To give the writer its turn, a chain of locks is short once its first has ended.
+ * The caller is only inferred from the async context, so jobs that each start the next job could
+ * keep one claim forever. To let the writer proceed, the nesting depth is limited once the claim's
+ * first lock has been released.
  */
 
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { HeldByCaller } from '../runtime/reentrancy.ts';
 import type { ClaimRequest } from './lock-request.ts';
 
-/** How many calls within each other may begin after the first lock on a claim has ended. */
+/** Maximum nesting depth of late calls: those made after the claim's first lock was released. */
 const lateMax = 3;
 
-/** The lock `id`, which uses `claim`. */
+/** The id of a lock, and the claim that it uses. */
 type OnClaim = Readonly<Record<'claim' | 'id', ClaimId>>;
 
 export class SharedClaims {
-  /** The ids of the locks on a claim, each with the number of late calls that led to it. */
+  /** For each claim, the ids of its locks, each with its nesting depth in late calls. */
   readonly #locksOn = new Map<ClaimId, Map<ClaimId, number>>();
 
-  /** The ids of the locks that have used this claim, and are not released. */
+  /** Returns the ids of the unreleased locks that use `claim`. */
   locksOn(claim: ClaimId): readonly ClaimId[] {
     return [...(this.#locksOn.get(claim)?.keys() ?? [claim])];
   }
 
-  /** Adds the lock `id` to the claim of `outer`. @returns `false` if the chain is too long */
+  /** Adds the lock `id` to the claim of `outer`. Returns `false` if it is nested too deeply. */
   join(outer: OnClaim, id: ClaimId): boolean {
     const { claim } = outer;
     const locks = this.#locksOn.get(claim) ?? new Map([[claim, 0]]);
@@ -35,7 +37,7 @@ export class SharedClaims {
     return true;
   }
 
-  /** @returns whether no other lock uses the claim */
+  /** Removes a lock from its claim. Returns whether it was the last lock on that claim. */
   leave({ claim, id }: OnClaim): boolean {
     const locks = this.#locksOn.get(claim);
     if (locks === undefined) return true;
@@ -48,7 +50,7 @@ export class SharedClaims {
   }
 }
 
-/** Whether the request is for shared locks only, and `lock` has all of them in that mode. */
+/** Returns whether all requested resources are shared, and `lock` has them all in shared mode. */
 export function covers(lock: HeldByCaller, { isAny, resources }: ClaimRequest): boolean {
   if (isAny) return false;
   return resources.every(({ name, mode }) => {

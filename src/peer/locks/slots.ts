@@ -1,26 +1,26 @@
 /**
- * What a peer knows about the slots of one semaphore. It only guesses which slot is free: the
- * voters decide.
+ * Tracks one peer's use of a semaphore's slots, to guess which slot is free. A slot is the lock
+ * behind one permit. The guess is only a hint, because the voters decide.
  */
 
 import type { HeldLock } from './held-lock.ts';
 
 export class Slots {
   readonly count: number;
-  /** The slots that callers of this peer hold. */
+  /** The slots that this peer's callers hold. */
   readonly held: Set<number> = new Set();
-  /** How many claims of this peer wait for each slot, or hold it. */
+  /** Number of this peer's waiting or granted claims on each slot. */
   readonly #uses: Uint32Array;
   #useCount = 0;
-  /** The slots that were free when this peer last used them, the latest last. */
+  /** The slots that were free when this peer last used them, most recent last. */
   readonly #freed: number[] = [];
-  /** Where the search for other slots goes on. */
+  /** The slot at which the search for a free slot resumes. */
   #next: number;
   readonly #onIdle: () => void;
 
   /**
-   * @param first where this peer begins, so that peers seldom ask for the same slot
-   * @param onIdle called when the last claim has ended
+   * @param first the slot to try first, chosen so that peers rarely request the same slot
+   * @param onIdle called when no claim remains
    */
   constructor(count: number, first: number, onIdle: () => void) {
     this.count = count;
@@ -29,7 +29,7 @@ export class Slots {
     this.#onIdle = onIdle;
   }
 
-  /** Picks the slot that is most likely free; `undefined` if this peer has a claim on each slot. */
+  /** Returns the slot that is most likely free, or `undefined` if this peer has claims on all. */
   pickFree(): number | undefined {
     for (let slot = this.#freed.pop(); slot !== undefined; slot = this.#freed.pop()) {
       if (this.#uses[slot] === 0) return slot;
@@ -41,26 +41,26 @@ export class Slots {
     return slot;
   }
 
-  /** All slots, beginning where the search goes on. */
+  /** Yields all slots, starting where the search resumes. */
   *all(): IterableIterator<number> {
     const first = this.#next;
     for (let step = 0; step < this.count; step++) yield (first + step) % this.count;
   }
 
-  /** This peer makes a claim on the slot. `leave` or `hold` must follow. */
+  /** Records a new claim on the slot. The caller must later call `leave` or `hold`. */
   enter(slot: number): void {
     this.#uses[slot] = (this.#uses[slot] ?? 0) + 1;
     this.#useCount += 1;
   }
 
-  /** A claim on the slot was granted. It leaves when its lock ends. */
+  /** Records a granted claim on the slot. Calls `leave` when the lock is released or lost. */
   hold(slot: number, { grant }: HeldLock): void {
     this.held.add(slot);
     const onGone = (): void => {
       this.held.delete(slot);
       this.leave(slot, 'free');
     };
-    // A search sees its grant some microtasks late.
+    // A search receives its grant a few microtasks late, so the lock may already be lost.
     if (grant.state === 'held') grant.onGone = onGone;
     else onGone();
   }

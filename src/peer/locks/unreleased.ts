@@ -1,6 +1,6 @@
 /**
- * Finds the locks that no code can release any more, because their lock objects were
- * garbage-collected. The protected work may still run, so each lock stays held.
+ * Warns about locks that can never be released because their lock objects were garbage-collected.
+ * Such a lock stays held, because the work that it protects may still be running.
  *
  *     granted ──first scan──▶ new ──second scan──▶ watched ──collected──▶ warning
  */
@@ -14,20 +14,20 @@ import { type Grant, HeldLock } from './held-lock.ts';
 
 const scanIntervalMs = 10_000;
 
-/** Watches the locks that two scans have found. A lock that is held briefly costs nothing. */
+/** Starts the periodic scan. A lock is watched from its second scan, so brief locks add no cost. */
 export function watchUnreleased(calls: Calls, collector: Collector): Timer {
   const { context, held } = calls.grants;
-  // This callback knows only the id. The grant's listeners may refer to the lock object.
+  // Capture only the id, because the grant's listeners may reference the lock object.
   const warnOf = (id: ClaimId, where: string | null) => (): void => {
     const grant = held.get(id);
     if (grant?.isOfCaller !== true) return;
     context.warner.warnSeldom(unreleasedWarning(grant.names, where), where ?? '');
     calls.recordsCallSites = true;
   };
-  /** Drops all references of this peer to the caller's lock object. */
+  /** Drops all of this peer's strong references to the caller's lock object. */
   const watch = (grant: Grant): void => {
     const where = grant.callSite && describeCallSite(grant.callSite);
-    // The stack of the call site may refer to the lock object.
+    // The call site's stack trace may reference the lock object.
     grant.callSite = null;
     const original = collector.watch(grant.lock(), warnOf(grant.id, where));
     grant.lock = () => original() ?? new HeldLock(grant);

@@ -1,5 +1,5 @@
 /**
- * The callback form: `locks.request` and `locks.query`, over the claims of a peer.
+ * Implements `peer.locks`, the Web Locks API (`request` and `query`), on top of a peer's claims.
  */
 
 import type { Lock } from '../api/lock.ts';
@@ -63,7 +63,7 @@ function stealing(request: ClaimRequest, allowSteal: boolean): ClaimRequest {
   return why === null ? { ...request, patience: 'steal' } : refuse(why);
 }
 
-/** The combinations that the standard refuses. */
+/** Rejects the names and option combinations that the Web Locks standard does not allow. */
 function refuseUnsupported(name: string, { ifAvailable, raw, steal }: WebLocksRequest): void {
   if (name.startsWith('-'))
     refuse(`a name must not start with "-", received ${describeValue(name)}`);
