@@ -1,7 +1,8 @@
 /**
- * Checks what a program passes. Each check returns the typed value, or throws an error that names
- * the valid values and the received value. For an argument of a call, that is a `TypeError` with
- * the action. For an option of `createPeer`, it is a `ConfigError` with the field.
+ * Validates arguments and options. Each check returns the typed value, or throws an error that
+ * states the valid values and the received value. An invalid call argument causes a `TypeError`
+ * that names the action. An invalid `createPeer` option causes a `ConfigError` that names the
+ * field.
  */
 
 import { nameBytesMax } from '../../protocol/model/resources.ts';
@@ -11,19 +12,19 @@ import { describeValue, truncate } from '../api/words.ts';
 /** Options with unchecked values. */
 export type RawOptions = Readonly<Record<string, unknown>>;
 
-/** Whether `value` is an object whose members can be read as options. */
+/** Returns whether `value` is a non-null object other than an array. */
 export function isRecord(value: unknown): value is RawOptions {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-// The arguments of calls
+// Call arguments
 
-/** A kind of name: its limit, and the words for its errors. */
+/** The size limit for one kind of name, and the wording of its errors. */
 export interface NameKind {
-  /** The action, as it follows `Cannot` in a message. */
+  /** The action, which follows `Cannot` in an error message. */
   readonly act: string;
   readonly what: string;
-  /** The most bytes of UTF-8. */
+  /** Maximum length in UTF-8 bytes. */
   readonly bytesMax: number;
 }
 
@@ -33,7 +34,7 @@ export const lockName: NameKind = Object.freeze({
   bytesMax: nameBytesMax,
 });
 
-/** A kind of object: its valid keys, and the words for its errors. */
+/** The valid keys for one kind of object, and the wording of its errors. */
 export interface RecordKind {
   readonly act: string;
   /** @default 'options' */
@@ -45,10 +46,10 @@ export interface RecordKind {
 
 const none: RawOptions = Object.freeze({});
 
-/** For a longer name, the native checks are faster than a loop. */
+/** Maximum name length for the ASCII fast path. For longer names, the native checks are faster. */
 const plainMax = 128;
 
-/** A decoder may drop this character from the start of a text. */
+/** Names must not start with this character, because a decoder may strip it. */
 export const byteOrderMark = '\uFEFF';
 
 /** @throws `TypeError` always */
@@ -94,9 +95,9 @@ function refuseMember(name: string, { act, known, options, what }: RecordKind): 
 }
 
 /**
- * The arguments of a call in the callback form: the options may be left out.
+ * Splits the last two arguments of a call into the optional options and the callback.
  *
- * @throws `TypeError` if the last one is no function
+ * @throws `TypeError` if the last argument is not a function
  */
 export function callbackOf<Granted, T>(
   first: unknown,
@@ -121,7 +122,7 @@ export function flagOf(flag: unknown, option: string, act: string): boolean {
     : refuse(act, `the "${option}" option must be true or false`, flag);
 }
 
-/** A length of time may be `Infinity`, but not `NaN`. */
+/** Returns whether `value` is a valid duration. `Infinity` is valid, but `NaN` is not. */
 export function isMs(value: unknown): value is number {
   return typeof value === 'number' && value >= 0;
 }
@@ -137,17 +138,17 @@ export function signalOf(signal: unknown, act: string): AbortSignal | undefined 
   return refuse(act, 'the "signal" option must be an AbortSignal', signal);
 }
 
-/** The signal of a call that takes nothing else. */
+/** Returns the signal from an options object in which `signal` is the only valid key. */
 export function signalIn(options: unknown, act: string): AbortSignal | undefined {
   return signalOf(optionsOf(options, act, ['signal']).signal, act);
 }
 
-/** Checks the shape, because test runners and bundlers have their own globals. */
+/** Uses duck typing, because test runners and bundlers have their own globals. */
 function isAbortSignal(value: unknown): value is AbortSignal {
   return isRecord(value) && 'aborted' in value && typeof value.addEventListener === 'function';
 }
 
-/** The fast path: a short ASCII name needs no further check. */
+/** Returns whether `name` is short and ASCII, in which case it needs no further checks. */
 function isPlain(name: string): boolean {
   if (name.length < 1 || name.length > plainMax) return false;
   for (let index = 0; index < name.length; index++) {
@@ -156,9 +157,9 @@ function isPlain(name: string): boolean {
   return true;
 }
 
-// The options of `createPeer`
+// `createPeer` options
 
-/** Describes a valid id in errors. */
+/** The description of a valid id, for error messages. */
 export const idWanted = '1 to 64 characters from A-Z a-z 0-9 _ . -';
 
 /** @throws {ConfigError} always */
@@ -189,7 +190,7 @@ export function numberOf(
   return refuseOption(field, `${kind} ${range}`, describeValue(value));
 }
 
-/** An absent option is `false`. */
+/** Requires a boolean. An omitted option is `false`. */
 export function booleanOf(field: string, value: unknown = false): boolean {
   return typeof value === 'boolean'
     ? value
@@ -205,7 +206,7 @@ function unknownOption(field: string, name: string, known: readonly string[]): C
   return new ConfigError(message, { field: path });
 }
 
-/** The most similar known name, unless more than a third of the letters differ. */
+/** Returns the most similar known name, unless more than a third of the letters differ. */
 export function nearest(name: string, known: readonly string[]): string | undefined {
   if (name.length > 64) return undefined;
   const ranked = known
@@ -217,7 +218,7 @@ export function nearest(name: string, known: readonly string[]): string | undefi
   return best.edits <= Math.ceil(shorter / 3) ? best.candidate : undefined;
 }
 
-/** Levenshtein's distance: how many letters to insert, drop or change. Case does not count. */
+/** Returns the Levenshtein distance, ignoring case. `from` must be in lowercase. */
 function editDistance(from: string, to: string): number {
   let row = Array.from({ length: to.length + 1 }, (_, index) => index);
   for (let i = 1; i <= from.length; i++) {
@@ -232,7 +233,7 @@ function editDistance(from: string, to: string): number {
   return row[to.length] ?? 0;
 }
 
-/** 3600000 → 3,600,000. */
+/** Formats a number with thousands separators: 3600000 → 3,600,000. */
 function group(value: number): string {
   return value.toLocaleString('en-US', { maximumFractionDigits: 20 });
 }

@@ -1,15 +1,15 @@
-/** Advice for the workers of node:cluster, which is also how PM2 runs several instances. */
+/** Detects node:cluster workers, which PM2 also uses, and adds a fix for them to error messages. */
 
-/** The line with which the processes and threads of one machine share their locks. */
+/** Example code that lets the processes and threads on one host share their locks. */
 export const folderLine = "createPeer({ discover: '~/.my-app-locks' })";
 
-/** Only a child process can be a worker, so other programs do not load node:cluster. */
+/** Returns whether this is a cluster worker. Loads node:cluster only in a child process. */
 export function isClusterWorker(): boolean {
   if (process.send === undefined) return false;
   return Reflect.get(process.getBuiltinModule('node:cluster'), 'isWorker') === true;
 }
 
-/** In a worker, continues a message about a port that several voters may use. */
+/** In a cluster worker, appends the fix to a message about a port that voters may be sharing. */
 export function withWorkerAdvice(message: string): string {
   if (!isClusterWorker()) return message;
   return (

@@ -1,6 +1,7 @@
 /**
- * The voters, addresses and mesh options that a peer works with now. They are those of its options
- * until it learns of others (sections 12, 16). Read them for each use.
+ * Holds a peer's current voters, addresses and mesh options. They start out as the peer's own
+ * options, and change when it learns of a different configuration (protocol sections 12 and 16).
+ * Read them on each use instead of caching them.
  */
 
 import { firstState, type MeshState } from '../../protocol/model/configuration.ts';
@@ -18,17 +19,20 @@ export class CurrentMesh {
   state: MeshState;
   /** The options in force. */
   options: MeshFingerprint;
-  /** The voters in force, and those of the target, sorted. */
+  /** The voters in force and the target's voters, sorted. */
   voters: readonly PeerId[];
-  /** Where this peer dials the other voters. A voter without a url is never dialled. */
+  /** The URLs at which this peer dials the other voters. A voter without a URL is never dialed. */
   addresses: ReadonlyMap<PeerId, string>;
-  /** The configured url of each voter for which this peer has another of its own (rule 16.13). */
+  /**
+   * The configuration's URL for each voter that has a different URL in this peer's own options
+   * (rule 16.13).
+   */
   fallbacks: ReadonlyMap<PeerId, string> = new Map();
-  /** `voters`, and with fixed ids the voters of the wish. */
+  /** The voters to dial: `voters` and, with fixed voters, those in the desired configuration. */
   dialled: readonly PeerId[];
-  /** What the options of this peer say. */
+  /** The values from this peer's own options. */
   readonly first: MeshOfPeer;
-  /** Whether those options are a wish (rule 16.1). */
+  /** Whether voters are fixed, so the peer's options are its desired configuration (rule 16.1). */
   readonly hasFixedIds: boolean;
 
   constructor(first: MeshOfPeer, hasFixedIds: boolean = false) {
@@ -41,23 +45,26 @@ export class CurrentMesh {
     this.addresses = first.addresses;
   }
 
-  /** The origin of a founded mesh; 0 without a mesh, and `undefined` without `discover`. */
+  /** The bootstrapped mesh's origin; 0 without a mesh, and `undefined` without `discover`. */
   get founded(): number | undefined {
     if (!this.first.discovery) return undefined;
     return this.voters.length === 0 ? 0 : this.state.origin;
   }
 
-  /** Whether not every voter decides on every name (rule 10.1). */
+  /** Whether each name is decided by a group of voters rather than by all of them (rule 10.1). */
   get isDivided(): boolean {
     return this.options.replicas < this.options.voters.length;
   }
 
-  /** During a change, a holder may follow either configuration, so both must agree (rule 12.4). */
+  /**
+   * Whether stealing is allowed. During a configuration change, a holder may follow either
+   * configuration, so both must allow it (rule 12.4).
+   */
   get allowsSteal(): boolean {
     return this.options.allowSteal && this.state.target?.allowSteal !== false;
   }
 
-  /** Only the driver calls this, with the state of its core. */
+  /** Updates all fields from the core's state. Only the driver calls this. */
   adopt(state: MeshState): void {
     const { id, mesh, addresses: own } = this.first;
     const { configuration, epoch, target } = state;

@@ -1,16 +1,19 @@
-/** Turns a folder in `discover` into a path that does not depend on the working folder. */
+/** Resolves a `discover` directory to a path that is independent of the working directory. */
 
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { describeValue, messageOf } from '../api/words.ts';
 import { refuseOption } from './checks.ts';
 
-/** Whether the text is meant as a folder, on any system. */
+/** Returns whether `text` looks like a directory path on any operating system. */
 export function isFolderPath(text: string): boolean {
   return /^(~|[a-z]:)?[\\/]/i.test(text);
 }
 
-/** Each of these slips names another folder than was meant, and so gives a second mesh. */
+/**
+ * Returns the absolute path. Rejects mistakes that would select a different directory than
+ * intended, and so cause split brain.
+ */
 export function folderOf(text: string): string {
   if (process.platform !== 'win32' && !/^~?\//.test(text)) {
     const wanted = 'a POSIX path that starts with / or ~/ (such as ~/.billing-locks)';
@@ -38,7 +41,10 @@ export function folderOf(text: string): string {
   return refuseOption('discover', wanted, `${describeValue(path)}. ${cure}`);
 }
 
-/** Node's `isAbsolute` also accepts `/tmp` on Windows, which is on the current drive. */
+/**
+ * Returns whether `path` is fully qualified. Node's `isAbsolute` also accepts `/tmp` on Windows,
+ * where it depends on the current drive.
+ */
 function isFull(path: string): boolean {
   if (process.platform !== 'win32') return path.startsWith('/');
   return /^([a-z]:[\\/]|[\\/]{2}[^\\/]+[\\/]+[^\\/])/i.test(path);

@@ -1,17 +1,17 @@
 /**
- * The option `limits`: its defaults and its checks.
+ * Defines the defaults for the `limits` option, and validates it.
  */
 
 import { defaultLimits, type Limits } from '../../protocol/model/options.ts';
 import { numberOf, optionGroupOf, type RawOptions } from './checks.ts';
 export interface LinkLimits {
-  /** Unauthenticated inbound connections. Beyond this limit, the oldest is closed. */
+  /** Maximum number of unauthenticated inbound connections. Beyond it, the oldest is closed. */
   readonly strangersMax: number;
-  /** The longest handshake. Half a lease applies if that is shorter, but at least 250 ms. */
+  /** Maximum handshake duration. A short lease reduces it to half a lease, but at least 250 ms. */
   readonly handshakeTimeoutMs: number;
-  /** Bytes that may wait to leave on a link before it is closed as too slow. */
+  /** Maximum number of unsent bytes on a link. Beyond it, the link is closed as too slow. */
   readonly backlogBytesMax: number;
-  /** Links and remembered incarnations of peers that are not voters. */
+  /** Maximum number of links and remembered incarnations for non-voting peers. */
   readonly membersMax: number;
 }
 
@@ -23,9 +23,9 @@ export const defaultLinkLimits: LinkLimits = Object.freeze({
 });
 
 export interface TraceLimits {
-  /** Bytes that may wait to be written. */
+  /** Maximum number of bytes waiting to be written. */
   readonly traceBacklogBytesMax: number;
-  /** Bytes of the file, if the option `trace` is a path. */
+  /** Maximum file size in bytes, if the `trace` option is a path. */
   readonly traceFileBytesMax: number;
 }
 
@@ -47,7 +47,7 @@ export interface ResolvedLimits {
   readonly traceLimits: TraceLimits;
 }
 
-/** With `discover`, hundreds of instances may dial one voter at once. */
+/** Higher defaults with `discover`, where hundreds of instances may dial one voter concurrently. */
 const open: Partial<LinkLimits> = { strangersMax: 1_024 };
 
 export function limitsOf(raw: RawOptions): ResolvedLimits {
@@ -65,7 +65,7 @@ export function limitsOf(raw: RawOptions): ResolvedLimits {
   };
 }
 
-/** `base` with the values of `given` in place of those of the same name. */
+/** Returns `base` with its values overridden by `given`. Ignores keys that are not in `base`. */
 function overlay<Values extends object>(base: Values, given: Record<string, number>): Values {
   const names = Object.keys(base);
   const known = Object.entries(given).filter(([name]) => names.includes(name));
@@ -73,7 +73,7 @@ function overlay<Values extends object>(base: Values, given: Record<string, numb
 }
 
 /**
- * How long a new process waits for the old process of its instance. PM2 stops the old process 3 s
- * after the start of the new one, and the recipes for deployment kill it 30 s later.
+ * Maximum time that a new process waits for the process that it replaces. PM2 starts to stop the
+ * old process 3 s after the new one starts, and the deployment recipes kill it 30 s later.
  */
 export const oldProcessMsMax = 40_000;

@@ -1,10 +1,13 @@
-/** Tells `LOCKMESH_VOTERS=alone` from an unset variable. Both give `voters: undefined`. */
+/**
+ * Distinguishes `LOCKMESH_VOTERS=alone` from an unset environment variable, although both result in
+ * `voters: undefined`.
+ */
 
-/** The results of `optionsFromEnv` for that value. */
+/** The objects that `optionsFromEnv` has returned for `LOCKMESH_VOTERS=alone`. */
 export const aloneOptions: WeakSet<object> = new WeakSet();
 
 export function isMeantAlone(options: object): boolean {
   if (aloneOptions.has(options)) return true;
-  // The application may pass a copy of that result.
+  // The application may have passed a copy of such an object.
   return 'voters' in options && process.env.LOCKMESH_VOTERS?.trim().toLowerCase() === 'alone';
 }

@@ -1,5 +1,5 @@
 /**
- * Recognizes the texts that templates and scripts leave in place of a missing value.
+ * Recognizes the placeholders that templates and scripts leave when a value is missing.
  */
 
 const placeholders: readonly RegExp[] = [

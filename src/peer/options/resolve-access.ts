@@ -12,7 +12,7 @@ import { isPlaceholder } from './placeholder.ts';
 /** An HTTP server that the application creates, starts and closes. */
 export interface SharedServer {
   readonly server: ListenServer['server'];
-  /** Upgrades to other paths are left to the application. */
+  /** The path for peer connections. Upgrades on other paths are left to the application. */
   readonly path: string;
 }
 
@@ -59,12 +59,12 @@ function onServer(listen: RawOptions): SharedServer {
   throw new ConfigError(message, { field: 'listen.path' });
 }
 
-/** Whether a url keeps `path` unchanged. No other path can reach the server. */
+/** Returns whether URL parsing leaves `path` unchanged. Otherwise, no request would match it. */
 function isPath(path: string): boolean {
   return path.startsWith('/') && new URL(`ws://a${path}`).pathname === path;
 }
 
-/** Checks the shape, because the server may come from another realm or a framework. */
+/** Uses duck typing, because the server may come from a different realm or from a framework. */
 function isServer(value: unknown): value is ListenServer['server'] {
   return isRecord(value) && typeof value.on === 'function' && typeof value.address === 'function';
 }
@@ -83,7 +83,7 @@ function authoritiesOf(value: unknown): readonly (string | Buffer)[] {
   return value.map((item, index) => pemOf(`tls.ca[${index}]`, item));
 }
 
-/** Never shows the received text, which may be a private key. */
+/** Requires PEM data. Errors never include the received data, which may be a private key. */
 function pemOf(field: string, value: unknown): string | Buffer {
   if (typeof value === 'string' && value.includes('-----BEGIN ')) return value;
   if (Buffer.isBuffer(value) && value.includes('-----BEGIN ')) return value;
@@ -92,7 +92,7 @@ function pemOf(field: string, value: unknown): string | Buffer {
   return refuseOption(field, 'a string or Buffer in PEM format', received);
 }
 
-/** Never shows a secret in a message. */
+/** Validates the `secret` option. Errors never include a secret. */
 export function secretsOf(value: unknown): readonly string[] {
   if (value === undefined) return [];
   if (!Array.isArray(value)) return [secretOf('secret', value)];
@@ -122,8 +122,8 @@ function secretOf(field: string, value: unknown): string {
 }
 
 /**
- * Any client that reaches a listener may take locks, unless there is a secret, or certificates on
- * both sides. Without a `ca`, certificates vouch for the listener only.
+ * Requires a secret or mTLS unless the listener is private or `insecure` is set, because any client
+ * that reaches it could otherwise acquire locks. Without `ca`, TLS authenticates only the listener.
  */
 export function requireProtection(options: Protected): void {
   const { isInsecure, listen, secrets, tls } = options;
@@ -137,7 +137,7 @@ export function requireProtection(options: Protected): void {
   throw new ConfigError(message, { field: 'secret' });
 }
 
-/** A client sends its certificate only if the server asks for it. */
+/** Requires a shared server to request client certificates, or clients would not send them. */
 function requireCertificates(listen: ResolvedListen): void {
   if ('port' in listen || Reflect.get(listen.server, 'requestCert')) return;
   const message =
@@ -147,7 +147,7 @@ function requireCertificates(listen: ResolvedListen): void {
   throw new ConfigError(message, { field: 'listen.server' });
 }
 
-/** Whether only `tls.ca` keeps the other clients of a shared server out. */
+/** Returns whether `tls.ca` is the only protection against a shared server's other clients. */
 export function mustCheckClients({ isInsecure, listen, secrets }: Protected): boolean {
   return listen !== null && 'server' in listen && secrets.length === 0 && !isInsecure;
 }
@@ -159,7 +159,10 @@ interface Protected {
   readonly tls: TlsOptions | null;
 }
 
-/** A shared server never counts as private, because its address is unknown here. */
+/**
+ * Returns whether the peer listens only on loopback. A shared server never counts as private,
+ * because its address is unknown here.
+ */
 export function isPrivate(listen: ResolvedListen): boolean {
   return 'port' in listen && listen.host !== undefined && isLoopback(listen.host);
 }
@@ -168,7 +171,7 @@ function describePlace(listen: ResolvedListen): string {
   return 'port' in listen ? (listen.host ?? 'all addresses') : "the application's server";
 }
 
-/** Takes the host of `listen`, of a url, or of a socket. */
+/** Returns whether `host` is a loopback host. It may come from `listen`, a URL or a socket. */
 export function isLoopback(host: string): boolean {
   if (host === 'localhost' || host === '::1' || host === '[::1]') return true;
   const address = host.replace(/^::ffff:/, '');

@@ -1,4 +1,4 @@
-/** Checks the option `discover`, and the options that belong to it or are excluded by it. */
+/** Validates the `discover` option, and the options that depend on it or conflict with it. */
 
 import { isIP } from 'node:net';
 import { folder, kubernetes, network, type Platform } from '../../protocol/discovery/platform.ts';
@@ -29,17 +29,17 @@ export interface ResolvedDiscovery {
   readonly platform: Platform;
   readonly delayMs: number;
   readonly zone: string;
-  /** Whether `zone` is the option. Otherwise, it stands for the machine. */
+  /** Whether `zone` was set as an option. Otherwise, it identifies the host. */
   readonly isZoneSet: boolean;
-  /** Where other peers reach this peer, if no interface has that address (rule 13.2). */
+  /** The address at which other peers reach this peer, if no local interface has it (rule 13.2). */
   readonly advertise?: string | undefined;
-  /** Whether this is the peer of `lockmesh run`, and no instance of the service. */
+  /** Whether this peer belongs to `lockmesh run`, rather than to an instance of the service. */
   readonly isCommand?: boolean;
-  /** The options that the peer asks for. It accepts the others as they are in force (13.14). */
+  /** The mesh options that this peer requests. It accepts the others as they are (rule 13.14). */
   readonly wish: Partial<Wish>;
 }
 
-/** What a process with `discover` takes from its machine. The simulator has its own values. */
+/** The id and default zone of a process with `discover`. The simulator supplies its own values. */
 export interface Identity {
   readonly id: PeerId;
   readonly zone: string;
@@ -48,17 +48,17 @@ export interface Identity {
 /** A running peer restores its deleted socket file within this time (rule 13.13). */
 const folderDelayMs = 250;
 
-/** The platform of each source, and its default of `discoveryDelay`. */
+/** The platform and the default `discoveryDelay` for each kind of discovery source. */
 const kinds: Readonly<Record<Source['kind'], { platform: Platform; defaultMs: number }>> = {
-  // CoreDNS and NodeLocal DNS may cache for as long, so the lease is the only margin.
+  // CoreDNS and NodeLocal DNS may also cache for 30 s, so the lease is the only safety margin.
   name: { platform: network, defaultMs: 30_000 },
   function: { platform: network, defaultMs: 30_000 },
-  // No cache hides a pod, and only a listed peer votes.
+  // The delay is short because no cache can hide a pod, and a peer votes only once it is listed.
   kubernetes: { platform: kubernetes, defaultMs: 2_000 },
   folder: { platform: folder, defaultMs: folderDelayMs },
 };
 
-/** Why `discover` excludes each of these options. */
+/** The options that conflict with `discover`, each with the reason. */
 const excluded = {
   voters: 'With discovery, voters are chosen automatically',
   id: 'With discovery, each process generates its own id',
@@ -70,7 +70,7 @@ const excluded = {
 const notInFolder =
   'must be omitted when "discover" is a directory, because peers connect through socket files';
 
-/** For an option that is missing or not allowed, whatever its value. */
+/** Throws for an option that is missing, or that is not allowed regardless of its value. */
 function refuseUse(field: string, why: string): never {
   throw new ConfigError(`Cannot create peer: ${field} ${why}`, { field });
 }
@@ -90,7 +90,7 @@ export function discoveryOf(raw: RawOptions, zone: string): Omit<ResolvedDiscove
   return {
     source,
     platform,
-    // A voter needs that time to replace a deleted socket file, or a second mesh could open.
+    // A voter needs this long to restore a deleted socket file. A shorter delay risks split brain.
     delayMs: source.kind === 'folder' ? Math.max(delayMs, folderDelayMs) : delayMs,
     zone: zoneOf(raw.zone ?? zone),
     isZoneSet: (raw.zone ?? null) !== null,
@@ -119,12 +119,12 @@ function advertiseOf(value: unknown, source: Source): string | undefined {
   );
 }
 
-/** A url may contain a password. */
+/** Describes a value for an error message. Hides URLs, which may contain a password. */
 export function describeAddress(value: unknown): string {
   return typeof value === 'string' && /:\/\/|@/.test(value) ? 'a URL' : describeValue(value);
 }
 
-/** @throws {ConfigError} unless the value names pods, a DNS name, a folder or a function */
+/** @throws {ConfigError} unless `value` is a pod selector, DNS name, directory or function */
 export function sourceOf(value: unknown): Source {
   if (isFunction(value)) return { kind: 'function', list: value };
   const text = typeof value === 'string' ? value : '';
@@ -146,7 +146,10 @@ export function sourceOf(value: unknown): Source {
   return refuseOption('discover', 'a valid discovery source', `${describeValue(value)}. ${hint}`);
 }
 
-/** The API server checks the grammar of the selector. An empty selector would match all pods. */
+/**
+ * Parses a pod selector and port. Rejects an empty selector, which would match all pods, and leaves
+ * the selector's syntax to the API server.
+ */
 function podsOf(text: string): KubernetesSource {
   const [, terms = '', digits] = /^kubernetes:([\w ./=!,()<>-]{1,900}):(\d{1,5})$/.exec(text) ?? [];
   const selector = terms.trim();
@@ -160,7 +163,7 @@ function isFunction(value: unknown): value is ListAddresses {
   return typeof value === 'function';
 }
 
-/** For messages, and for `status()`. */
+/** Describes the discovery source for messages and `status()`. */
 export function describeSource(source: Source): string {
   if (source.kind === 'function') return 'the discover function';
   if (source.kind === 'kubernetes') return `kubernetes:${source.selector}:${source.port}`;
@@ -172,7 +175,10 @@ function zoneOf(value: unknown): string {
   return refuseOption('zone', 'a string of 1 to 256 characters', describeValue(value));
 }
 
-/** The peer's own port (rule 13.2); `null` in a folder, where it has a socket file. */
+/**
+ * Returns where the peer listens (rule 13.2), or `null` in single-host mode, which uses a socket
+ * file instead.
+ */
 export function listenFor(source: Source, raw: RawOptions): ResolvedListen | null {
   if (source.kind === 'folder') {
     for (const name of ['listen', 'tls']) {
@@ -201,7 +207,7 @@ export function listenFor(source: Source, raw: RawOptions): ResolvedListen | nul
   );
 }
 
-/** These options would do nothing, so they are probably a mistake. */
+/** Rejects discovery options without `discover`, where they do nothing and suggest a mistake. */
 export function requireNoDiscovery(raw: RawOptions): void {
   for (const name of ['advertise', 'discoveryDelay', 'zone']) {
     if (raw[name] !== undefined)

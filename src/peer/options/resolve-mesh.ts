@@ -1,5 +1,5 @@
 /**
- * Checks the options that must be equal on all peers of a mesh, and completes them.
+ * Validates the options that must be equal on all peers of a mesh, and applies their defaults.
  */
 
 import { isPeerId, type PeerId } from '../../protocol/model/ids.ts';
@@ -9,7 +9,7 @@ import { booleanOf, idWanted, numberOf, type RawOptions, refuseOption } from './
 
 /** The options that must be equal on all peers. The handshake compares them. */
 export interface MeshFingerprint extends MeshOptions {
-  /** Tells meshes apart that share a network, and perhaps a secret. */
+  /** The name that distinguishes meshes that share a network, and possibly a secret. */
   readonly name: string;
 }
 
@@ -26,7 +26,7 @@ export function meshOf(raw: RawOptions, voters: readonly PeerId[]): MeshFingerpr
     leaseMs: numberOf('lease', lease, { min: 100, max: 3_600_000, whole: true }),
     maxClockDrift: numberOf('maxClockDrift', drift, { min: 0, max: 0.2 }),
     members: booleanOf('members', raw.members),
-    // A name follows the rules for ids, so it looks the same in every log and on the wire.
+    // Mesh names follow the rules for ids, so they look the same in every log and on the wire.
     name: isPeerId(name) ? name : refuseOption('mesh', idWanted, describeValue(name)),
     quorum: quorumOf(raw, replicas),
     replicas,

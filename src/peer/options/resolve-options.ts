@@ -1,5 +1,6 @@
 /**
- * Checks the options of `createPeer`, first each value and then their relations, and adds defaults.
+ * Validates the options of `createPeer`, first individually and then in combination, and applies
+ * the defaults.
  */
 
 import { resolve } from 'node:path';
@@ -44,7 +45,7 @@ import { describeUrl, voterUrlOf } from './voter-url.ts';
 export interface ResolvedOptions extends ResolvedLimits {
   readonly id: PeerId;
   readonly mesh: MeshFingerprint;
-  /** Where the other voters are dialled. */
+  /** The URLs at which this peer dials the other voters. */
   readonly addresses: ReadonlyMap<PeerId, string>;
   /** This peer's own entry in `voters`; `''` if it has none. */
   readonly ownUrl: string;
@@ -54,7 +55,7 @@ export interface ResolvedOptions extends ResolvedLimits {
   readonly isAlone: boolean;
   /** `null` for a peer without a port. */
   readonly listen: ResolvedListen | null;
-  /** Empty for none. */
+  /** The secrets, or an empty array if there are none. */
   readonly secrets: readonly string[];
   readonly tls: TlsOptions | null;
   readonly isInsecure: boolean;
@@ -63,17 +64,17 @@ export interface ResolvedOptions extends ResolvedLimits {
   /** The default scope of a query. */
   readonly queryScope: QueryScope;
   readonly maxClockAheadMs: number;
-  /** Infinity for never. */
+  /** Interval between deadlock probes, or Infinity to disable them. */
   readonly deadlockProbeMs: number;
-  /** An absolute path; `null` for none. */
+  /** The state file's absolute path, or `null` if there is none. */
   readonly stateFile: string | null;
-  /** `null` for the default one, `false` for silence. */
+  /** `null` selects the default logger, and `false` disables logging. */
   readonly logger: Logger | false | null;
-  /** `null` for none. */
+  /** Where to write the trace, or `null` if tracing is off. */
   readonly trace: string | Writable | TraceListener | null;
 }
 
-/** The type makes the compiler reject a missing or misspelled name. */
+/** All valid option names. The type makes the compiler reject a missing or misspelled name. */
 const optionNames: Readonly<Record<keyof PeerOptions, true>> = Object.freeze({
   advertise: true,
   allowSteal: true,
@@ -111,11 +112,11 @@ const defaults = Object.freeze({
   prepareTimeoutMs: 2_000,
 });
 
-/** For callers that only check the options. */
+/** A placeholder identity, for callers that only validate the options. */
 const unnamed: Identity = { id: defaultId, zone: defaultId };
 
 /**
- * @param identify names a peer with `discover`
+ * @param identify returns the id and default zone for a peer with `discover`
  * @throws {ConfigError} for the first invalid option
  */
 export function resolveOptions(
@@ -151,7 +152,7 @@ export function resolveOptions(
   return resolved;
 }
 
-/** Who a peer is, and how it finds its mesh. */
+/** A peer's identity, and how it finds its mesh. */
 interface Place extends Pick<ResolvedOptions, 'id' | 'mesh' | 'discovery' | 'listen'> {
   readonly urls: ReadonlyMap<PeerId, string>;
 }
@@ -164,7 +165,7 @@ function fixedPlaceOf(raw: RawOptions): Place {
   return { id, urls, mesh, discovery: null, listen: listenOf(raw.listen) };
 }
 
-/** A peer with `discover` starts as a member that knows no voter. */
+/** Resolves the options for a peer with `discover`, which starts as a member with no voters. */
 function openPlaceOf(raw: RawOptions, { id, zone }: Identity): Place {
   const discovery = discoveryOf(raw, zone);
   const mesh = meshOf({ ...raw, members: raw.members ?? true }, []);
@@ -188,7 +189,7 @@ function idOf(raw: RawOptions): PeerId {
   return isPeerId(id) ? id : refuseOption('id', idWanted, describeValue(id));
 }
 
-/** The voters in the order of their ids, each with its url; '' if no peer dials that voter. */
+/** Returns each voter's URL, sorted by id. The URL is `''` if no peer dials that voter. */
 function votersOf(raw: RawOptions, id: PeerId): ReadonlyMap<PeerId, string> {
   if (raw.voters === undefined) return new Map([[id, '']]);
   if (!isRecord(raw.voters)) {
@@ -220,7 +221,7 @@ function votersOf(raw: RawOptions, id: PeerId): ReadonlyMap<PeerId, string> {
   return urls;
 }
 
-/** Two ids at one address would be one process that answers for two voters. */
+/** Rejects duplicate URLs, because one process would then respond for two voters. */
 function requireDistinct(urls: ReadonlyMap<PeerId, string>): void {
   const seen = new Map<string, PeerId>();
   for (const [voter, url] of urls) {
@@ -254,7 +255,7 @@ function queryScopeOf({ queryScope = 'local' }: RawOptions): QueryScope {
 
 function stateFileOf({ stateFile: path }: RawOptions): string | null {
   if (path === undefined) return null;
-  // Absolute, because the program may change its folder.
+  // Resolve the path now, because the program may change its working directory.
   if (typeof path === 'string' && path !== '') return resolve(path);
   return refuseOption('stateFile', 'a file path', describeValue(path));
 }
@@ -267,7 +268,7 @@ function loggerOf({ logger }: RawOptions): Logger | false | null {
   return refuseOption('logger', wanted, describeValue(logger));
 }
 
-/** A winston logger takes the message first, so it needs an adapter. */
+/** Detects a winston logger, which needs an adapter because it takes the message first. */
 function isWinston(logger: object): logger is WinstonLogger {
   return 'configure' in logger && 'log' in logger && 'transports' in logger;
 }
@@ -299,7 +300,10 @@ function isListener(value: unknown): value is TraceListener {
   return typeof value === 'function';
 }
 
-/** A peer is among its own voters and listens, or has `members: true` (rule 16.1). */
+/**
+ * Requires the peer to be one of its `voters` or to set `members: true` (rule 16.1). A voter that
+ * other peers must reach also needs `listen`.
+ */
 function requireRole({ id, listen, mesh }: ResolvedOptions): void {
   const { members, voters } = mesh;
   if (!voters.includes(id)) {

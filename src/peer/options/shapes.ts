@@ -1,5 +1,6 @@
 /**
- * Checks the shape of received JSON. Unknown fields are allowed, because later versions add some.
+ * Provides type guards for received JSON. Unknown fields are allowed, because later versions may
+ * add fields.
  */
 
 import { isRecord } from './checks.ts';
@@ -16,7 +17,7 @@ export const isAmount: Shape<number> = within(0, Number.MAX_SAFE_INTEGER);
 
 export const isCount = (it: unknown): it is number => isAmount(it) && Number.isInteger(it);
 
-/** Leaves room to shift a time within the range of `Date`. */
+/** Accepts a timestamp, with enough margin that it stays a valid `Date` after adding an offset. */
 export const isTime: Shape<number> = within(-1e15, 1e15);
 
 export function within(min: number, max: number): Shape<number> {

@@ -1,5 +1,5 @@
 /**
- * Checks the URL of a voter, for the option `voters` and for observers.
+ * Validates and redacts voter URLs, for the `voters` option and for observers.
  */
 
 import { describeValue } from '../api/words.ts';
@@ -16,12 +16,15 @@ export function voterUrlOf(field: string, value: unknown): string {
   return refuseOption(field, 'a URL such as ws://10.0.0.1:7400', describeUrl(value));
 }
 
-/** A valid URL without its user, password and query, which may hold the credentials of a proxy. */
+/** Removes the user, password and query from a valid URL, as they may contain proxy credentials. */
 export function redactUrl(url: string): string {
   return url.replace(/\?.*/s, '').replace(/^(\w+:\/*)[^/]*@/, '$1');
 }
 
-/** Like `redactUrl`, for an error. In an invalid URL, a password may contain any character. */
+/**
+ * Redacts a URL for an error message. Unlike `redactUrl`, it also accepts an invalid URL, whose
+ * password may contain any character.
+ */
 export function describeUrl(url: unknown): string {
   if (typeof url !== 'string') return describeValue(url);
   const [scheme = ''] = /^\w+:\/\//.exec(url) ?? [];
@@ -31,8 +34,9 @@ export function describeUrl(url: unknown): string {
 }
 
 /**
- * Whether `url` is a list with a wrong separator. `URL` reads the other voters as a path, so the
- * first voter would be a mesh of one. The query of a proxy may name a URL: `?to=ws://b`.
+ * Returns whether `url` is really a voter list with the wrong separator. `URL` would parse the
+ * other voters as a path, leaving the first voter as a mesh of one. A URL within a proxy's query,
+ * as in `?to=ws://b`, is allowed.
  */
 export function isList(url: string): boolean {
   const [beforeQuery = ''] = url.split('?', 1);
