@@ -1,6 +1,6 @@
 /**
- * One timer for a time on the monotonic clock. It may ring a little early or late, so the callback
- * must check the clock and set the alarm again.
+ * Provides a single timer for a deadline on the monotonic clock. The timer may fire early or late,
+ * so the callback must check the clock and set the alarm again if necessary.
  */
 
 import type { Runtime, Timer } from './runtime.ts';
@@ -16,8 +16,8 @@ export class Alarm {
   }
 
   /**
-   * Rings at `at` or before; `undefined` cancels. An earlier timer stays, because one idle wake-up
-   * costs less than a new timer at each heartbeat.
+   * Schedules the callback for `at` or earlier, or cancels it if `at` is `undefined`. An earlier
+   * timer is kept, because one spurious wake-up is cheaper than a new timer on every heartbeat.
    */
   set(at: number | undefined): void {
     if (at === undefined) return this.cancel();
@@ -37,7 +37,7 @@ export class Alarm {
   }
 }
 
-/** Calls back once `ms` have passed on the monotonic clock. @returns cancels the call */
+/** Calls `callback` after `ms` on the monotonic clock. Returns a function that cancels the call. */
 export function after(runtime: Runtime, ms: number, callback: () => void): () => void {
   const deadline = runtime.monotonic() + ms;
   const alarm = new Alarm(runtime, () => {

@@ -1,8 +1,8 @@
 /**
- * Makes methods work without their object, as in `.finally(lock.release)`.
+ * Binds methods to their object, so that code such as `.finally(lock.release)` works.
  */
 
-/** The bound methods are not enumerable, so a copy or a log line of the object stays the same. */
+/** Binds the methods as non-enumerable properties, so that copies and logs do not include them. */
 export function bindMethods<T extends object>(target: T, names: readonly (keyof T)[]): void {
   for (const name of names) {
     const value = (target[name] as (...args: unknown[]) => unknown).bind(target);

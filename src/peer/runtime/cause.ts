@@ -1,4 +1,6 @@
-/** Why a connection failed, as data. It is made where the fault arises. */
+/**
+ * Defines the structured cause of a connection failure, which is created where the failure occurs.
+ */
 
 /**
  * The reason that two peers are not connected.

@@ -1,42 +1,51 @@
-/** Where a peer with `discover` learns the addresses of its instances. */
+/**
+ * Defines the discovery source, which lists all instances' addresses for a peer with `discover`.
+ */
 
 import type { Answer } from '../../protocol/discovery/own-state.ts';
 import type { Pod } from '../../protocol/discovery/pods.ts';
 
 export interface SourceAnswer extends Answer {
-  /** Why other instances may not find this peer, and the cure. The set-up may be right anyway. */
+  /** A warning that other instances may not find this peer, with a fix. It may be a false alarm. */
   readonly doubt?: string | undefined;
-  /** In Kubernetes, for messages. */
+  /** The listed pods, for use in messages. Set only in Kubernetes. */
   readonly pods?: readonly Pod[] | undefined;
 }
 
-/** An address is what stands after `ws://`: `10.0.0.1:7400`, `[fd00::1]:7400` or a socket file. */
+/**
+ * A source of addresses. An address is the part of a URL after `ws://`: `10.0.0.1:7400`,
+ * `[fd00::1]:7400` or the name of a socket file.
+ */
 export interface DiscoverySource {
   /**
-   * Lists all addresses. Settles within seconds. The message of a rejection is for the log.
+   * Lists all addresses. Settles within seconds. If it rejects, the error's message is logged.
    *
-   * @param hasQuorum lets the source skip a costly check that only a founder needs
-   * @param signal aborts when the peer stops
+   * @param hasQuorum lets the source skip a costly check that only a bootstrapping peer needs
+   * @param signal aborted when the peer stops
    */
   list(hasQuorum?: boolean, signal?: AbortSignal): Promise<SourceAnswer>;
-  /** The addresses at which a listener of this process with this url accepts connections. */
+  /** Returns the addresses at which this process's listener with this URL accepts connections. */
   addressesOf(url: string): readonly string[];
   /**
-   * Comes about once a second, and at each change of role. A folder restores its own file.
+   * Keeps this peer listed: in single-host mode, restores its file. Called about once a second, and
+   * whenever the peer's role changes.
    *
-   * @param onHidden is called when `isHidden` becomes true, before the listener closes
+   * @param onHidden called when `isHidden` becomes true, before the listener closes
    */
   stayListed?(isVoter: boolean, onHidden: () => void): void;
-  /** Of this pod, in Kubernetes. */
+  /** This pod's namespace. Set only in Kubernetes. */
   readonly namespace?: string;
-  /** Whether the own file is gone, and cannot be restored. */
+  /** Whether this peer's file is missing and cannot be restored. */
   readonly isHidden?: boolean;
-  /** Whether `showsEndOf` can be true for this peer only after its process has ended. */
+  /** Whether `showsEndOf` can be true for this peer only after its process has exited. */
   readonly showsOwnEnd?: boolean;
-  /** Whether that socket file refuses, and its owner has left no work running. Never rejects. */
+  /**
+   * Resolves to whether the socket file refuses connections and its owner has left no work running.
+   * Never rejects.
+   */
   showsEndOf?(address: string): Promise<boolean>;
-  /** The process that listens on that socket file, if the system shows it. */
+  /** Returns the id of the process that listens on the socket file, if the system exposes it. */
   pidAt?(address: string): number | undefined;
-  /** Deletes the socket files that have refused for so long. */
+  /** Deletes the socket files that have refused connections for at least `ageMs`. */
   removeRefusing?(ageMs: number): void;
 }

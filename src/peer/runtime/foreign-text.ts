@@ -1,11 +1,15 @@
 /**
- * The only file that finds a cause in a sentence. It reads only text that comes from outside: the
- * errors of Node and ws, the reasons that other peers send, and the reports of older peers.
+ * Derives structured causes from error messages. No other file does this, and this file parses only
+ * external text: errors from Node and ws, close reasons from other peers, and reports from older
+ * peers.
  */
 
 import type { Cause, FaultCode, FaultFacts } from './cause.ts';
 
-/** No text may give `connection-refused`, because a founder takes that for the end of a peer. */
+/**
+ * Message patterns and their codes. None may map to `connection-refused`, because a bootstrapping
+ * peer treats that code as proof that a peer has exited.
+ */
 const patterns: readonly (readonly [RegExp, FaultCode])[] = [
   [/ENOTFOUND|EAI_[A-Z]+/, 'unresolved'],
   [/EHOSTUNREACH|ENETUNREACH|EHOSTDOWN|EADDRNOTAVAIL/, 'no-route'],
@@ -15,19 +19,20 @@ const patterns: readonly (readonly [RegExp, FaultCode])[] = [
   [/certificate|SSL|TLS|EPROTO/, 'tls'],
 ];
 
-/** Reads an error of the network, or the reason with which the peer `there` closed a link. */
+/** Parses a network error message, or the reason that the peer `there` gave for closing a link. */
 export function readCause(text: string, there: string | null = null): Cause {
   const code = patterns.find(([pattern]) => pattern.test(text))?.[1] ?? 'closed';
   return { code, ...readFacts(text, there) };
 }
 
 /**
- * Reads a reason in the words of any release.
+ * Extracts the details from a reason, as worded by any lockmesh release.
  *
- * @param there the other peer; `null` if its id is unknown. A refusal names its sender first.
+ * @param there the other peer's id, or `null` if it is unknown. The peer that is named first is
+ * then assumed, because a refusal names its sender first.
  */
 export function readFacts(reason: string, there: string | null): FaultFacts {
-  // The time of these searches grows faster than the text.
+  // Truncate the input, because these patterns take more than linear time.
   const text = reason.slice(0, 2_000);
   const [, name, first = '', firstPeer, second = ''] =
     /the option (\w+) is (.+?) on (\S+) and (.+?) on \S+, but/.exec(text) ??
@@ -53,7 +58,7 @@ export function readFacts(reason: string, there: string | null): FaultFacts {
   };
 }
 
-/** Finds the cause in the fault of an older peer's state file. */
+/** Extracts the cause from the state file error that an older peer reports. */
 export function readWriteError(fault: string, path: string): string {
   return (
     fault

@@ -1,4 +1,4 @@
-/** Names a process with `discover`, and its machine. */
+/** Generates the peer id and the default zone for a process with `discover`. */
 
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
@@ -6,7 +6,10 @@ import { peerId } from '../../protocol/model/ids.ts';
 import type { Identity } from '../options/resolve-discovery.ts';
 import { randomHex } from './node-runtime.ts';
 
-/** A new id (rule 13.1). Containers on one host share the boot id of its kernel. */
+/**
+ * Returns a new id (rule 13.1) and a zone. The zone is the kernel's boot id if available, which all
+ * containers on a host share.
+ */
 export function newIdentity(): Identity {
   const host =
     hostname()

@@ -1,15 +1,16 @@
-/** With io_uring, the kernel runs file operations, and may finish one after the process ends. */
+/** Detects io_uring, with which the kernel may finish a file operation after the process exits. */
 
 import { readdirSync, readFileSync } from 'node:fs';
 
 /**
- * Some builds of Node use it without the variable. libuv's ring for files has a thread in the
- * kernel, and its ring for sockets has none.
+ * Returns whether file operations may use io_uring. Some Node builds use it even without
+ * `UV_USE_IO_URING`, so this also looks for its kernel thread. libuv's ring for files has such a
+ * thread, but its ring for sockets does not.
  */
 export function mayUseIoUring(): boolean {
   if (process.platform !== 'linux') return false;
   try {
-    // The thread of a new ring may not have its name yet.
+    // Check the environment first, because a new ring's thread may not be named yet.
     if (Number.parseInt(process.env.UV_USE_IO_URING ?? '', 10)) return true;
     return readdirSync('/proc/self/task').some((thread) =>
       readFileSync(`/proc/self/task/${thread}/comm`, 'utf8').startsWith('iou-'),

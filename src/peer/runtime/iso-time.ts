@@ -1,4 +1,4 @@
-/** Converts between milliseconds since 1970, dates and ISO 8601. It reads no clock. */
+/** Converts between milliseconds since 1970, dates and ISO 8601, without reading a clock. */
 
 export function dateOf(time: number): Date {
   return new Date(time);
@@ -8,7 +8,7 @@ export function isoOf(time: number): string {
   return new Date(time).toISOString();
 }
 
-/** `NaN` for an invalid text. */
+/** Returns `NaN` for an invalid string. */
 export function timeOfIso(text: string): number {
   return Date.parse(text);
 }

@@ -1,11 +1,11 @@
 /**
- * Abort signals with many listeners, without Node's leak warning at the eleventh. An application
- * may pass one signal to all its calls, or a lock's signal to all its work.
+ * Supports many listeners on an abort signal without triggering Node's leak warning, which appears
+ * at 11. An application may pass one signal to all its calls, or a lock's signal to all its work.
  */
 
 import { setMaxListeners } from 'node:events';
 
-/** The one listener that all calls with the same signal share. */
+/** The single listener that is shared by all calls with the same signal. */
 interface Shared {
   readonly callbacks: Set<() => void>;
   readonly onAbort: () => void;
@@ -13,7 +13,7 @@ interface Shared {
 
 const sharedBy = new WeakMap<AbortSignal, Shared>();
 
-/** Returns a function that stops listening; `null` if there is no signal. */
+/** Adds an abort listener. Returns a function that removes it, or `null` if there is no signal. */
 export function listen(
   signal: AbortSignal | undefined,
   onAborted: (reason: unknown) => void,
@@ -40,13 +40,13 @@ function share(signal: AbortSignal): Shared {
   return shared;
 }
 
-/** A controller whose signal accepts any number of listeners. */
+/** Creates a controller whose signal accepts any number of listeners. */
 export function createController(): AbortController {
   const controller = new AbortController();
   try {
     setMaxListeners(0, controller.signal);
   } catch {
-    // jsdom and happy-dom bring their own signals. Node refuses them, and they have no limit.
+    // jsdom and happy-dom have their own signals, which Node rejects here. They have no limit.
   }
   return controller;
 }

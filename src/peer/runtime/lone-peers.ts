@@ -1,9 +1,10 @@
 /**
- * Finds peers without `voters` in one process. Each is a mesh of its own, so they exclude nothing.
- * The channel reaches all worker threads, and all copies of this module, if a bundler or a test
- * runner loads it more than once. A worker of node:cluster assumes that other workers run.
+ * Detects multiple standalone peers (with neither `voters` nor `discover`) in one process. Each is
+ * a separate mesh, so their locks do not exclude each other. The broadcast channel reaches all
+ * worker threads, and all copies of this module that a bundler or test runner has loaded. A
+ * node:cluster worker simply assumes that other workers are running.
  *
- *     newcomer ──asks──▶ peers that came before ──answer──▶ newcomer: warns
+ *     new peer ──ask──▶ earlier peers ──answer──▶ new peer, which warns
  */
 
 import { BroadcastChannel, threadId } from 'node:worker_threads';
@@ -13,14 +14,14 @@ import type { LonePeers } from './runtime.ts';
 
 const channelName = 'lockmesh: peers without voters';
 
-/** One clock for all threads of a process. */
+/** A clock that all threads of a process share. */
 const { bigint: now } = process.hrtime;
 
-/** A message on the channel. The sender may run another version of this module. */
+/** A message on the channel. The sender may run a different version of this module. */
 interface Note {
   readonly type: 'ask' | 'answer';
   readonly mesh: string;
-  /** When the newcomer joined. This identifies it, and orders the peers. */
+  /** The time at which the new peer joined. It identifies that peer and orders the peers. */
   readonly at: bigint;
   readonly thread: number;
 }

@@ -1,6 +1,6 @@
 /**
- * Node's own timers, as they are when this module is loaded. A test may mock them later for the
- * code under test: a peer that used the mocks would neither send nor receive.
+ * Captures Node's real timers at load time. A test may later mock the timers for its own code, and
+ * a peer that used the mocks could neither send nor receive.
  */
 
 import timers from 'node:timers';

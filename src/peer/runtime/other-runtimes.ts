@@ -1,8 +1,9 @@
-/** Where Bun and Deno differ from Node in a way that no call can test. */
+/** Flags the differences between Node and Bun or Deno that feature detection cannot reveal. */
 
 /**
- * Bun 1.3 reports a full backlog and an unreachable network as refusals. It also loses writes to a
- * socket that its HTTP server has upgraded. Bun 1.5 does neither.
+ * Whether this is Bun before 1.5. Bun 1.3 reports a full backlog or an unreachable network as a
+ * refused connection, and loses writes to a socket that its HTTP server has upgraded. Bun 1.5 does
+ * neither.
  */
 export const isOldBun: boolean = /^1\.[0-4]\./.test(process.versions.bun ?? '');
 

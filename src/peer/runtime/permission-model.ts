@@ -1,9 +1,9 @@
-/** Explains a denial by Node's permission model, which no change on the disk can mend. */
+/** Explains a denial by Node's permission model, which changing file permissions cannot fix. */
 
 import { isRecord } from '../options/checks.ts';
 
 /**
- * The cause and its cure, without the last full stop. `undefined` for any other error.
+ * Returns the cause and its fix, without a final period, or `undefined` for any other error.
  *
  * @param place what the flags must allow, such as `that file`
  */
@@ -14,7 +14,7 @@ export function describeDenial(
 ): string | undefined {
   if (!isRecord(error) || error.code !== 'ERR_ACCESS_DENIED') return undefined;
   const flags = use === 'read' ? '--allow-fs-read' : '--allow-fs-read and --allow-fs-write';
-  // Since Node 25, a socket file also needs the permission for the network.
+  // Since Node 25, a socket file also requires the network permission.
   const isNetwork = error.permission === 'Net' || String(error.message).includes('--allow-net');
   const cure = isNetwork ? '--allow-net' : `${flags} for ${place}`;
   return `Node's permission model denied access. Start Node with ${cure}`;

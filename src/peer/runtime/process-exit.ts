@@ -1,6 +1,6 @@
 /**
- * Tells the peers of a process that it exits, and whether all its work has ended by then. Only then
- * may they release their locks.
+ * Notifies a process's peers when it exits, and reports whether all its work has finished. Only
+ * then may they release their locks.
  */
 
 import { mayUseIoUring } from './io-uring.ts';
@@ -8,26 +8,30 @@ import { nodeTimers } from './node-timers.ts';
 import { listsWork } from './other-runtimes.ts';
 
 export interface Exit {
-  /** Whether an uncaught exception ends the process. */
+  /** Whether the process is exiting because of an uncaught exception. */
   readonly isCrashing: boolean;
-  /** Whether no listener of the application runs after this one. */
+  /** Whether this is the last exit listener, so that no application listener runs after it. */
   readonly isLast: boolean;
-  /** Whether no file operation, child process or thread runs. */
+  /** Whether no file operation, child process or thread is still running. */
   readonly isQuiet: boolean;
-  /** Whether work may go on after the sockets and files of the process have closed. */
+  /** Whether work may continue after the process's sockets and files have been closed. */
   readonly leavesWork: boolean;
 }
 
 /**
- * It outlasts the listeners of `exit`. But it runs in a thread, and the kernel closes the sockets
- * and files of a process only after its last thread (rule 13.16).
+ * Resource types for file operations. Such an operation outlasts the `exit` listeners. However, it
+ * runs on a thread, and the kernel closes a process's sockets and files only after its last thread
+ * has exited (rule 13.16).
  */
 const fileOperation = /^(FSReq|FileHandle)/;
 
-/** A child outlasts the process. A worker thread may have children that this thread cannot see. */
+/**
+ * Resource types for child processes, which outlast this process, and for worker threads, which may
+ * have children that this thread cannot see.
+ */
 const childOrThread = /^(ProcessWrap|MessagePort)/;
 
-/** Marks the listener, because a process may have several copies of this module. */
+/** Marks lockmesh's exit listeners, because a process may load several copies of this module. */
 const mark = Symbol.for('lockmesh.exit');
 
 const callbacks = new Set<(exit: Exit) => void>();
@@ -35,14 +39,14 @@ let isCrashing = false;
 
 function onUncaught(): void {
   isCrashing = true;
-  // This runs only if a handler of the application has let the process go on.
+  // This runs only if an application handler has kept the process alive.
   nodeTimers.setImmediate(() => {
     isCrashing = false;
   });
 }
 
 function onExit(): void {
-  // The package signal-exit replaces this function, and runs its handlers after all listeners.
+  // The signal-exit package replaces `reallyExit`, and runs its handlers after all listeners.
   const isNative = String(Reflect.get(process, 'reallyExit')).includes('[native code]');
   const isLast = isNative && mark in (process.listeners('exit').at(-1) ?? {});
   const mayRun = (work: RegExp): boolean =>
@@ -53,7 +57,7 @@ function onExit(): void {
 }
 Object.assign(onExit, { [mark]: true });
 
-/** A listener of the application may still work under a lock, so it must run first. */
+/** Moves `onExit` behind a new exit listener, because that listener may still work under a lock. */
 function stayLast(event: string | symbol, listener: object): void {
   if (event !== 'exit' || mark in listener) return;
   void Promise.resolve().then(() => {
@@ -67,7 +71,10 @@ function listenToProcess(how: 'on' | 'off'): void {
   process[how]('uncaughtExceptionMonitor', onUncaught);
 }
 
-/** All peers share one listener, because Node warns of the eleventh. @returns stops listening */
+/**
+ * Registers an exit callback, and returns a function that removes it. All peers share one process
+ * listener, because Node warns about more than ten.
+ */
 export function atExit(callback: (exit: Exit) => void): () => void {
   if (callbacks.size === 0) listenToProcess('on');
   callbacks.add(callback);

@@ -1,4 +1,4 @@
-/** Passes one event of each kind per interval, and counts the suppressed events. */
+/** Allows one event of each kind per interval, and counts the suppressed events. */
 
 import { Table } from '../../protocol/collections/table.ts';
 
@@ -7,15 +7,18 @@ export class RateLimit {
   readonly #kindsMax: number;
   readonly #kinds = new Table<string, { readonly at: number; suppressed: number }>();
 
-  /** @param kindsMax beyond so many, the oldest kind is forgotten, and its next event passes */
+  /**
+   * @param kindsMax maximum number of kinds to track. Beyond it, the oldest kind is forgotten, and
+   * its next event is allowed.
+   */
   constructor(intervalMs: number, kindsMax: number = 1_000) {
     this.#intervalMs = intervalMs;
     this.#kindsMax = kindsMax;
   }
 
   /**
-   * @param admit a further limit, for an event that this limit would pass
-   * @returns how many events of the kind were suppressed, or `null` to suppress this event
+   * @param admit an additional check, called only for an event that this limit would allow
+   * @returns the number of suppressed events of this kind, or `null` to suppress this event
    */
   pass(kind: string, nowMs: number, admit?: () => boolean): number | null {
     const last = this.#kinds.get(kind);

@@ -1,5 +1,5 @@
 /**
- * Tracks which locks the current callback of `locks.request` holds. Only within such a callback can
+ * Tracks which locks the current `locks.request` callback holds. Only within such a callback can
  * the peer distinguish a reentrant request from an unrelated call.
  */
 
@@ -13,12 +13,12 @@ export interface HeldByCaller {
   readonly resources: readonly Resource[];
 }
 
-/** The lock of one callback, and those of the callbacks around it. */
+/** One callback's lock, with a link to the scope of the enclosing callback. */
 interface Scope {
   readonly owner: object;
   /**
-   * `null` once the callback has settled. Unawaited work retains this scope. It must not retain the
-   * lock, because the lock retains the scope in which it was requested.
+   * The lock, or `null` once the callback has settled. Unawaited work retains this scope, which
+   * must not retain the lock, because the lock in turn retains the scope in which it was requested.
    */
   lock: HeldByCaller | null;
   outer: Scope | undefined;
@@ -27,18 +27,24 @@ interface Scope {
 const scopes = new AsyncLocalStorage<Scope | undefined>();
 
 /**
- * Before Node 24, a storage that is on hooks every promise of the process, and makes each `await`
- * of the application dearer. Only that kind of storage has this field.
+ * Whether `AsyncLocalStorage` uses promise hooks, as it does before Node 24. While enabled, such a
+ * storage slows down every `await` in the process. Only that implementation has `kResourceStore`.
  */
 const hooksPromises = 'kResourceStore' in scopes;
 
-/** A switch takes as long as several locks, so a loop of locks must not switch for each lock. */
+/**
+ * Delay before disabling the storage. Toggling it takes as long as acquiring several locks, so a
+ * loop must not toggle it for each lock.
+ */
 const switchOffMs = 20;
 
 let runningCallbacks = 0;
 let isSwitchDue = false;
 
-/** The next callback switches the storage on again. All scopes that it forgets are over. */
+/**
+ * Disables the storage after a delay, if no callback is running then, so that no active scope is
+ * lost. The next callback enables it again.
+ */
 function switchOffSoon(): void {
   if (!hooksPromises || isSwitchDue) return;
   isSwitchDue = true;
@@ -49,7 +55,7 @@ function switchOffSoon(): void {
   nodeTimers.setTimeout(switchOff, switchOffMs).unref();
 }
 
-/** Runs `callback` as the holder of `lock`, which `owner`, a peer, has granted. */
+/** Runs `callback` as the holder of `lock`. `owner` identifies the peer that granted the lock. */
 export async function runHolding<T>(
   owner: object,
   lock: HeldByCaller,
@@ -66,8 +72,8 @@ export async function runHolding<T>(
 }
 
 /**
- * The scope of the innermost callback around the caller that still runs. Removes the scopes that
- * are over from the chain: if each job starts the next one, the chain would grow without end.
+ * Returns the scope of the innermost enclosing callback that is still running. Also unlinks
+ * finished scopes, or the chain would grow without bound when each job starts the next one.
  */
 function innermost(): Scope | undefined {
   const head: Pick<Scope, 'outer'> = { outer: scopes.getStore() };
@@ -78,12 +84,12 @@ function innermost(): Scope | undefined {
   return head.outer;
 }
 
-/** Runs `callback` outside all scopes: a listener holds no lock of the code that triggered it. */
+/** Runs `callback` outside all scopes, so that a listener does not inherit its trigger's locks. */
 export function runHoldingNothing<T>(callback: () => T): T {
   return scopes.run(undefined, callback);
 }
 
-/** The locks of `owner` that the enclosing callbacks hold, innermost first. */
+/** Returns the locks from `owner` that the enclosing callbacks hold, innermost first. */
 export function locksAround(owner: object): readonly HeldByCaller[] {
   let scope = innermost();
   if (scope === undefined) return none;
@@ -96,7 +102,7 @@ export function locksAround(owner: object): readonly HeldByCaller[] {
 
 const none: readonly HeldByCaller[] = [];
 
-/** The first name in `resources` that conflicts with one of `locks`. */
+/** Returns the first name in `resources` that conflicts with one of `locks`. */
 export function nameHeldBy(
   locks: readonly HeldByCaller[],
   resources: readonly Resource[],
@@ -112,7 +118,7 @@ export function nameHeldBy(
   return undefined;
 }
 
-/** Whether the caller runs within the callback of `lock`, even if the lock has ended. */
+/** Returns whether the caller runs within `lock`'s callback, even if the lock is no longer held. */
 export function isWithin(lock: HeldByCaller): boolean {
   for (let scope = innermost(); scope !== undefined; scope = scope.outer) {
     if (scope.lock === lock) return true;

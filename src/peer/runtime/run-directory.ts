@@ -1,6 +1,6 @@
 /**
- * The directory of saved job runs, on the real disk. Only `flush` waits for the disk. The other
- * calls are synchronous, which costs less CPU time and works while the thread pool is full.
+ * Stores saved job runs in a directory on disk. Only `flush` waits for the disk. The other methods
+ * use synchronous calls, which take less CPU time and work even when the thread pool is full.
  */
 
 import {
@@ -41,7 +41,7 @@ export class RunDirectory implements Directory {
     return readFileSync(this.#pathOf(name), 'utf8');
   }
 
-  /** The parent is never created here, because only discovery checks its owner and its mode. */
+  /** Never creates the discovery directory, because only discovery checks its owner and mode. */
   async createDirectory(name: string): Promise<void> {
     for (const path of [this.path, this.#pathOf(name)]) {
       try {

@@ -1,6 +1,7 @@
 /**
- * Atomic, durable storage in a file. A save writes and syncs a new file, renames it over the old
- * file, and syncs the folder. After a crash at any point, one of the two files is complete.
+ * Implements atomic, durable storage in a file. A save writes and syncs a new file, renames it over
+ * the old file, and syncs the directory. After a crash at any point, one of the two files is
+ * complete.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -23,13 +24,13 @@ import { nodeTimers } from './node-timers.ts';
 import { describeDenial } from './permission-model.ts';
 import type { Storage } from './runtime.ts';
 
-/** The last user of each file in this process. Two at a time would undo each other's saves. */
+/** The latest user of each path in this process. Concurrent users would overwrite each other. */
 const users = new Map<string, StateFile>();
 
 export class StateFile implements Storage {
   readonly #path: string;
   #isOpen = true;
-  /** The latest save, for which the next user of the file waits. */
+  /** The latest save. The file's next user waits for it. */
   #last: Promise<void> = Promise.resolve();
 
   constructor(path: string) {
@@ -50,7 +51,7 @@ export class StateFile implements Storage {
 
   save(bytes: Uint8Array): Promise<void> {
     if (!this.#isOpen) return this.#last;
-    // A copy: the caller may reuse the bytes while the save is under way.
+    // Copy the bytes, because the caller may reuse them while the save is in progress.
     const saved = this.#replace(Uint8Array.from(bytes));
     this.#last = saved.catch(() => {});
     return saved;
@@ -67,7 +68,7 @@ export class StateFile implements Storage {
       throw new Error(`another peer in this process is using it. ${mend}`);
     }
     users.set(path, this);
-    // A closed peer may still write its last state.
+    // A closed peer may still be writing its final state.
     this.#last = user.#last;
     await this.#last;
   }
@@ -95,14 +96,17 @@ export class StateFile implements Storage {
   }
 }
 
-/** On Windows, a file that a virus scanner has open gives the same codes as a missing right. */
+/**
+ * Returns whether a different program may have the file open. On Windows, a file that a virus
+ * scanner has open causes the same error codes as a missing permission.
+ */
 function mayBeOpen(error: unknown): boolean {
   return (
     process.platform === 'win32' && ['EACCES', 'EBUSY', 'EPERM'].includes(String(codeOf(error)))
   );
 }
 
-/** Gives up after about 2.5 s. */
+/** Retries `call` while a different program may have the file open, for up to about 2.5 s. */
 async function retryWhileOpen<T>(call: () => Promise<T>): Promise<T> {
   for (let pauseMs = 10; ; pauseMs *= 2) {
     try {
@@ -116,9 +120,10 @@ async function retryWhileOpen<T>(call: () => Promise<T>): Promise<T> {
 
 /**
  * Resolves symbolic links, even if the target is missing. A container often reaches its volume
- * through a link. A file that replaced the link would be lost with the container.
+ * through a link, and a file that replaced the link would be lost along with the container.
  *
- * @param stepsMax ends a cycle that the system cannot detect, because a folder in it is missing
+ * @param stepsMax stops a link cycle that the system cannot detect because one of its directories
+ * is missing
  */
 async function follow(path: string, stepsMax = 256): Promise<string> {
   try {
@@ -130,11 +135,11 @@ async function follow(path: string, stepsMax = 256): Promise<string> {
   const place = join(folder, basename(path));
   const target = await readlink(place).catch(() => undefined);
   if (target === undefined) return place;
-  // Not normalized: after a linked folder, `..` is the parent of that link's target.
+  // Do not normalize: after a symlinked directory, `..` means the parent of the link's target.
   return await follow(isAbsolute(target) ? target : folder + sep + target, stepsMax - 1);
 }
 
-/** Removes temporary files that a crash left. A process that still writes one tries again. */
+/** Removes temporary files left by a crash. A process that is still writing one will retry. */
 async function removeHalfWritten(path: string): Promise<void> {
   const start = `${basename(path)}.`;
   for (const name of await readdir(dirname(path))) {
@@ -150,9 +155,10 @@ async function sync(file: FileHandle): Promise<void> {
   try {
     await file.sync();
   } catch (error) {
-    // After an error of the disk, a second try could succeed although the data is lost.
+    // Never retry after a disk error, because a second sync could succeed despite lost data.
     if (codeOf(error) !== undefined) throw error;
-    // Yarn's Plug'n'Play does not implement that method. Node's permission model denies this call.
+    // Yarn's Plug'n'Play does not implement `file.sync`. `fsync` is only the fallback, because
+    // Node's permission model denies it.
     await promisify(fsync)(file.fd);
   }
 }
@@ -167,7 +173,7 @@ async function writeDurably(path: string, bytes: Uint8Array): Promise<void> {
   }
 }
 
-/** A new folder is durable once the folder above it is synced. */
+/** Creates a directory recursively, and makes each new one durable by syncing its parent. */
 async function makeFolder(path: string): Promise<void> {
   const first = await mkdir(path, { recursive: true });
   if (first === undefined) return;
@@ -176,7 +182,10 @@ async function makeFolder(path: string): Promise<void> {
   }
 }
 
-/** Makes the names in a folder durable. Windows and some network disks cannot, and need not. */
+/**
+ * Makes a directory's entries durable. Windows and some network file systems neither support nor
+ * need this.
+ */
 async function syncFolder(path: string): Promise<void> {
   try {
     const folder = await open(path, 'r');

@@ -1,22 +1,22 @@
-/** Notices that libuv's thread pool is full. Look-ups then wait for it. */
+/** Detects when libuv's thread pool is saturated, which delays DNS lookups. */
 
 import { pbkdf2 } from 'node:crypto';
 import { nodeTimers } from './node-timers.ts';
 
-/** A free thread answers within this time. */
+/** Time within which a free thread completes the probe. */
 const answerMs = 500;
 
-/** With this text and 1,000 rounds, the task meets the minimum of OpenSSL's FIPS mode. */
+/** The probe's password and salt. With 1,000 iterations, it meets OpenSSL's FIPS mode minimums. */
 const filler = 'a small task for the pool';
 
 let isFull = false;
 
-/** Whether a probe is overdue. */
+/** Returns whether a probe is overdue. */
 export function isPoolFull(): boolean {
   return isFull;
 }
 
-/** Gives the pool a small task. Resolves once `isPoolFull` has the result. */
+/** Submits a small task to the pool. Resolves once `isPoolFull` reflects the result. */
 export function probePool(): Promise<void> {
   return new Promise((resolve) => {
     if (isFull) return resolve();
@@ -26,7 +26,8 @@ export function probePool(): Promise<void> {
       resolve();
     };
     const timer = nodeTimers.setTimeout(() => end(true), answerMs).unref();
-    // Node's permission model could deny a file call before it reaches the pool.
+    // Use a crypto task, because Node's permission model could deny a file operation before it
+    // reaches the pool.
     pbkdf2(filler, filler, 1_000, 32, 'sha256', () => end(false));
   });
 }

@@ -1,26 +1,28 @@
-/** Waits for an event, a signal or a time. No listener and no timer outlives its wait. */
+/**
+ * Waits for an event, an abort signal or a timeout, and always cleans up its listeners and timer.
+ */
 
 import { listen } from './listen.ts';
 import type { Runtime } from './runtime.ts';
 
-/** An abort rejects the wait with its reason. */
+/** Options for a wait that rejects with the abort reason if `signal` is aborted. */
 interface Abortable {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** After about `ms`, the wait resolves with `undefined`. */
+/** Options for a wait that resolves with `undefined` after about `ms`. */
 interface Timed extends Abortable {
   readonly runtime: Pick<Runtime, 'setTimer'>;
   readonly ms: number;
 }
 
-/** Starts to listen for the event, which may come at once. @returns stops listening */
+/** Subscribes to the event, which may occur synchronously. Returns a function that unsubscribes. */
 type Subscribe<T> = (
   resolve: (value: T) => void,
   reject: (reason: unknown) => void,
 ) => (() => unknown) | undefined;
 
-/** Settles with what comes first. It stops listening at that moment, not a microtask later. */
+/** Settles with whichever happens first. Unsubscribes synchronously, not a microtask later. */
 export function wait<T>(limits: Timed, subscribe?: Subscribe<T>): Promise<T | undefined>;
 export function wait<T>(limits: Abortable, subscribe: Subscribe<T>): Promise<T>;
 export function wait<T>(limits: Abortable | Timed, subscribe?: Subscribe<T>): Promise<unknown> {
@@ -45,12 +47,12 @@ export function wait<T>(limits: Abortable | Timed, subscribe?: Subscribe<T>): Pr
     } catch (error) {
       fail(error);
     }
-    // The event came before `subscribe` returned.
+    // The event occurred before `subscribe` returned.
     if (hasEnded) unsubscribe?.();
   });
 }
 
-/** The calls that wait for one event. They settle in the order in which they began. */
+/** A set of calls that are waiting for the same event. They settle in the order of arrival. */
 export class Waiters<T = void> {
   readonly #all = new Set<{ resolve(value: T): void; reject(reason: unknown): void }>();
 
