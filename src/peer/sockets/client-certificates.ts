@@ -1,8 +1,8 @@
 /**
- * Notices that a listener refuses a client certificate. Node closes such a connection without an
- * alert, so both ends see only a reset.
+ * Detects that a listener has refused a client certificate. Node closes such a connection without a
+ * TLS alert, so both ends see only a reset.
  *
- * The event `keylog` serves only as a sign of progress in the TLS handshake. Its key is not read.
+ * The `keylog` event is used only as a sign of progress in the TLS handshake. Its key is not read.
  */
 
 import type { Server } from 'node:https';
@@ -11,22 +11,22 @@ import { TLSSocket } from 'node:tls';
 import type { Cause } from '../runtime/cause.ts';
 import type { OnRefused } from '../runtime/transport.ts';
 
-/** Explains the errors of one dial. */
+/** Watches one dial, to recognize errors that are caused by the client certificate. */
 export class CertificateWatch {
   readonly #hasCertificate: boolean;
-  /** Whether the listener has asked for a certificate. */
+  /** Whether the listener has requested a client certificate. */
   #isAsked = false;
 
   constructor(socket: Socket, hasCertificate: boolean) {
     this.#hasCertificate = hasCertificate;
     if (!(socket instanceof TLSSocket)) return;
-    // A client learns these algorithms only from a request for its certificate.
+    // A client learns the shared signature algorithms only from a certificate request.
     socket.on('keylog', () => {
       this.#isAsked ||= socket.getSharedSigalgs().length > 0;
     });
   }
 
-  /** Returns `undefined` if the error has another cause. */
+  /** Returns the cause of a certificate-related error, or `undefined` for any other error. */
   causeOf({ code = '' }: NodeJS.ErrnoException): Cause | undefined {
     if (!this.#isAsked || !/^(ECONNRESET|EPIPE|EPROTO|ERR_SSL_.*_ALERT_.*)$/.test(code)) return;
     const detail = this.#hasCertificate
@@ -36,13 +36,13 @@ export class CertificateWatch {
   }
 }
 
-/** Reports each client that `server` refuses for its certificate. */
+/** Reports each client that `server` refuses because of its certificate. */
 export function watchClients(
   server: Server,
   addressOf: (socket: TLSSocket) => string,
   onRefused: OnRefused,
 ): void {
-  // A refused socket is destroyed before its error, and has no address any more.
+  // Save addresses early: a refused socket is destroyed, and loses its address, before its error.
   const addresses = new WeakMap<TLSSocket, string>();
   server.on('keylog', (_key, socket) => addresses.set(socket, addressOf(socket)));
   server.on('tlsClientError', ({ code }: NodeJS.ErrnoException, socket) => {
@@ -61,7 +61,7 @@ export const missingCertificate: Cause = {
   clientCertificate: 'missing',
 };
 
-/** @param error a code of OpenSSL */
+/** @param error an OpenSSL error code */
 export function refusedCertificate(error: string): Cause {
   const detail =
     `the client certificate failed verification (${error}). It must be within its validity ` +

@@ -1,7 +1,8 @@
 /**
- * Checks a client of the application's server against `tls.ca`. That server may trust other
- * authorities, or let every client in. Node checks a chain only within a handshake, so this file
- * follows the signatures itself. The handshake has proved that the client has its key.
+ * Verifies a client of the application's server against `tls.ca`, because that server may trust
+ * other CAs or accept every client. Node verifies a chain only during a handshake, so this file
+ * checks the signatures itself. The handshake has already proved that the client has its private
+ * key.
  */
 
 import { X509Certificate } from 'node:crypto';
@@ -13,7 +14,7 @@ import { parseDate, wallNow } from '../runtime/node-runtime.ts';
 import { missingCertificate, refusedCertificate } from './client-certificates.ts';
 import { allowsClients } from './secure-options.ts';
 
-/** The errors of a server that does not know an authority. `tls.ca` may still have it. */
+/** Errors from a server that does not know the issuing CA, which may still be in `tls.ca`. */
 const unknownIssuer = /^UNABLE_TO_(GET_ISSUER_CERT|VERIFY_LEAF_SIGNATURE)|SELF_SIGNED_CERT/;
 
 const pem = /-----BEGIN [\w ]*CERTIFICATE-----[^-]+-----END [\w ]*CERTIFICATE-----/g;
@@ -25,12 +26,12 @@ export function readAuthorities(ca: TlsOptions['ca']): readonly X509Certificate[
     try {
       return new X509Certificate(text);
     } catch {
-      return []; // Node's TLS also skips an authority that it cannot read
+      return []; // Node's TLS also skips a CA certificate that it cannot parse
     }
   });
 }
 
-/** @returns why the client must stay out, or `null` */
+/** Returns the reason for refusing the client, or `null` if the client is trusted. */
 export function faultOfClient(
   socket: Duplex,
   authorities: readonly X509Certificate[],
@@ -46,18 +47,21 @@ export function faultOfClient(
 }
 
 /**
- * Whether the server trusts no other authority, so that its own check is enough. That check finds
- * more chains than Node shows, for example if the client sends them in another order.
+ * Returns whether the server trusts no other CA, in which case its own verification is enough. It
+ * accepts more chains than Node exposes, for example if the client sends them in a different order.
  */
 function trustsOnly(authorities: readonly X509Certificate[], socket: TLSSocket): boolean {
   const { ca, pfx } = Reflect.get(socket, 'server') ?? {};
-  // A pfx file, and the context for another server name, may bring more authorities.
+  // A PFX file, or the context for a different server name, may add more CAs.
   if (pfx || Reflect.get(socket, '_SNICallback') !== null) return false;
   const trusted = readAuthorities(ca);
   return trusted.length > 0 && trusted.every((each) => leadsTo(authorities, [each]));
 }
 
-/** The client's certificate comes first. Node orders them by their names, which prove nothing. */
+/**
+ * Returns the chain, starting with the client's certificate. Node links the certificates only by
+ * name, so the chain is still unverified.
+ */
 function chainOf(socket: TLSSocket): readonly X509Certificate[] {
   const chain: X509Certificate[] = [];
   for (let link = socket.getPeerCertificate(true); link?.raw; link = link.issuerCertificate) {
