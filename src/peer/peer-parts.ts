@@ -1,4 +1,4 @@
-/** Gives observers and metrics the inner parts of a peer, or of a wrapper from `recordPeer`. */
+/** Exposes the internals of a peer, or of a `recordPeer` wrapper, to observers and metrics. */
 
 import type { Peer } from './api/peer.ts';
 import type { PeerContext } from './driver/peer-context.ts';
@@ -17,7 +17,7 @@ export interface PeerParts extends PeerContext {
 
 export const peerParts: WeakMap<Peer, PeerParts> = new WeakMap();
 
-/** These methods also work without their peer, as in `.finally(peer.close)`. */
+/** The methods that are bound to their peer, so that `.finally(peer.close)` works. */
 export const peerMethods: readonly (keyof Peer)[] = [
   'acquire',
   'tryAcquire',
