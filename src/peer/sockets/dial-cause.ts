@@ -1,4 +1,4 @@
-/** Says why a dial has failed. No other file may find that an address refuses. */
+/** Explains why a dial failed. Only this file may classify a failure as a refused connection. */
 
 import { messageOf } from '../api/words.ts';
 import type { Cause } from '../runtime/cause.ts';
@@ -10,7 +10,7 @@ type SocketError = NodeJS.ErrnoException & {
   readonly errors?: readonly SocketError[];
 };
 
-/** @param error of the peer's own socket, or of its upgrade */
+/** @param error an error from the peer's own socket or from the WebSocket upgrade */
 export function causeOfDial(error: SocketError): Cause {
   // A dial to several addresses fails with several errors and no message of its own.
   const errors = error.errors ?? [error];
@@ -27,26 +27,33 @@ export function causeOfDial(error: SocketError): Cause {
 }
 
 /**
- * A founder takes a refusal for the end of a peer. So only the kernel's answer to `connect` counts,
- * and neither a text nor the refusal of a name server. A socket file that is gone counts too.
+ * Returns whether the kernel refused `connect`, or the socket file is missing. A bootstrapping peer
+ * treats a refusal as proof that no peer runs there, so neither an error's message text nor a name
+ * server's refusal counts.
  */
 function isRefusal({ code, syscall }: SocketError): boolean {
   return !isOldBun && syscall === 'connect' && (code === 'ECONNREFUSED' || code === 'ENOENT');
 }
 
-/** A name such as `localhost` has an IPv6 address also on a machine without IPv6. */
+/**
+ * Returns whether the dial failed because IPv6 is unavailable. A name such as `localhost` has an
+ * IPv6 address even on a machine without IPv6.
+ */
 function lacksFamily({ address, code }: SocketError): boolean {
   if (!address?.includes(':')) return false;
   return code === 'EADDRNOTAVAIL' || code === 'EAFNOSUPPORT' || code === 'ENETUNREACH';
 }
 
-/** The error of a dial to a peer whose held file is free. */
+/** Creates the refusal error for a peer whose liveness file is not locked. */
 export function refusalBy(name: string): Error {
   const error = new Error(`connect ECONNREFUSED ${name}`);
   return Object.assign(error, { code: 'ECONNREFUSED', syscall: 'connect' });
 }
 
-/** The dialled peer still holds its file, so the error of the dial must not count as a refusal. */
+/**
+ * Rewrites a dial error so that it does not count as a refusal. Use it if the dialed peer's
+ * liveness file is still locked.
+ */
 export function asRunning(error: NodeJS.ErrnoException): void {
   if (error.code !== 'ECONNREFUSED' && error.code !== 'ENOENT') return;
   error.code = 'EAGAIN';

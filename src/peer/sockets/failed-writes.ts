@@ -1,6 +1,7 @@
 /**
- * Node destroys a socket as soon as a write fails, with all that has arrived and is unread. A busy
- * process often writes before it reads, and would lose the last messages of a crashed peer.
+ * Lets a socket finish reading after a write fails. Node would destroy it immediately and discard
+ * the unread data. A busy process often writes before it reads, so it would lose a crashed peer's
+ * last messages.
  */
 
 import type { Duplex } from 'node:stream';
@@ -11,10 +12,11 @@ import { readsOnAfter } from '../runtime/transport.ts';
 type OnWritten = (error?: Error | null) => void;
 
 /**
- * Keeps a failed write unfinished until the socket has read to its end. Later writes wait behind
- * it, so no message follows a lost one.
+ * Delays the callback of a failed write until the socket has been read to the end. Later writes
+ * queue behind it, so no message is sent after a lost one.
  *
- * @param timeoutMs how long to wait for that end. The other side may have closed only one direction
+ * @param timeoutMs maximum wait for the end, since the other side may have closed only one
+ * direction
  */
 export function delayFailedWrites(socket: Duplex, timeoutMs: number): void {
   const { _write: write, _writev: writev } = socket;
@@ -22,7 +24,7 @@ export function delayFailedWrites(socket: Duplex, timeoutMs: number): void {
     return (error) => {
       if (!error || !socket.readable || !readsOnAfter(codeOf(error))) return onWritten(error);
       const destroy = (): void => void socket.destroy();
-      // After a pause, timers run before the socket is read.
+      // After a process pause, timers fire before I/O, so allow one more read first.
       const timer = nodeTimers.setTimeout(() => nodeTimers.setImmediate(destroy), timeoutMs);
       socket.once('end', destroy).once('close', () => {
         nodeTimers.clearTimeout(timer);

@@ -1,27 +1,27 @@
 /**
- * Resolves the host names of voters and of discovery for the whole process.
+ * Queues the DNS lookups for voter addresses and discovery, across the whole process.
  *
- * Node runs at most two look-ups at once. If no name server answers, a look-up takes many seconds,
- * and cannot be cancelled. Two slow look-ups of ours would block those of the application.
+ * Node runs at most two lookups concurrently. If no name server responds, a lookup takes many
+ * seconds and cannot be canceled, so two slow lookups by lockmesh would block the application's.
  */
 
 import type { LookupAddress } from 'node:dns';
 
 type Answer = (error: NodeJS.ErrnoException | null, addresses: LookupAddress[]) => void;
 
-/** How Node looks up a host. */
+/** The signature of `dns.lookup`. */
 export type LookUp = (host: string, options: { readonly all: true }, answer: Answer) => void;
 
-/** A host that answers within this time is quick. */
+/** A lookup that finishes within this time counts as quick. */
 const quickMs = 1_000;
 
 export class HostLookups {
   readonly #lookUp: LookUp;
   readonly #now: () => number;
-  /** The callbacks for each running or queued host, in the order of the requests. */
+  /** Callbacks for each running or queued lookup, by host and in request order. */
   readonly #answers = new Map<string, Answer[]>();
   readonly #running = new Set<string>();
-  /** Hosts whose last look-up was quick. */
+  /** Hosts whose last lookup was quick. */
   readonly #quick = new Set<string>();
 
   constructor(lookUp: LookUp, now: () => number) {
@@ -29,7 +29,7 @@ export class HostLookups {
     this.#now = now;
   }
 
-  /** Two calls for one host share one look-up. */
+  /** Resolves a host name. Concurrent calls for the same host share one lookup. */
   find(host: string, answer: Answer): void {
     const answers = this.#answers.get(host);
     if (answers !== undefined) {
@@ -40,7 +40,7 @@ export class HostLookups {
     this.#startNext();
   }
 
-  /** One look-up runs, or two if the second host was quick before. */
+  /** Starts a queued lookup. A second concurrent lookup is allowed only for a quick host. */
   #startNext(): void {
     const waiting = [...this.#answers.keys()].filter((host) => !this.#running.has(host));
     const quick = waiting.find((host) => this.#quick.has(host));

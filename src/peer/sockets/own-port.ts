@@ -24,9 +24,9 @@ import { checkTls, secureOptions } from './secure-options.ts';
 export type OnUpgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 
 interface PendingLimits {
-  /** How long a connection may take until it asks for its upgrade, in milliseconds. */
+  /** Maximum time for a connection to request its upgrade, in milliseconds. */
   readonly handshakeTimeoutMs: number;
-  /** How many sockets may be pending. Beyond this limit, the oldest is destroyed. */
+  /** Maximum number of pending sockets. Beyond this limit, the oldest is destroyed. */
   readonly strangersMax: number;
 }
 
@@ -37,7 +37,7 @@ export interface OwnPort extends PendingLimits {
   readonly tls: TlsOptions | undefined;
   /** How long to wait for a port that is in use, in milliseconds. */
   readonly portTimeoutMs: number;
-  /** Receives one line for the log, if the port stays in use for a second. */
+  /** Called once with a log message if the port is still in use after a second. */
   readonly onWait?: ((message: string) => void) | undefined;
   readonly onRefused: OnRefused;
 }
@@ -55,7 +55,7 @@ export async function listenOnPort(options: OwnPort, onUpgrade: OnUpgrade): Prom
   };
 }
 
-/** Rejects with Node's own error. The listener has no url. */
+/** Listens on a socket file or named pipe, with an empty `url`. Rejects with Node's own error. */
 export async function listenOnFile(
   path: string,
   limits: PendingLimits,
@@ -68,7 +68,7 @@ export async function listenOnFile(
   return { url: '', close };
 }
 
-/** @returns closes the server */
+/** Attaches the server's event handlers, and returns a function that closes the server. */
 function serve(
   server: HttpServer | HttpsServer,
   limits: PendingLimits,
@@ -89,7 +89,7 @@ function serve(
     });
     response.end('Upgrade Required\n');
   });
-  // After the start, an error concerns one connection, for example EMFILE. The dialler notices it.
+  // Once listening, an error such as EMFILE affects only one connection, and its dialer notices.
   server.on('error', () => {});
   return async () => {
     server.close();
@@ -123,7 +123,10 @@ function createOwnServer(options: OwnPort): HttpServer | HttpsServer {
   return server;
 }
 
-/** Retries a port in use: process managers start a new process before the old one exits. */
+/**
+ * Listens, and retries while the port is in use, because process managers start a new process
+ * before the old one exits.
+ */
 async function open(server: HttpServer | HttpsServer, options: OwnPort): Promise<void> {
   const { host, port } = options;
   for (let waitedMs = 0; ; waitedMs += retryMs) {
@@ -137,10 +140,10 @@ async function open(server: HttpServer | HttpsServer, options: OwnPort): Promise
   }
 }
 
-/** From one attempt to listen on a port that is in use to the next. */
+/** Interval between attempts to listen on a port that is in use. */
 const retryMs = 100;
 
-/** A shorter wait is not worth a line in the log. */
+/** Time to wait for the port before logging a message. */
 const silentMs = 10 * retryMs;
 
 function describeWait(options: OwnPort): string {
@@ -155,7 +158,7 @@ function placeOf({ host, port }: OwnPort): string {
   return host === undefined ? `port ${port}` : authorityOf(host, port);
 }
 
-/** Resolves to the error, or to `null` once the server listens. */
+/** Makes one attempt to listen. Resolves to the error, or to `null` on success. */
 function listenOnce(
   server: HttpServer | HttpsServer,
   place: ListenOptions,
@@ -166,7 +169,7 @@ function listenOnce(
       resolve(error);
     };
     server.once('error', end).once('listening', end);
-    // Without `exclusive` the workers of node:cluster would share one port, and so be one peer.
+    // Without `exclusive`, node:cluster workers would share the port and appear to be one peer.
     server.listen({ ...place, exclusive: true });
   });
 }
@@ -205,7 +208,7 @@ function explainListenError(error: NodeJS.ErrnoException, options: OwnPort): str
   }
 }
 
-/** Where the server listens; `''` before it does. */
+/** Returns the server's WebSocket URL, or `''` if it is not listening yet. */
 export function urlOf(server: HttpServer | HttpsServer, secure: boolean, path: string): string {
   const address = server.address();
   if (address === null || typeof address === 'string') return '';
@@ -213,12 +216,12 @@ export function urlOf(server: HttpServer | HttpsServer, secure: boolean, path: s
   return `${secure ? 'wss' : 'ws'}://${authority}${path === '/' ? '' : path}`;
 }
 
-/** A peer cannot dial a wildcard address. */
+/** Replaces a wildcard address, which cannot be dialed, with `localhost`. */
 function dialableHost(address: AddressInfo): string {
   return address.address === '::' || address.address === '0.0.0.0' ? 'localhost' : address.address;
 }
 
-/** `host:port`, as in urls. */
+/** Formats `host:port` as it appears in a URL. */
 function authorityOf(host: string, port: number): string {
   if (host.startsWith('::ffff:')) return `${host.slice('::ffff:'.length)}:${port}`;
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
@@ -256,14 +259,15 @@ class PendingSockets {
 }
 
 /**
- * With TLS, the request arrives on another socket object than the accepted one. So the key is the
- * client's address. The client of a socket file has neither TLS nor an address.
+ * Returns the client's address, because with TLS the request arrives on a different socket object
+ * than the accepted one. A socket file's client has neither TLS nor an address, so its key is the
+ * socket itself.
  */
 function keyOf(socket: Socket): string | Socket {
   return socket.remoteAddress === undefined ? socket : remoteOf(socket);
 }
 
-/** The `host:port` of the other end. */
+/** Returns the `host:port` of the other end. */
 export function remoteOf({ remoteAddress = 'unknown', remotePort = 0 }: Socket): string {
   return authorityOf(remoteAddress, remotePort);
 }

@@ -1,6 +1,4 @@
-/**
- * Converts and checks the option `tls`, for inbound and outbound connections.
- */
+/** Validates the `tls` option and converts it for inbound and outbound connections. */
 
 import { X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
@@ -13,7 +11,7 @@ export function secureOptions({ ca, cert, key }: TlsOptions): SecureContextOptio
   return { ca: typeof ca === 'string' || Buffer.isBuffer(ca) ? ca : [...ca], cert, key };
 }
 
-/** @throws {ConfigError} if Node cannot use it */
+/** @throws {ConfigError} if Node cannot use the certificates or the key */
 export function checkTls(tls: TlsOptions): void {
   try {
     createSecureContext(secureOptions(tls));
@@ -28,9 +26,11 @@ export function checkTls(tls: TlsOptions): void {
 }
 
 /**
- * @param ofPort the certificates of the peer's own port, if it has one. A port decides at its start
- * whether clients need a certificate. Without its `ca`, it would accept those of public authorities
- * @throws {ConfigError} if `tls` cannot replace the present certificates
+ * Checks that `tls` can replace the current certificates.
+ *
+ * @param ofPort the certificates of the peer's own port, if it has one. Whether a port requires
+ * client certificates is fixed at startup, and without its `ca` it would trust public CAs
+ * @throws {ConfigError} if `tls` is not a valid replacement
  */
 export function checkRenewal(tls: TlsOptions, ofPort: TlsOptions | undefined): void {
   const missing = (['cert', 'key'] as const).find((field) => !tls?.[field]);
@@ -50,23 +50,26 @@ function refuseRenewal(why: string): never {
   throw new ConfigError(`Cannot set certificates: ${why}`, { field: 'tls' });
 }
 
-/** The extended key usage of certificates for clients (RFC 5280, section 4.2.1.12). */
+/** The extended key usage for client certificates (RFC 5280, section 4.2.1.12). */
 const clientAuth = '1.3.6.1.5.5.7.3.2';
 
-/** Whether other peers will refuse `cert` when this peer dials them. */
+/** Returns whether other peers will reject `cert` when this peer dials them. */
 export function isForServersOnly({ ca, cert }: TlsOptions): boolean {
   return ca !== undefined && !allowsClients(new X509Certificate(cert));
 }
 
 export function allowsClients(certificate: X509Certificate): boolean {
-  // Without this extension, a certificate serves any purpose.
+  // A certificate without the extended key usage extension is valid for any purpose.
   const usages: readonly string[] | undefined = certificate.keyUsage;
   return usages?.includes(clientAuth) ?? true;
 }
 
 const certificateStart = /^(?=.*-----BEGIN [A-Z\d ]*CERTIFICATE-----)/m;
 
-/** Node ignores an authority that it cannot read, and the rest of its bundle. */
+/**
+ * Returns whether a `ca` bundle contains no certificate, or an unreadable one. Node silently
+ * ignores an unreadable certificate and the rest of its bundle.
+ */
 export function hasUnreadableAuthority({ ca }: TlsOptions): boolean {
   return [ca || []].flat().some((bundle) => {
     const parts = String(bundle).split(certificateStart);

@@ -14,15 +14,15 @@ import { type OnUpgrade, urlOf } from './own-port.ts';
 
 type Server = HttpServer | HttpsServer;
 
-/** Newer versions of Node call this to decide whether a request is an upgrade. */
+/** The hook that newer versions of Node call to decide whether a request is an upgrade. */
 interface AskingServer {
   shouldUpgradeCallback?: (request: IncomingMessage) => boolean;
 }
 
-/** From `server.close()` until our connections are cut: the peer may close in this time. */
+/** Time that the peer has to close after `server.close()`, before its sockets are destroyed. */
 const graceMs = 1_000;
 
-/** Also works if the server does not listen yet. */
+/** Accepts upgrades at `path`. The server does not have to be listening yet. */
 export function listenOnServer({ server, path }: SharedServer, onUpgrade: OnUpgrade): Listener {
   const upgrades = upgradesOf.get(server) ?? new Upgrades(server);
   upgradesOf.set(server, upgrades);
@@ -39,7 +39,7 @@ export function listenOnServer({ server, path }: SharedServer, onUpgrade: OnUpgr
 
 const upgradesOf = new WeakMap<Server, Upgrades>();
 
-/** All peers on one server. */
+/** Routes one server's upgrade requests to the peers that share it, by path. */
 class Upgrades {
   readonly #server: Server;
   readonly #handlers = new Map<string, OnUpgrade>();
@@ -70,8 +70,8 @@ class Upgrades {
   }
 
   /**
-   * Wraps `emit`, because a listener cannot hide an event from other listeners. For example, `new
-   * WebSocketServer({ server, path })` of ws would answer our upgrades with an error.
+   * Wraps `emit`, because a listener cannot hide an event from other listeners. For example, an
+   * application's `new WebSocketServer({ server, path })` would reject the peer's upgrades.
    */
   #intercept(): void {
     const server: Server & AskingServer = this.#server;
@@ -86,7 +86,7 @@ class Upgrades {
       if (event === 'upgrade' && this.#take(...(args as Parameters<OnUpgrade>))) return true;
       return Reflect.apply(emit, server, [event, ...args]);
     };
-    // An HTTP server waits for its last connection, and a link never ends by itself.
+    // `close()` waits for all connections to close, and a link would stay open indefinitely.
     server.close = (callback) => {
       nodeTimers.setTimeout(() => this.#cut(), graceMs).unref();
       return Reflect.apply(close, server, [callback]);
@@ -112,14 +112,15 @@ class Upgrades {
     return isWebSocket ? this.#handlers.get(pathOf(request)) : undefined;
   }
 
-  /** Whether the application takes upgrades, too. */
+  /** Whether the application has its own `upgrade` listener. */
   get #hasOthers(): boolean {
     return this.#server.listeners('upgrade').some((listener) => listener !== takesUpgrades);
   }
 
   /**
-   * An upgrade without a handler is a plain request, as on a server without a peer. Older versions
-   * of Node lack `shouldUpgradeCallback`, so replay the request without its Upgrade header.
+   * Replays an unhandled upgrade as a plain request, without its Upgrade header, so that the server
+   * behaves as it would without a peer. Older versions of Node need this because they have no
+   * `shouldUpgradeCallback`.
    */
   #handBack(
     { httpVersion, method, rawHeaders, url }: IncomingMessage,

@@ -1,14 +1,14 @@
 /**
- * msw 3 and nock 15 replace `connect` of every socket. The mock reports a connection even if
- * nothing listens, and may refuse the upgrade. Both let a socket pass that is opened through this
- * global.
+ * Opens sockets that bypass network mocks. msw 3 and nock 15 replace every socket's `connect` with
+ * a mock that succeeds even if nothing is listening, and that may reject the upgrade. Both skip
+ * sockets that are opened through the global used below.
  */
 
 interface Passage {
   run?<T>(connect: () => T): T;
 }
 
-/** @param connect opens one socket */
+/** @param connect a function that opens one socket */
 export function unmocked<T>(connect: () => T): T {
   const passage: Passage | undefined = Reflect.get(globalThis, '__MSW_INTERNAL_CONNECTION_CONTEXT');
   return passage?.run ? passage.run(connect) : connect();

@@ -1,8 +1,8 @@
 /**
- * The client's half of the opening handshake of WebSocket (RFC 6455, section 4.1).
+ * Implements the client side of the WebSocket opening handshake (RFC 6455, section 4.1).
  *
  * ws would call `http.request`, which msw, nock and global-agent replace. The dial would then reach
- * a mock or a proxy, and the refusal of a proxy would pass for the end of a peer.
+ * a mock or a proxy, and a proxy's refusal would be mistaken for proof that the peer has exited.
  */
 
 import { createHash } from 'node:crypto';
@@ -11,22 +11,26 @@ import querystring from 'node:querystring';
 import type { URL } from 'node:url';
 import { randomHex } from '../runtime/node-runtime.ts';
 
-/** Node's limit for the headers of a response. */
+/** Node's size limit for response headers. */
 const headBytesMax = 16 * 1_024;
 
 const keySuffix = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';
 
 export interface UpgradeRequest {
   readonly url: URL;
-  /** How long the socket may be silent. */
+  /** Maximum time without socket activity. */
   readonly timeoutMs: number;
-  /** @param head what has arrived after the response */
+  /** @param head the bytes received after the response headers */
   onUpgraded(head: Buffer): void;
-  /** The socket has closed. Its errors have the words of Node and ws, which `readCause` knows. */
+  /** Called after the socket closes. Errors use the wording of Node and ws, for `readCause`. */
   onFailed(error: NodeJS.ErrnoException): void;
 }
 
-/** Calls one handler once. @param socket has not connected yet. Destroy it to cancel */
+/**
+ * Requests an upgrade, and calls either `onUpgraded` or `onFailed` exactly once.
+ *
+ * @param socket a socket that has not connected yet. Destroy it to cancel the request
+ */
 export function requestUpgrade(socket: Socket, request: UpgradeRequest): void {
   const { onFailed, onUpgraded, timeoutMs, url } = request;
   const key = Buffer.from(randomHex(16), 'hex').toString('base64');
@@ -55,7 +59,7 @@ export function requestUpgrade(socket: Socket, request: UpgradeRequest): void {
   };
   socket.on('data', onData).on('error', fail).on('close', onClose).on('timeout', onTimeout);
   socket.setTimeout(timeoutMs);
-  // The url may have a password, which must not leave before the certificate is checked.
+  // The URL may contain a password, which must not be sent before the certificate is verified.
   const connected = 'encrypted' in socket ? 'secureConnect' : 'connect';
   socket.once(connected, () => socket.setNoDelay().write(requestFor(url, key)));
 }
@@ -76,7 +80,7 @@ function requestFor({ host, password, pathname, search, username }: URL, key: st
 
 const notHttp = 'Parse Error: Expected HTTP/';
 
-/** Another service may send one line, and then wait. */
+/** Checks an incomplete response, because a non-HTTP service may send one line and then wait. */
 function faultOfPart(text: string): string | null {
   if (!'HTTP/'.startsWith(text.slice(0, 5))) return notHttp;
   return text.length < headBytesMax ? null : 'Parse Error: Header overflow';

@@ -1,6 +1,6 @@
 /**
- * The transport over binary WebSocket messages. No socket listener throws: each error becomes the
- * reason of `onClose`.
+ * Implements the peer's transport with binary WebSocket messages. Socket listeners never throw:
+ * each error is reported as the reason in `onClose`.
  */
 
 import type { X509Certificate } from 'node:crypto';
@@ -42,16 +42,16 @@ export interface WebSocketTransportOptions {
   readonly tls?: TlsOptions;
   /** Whether the clients of a shared server need a certificate from `tls.ca`. */
   readonly checksClients?: boolean;
-  /** The name that the certificate of each dialled peer must have. By default, the url's host. */
+  /** The name that each dialed peer's certificate must contain. Defaults to the URL's host. */
   readonly servername?: string;
-  /** Replaces TCP. The host of each url is then the name of a socket file. */
+  /** Socket files to use instead of TCP. The host in each URL is then a socket file name. */
   readonly files?: SocketFiles;
   readonly limits?: Partial<WebSocketLimits>;
-  /** Receives one line for the log, if the port stays in use for a second. */
+  /** Called once with a log message if the port is still in use after a second. */
   readonly onWait?: (message: string) => void;
 }
 
-/** The socket files of a folder (rule 13.13). */
+/** The socket files in a discovery directory (rule 13.13). */
 export interface SocketFiles {
   /** @param open starts a listener at a path */
   listen(open: (path: string) => Promise<Listener>): Promise<Listener>;
@@ -67,7 +67,7 @@ export interface WebSocketLimits {
   readonly messageBytesMax: number;
   /** How long to wait for a port that is in use. */
   readonly portTimeoutMs: number;
-  /** Accepted sockets that have not asked for their upgrade. */
+  /** Maximum number of accepted sockets that have not requested an upgrade yet. */
   readonly strangersMax: number;
 }
 
@@ -80,14 +80,15 @@ export const defaultWebSocketLimits: WebSocketLimits = Object.freeze({
 });
 
 /**
- * How long a connection to one address of a host may take before the next one is tried. Node's 250
- * ms are too short for links between continents, and then every address fails.
+ * Time to wait for a connection to one of a host's addresses before trying the next. With Node's
+ * default of 250 ms, every address would fail on an intercontinental link.
  */
 const attemptMs = 1_500;
 
 /**
- * One such message cannot fill a link: `fullBytes` and the least `backlogBytesMax` are 64 KiB. So
- * it needs no callback, which would cost a tick.
+ * Maximum size of a message that an idle socket sends without a callback, which would take an extra
+ * tick. One such message cannot fill a link, because `fullBytes` and the minimum `backlogBytesMax`
+ * are both 64 KiB.
  */
 const smallBytes = 32 * 1_024;
 
@@ -99,7 +100,7 @@ export class WebSocketTransport implements Transport {
   localIp: string | undefined;
   readonly #options: WebSocketTransportOptions;
   #tls: TlsOptions | undefined;
-  /** `null` without `checksClients`. */
+  /** The CAs for verifying a shared server's clients, or `null` without `checksClients`. */
   #authorities: readonly X509Certificate[] | null;
   #listener: Listener | undefined;
   readonly #limits: WebSocketLimits;
@@ -126,7 +127,8 @@ export class WebSocketTransport implements Transport {
         const fault = this.#authorities && faultOfClient(socket, this.#authorities);
         if (fault === null) return onUpgrade(request, socket, head);
         onRefused(remoteOf(request.socket), fault);
-        // An own port also hangs up, so the dialler explains both alike (`CertificateWatch`).
+        // Hang up as a peer's own port does, so that the dialer's `CertificateWatch` explains both
+        // cases in the same way.
         socket.destroy();
       });
     }
@@ -190,7 +192,7 @@ export class WebSocketTransport implements Transport {
   #frameOptions(): FrameOptions {
     return {
       closeTimeout: this.#limits.closeTimeoutMs,
-      // We never send fragments; a few are tolerated for the sake of proxies.
+      // Peers never send fragments, but a proxy may, so a few are tolerated.
       maxBufferedChunks: 4_096,
       maxFragments: 64,
       maxPayload: this.#limits.messageBytesMax,
@@ -198,10 +200,10 @@ export class WebSocketTransport implements Transport {
   }
 }
 
-/** One for the process, because all peers share Node's thread pool. */
+/** The lookup queue for the whole process, because all peers share Node's thread pool. */
 export const hostLookups: HostLookups = new HostLookups(lookup, monotonicNow);
 
-/** Answers with one address, or with all addresses for `autoSelectFamily`. */
+/** Resolves a host to one address, or to all its addresses for `autoSelectFamily`. */
 const findHost: LookupFunction = (host, { all }, callback) => {
   hostLookups.find(host, (error, addresses) => {
     const [first] = addresses ?? [];
@@ -210,7 +212,7 @@ const findHost: LookupFunction = (host, { all }, callback) => {
   });
 };
 
-/** The client of a socket file has no address. */
+/** Describes the client of a socket file, which has no address. */
 const onThisMachine: OtherEnd = { remote: 'this machine', isExposed: false, isTls: false };
 
 function clientOf(socket: Socket): OtherEnd {
@@ -224,16 +226,16 @@ class WebSocketConnection implements Connection {
   readonly isExposed: boolean;
   readonly isTls: boolean;
   onGone?: () => void;
-  /** The socket of a dial, until its upgrade. */
+  /** The outbound socket, until its upgrade completes. */
   #dialling: Socket | undefined;
   #socket: WebSocket | undefined;
   #handlers: ConnectionHandlers = noHandlers;
-  /** Why the connection closes, once known. The first cause stays: it causes the later ones. */
+  /** Why the connection is closing. The first cause is kept, because later ones follow from it. */
   #cause: Cause | undefined;
   /** Whether the connection is closing. Later messages are ignored. */
   #closing = false;
   #misused = false;
-  /** Whether the operating system has not taken all that was sent. */
+  /** Whether some sent data has not been handed to the operating system yet. */
   #isBehind = false;
 
   constructor(end: OtherEnd, dialling?: Socket) {
@@ -243,7 +245,7 @@ class WebSocketConnection implements Connection {
     this.#dialling = dialling;
   }
 
-  /** The upgrade has succeeded. An accepted connection has no handlers yet. */
+  /** Takes over an upgraded socket. An inbound connection has no handlers at this point. */
   open(socket: WebSocket): void {
     this.#dialling = undefined;
     this.#socket = socket;
@@ -256,7 +258,7 @@ class WebSocketConnection implements Connection {
     this.guard(() => this.#handlers.onOpen());
   }
 
-  /** The dial has ended without an upgrade. */
+  /** Reports that the dial failed before the upgrade. */
   fail(cause: Cause): void {
     this.#cause ??= cause;
     this.#onClose(cause.detail);
@@ -273,13 +275,13 @@ class WebSocketConnection implements Connection {
   send(bytes: Uint8Array): void {
     if (this.#socket === undefined || this.#socket.readyState !== this.#socket.OPEN) return;
     const isIdle = !this.#isBehind && this.#socket.bufferedAmount === 0;
-    // Without a copy: ws may keep the bytes until the socket drains.
+    // The bytes are not copied, and ws may keep them until the socket drains.
     if (isIdle && bytes.length <= smallBytes) return this.#socket.send(bytes);
     this.#socket.send(bytes, this.#onSent);
     this.#isBehind = this.#socket.bufferedAmount > 0;
   }
 
-  /** Shared by all sends, to save an allocation. After a failed send, the socket closes. */
+  /** The callback for all sends, which saves an allocation. A failed send closes the socket. */
   readonly #onSent = (): void => {
     if (!this.#isBehind || this.#closing || this.backlog > 0) return;
     this.#isBehind = false;
@@ -321,7 +323,7 @@ class WebSocketConnection implements Connection {
     }
   }
 
-  /** An exception in a handler ends this connection, and not the process. */
+  /** Runs a handler. An exception destroys this connection instead of crashing the process. */
   guard(call: () => void): void {
     try {
       call();
@@ -331,7 +333,7 @@ class WebSocketConnection implements Connection {
   }
 }
 
-/** The codes that ws gives to what its receiver refuses: too large, malformed, too many parts. */
+/** Returns whether ws rejected incoming data as too large, malformed or too fragmented. */
 function isMisuse(error: unknown): boolean {
   return String(codeOf(error)).startsWith('WS_ERR_');
 }
@@ -343,7 +345,7 @@ function describeClose(code: number, reason: Buffer): string {
   return code === 1006 ? 'Connection lost' : `Closed by the other end with code ${code}`;
 }
 
-/** WebSocket allows at most 123 bytes of UTF-8. */
+/** Truncates a close reason to the WebSocket limit of 123 UTF-8 bytes. */
 function closeReason(reason: string): string {
   let short = reason.slice(0, 123);
   while (Buffer.byteLength(short) > 123) short = short.slice(0, -1);

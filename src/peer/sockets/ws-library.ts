@@ -1,6 +1,7 @@
 /**
- * The only file that imports ws. It makes ws work in hosts that replace parts of it, and needs
- * private parts of ws for that. test/system/hosts tries them on its oldest and its newest version.
+ * Wraps ws so that it works under runtimes, bundlers and test runners that replace parts of it. No
+ * other file imports ws. The workarounds use ws internals, so test/system/hosts runs them against
+ * the oldest and newest ws versions.
  */
 
 import type { IncomingMessage } from 'node:http';
@@ -14,7 +15,7 @@ import type { OnUpgrade } from './own-port.ts';
 
 export type { WebSocket };
 
-/** What both ends pass to ws. */
+/** The ws options that clients and servers have in common. */
 export interface FrameOptions {
   readonly closeTimeout: number;
   readonly maxBufferedChunks: number;
@@ -37,8 +38,8 @@ interface Receiver {
 }
 
 /**
- * For the name `ws`, Jest with a DOM gives the stub for browsers, and Bun gives its own module.
- * Both still load the real package by its path.
+ * Loads the real ws package. The name `ws` resolves to a browser stub in Jest with a DOM, and to a
+ * built-in module in Bun, but both can load the package by its path.
  */
 function load(): Library {
   const named = imported as unknown as Library;
@@ -50,9 +51,9 @@ function load(): Library {
 const ws = load();
 
 /**
- * A bundler may give ws an empty module for its optional package bufferutil. Then ws throws at each
- * mask of a longer frame, except for a mask of zeros. The variable WS_NO_BUFFER_UTIL is no cure:
- * it would also change the application's ws, and comes too late if that has loaded first.
+ * Returns whether ws can mask frames. A bundler may replace its optional dependency bufferutil with
+ * an empty module. ws then throws on any longer frame, unless the mask is all zeros. Setting
+ * WS_NO_BUFFER_UTIL would also affect the application's ws, and is too late if that loaded first.
  */
 function tryMask(): boolean {
   const generateMask = (mask: Buffer): Buffer => mask.fill(1);
@@ -66,7 +67,7 @@ function tryMask(): boolean {
 
 const canMask = tryMask();
 
-/** Unmasks each payload as ws takes it, and leaves ws a mask of zeros. */
+/** Unmasks each payload as ws reads it, and zeroes the mask so that ws does not apply it. */
 function unmaskFor(webSocket: WebSocket): void {
   const receiver: Receiver = Reflect.get(webSocket, '_receiver');
   const consume = receiver.consume.bind(receiver);
@@ -80,15 +81,16 @@ function unmaskFor(webSocket: WebSocket): void {
   };
 }
 
-/** The client's end on a socket that the listener has upgraded. No event comes within this call. */
+/** Wraps an upgraded socket in a client WebSocket. No event is emitted during this call. */
 export function openClient(socket: Socket, head: Buffer, frames: FrameOptions): WebSocket {
   const options = {
     ...frames,
-    // The defaults of a client that ws opens itself.
+    // The defaults that ws uses when it opens a client connection itself.
     allowSynchronousEvents: true,
     autoPong: true,
     maxPendingAutoPongs: 60,
-    // Masks protect proxies from the scripts of web pages. No such script writes these frames.
+    // A zero mask is safe: masks protect proxies from browser scripts, which never write these
+    // frames.
     ...(!canMask && { generateMask: (mask: Buffer) => mask.fill(0) }),
   };
   const webSocket = new ws.WebSocket(null, undefined, options);
@@ -112,7 +114,7 @@ export function createUpgrader(
       decide(!isPage, 403, isPage ? 'Web pages are refused (Origin)' : undefined);
     },
   };
-  // There, only Bun's own module can write to an accepted socket.
+  // In old Bun versions, only Bun's built-in ws module can write to an accepted socket.
   const { WebSocketServer } = isOldBun ? imported : ws;
   const server = new WebSocketServer(options);
   return (request, socket, head) => {
