@@ -1,17 +1,17 @@
-/** When the container of this process started, by the wall clock of its node (rule 13.19). */
+/** Reads the start time of this process's container, on the node's wall clock (rule 13.19). */
 
 import { readProc } from './system-files.ts';
 
-/** Linux reports times in these units on all its platforms. */
+/** Length of a clock tick in /proc, which is the same on all Linux platforms. */
 const tickMs = 10;
 
 /**
- * A container starts with its process 1, which may be npm or a shell.
+ * Returns the start time of PID 1, which starts with the container and may be npm or a shell.
  *
- * @returns an earlier time if containers share their processes; -Infinity if /proc does not say
+ * @returns an earlier time if containers share a PID namespace, or -Infinity if /proc has no value
  */
 export function containerStart(wall: number): number {
-  // The name of the program stands in brackets, and may have spaces. The start is field 22.
+  // The start time is field 22. Skip the program name in parentheses, which may contain spaces.
   const ticks = Number(readProc('1/stat').split(') ').at(-1)?.split(' ')[19]);
   const ageMs = 1_000 * Number.parseFloat(readProc('uptime')) - ticks * tickMs;
   return ticks > 0 && ageMs >= 0 ? wall - ageMs - tickMs : -Infinity;

@@ -1,4 +1,4 @@
-/** Lists the instances behind a DNS name (rules 13.3, 13.4). */
+/** The discovery source that lists the instances behind a DNS name (rules 13.3 and 13.4). */
 
 import type { LookupAddress } from 'node:dns';
 import { readFileSync } from 'node:fs';
@@ -18,7 +18,7 @@ interface DnsName {
   readonly port: number;
 }
 
-/** How long `createPeer` waits for the first answer. The hosts file answers much sooner. */
+/** How long `createPeer` waits for the first lookup. A hosts file lookup is much faster. */
 const firstAnswerMs = 500;
 
 const hostsFile =
@@ -28,11 +28,11 @@ const wanted =
   'a DNS name that resolves to all instances, or a directory path for single-host mode';
 
 /**
- * Each instance would find only itself under such a name, and found its own mesh. A name that does
- * not resolve passes, because a platform lists a new instance some time after its start.
+ * Rejects a name under which each instance would find only itself and bootstrap its own mesh. An
+ * unresolvable name is accepted, because a platform lists a new instance only after a delay.
  *
- * @throws {ConfigError} if the name is the host name, resolves to loopback, or stands for this
- * machine in the hosts file
+ * @throws {ConfigError} if the name is this machine's host name, resolves to loopback, or maps to
+ * this machine in the hosts file
  */
 export async function checkName({ name, port }: DnsName): Promise<void> {
   const received = describeValue(`${name}:${port}`);
@@ -53,7 +53,10 @@ function refuseName(fault: string): never {
   throw new ConfigError(message, { field: 'discover' });
 }
 
-/** musl returns at most 48 addresses, and Route 53 returns 8. So peers share lists (rule 13.3). */
+/**
+ * Resolves the name to an address list. The list may be truncated (musl returns at most 48
+ * addresses, and Route 53 at most 8), which is why peers share their lists (rule 13.3).
+ */
 export async function listName({ name, port }: DnsName): Promise<SourceAnswer> {
   const answer = await inTime(lookUp(name));
   if (answer === undefined) {
@@ -73,11 +76,14 @@ export async function listName({ name, port }: DnsName): Promise<SourceAnswer> {
   const v4 = all.filter((address) => !address.startsWith('['));
   const v6 = all.filter((address) => address.startsWith('['));
   const obstacle = faultOfHostsFile(name, answer);
-  // Most instances with both kinds of record would otherwise count twice, and IPv6 may be closed.
+  // IPv6 addresses are extra: dual-stack instances would count twice, and IPv6 may be blocked.
   return v4.length > 0 ? { list: v4, extra: v6, obstacle } : { list: v6, obstacle };
 }
 
-/** The resolver asks no DNS server for a name in the hosts file. */
+/**
+ * Returns an explanation if the hosts file maps the name only to this machine. The resolver queries
+ * no DNS server for a name in that file.
+ */
 function faultOfHostsFile(name: string, answer: readonly LookupAddress[]): string | undefined {
   const own = machineIps().map(({ ip }) => ip);
   if (!answer.every(({ address }) => own.includes(address)) || !isInHostsFile(name)) return;

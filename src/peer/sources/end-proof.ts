@@ -1,4 +1,7 @@
-/** What a system knows about the owner of a socket file that refuses (rule 13.13). */
+/**
+ * Decides, for each operating system, whether a socket file that refuses connections proves that
+ * its owner has exited (rule 13.13).
+ */
 
 import {
   closeSync,
@@ -12,39 +15,42 @@ import {
 import { join } from 'node:path';
 import { codeOf } from '../api/words.ts';
 
-/** Each `socket` is the path of a socket file. */
+/** One operating system's proof of exit. Each `socket` parameter is a socket file's path. */
 export interface EndProof {
-  /** Whether other peers can prove the end of this peer. */
+  /** Whether other peers will be able to prove that this peer has exited. */
   readonly isOffered: boolean;
-  /** Means something only after a dial has failed. */
+  /** Returns the state of the file's owner. The result is meaningful only after a failed dial. */
   ownerOf(socket: string): 'runs' | 'ended' | 'unknown';
-  /** Makes or restores this peer's proof. Never throws. */
+  /** Creates or restores this peer's liveness file. Never throws. */
   keep?(socket: string): void;
-  /** This peer listens no more. */
+  /** Removes this peer's liveness file when the peer stops listening. */
   release?(socket: string): void;
-  /** The names of running peers that are not `listed`. Deletes the proofs of the other ones. */
+  /**
+   * Returns the running peers that are missing from `listed`, and deletes the liveness files that
+   * exited peers have left behind.
+   */
   findUnlisted?(folder: string, listed: readonly string[]): readonly string[];
 }
 
-/** On Linux, only the file of an ended listener refuses. */
+/** On Linux, a socket file refuses connections only if its listener has closed. */
 export const byRefusal: EndProof = { isOffered: true, ownerOf: () => 'ended' };
 
-/** On other systems, a full backlog refuses too, as after a long pause. */
+/** On other systems, a full backlog also causes refusals, for example during a long pause. */
 export const noProof: EndProof = { isOffered: false, ownerOf: () => 'unknown' };
 
-/** O_SHLOCK and O_EXLOCK of macOS. Node passes them on, but has no names for them. */
+/** O_SHLOCK and O_EXLOCK on macOS. Node passes these flags through, but does not define them. */
 const sharedLock = 0x10;
 const exclusiveLock = 0x20;
 
 const heldName = /^[\da-f]{10}\.held$/;
 
 /**
- * On macOS, a peer also locks a file beside its socket file. The kernel frees that lock when the
- * process ends. A peer of 0.2.0 or earlier has no such file.
+ * On macOS, a peer locks a liveness file next to its socket file, and the kernel releases the lock
+ * when the process exits. Peers of 0.2.0 or earlier have no liveness file.
  */
 export class HeldFiles implements EndProof {
   #file: number | null = null;
-  /** Whether this disk or runtime has failed the test of the own file. */
+  /** Whether a test of this peer's own file showed that the disk or runtime ignores file locks. */
   #ignoresLocks = false;
 
   get isOffered(): boolean {
@@ -55,15 +61,16 @@ export class HeldFiles implements EndProof {
     if (this.#ignoresLocks) return 'unknown';
     const code = tryLock(heldPathOf(socket));
     if (code === null) return 'ended';
-    // Any other error, such as EMFILE, leaves it possible that the owner runs.
+    // After any other error, such as EMFILE, the owner may still be running.
     return code === 'ENOENT' ? 'unknown' : 'runs';
   }
 
-  /** macOS deletes old files in /tmp and $TMPDIR. */
+  /** Recreates a missing liveness file, because macOS deletes old files in /tmp and $TMPDIR. */
   keep(socket: string): void {
     const path = heldPathOf(socket);
     if (this.#ignoresLocks || (this.#file !== null && existsSync(path))) return;
-    // The kernel creates a file before it locks it. Under its final name, that would show an end.
+    // The kernel creates a file before locking it. Under its final name, the unlocked file would
+    // look like proof of an exit.
     const temporary = `${path}.temp`;
     let unused: number | null = null;
     try {
@@ -90,7 +97,10 @@ export class HeldFiles implements EndProof {
     this.#file = null;
   }
 
-  /** An older peer deletes the socket file of a paused peer, which cannot restore it. */
+  /**
+   * Finds peers by their liveness files. A peer of an older release deletes a paused peer's socket
+   * file, and the paused peer cannot restore it.
+   */
   findUnlisted(folder: string, listed: readonly string[]): readonly string[] {
     return readdirSync(folder).flatMap((held) => {
       const name = held.replace(/held$/, 'sock');
@@ -107,7 +117,7 @@ function heldPathOf(socket: string): string {
   return socket.replace(/sock$/, 'held');
 }
 
-/** @returns `null` if no process holds the file, or else the code of the error */
+/** Tests a file's lock. Returns `null` if the file is unlocked, and otherwise the error code. */
 function tryLock(path: string): unknown {
   try {
     closeSync(openSync(path, constants.O_RDONLY | constants.O_NONBLOCK | sharedLock));
@@ -121,6 +131,6 @@ function remove(path: string): void {
   try {
     unlinkSync(path);
   } catch {
-    // Another peer was first, or this process may only read.
+    // Another peer has already deleted the file, or this process has read-only access.
   }
 }

@@ -1,27 +1,28 @@
-/** The listeners under the path of a folder, as Linux shows them in /proc (rule 13.13). */
+/** Reads Linux's /proc to find the sockets that listen in a discovery directory (rule 13.13). */
 
 import { readdirSync, readlinkSync } from 'node:fs';
 import { printable } from '../api/printable.ts';
 import { readProc, realPathOf } from './system-files.ts';
 
-/** A line of /proc/net/unix with the flag of a listener. It ends with the path at `bind`. */
+/** Matches a listening socket in /proc/net/unix. The line ends with the path passed to `bind`. */
 const listenerLine = /^\S+ \S+ \S+ 00010000 \S+ \S+ +(\d+) (\/.*)\/([\da-f]{10}\.temp)$/gm;
 
-/** The first name of a socket file begins with so many digits of its final name. */
+/** Number of leading digits that a socket file's temporary name shares with its final name. */
 const stemLength = 8;
 
-/** The search for a process blocks the event loop, so it ends after so many open files. */
+/** Maximum number of file descriptors to search for a PID, since that blocks the event loop. */
 const descriptorsMax = 20_000;
 
 /**
- * The name at `bind`. Peers of all releases look for ten digits. The last two tell a peer's new
- * listener from its old one: a founder must not take both for a peer that is just starting.
+ * Returns the temporary name that a socket file is bound to. Peers of all releases expect ten
+ * digits. The last two distinguish a peer's new listener from its old one, so that a bootstrapping
+ * peer does not mistake both for a peer that is just starting.
  */
 export function firstNameOf(name: string, serial: number): string {
   return `${name.slice(0, stemLength)}${(serial % 256).toString(16).padStart(2, '0')}.temp`;
 }
 
-/** The first names of the socket files of all peers with this path, in this network namespace. */
+/** Returns the temporary names of all listeners in the directory, in this network namespace. */
 export function listenersUnder(folder: string): readonly string[] {
   return readListeners(folder).map(({ name }) => name);
 }
@@ -30,18 +31,21 @@ function readListeners(folder: string): readonly { inode: string; name: string }
   const listeners = [...readProc('net/unix').matchAll(listenerLine)].map(
     ([, inode = '', path = '', name = '']) => ({ inode, path, name }),
   );
-  // Two paths can name one folder, as /run and /var/run do.
+  // Two paths can refer to the same directory, such as /run and /var/run.
   const paths = [...new Set(listeners.map(({ path }) => path))];
   const same = paths.filter((path) => realPathOf(path) === realPathOf(folder));
   return listeners.filter(({ path }) => same.includes(path));
 }
 
-/** Asks the kernel, because a pid that a peer wrote down may be that of another container. */
+/**
+ * Returns the PID that listens on a socket file. It comes from the kernel, because a PID that the
+ * peer had recorded could belong to a different container.
+ */
 export function findPid(folder: string, name: string): number | undefined {
   const listener = readListeners(folder).find((it) =>
     it.name.startsWith(name.slice(0, stemLength)),
   );
-  // The /proc of another namespace has other pids.
+  // If /proc belongs to a different namespace, its PIDs do not apply here.
   if (listener === undefined || targetOf('/proc/self') !== String(process.pid)) return undefined;
   let left = descriptorsMax;
   for (const pid of numbersIn('/proc').reverse()) {
@@ -60,7 +64,7 @@ function numbersIn(folder: string): number[] {
       .filter(Number.isInteger)
       .sort((one, other) => one - other);
   } catch {
-    return []; // the process has ended, or belongs to another user
+    return []; // the process has exited, or belongs to a different user
   }
 }
 

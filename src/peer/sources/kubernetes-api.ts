@@ -1,4 +1,4 @@
-/** Asks the API server for pods. Only a complete answer is a list (rule 13.18). */
+/** Fetches pods from the Kubernetes API server, and accepts only a complete list (rule 13.18). */
 
 import { X509Certificate } from 'node:crypto';
 import { ClientRequest, type IncomingMessage } from 'node:http';
@@ -28,7 +28,7 @@ export interface PodQuery extends KubernetesSource {
 /** Enough for 2,000 pods of 16 kB each. */
 const answerBytesMax = 32_000_000;
 
-/** A busy API server queues a request for up to 15 s. A new request would queue again. */
+/** A busy API server queues a request for up to 15 s, and a retry would be queued again. */
 const answerMsMax = 20_000;
 
 /** @throws {KubernetesError} */
@@ -36,11 +36,12 @@ export async function fetchPods(query: PodQuery): Promise<readonly HostedPod[]> 
   // Kubernetes replaces these files while the pod runs.
   const token = readAccountFile('token');
   const ca = readAccountFile('ca.crt');
-  // The application may have a proxy in its global agent, or NODE_TLS_REJECT_UNAUTHORIZED=0.
+  // Use a separate agent, because the application may have a proxy in its global agent, or set
+  // NODE_TLS_REJECT_UNAUTHORIZED=0.
   const agent = new Agent({
     ca,
     rejectUnauthorized: true,
-    // The authority of a cluster may be an intermediate one. Clients in Go need no root either.
+    // The cluster's CA may be an intermediate one. Go clients do not require the root either.
     allowPartialTrustChain: true,
     checkServerIdentity: checkApiIdentity,
   });
@@ -58,7 +59,7 @@ export async function fetchPods(query: PodQuery): Promise<readonly HostedPod[]> 
   throw fault(query, 'did not return a complete list of pods', proxyCure);
 }
 
-/** Some releases of Node match no IPv6 address in a certificate, so OpenSSL compares it. */
+/** Uses OpenSSL to match an IPv6 address in the certificate, which some Node releases cannot. */
 function checkApiIdentity(host: string, certificate: PeerCertificate): Error | undefined {
   if (isIPv6(host) && new X509Certificate(certificate.raw).checkIP(host)) return undefined;
   return checkServerIdentity(host, certificate);
@@ -67,17 +68,17 @@ function checkApiIdentity(host: string, certificate: PeerCertificate): Error | u
 function send(query: PodQuery, agent: Agent, token: string): Promise<IncomingMessage> {
   const { account, selector, signal } = query;
   const { host, namespace, port } = account;
-  // `resourceVersion` would allow an old list, and `limit` a part of the list.
+  // Omit `resourceVersion` and `limit`, which would allow a stale or partial list.
   const search = new URLSearchParams({
     labelSelector: selector,
-    // Ended jobs can leave thousands of pods.
+    // Finished jobs can leave thousands of pods behind.
     fieldSelector: 'status.phase!=Succeeded,status.phase!=Failed',
   });
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods?${search}`;
   const authorization = `Bearer ${token}`;
   const headers = { accept: 'application/json', authorization, 'user-agent': 'lockmesh' };
   return new Promise((resolve, reject) => {
-    // global-agent replaces `https.get`, and would swap this agent for that of its proxy.
+    // Avoid `https.get`, which global-agent patches to substitute its own proxy agent.
     const options = { agent, headers, host, path, port, protocol: 'https:', signal };
     const request = unmocked(() => new ClientRequest(options, resolve).end());
     request.on('error', (error: NodeJS.ErrnoException) => {
@@ -101,7 +102,7 @@ async function read(query: PodQuery, response: IncomingMessage) {
     }
     if (bytes <= answerBytesMax) body = JSON.parse(Buffer.concat(chunks).toString());
   } catch {
-    // The answer is cut off, or no JSON. The error would quote it, and a pod may contain secrets.
+    // The body is truncated or is not JSON. The error would quote it, and pods may contain secrets.
   }
   if (bytes <= answerBytesMax) return { status: response.statusCode, body };
   const what = `sent more than ${answerBytesMax / 1e6} MB`;

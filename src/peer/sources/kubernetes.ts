@@ -1,4 +1,4 @@
-/** Lists the instances among the pods of a selector. This file loads at its first use. */
+/** The discovery source that lists the pods matching a selector. It is loaded on first use. */
 
 import { hostname } from 'node:os';
 import { blindMs } from '../../protocol/discovery/look-ups.ts';
@@ -24,7 +24,8 @@ export async function listPods(
   const all = await fetchPods(query);
   const isHere = (pod: Pod): boolean => pod.addresses.some((at) => own.all.includes(at));
   const named = all.find(({ name }) => name === hostname());
-  // An ending pod may still show the IP that this pod has now. That entry must give no vote.
+  // A terminating pod may still show the IP that this pod has now. Drop that entry, so that it
+  // cannot qualify this peer as a voter.
   const pods = all.filter((pod) => named === undefined || pod === named || !isHere(pod));
   // With `hostNetwork`, several pods have this address, and the newest is most likely this one.
   const here = pods
@@ -39,7 +40,7 @@ export async function listPods(
     return hasQuorum ? answer : { ...answer, obstacle: whyTooSlow(wallNow() - wall) };
   }
   const selector = `the selector ${query.selector} in namespace ${query.account.namespace}`;
-  // An observer, or a peer whose port is in use.
+  // An observer has no address, nor does a peer whose port is in use.
   if (own.all.length === 0) {
     const obstacle =
       `${selector} matches no pod with both an IP address and containerPort ` +
@@ -48,7 +49,7 @@ export async function listPods(
   }
   const self = named ?? all.find(isHere) ?? all.find(mayBeThisPod);
   const obstacle = whyUnlisted(self, selector, query.port);
-  // An unlisted member may be a job. But if the voters are missing too, the source is wrong.
+  // An unlisted member may just be a Job. If no voter is listed either, the source is wrong.
   const isWrong = hasQuorum && obstacle && list.length === 0;
   const doubt = facts.replacesAllVoters
     ? 'This peer will not become ready, because this rolling update would leave ' +
@@ -58,7 +59,7 @@ export async function listPods(
   return { ...answer, obstacle, ...(doubt && { doubt }) };
 }
 
-/** Each such list restarts the wait of a founder (rule 13.5), so the log must name the cause. */
+/** Explains a lookup so slow that it restarts a bootstrapping peer's wait (rule 13.5). */
 function whyTooSlow(ms: number): string | undefined {
   if (ms <= blindMs) return undefined;
   return (
@@ -68,7 +69,10 @@ function whyTooSlow(ms: number): string | undefined {
   );
 }
 
-/** A pod without the port stops its look-ups, so no other pod may be this one. */
+/**
+ * Returns the first pod at this address, unless a pod elsewhere could be this one. A peer stops its
+ * lookups if its pod omits the port, so it must not pick the wrong pod.
+ */
 function onlyPod(here: readonly HostedPod[], all: readonly HostedPod[]): Pod | undefined {
   return all.some((pod) => mayBeThisPod(pod) && !here.includes(pod)) ? undefined : here[0];
 }
@@ -78,7 +82,10 @@ function mayBeThisPod(pod: HostedPod): boolean {
   return pod.hostname === hostname().split('.')[0];
 }
 
-/** A missing `podIP` is normal at a start. The peer names it after `discoveryDelay`. */
+/**
+ * Explains why this pod is not listed. A missing `podIP` is normal at startup, so the peer reports
+ * that case only after `discoveryDelay`.
+ */
 function whyUnlisted(self: Pod | undefined, selector: string, port: number): string | undefined {
   const so = 'so this peer can only join a running mesh. If this pod should be able to vote,';
   if (self === undefined) {

@@ -1,4 +1,4 @@
-/** Calls the application's function for `discover`, and checks its answer. */
+/** The discovery source that calls the application's `discover` function and checks its result. */
 
 import type { ListAddresses } from '../api/options.ts';
 import { printable } from '../api/printable.ts';
@@ -20,7 +20,7 @@ export async function callList(list: ListAddresses): Promise<SourceAnswer> {
   throw fault(what, 'Check the service that the function queries, and add a timeout to the query.');
 }
 
-/** One invalid entry rejects the whole answer, because a founder needs the complete list. */
+/** Rejects the whole result for one invalid entry, because a bootstrap needs the complete list. */
 function answerOf(answer: unknown): SourceAnswer {
   if (!Array.isArray(answer)) throw fault(`returned ${describeAddress(answer)}`, cure);
   if (answer.length > addressesMax) {

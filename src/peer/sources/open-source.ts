@@ -1,4 +1,4 @@
-/** Turns the option `discover` into a list of addresses, and a transport that dials them. */
+/** Creates the discovery source for the `discover` option, and a transport for its addresses. */
 
 import { X509Certificate } from 'node:crypto';
 import type { TlsOptions } from '../api/options.ts';
@@ -24,7 +24,7 @@ export interface OpenSource {
   readonly transport: WebSocketTransport;
 }
 
-/** Only `transport.listen` opens a port, or creates a folder. */
+/** Opens no port and creates no directory until `transport.listen` is called. */
 export function openSource(
   source: Source,
   options: Pick<WebSocketTransportOptions, 'limits' | 'listen' | 'tls'> = {},
@@ -38,7 +38,7 @@ export function openSource(
   const servername = servernameOf(source, options.tls);
   const transport = new WebSocketTransport({
     ...options,
-    // Some machines resolve localhost to ::1. One list must be right on all machines.
+    // Some machines resolve localhost to ::1, but the same address list must work on all of them.
     ...(address?.host === 'localhost' && { listen: { ...address, host: '127.0.0.1' } }),
     ...(servername && { servername }),
   });
@@ -47,7 +47,10 @@ export function openSource(
   return { discovery: { ...openList(source, own), addressesOf }, transport };
 }
 
-/** Each system has its own way to show that a process has ended (rule 13.13). */
+/**
+ * Chooses the implementation by operating system, since each proves an exit differently
+ * (rule 13.13).
+ */
 function openFolder(path: string): PipeFolder | SocketFolder {
   switch (process.platform) {
     case 'win32':
@@ -72,19 +75,23 @@ function openList(
   return {
     namespace: account.namespace,
     async list(hasQuorum, signal) {
-      // A missing token fails within one turn.
+      // Without `nextTurn`, a missing token would fail the lookup in the same event loop turn.
       const [{ listPods }] = await Promise.all([import('./kubernetes.ts'), nextTurn()]);
       return listPods({ ...source, account, signal }, own, hasQuorum);
     },
   };
 }
 
-/** The name that the certificate of a dialled peer needs. Without one, it needs the IP address. */
+/**
+ * Returns the name that a dialed peer's certificate must contain. If it is `undefined`, the
+ * certificate must contain the IP address.
+ */
 function servernameOf(source: Source, tls: TlsOptions | undefined): string | undefined {
   if (source.kind === 'name') return source.name.replace(/\.$/, '');
   if (source.kind !== 'kubernetes' || tls === undefined) return undefined;
   checkTls(tls);
-  // A certificate is older than the IP of a pod. So the own certificate names the service.
+  // A certificate is issued before its pod has an IP, so expect the service's DNS name instead,
+  // taken from this peer's own certificate.
   const names = new X509Certificate(tls.cert).subjectAltName?.split(', ');
   return names?.find((it) => it.startsWith('DNS:') && it !== 'DNS:localhost')?.slice('DNS:'.length);
 }

@@ -1,6 +1,6 @@
 /**
- * Finds a peer in a list. A listed address proves that others can find the peer only if no other
- * machine has that address too (rule 13.4).
+ * Finds this peer's own addresses, and checks how discovery lists them. A listed address proves
+ * that others can find the peer only if no other machine has the same address (rule 13.4).
  */
 
 import { isIPv4 } from 'node:net';
@@ -9,15 +9,18 @@ import { addressOf, ipOf, parseAddress } from '../options/ip-addresses.ts';
 import { isLoopback } from '../options/resolve-access.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
 
-/** Docker, Podman, libvirt, LXC and kube-proxy give these the same address on each machine. */
+/** Interfaces with the same IP on every host, from Docker, Podman, libvirt, LXC or kube-proxy. */
 const commonInterface =
   /^(docker0|docker_gwbridge|br-[\da-f]{12}|(cni-)?podman\d+|virbr\d+|lxcbr\d+|kube-ipvs0)$/;
 
 export interface MachineIp {
   readonly ip: string;
-  /** Of its interface. */
+  /** Name of the network interface. */
   readonly name: string;
-  /** Whether many machines may have it. Loopback is not counted, because one machine needs it. */
+  /**
+   * Whether many machines may have this address. It is false for loopback, which a mesh on one
+   * machine needs.
+   */
   readonly isCommon: boolean;
 }
 
@@ -32,7 +35,7 @@ export function machineIps(): readonly MachineIp[] {
       }),
     );
   } catch {
-    // A sandbox may deny this call. `judge` then reports an obstacle.
+    // A sandbox may deny this call. `OwnAddresses` then reports a bootstrap blocker.
     return [];
   }
 }
@@ -42,24 +45,24 @@ export class OwnAddresses {
   readonly #advertise: string | undefined;
   #isUnreadable = false;
   #own: readonly string[] = [];
-  /** The interfaces of a listener on all addresses, by address. Otherwise, it is empty. */
+  /** The interfaces by address. Empty unless the peer listens on a wildcard address. */
   readonly #interfaces = new Map<string, MachineIp>();
 
-  /** @param host the option `listen.host` */
+  /** @param host the `listen.host` option */
   constructor(host: string | undefined, advertise?: string) {
     this.#host = host;
     this.#advertise = advertise;
   }
 
-  /** As of the last `update`. */
+  /** This peer's addresses, as of the last `update`. */
   get all(): readonly string[] {
     return this.#own;
   }
 
   /**
-   * Reads the addresses at which other peers reach this listener.
+   * Reads the addresses at which other peers can reach this listener.
    *
-   * @param url has the host `localhost` if the listener is on all addresses
+   * @param url the listener's URL, whose host is `localhost` for a wildcard address
    */
   update(url: string): readonly string[] {
     const only = parseAddress(url.replace(/^wss?:\/\//, ''));
@@ -77,13 +80,13 @@ export class OwnAddresses {
     return this.#own;
   }
 
-  /** Adds what is wrong with the place of this peer, and removes repeated addresses. */
+  /** Removes duplicate addresses, and adds a blocker or warning if this peer is listed wrongly. */
   judge(answer: SourceAnswer, source: string): SourceAnswer {
     const list = [...new Set(answer.list)];
     const listed = answer.list.filter((address) => this.#own.includes(address));
     const fault = listed.length > 0 ? whyShared(listed) : this.#whyMissing(answer);
     const obstacle = answer.obstacle ?? (fault && `${source} ${fault}`);
-    // A peer that listens beyond loopback seems to expect other machines.
+    // A peer that listens on more than loopback presumably expects peers on other machines.
     const isLocal = this.#interfaces.size > 0 && listed.every((it) => isLoopback(ipOf(it)));
     const doubt = isLocal && listed[0] && !obstacle ? describeLocal(listed[0]) : undefined;
     return { ...answer, list, obstacle, doubt };

@@ -1,10 +1,10 @@
 /**
- * The folder on Windows, where Node has no socket files (rule 13.13). Each peer listens on a named
- * pipe, and holds a file of that name open without sharing it. No other process can open or delete
- * a held file, and the kernel frees it when its process ends.
+ * Implements the discovery directory on Windows, where Node has no socket files (rule 13.13). Each
+ * peer listens on a named pipe, and keeps a liveness file with the same name open exclusively. No
+ * other process can open or delete that file, and the kernel unlocks it when the process exits.
  *
- * Only the file says whether a peer runs. A pipe never refuses, it is also missing for a peer in
- * another container, and any program may take the name of an ended pipe.
+ * Only the file shows whether a peer is running. A pipe never refuses connections, it is invisible
+ * from a different container, and any program may reuse a closed pipe's name.
  */
 
 import {
@@ -36,17 +36,17 @@ import {
 } from './folder-checks.ts';
 import { realPathOf } from './system-files.ts';
 
-/** UV_FS_O_EXLOCK of libuv. Node passes it on, but has no name for it. */
+/** libuv's UV_FS_O_EXLOCK. Node passes this flag through, but does not define it. */
 const unshared = 0x1000_0000;
 
-/** A `marked` file is free, but the work of its owner may go on (rule 13.16). */
+/** A `marked` file is unlocked, but its owner's work may still be running (rule 13.16). */
 type FileState = 'held' | 'free' | 'marked' | 'missing';
 
 export class PipeFolder implements DiscoverySource, SocketFiles {
-  /** The file of a thread closes before its process ends. */
+  /** False in a worker thread, whose file closes before the process exits. */
   readonly showsOwnEnd: boolean = isMainThread;
   readonly #path: string;
-  /** Since when each file is known to be free. It stays a while, as a proof for other voters. */
+  /** When each file was first seen unlocked. The file is kept a while as proof for other voters. */
   readonly #refusing = new Map<string, number>();
 
   constructor(path: string) {
@@ -86,9 +86,10 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
   }
 
   /**
-   * The pipe comes before the file, and ends after it. So the pipe of a held file is its owner's.
+   * Opens the pipe before the liveness file and closes it afterward, so that a locked file's pipe
+   * always belongs to the file's owner.
    *
-   * @throws {ConfigError} if the folder is unfit
+   * @throws {ConfigError} if the directory is unusable
    */
   async listen(open: (path: string) => Promise<Listener>): Promise<Listener> {
     const name = `${randomHex(5)}.sock`;
@@ -117,7 +118,10 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
     return unmocked(() => connect(pipeOf(name))).once('error', asRunning);
   }
 
-  /** A server frees the files of a machine that it cannot reach, while their processes run. */
+  /**
+   * Rejects a network path. A file server unlocks the files of a machine that it cannot reach, even
+   * though their processes are still running.
+   */
   #checkLocal(path: string): void {
     if (!/^\\\\(?![?.]\\[a-z]:)/i.test(path)) return;
     const fault =
@@ -126,7 +130,7 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
     throw new FolderError(this.#path, fault);
   }
 
-  /** @returns frees and deletes the file */
+  /** Creates and locks the liveness file. Returns a function that unlocks and deletes it. */
   #hold(name: string): () => void {
     const { O_CREAT, O_EXCL, O_RDWR } = constants;
     let file: number | null = openSync(
@@ -137,7 +141,7 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
     const release = (): void => {
       if (file === null) return;
       stopExitHook();
-      // The process goes on, and the deletion may fail.
+      // The process keeps running and the deletion may fail, so the file must not prove an exit.
       mark(file);
       closeSync(file);
       file = null;
@@ -157,7 +161,11 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
     }
   }
 
-  /** The name may come from another peer, so it is checked. @throws if the file shows nothing */
+  /**
+   * Returns a liveness file's state. The name is validated because it may come from another peer.
+   *
+   * @throws if the state cannot be determined
+   */
   #probe(name: string): FileState {
     if (!socketName.test(name)) throw new Error('the address is not the name of a socket file');
     const state = stateOf(join(this.#path, name));
@@ -170,12 +178,13 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
     try {
       unlinkSync(join(this.#path, name));
     } catch {
-      // Another peer was first. Or a virus scanner has the file open, and a later peer deletes it.
+      // Another peer has already deleted the file, or a virus scanner has it open and a later peer
+      // will delete it.
     }
   }
 }
 
-/** Without the folder's path, which has many spellings on Windows. */
+/** Returns a peer's pipe name. It omits the directory path, which has many spellings on Windows. */
 function pipeOf(name: string): string {
   return `\\\\.\\pipe\\lockmesh-${name}`;
 }
@@ -198,7 +207,7 @@ function stateOf(path: string): FileState {
 
 function mark(file: number): void {
   try {
-    // NTFS keeps one byte within the file's entry, so this also works on a full disk.
+    // NTFS stores a single byte inside the file's record, so this works even on a full disk.
     writeSync(file, '1');
   } catch {
     // The disk is gone, so no other peer can read the file either.

@@ -1,4 +1,4 @@
-/** Reads the pods in an answer of the API server. The API leaves out each empty field. */
+/** Validates and parses a pod list from the Kubernetes API, which omits all empty fields. */
 
 import type { ContainerState, Pod } from '../../protocol/discovery/pods.ts';
 import { isRecord } from '../options/checks.ts';
@@ -63,25 +63,25 @@ const isPod = objectOf({
   }),
 });
 
-/** One unreadable pod fails the whole list, because a voter may run there. */
+/** One invalid pod fails the whole list, because a voter may be running in it. */
 const isPodList = objectOf({
   kind: oneOf('PodList'),
-  // With `continue`, the answer is one page of the list.
+  // A `continue` token means that the response is only one page of the list.
   metadata: objectOf({ continue: oneOf(undefined, '') }),
   items: orNull(listOf(isPod)),
 });
 
-/** The type that a shape proves. */
+/** The type that a shape check narrows its argument to. */
 type Proved<Test> = Test extends Shape<infer Fields> ? Fields : never;
 
 type PodObject = Proved<typeof isPod>;
 
 export interface HostedPod extends Pod {
-  /** Of its processes, without a domain; `null` if it is that of the node. */
+  /** The host name inside the pod, without a domain, or `null` if the pod uses the node's. */
   readonly hostname: string | null;
 }
 
-/** @returns the pods that have not ended; `null` if this is no complete list */
+/** Returns the pods that have not terminated, or `null` if `body` is not a complete pod list. */
 export function readPods(body: unknown, port: number): readonly HostedPod[] | null {
   if (!isPodList(body)) return null;
   return (body.items ?? [])
@@ -114,7 +114,7 @@ function readPod({ metadata, spec, status }: PodObject, port: number): HostedPod
   };
 }
 
-/** Several containers may declare the port. */
+/** Order of precedence if several containers declare the port. */
 const safestFirst: readonly ContainerState[] = ['running', 'restarted', 'stopped'];
 
 function stateOf(
@@ -122,14 +122,14 @@ function stateOf(
   statuses: readonly Proved<typeof isStatus>[],
 ): ContainerState {
   const { lastState, ready, state } = statuses.find((status) => status.name === name) ?? {};
-  // A container may run if it has no status, or if the kubelet has only lost sight of it.
+  // A container may be running if it has no status, or if the kubelet has only lost track of it.
   const end = state?.terminated ?? lastState?.terminated;
   if (end?.reason === 'ContainerStatusUnknown') return 'running';
   if (state?.waiting || state?.terminated) return 'stopped';
-  // The start of a sidecar must not make an old restart look new.
+  // A sidecar's later start must not make an old restart look recent.
   const startedAt = timeOf(state?.running?.startedAt) ?? 0;
   if (startsOf(statuses).some((other) => other > startedAt)) return 'running';
-  // Without a probe, a container is ready from its start.
+  // Without a readiness probe, `ready` is true from the start and proves nothing.
   return end && !(ready && readinessProbe) ? 'restarted' : 'running';
 }
 
@@ -139,7 +139,7 @@ function startsOf(statuses: readonly Proved<typeof isStatus>[]): readonly number
 
 function workloadOf({ ownerReferences = [] }: PodObject['metadata']): string | undefined {
   for (const { kind, name } of ownerReferences) {
-    // A Deployment adds a hash to its name for each release.
+    // A ReplicaSet's name is its Deployment's name plus a hash that changes with each release.
     if (kind === 'ReplicaSet') return `Deployment ${name.replace(/-[^-]+$/, '')}`;
     if (kind === 'StatefulSet' || kind === 'DaemonSet') return `${kind} ${name}`;
   }

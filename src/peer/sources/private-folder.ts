@@ -1,4 +1,7 @@
-/** Notices that one path stands for several folders, each of which would get its own mesh. */
+/**
+ * Detects a discovery directory that is private to a service, container or pod. Instances with the
+ * same path would then use different directories, and form separate meshes.
+ */
 
 import { statfsSync } from 'node:fs';
 import { printable } from '../api/printable.ts';
@@ -6,13 +9,13 @@ import { readProc, realPathOf } from './system-files.ts';
 
 /** A line of /proc/self/mountinfo. */
 interface Mount {
-  /** The mounted folder, within its file system. */
+  /** The mounted directory's path within its file system. */
   readonly root: string;
   readonly point: string;
   readonly line: string;
 }
 
-/** Kubernetes, ECS, Cloud Run, Container Apps and Nomad set these. They run replicas. */
+/** Set by Kubernetes, ECS, Cloud Run, Container Apps and Nomad, which all run replicas. */
 const platformVariables = [
   'KUBERNETES_SERVICE_HOST',
   'ECS_CONTAINER_METADATA_URI_V4',
@@ -21,7 +24,7 @@ const platformVariables = [
   'NOMAD_ALLOC_ID',
 ];
 
-/** The type of its file system for bind mounts. */
+/** The file system type of Docker Desktop's bind mounts. */
 const dockerDesktop = 0x6a656a63;
 
 const containerCure =
@@ -41,7 +44,10 @@ const doubts = {
     `its own mesh, so two instances could hold the same lock. ${containerCure}`,
 };
 
-/** A warning if the folder is private. The workers of one service or pod may still share it. */
+/**
+ * Returns a warning if the directory is private. That is not an error, because the workers of one
+ * service or pod can still share it.
+ */
 export function doubtAbout(folder: string): string | undefined {
   if (statfsSync(folder).type === dockerDesktop) {
     return (
@@ -57,7 +63,10 @@ export function doubtAbout(folder: string): string | undefined {
   return `${what}, ${doubts[scope]}`;
 }
 
-/** What the path is private to. `null` if it may be shared, or if no other instance is likely. */
+/**
+ * Returns what the path is private to, or `null` if it may be shared or other instances are
+ * unlikely.
+ */
 export function privateScopeOf(
   path: string,
   mountinfo: string,
@@ -73,12 +82,15 @@ export function privateScopeOf(
     / - \S*overlay/.test(mounts[0]?.line ?? '') || / \/etc\/hosts /.test(mountinfo);
   if (!isContainer) return null;
   if (env.KUBERNETES_SERVICE_HOST && isMemoryOfPod(own)) return 'pod';
-  // A container for development or CI has no replica.
+  // A development or CI container has no replicas.
   const isDeployed = env.NODE_ENV === 'production' || platformVariables.some((name) => env[name]);
   return own.point === '/' && isDeployed ? 'container' : null;
 }
 
-/** The last mount has the path. Of two at one point, the later one covers the other. */
+/**
+ * Returns the mounts along `path`, outermost first, so the last one contains the path. Of two
+ * mounts at the same point, the later one hides the earlier.
+ */
 function mountsAbove(path: string, mountinfo: string): readonly Mount[] {
   const mounts = mountinfo.split('\n').flatMap((line) => {
     const [, , , root = '', escaped] = line.split(' ');
@@ -92,11 +104,14 @@ function mountsAbove(path: string, mountinfo: string): readonly Mount[] {
 function isPrivateTmp({ line, point, root }: Mount, top: Mount): boolean {
   if (!['/tmp', '/var/tmp'].includes(point)) return false;
   if (/\/(systemd-private-|snap-private-tmp|tmp-inst)/.test(root)) return true;
-  // PrivateTmp=disconnected mounts a new tmpfs, while the other mounts come from the machine.
+  // PrivateTmp=disconnected mounts a new tmpfs, while the other mounts propagate from the host.
   return line.includes(' - tmpfs ') && !line.includes(' master:') && top.line.includes(' master:');
 }
 
-/** The pod's /dev/shm, or an emptyDir in memory. A node mounts its own tmpfs with `nosuid`. */
+/**
+ * Returns whether the mount is the pod's /dev/shm or an in-memory emptyDir. A node's own tmpfs
+ * differs in that it is mounted with `nosuid`.
+ */
 function isMemoryOfPod({ line, root }: Mount): boolean {
   if (root !== '/' || !line.includes(' - tmpfs ')) return false;
   return line.includes(' - tmpfs shm ') || !line.includes('nosuid');

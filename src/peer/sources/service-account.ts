@@ -1,4 +1,4 @@
-/** What Kubernetes gives a pod to reach its API server. */
+/** Reads the API server address and service account credentials that Kubernetes gives a pod. */
 
 import { readFileSync } from 'node:fs';
 import { ConfigError } from '../api/errors.ts';
@@ -16,7 +16,10 @@ export interface ServiceAccount {
 export const reachCure =
   'Check the API server, and make sure that no network policy or sidecar is blocking access to it';
 
-/** Has no `cause`, because a cause with ENOTFOUND would count as an empty list. */
+/**
+ * A failure to use the Kubernetes API. It has no `cause`, because a cause with the code ENOTFOUND
+ * would count as an empty address list.
+ */
 export class KubernetesError extends Error {
   readonly what: string;
   readonly advice: string;
@@ -28,10 +31,10 @@ export class KubernetesError extends Error {
   }
 }
 
-/** @throws {ConfigError} outside a pod, or in a pod without the files of its service account */
+/** @throws {ConfigError} outside a pod, or in a pod without service account files */
 export function findServiceAccount(): ServiceAccount {
   const host = process.env.KUBERNETES_SERVICE_HOST;
-  // Other clients read only the first, so that is the one which a manifest overrides.
+  // Prefer KUBERNETES_SERVICE_PORT: other clients read only that one, so manifests override it.
   const portName = process.env.KUBERNETES_SERVICE_PORT ? 'PORT' : 'PORT_HTTPS';
   const digits = process.env[`KUBERNETES_SERVICE_${portName}`];
   const port = Number(digits);
@@ -56,11 +59,14 @@ export function findServiceAccount(): ServiceAccount {
   }
 }
 
-/** The files are in memory. An asynchronous read would wait for a full thread pool. */
+/**
+ * Reads a credential file synchronously. The files are in memory, and an asynchronous read would
+ * stall if the thread pool is full.
+ */
 export function readAccountFile(name: 'ca.crt' | 'namespace' | 'token'): string {
   try {
     const text = readFileSync(`${folder}/${name}`, 'utf8').trim();
-    // With an empty `ca`, Node would trust the public authorities.
+    // With an empty `ca`, Node would trust the public CAs.
     if (text === '') throw new Error(`${folder}/${name} is empty`);
     if (name !== 'ca.crt' && /[^!-~]/.test(text)) throw new Error(`${folder}/${name} is corrupt`);
     return text;

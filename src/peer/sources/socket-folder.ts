@@ -1,10 +1,10 @@
 /**
- * A folder in which each peer listens on its own socket file (rule 13.13). A peer's address is the
- * name of its file. All file calls are synchronous: they are short on a local disk, and a busy
- * thread pool must not delay the return of a deleted file.
+ * Implements the discovery directory, in which each peer listens on its own socket file
+ * (rule 13.13). A peer's address is the name of its file. All file operations are synchronous: they
+ * are fast on a local disk, and a busy thread pool must not delay restoring a deleted file.
  *
- * Each stat has `bigint: true`. After any other stat of a socket, Node's module loader stops
- * following links (nodejs/node#51142).
+ * Every stat call uses `bigint: true`. After a socket is examined without it, Node's module loader
+ * stops following symbolic links (nodejs/node#51142).
  */
 
 import {
@@ -48,18 +48,18 @@ import { doubtAbout } from './private-folder.ts';
 
 const temporaryName = /^[\da-f]{10}\.temp$/;
 
-/** From one check of a voter's file to the next. A founder waits for longer than this. */
+/** Interval at which a voter checks its own file. A bootstrapping peer waits longer than this. */
 const checkMs = 100;
 
-/** A running peer renames its temporary file within milliseconds. */
+/** Age at which a temporary file is deleted. A running peer renames it within milliseconds. */
 const temporaryMsMax = 60_000;
 
-/** One try can fail because a script is just deleting the folder. */
+/** Attempts to create the socket file. One can fail while a script is deleting the directory. */
 const triesMax = 3;
 
 const fileMode = 0o600;
 
-/** The mode of a file whose owner may have work that outlasts its listener (rule 13.16). */
+/** The file mode that shows that the owner's work may outlast its listener (rule 13.16). */
 const busyMode = 0o700;
 
 type Open = (path: string) => Promise<Listener>;
@@ -68,14 +68,17 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
   readonly #path: string;
   readonly #proof: EndProof;
   readonly #name = `${randomHex(5)}.sock`;
-  /** `null` unless this peer listens. */
+  /** This peer's socket file, or `null` if the peer is not listening. */
   #own: OwnFile | null = null;
-  /** Runs only in a voter. Hundreds of members would keep the machine busy. */
+  /**
+   * Timer that checks a voter's own file. Members have none, because hundreds of such timers would
+   * keep the machine busy.
+   */
   #timer: NodeJS.Timeout | undefined;
   #doubt: string | undefined;
-  /** Each `status()` asks again, and a search is costly. */
+  /** Cached result of the last PID search, which is slow and needed by each `status()` call. */
   #lastSearch: { readonly name: string; readonly pid: number | undefined } | undefined;
-  /** The files that have refused this process. They stay a while, as a proof for other voters. */
+  /** Files that have refused a connection. They are kept a while as proof for other voters. */
   readonly #refusing = new Map<string, { readonly identity: string; readonly since: number }>();
 
   constructor(path: string, proof: EndProof) {
@@ -92,14 +95,17 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
   }
 
   /**
-   * The listener of a thread ends before its process. A process that has given up root can neither
-   * mark nor delete its file.
+   * False in a worker thread, whose listener closes before the process exits. Also false after
+   * dropping root privileges, because the process can then neither mark nor delete its file.
    */
   get showsOwnEnd(): boolean {
     return isMainThread && this.#proof.isOffered && this.#own?.isOwner === true;
   }
 
-  /** A missing file and a full backlog give other errors, and a paused process accepts. */
+  /**
+   * Returns whether the file's owner has provably exited. Only ECONNREFUSED counts: a missing file
+   * and a full backlog cause other errors, and a paused process still accepts connections.
+   */
   async showsEndOf(name: string): Promise<boolean> {
     if (!socketName.test(name)) return false;
     const socket = this.connect(name);
@@ -126,7 +132,10 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
     }
   }
 
-  /** Also rejects if this peer cannot restore its own file, so that the log has the reason. */
+  /**
+   * Lists the socket files. Rejects if this peer cannot restore its own, so that the reason is
+   * logged.
+   */
   async list(hasQuorum = false): Promise<SourceAnswer> {
     await nextTurn();
     try {
@@ -142,14 +151,17 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
     }
   }
 
-  /** A paused peer cannot restore its deleted file, but the kernel still shows its listener. */
+  /**
+   * Lists the socket files, and reports a bootstrap blocker if a listener has none. A paused peer
+   * cannot restore its deleted file, but the kernel still shows its listener.
+   */
   #listForFounder(): SourceAnswer {
     const before = listenersUnder(this.#path);
     const obstacle = describeHiddenListener(this.#path);
     if (before.length > 0 && !existsSync(this.#path)) return { list: [], obstacle };
     const files = this.#sockets(/./);
     const list = files.filter((name) => socketName.test(name));
-    // The file of an ended peer also counts. But a founder dials it, and then lists again.
+    // An exited peer's file counts here too, but a bootstrapping peer dials it and lists again.
     if (before.length <= list.length) return { list };
     // A peer that is just starting or closing is not hidden.
     const lasting = listenersUnder(this.#path).filter(
@@ -160,7 +172,7 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
 
   stayListed(isVoter: boolean, onHidden = (): void => {}): void {
     if (this.#own !== null) this.#own.onHidden = onHidden;
-    // The next `list` reports a fault.
+    // Ignore errors here, because the next `list` call reports them.
     const keep = (): void => void this.#own?.keep().catch(() => {});
     keep();
     if (isVoter) this.#timer ??= nodeTimers.setInterval(keep, checkMs).unref();
@@ -170,7 +182,7 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
     }
   }
 
-  /** @throws {ConfigError} if the folder is unfit */
+  /** @throws {ConfigError} if the directory is unusable */
   async listen(open: Open): Promise<Listener> {
     const own = new OwnFile(join(this.#path, this.#name), open, this.#proof);
     try {
@@ -195,7 +207,7 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
     };
   }
 
-  /** The name may come from another peer, so it is checked. */
+  /** Dials a socket file. The name is validated because it may come from another peer. */
   connect(name: string): Socket {
     if (!socketName.test(name)) throw new Error('the address is not the name of a socket file');
     const path = join(this.#path, name);
@@ -203,15 +215,16 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
     return unmocked(() => connect(path)).once('error', (error: NodeJS.ErrnoException) => {
       const owner = this.#proof.ownerOf(path);
       if (owner === 'runs') return asRunning(error);
-      // A file gets its name only after `listen`, so its listener has ended.
+      // A file gets its final name only after `listen`, so a refusal means that its listener
+      // closed.
       if (error.code !== 'ECONNREFUSED' || this.#hasRefused(name)) return;
-      // The owner may only be busy. It then restores its file.
+      // If the owner is merely busy, it will restore its file.
       if (owner === 'unknown') removeSocket(path);
       else this.#refusing.set(name, { identity, since: monotonicNow() });
     });
   }
 
-  /** A running peer may have put a new file under the same name. */
+  /** Returns whether this same file has refused before. A running peer may have replaced it. */
   #hasRefused(name: string): boolean {
     const known = this.#refusing.get(name);
     return known !== undefined && known.identity === identityOf(join(this.#path, name));
@@ -225,9 +238,9 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
       .map(({ name }) => name);
   }
 
-  /** A process that is killed between `listen` and the rename leaves its temporary file. */
+  /** Deletes temporary files left by processes that were killed between `listen` and the rename. */
   #removeLeftOvers(): void {
-    // The own file is new, so it has the time of the file system.
+    // This peer's file was just created, so its mtime is the file system's current time.
     const nowMs = lstatSync(join(this.#path, this.#name), { bigint: true }).mtimeMs;
     for (const name of this.#sockets(temporaryName)) {
       const path = join(this.#path, name);
@@ -237,7 +250,7 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
   }
 }
 
-/** The socket file of this peer. A deleted file cannot be linked again: it needs a new listener. */
+/** This peer's socket file. A deleted file cannot be relinked, so it needs a new listener. */
 class OwnFile {
   onHidden = (): void => {};
   readonly #folder: string;
@@ -256,7 +269,7 @@ class OwnFile {
     this.#open = open;
   }
 
-  /** `false` after a restoration has failed, until one succeeds. */
+  /** Whether the file is in place. False from a failed restore until the next successful one. */
   get isPlaced(): boolean {
     return this.#placed !== null;
   }
@@ -265,16 +278,19 @@ class OwnFile {
     return process.geteuid?.() === this.#user;
   }
 
-  /** The file stays, so that a founder still waits for the end of this process. */
+  /**
+   * Marks the file instead of deleting it, so that a bootstrap still waits for this process to
+   * exit.
+   */
   markBusy(): void {
     try {
       chmodSync(this.#path, busyMode);
     } catch {
-      // The file is gone, and so proves nothing.
+      // The file is missing, so it cannot serve as proof of exit anyway.
     }
   }
 
-  /** Resolves once the file is in its place. */
+  /** Creates or restores the file if necessary, and resolves once it is in place. */
   async keep(): Promise<void> {
     if (this.#isThere()) return this.#proof.keep?.(this.#path);
     this.#placing ??= this.#restore().finally(() => {
@@ -287,12 +303,12 @@ class OwnFile {
     try {
       return lstatSync(this.#path, { bigint: true }).ino === this.#placed?.inode;
     } catch (error) {
-      // A process that has given up root cannot see its file, but the next instance can.
+      // After dropping root privileges, the process cannot see its file, but the next instance can.
       return this.isPlaced && codeOf(error) === 'EACCES' && !this.isOwner;
     }
   }
 
-  /** The tries have no pauses, because a founder waits for only 250 ms. */
+  /** Retries without delay, because a bootstrapping peer waits only 250 ms. */
   async #restore(): Promise<void> {
     for (let tries = 1; ; tries++) {
       try {
@@ -305,12 +321,12 @@ class OwnFile {
     }
   }
 
-  /** The peer resigns first, because its listener keeps founders waiting. */
+  /** Makes the peer resign before closing its listener, which is what blocks a rival bootstrap. */
   async #giveUp(): Promise<void> {
     const placed = this.#placed;
     if (placed === null) return;
     this.#placed = null;
-    // `keep` may run within a step of the peer, so this call comes only after an `await`.
+    // `keep` may be called during a step of the peer, so this call must come after an `await`.
     this.onHidden();
     this.markBusy();
     this.#proof.release?.(this.#path);
@@ -319,7 +335,8 @@ class OwnFile {
 
   async #place(): Promise<void> {
     prepareFolder(this.#folder);
-    // Between `bind` and `listen`, a file refuses. Under its final name, that shows an end.
+    // Use a temporary name, because the file refuses connections between `bind` and `listen`. Under
+    // its final name, that would look like proof of an exit.
     const temporary = join(this.#folder, firstNameOf(basename(this.#path), this.#listenerCount++));
     const listener = await this.#open(temporary);
     let unused: Listener | undefined = listener;
@@ -337,7 +354,7 @@ class OwnFile {
 
   async close(): Promise<void> {
     if (this.#placing !== null) await this.#placing.catch(() => {});
-    // The process goes on, and the deletion may fail.
+    // The process keeps running and the deletion may fail, so the file must not prove an exit.
     this.markBusy();
     removeSocket(this.#path);
     this.#proof.release?.(this.#path);
@@ -353,13 +370,13 @@ function statsOf(path: string): BigIntStats | undefined {
   }
 }
 
-/** A new file may reuse the inode of a deleted file. */
+/** Identifies a file by inode and mtime, because a new file may reuse a deleted file's inode. */
 function identityOf(path: string): string {
   const stats = statsOf(path);
   return `${stats?.ino} ${stats?.mtimeNs}`;
 }
 
-/** Deno knows only three types of entries, and its `isSocket` is always false. */
+/** Works around Deno, which has only three entry types and whose `isSocket` is always false. */
 function mayBeSocket(entry: Dirent): boolean {
   if (!('deno' in process.versions)) return entry.isSocket();
   return !entry.isFile() && !entry.isDirectory() && !entry.isSymbolicLink();
@@ -369,6 +386,6 @@ function removeSocket(path: string): void {
   try {
     if (lstatSync(path, { bigint: true }).isSocket()) unlinkSync(path);
   } catch {
-    // Another peer was first, or this process may only read.
+    // Another peer has already deleted the file, or this process has read-only access.
   }
 }

@@ -1,10 +1,10 @@
-/** Reads for a diagnosis. A missing or forbidden file gives no error. */
+/** File system reads for diagnostics, which never throw if a file is missing or unreadable. */
 
 import { readFileSync, realpathSync } from 'node:fs';
 
 export function realPathOf(path: string): string {
   try {
-    // A stat of a socket by the application can mislead the other variant.
+    // The non-native version can be wrong after the application has called stat on a socket.
     return realpathSync.native(path);
   } catch {
     return path;
@@ -15,6 +15,6 @@ export function readProc(file: string): string {
   try {
     return readFileSync(`/proc/${file}`, 'utf8');
   } catch {
-    return ''; // another system, or a sandbox
+    return ''; // not Linux, or in a sandbox
   }
 }
