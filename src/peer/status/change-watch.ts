@@ -1,4 +1,4 @@
-/** Reports each change of the configuration, in the log and as an event. */
+/** Reports each configuration change in the log and as a `configuration` event. */
 
 import {
   compareStates,
@@ -17,17 +17,17 @@ export interface ChangeListener {
   onQuorum(isPresent: boolean): void;
 }
 
-/** How long a peer may take to link with the voters of a new epoch, before it is unready. */
+/** Time that a peer has to link with a new epoch's voters before it becomes unready. */
 const linkingMs = 1_000;
 
 export class ChangeWatch {
   readonly #context: SharedContext;
   readonly #listener: ChangeListener;
   #reported: MeshState;
-  /** The last state that this peer has run with. The wish of a starting peer is none. */
+  /** The last state that this peer ran with, not counting its desired configuration at startup. */
   #known: MeshState | null = null;
   #longWait: Timer | undefined;
-  /** Runs after a new epoch. A change does not wait until each peer has dialled the new voters. */
+  /** Grace period after a new epoch, since a change does not wait for peers to dial new voters. */
   #linking: Timer | undefined;
   #isQuorumMissing = false;
 
@@ -37,17 +37,17 @@ export class ChangeWatch {
     this.#reported = context.mesh.state;
   }
 
-  /** Whether an epoch is so new that this peer may still dial its voters. */
+  /** Whether the epoch is so new that this peer may still be dialing its voters. */
   get isLinking(): boolean {
     return this.#linking !== undefined;
   }
 
-  /** Whether this peer has no quorum, and does not say so yet. */
+  /** Whether this peer has no quorum, but delays reporting that while it is linking. */
   get awaitsQuorum(): boolean {
     return this.isLinking && this.#isQuorumMissing;
   }
 
-  /** The peer has adopted a state. */
+  /** Called after the peer adopts a state. */
   onState(): void {
     const { mesh, options, runtime } = this.#context;
     const before = this.#reported;
@@ -61,9 +61,9 @@ export class ChangeWatch {
     this.#reported = state;
     this.#longWait?.cancel();
     if (isNewEpoch) this.#awaitLinks();
-    // Only the voters in force know which holders have not answered (rule 12.11).
+    // Only the voters in force know which holders have not acknowledged the proposal (rule 12.11).
     if (state.target !== null && mesh.options.voters.includes(options.id)) {
-      // This comes before a change to silent voters is abandoned (rule 12.12).
+      // Warn before the voters abandon a change whose target is unresponsive (rule 12.12).
       const ms = Math.min(mesh.options.leaseMs, state.target.leaseMs) / 4;
       this.#longWait = runtime.setTimer(ms, () => {
         this.#report(
@@ -82,7 +82,7 @@ export class ChangeWatch {
       );
   }
 
-  /** A new core runs. Discovery may have put it into another mesh, or into none. */
+  /** Called after the core is replaced. Discovery may have moved it to a new mesh, or to none. */
   onRestarted(): void {
     const { mesh } = this.#context;
     if (mesh.founded === undefined) return;
@@ -93,7 +93,7 @@ export class ChangeWatch {
 
   onQuorum(isPresent: boolean): void {
     const { state } = this.#context.mesh;
-    // A state from the state file comes without an event.
+    // A state loaded from the state file does not trigger `onState`.
     if (state.foundedAt) this.#known ??= state;
     this.#isQuorumMissing = !isPresent;
     if (!this.awaitsQuorum) this.#listener.onQuorum(isPresent);
@@ -105,7 +105,7 @@ export class ChangeWatch {
     this.#linking = undefined;
   }
 
-  /** A timer that runs is kept, so that a series of changes cannot hide a missing quorum. */
+  /** Starts the grace period but never extends it, so repeated changes cannot hide quorum loss. */
   #awaitLinks(): void {
     this.#linking ??= this.#context.runtime.setTimer(linkingMs, () => {
       this.#linking = undefined;
@@ -122,7 +122,7 @@ export class ChangeWatch {
   }
 }
 
-/** What a new epoch of fixed voters means for the operator. */
+/** Tells the operator which options a new epoch changed, and which fixed voters can be stopped. */
 function describeNews(
   before: MeshState | null,
   { configuration, epoch, target }: MeshState,

@@ -3,13 +3,13 @@
 import type { Division } from '../../protocol/model/groups.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 
-/** How many groups there are in all, and in how many of them a quorum votes. */
+/** The total number of groups, and the number in which a quorum is voting. */
 export interface GroupCount {
   readonly all: number;
   readonly quorate: number;
 }
 
-/** @param voting how many voters vote */
+/** @param voting the number of voters that are currently voting */
 export function countGroups({ voters, replicas, quorum }: Division, voting: number): GroupCount {
   let quorate = 0;
   for (let votes = quorum; votes <= replicas; votes++) {
@@ -18,7 +18,7 @@ export function countGroups({ voters, replicas, quorum }: Division, voting: numb
   return { all: choose(voters.length, replicas), quorate };
 }
 
-/** The first groups in which no quorum votes, at most `max`, each in the order of the voter set. */
+/** Returns the first `max` groups without a voting quorum, each in the order of `voters`. */
 export function groupsWithout(
   { voters, replicas, quorum }: Division,
   votes: readonly boolean[],
@@ -44,7 +44,7 @@ export function groupsWithout(
   return found;
 }
 
-/** In how many ways `count` can be taken out of `all`. */
+/** Returns the binomial coefficient: the number of ways to choose `count` items out of `all`. */
 function choose(all: number, count: number): number {
   if (count < 0 || count > all) return 0;
   let ways = 1;

@@ -1,6 +1,7 @@
 /**
- * A peer is ready while a quorum of voters votes. A voter must also vote itself, because a rolling
- * restart waits for `ready` before it stops the next voter.
+ * Tracks whether the peer is ready, and warns while it has no quorum. A peer is ready while a
+ * quorum of voters is voting. A voter must also be voting itself, because a rolling update waits
+ * for `ready` before it stops the next voter.
  */
 
 import { votersForAll } from '../../protocol/model/groups.ts';
@@ -12,34 +13,37 @@ import { noQuorumWarning } from '../events/warnings.ts';
 import { signalIn } from '../options/checks.ts';
 import { Waiters } from '../runtime/wait.ts';
 
-/** What a peer needs to be ready. */
+/** The conditions for readiness. */
 interface Needs {
-  /** A quorum of voters votes, for every name. */
+  /** Whether a quorum is voting for every lock name. */
   readonly quorum: boolean;
-  /** This peer votes, or is no voter. */
+  /** Whether this peer is voting, or is not a voter. */
   readonly ownVote: boolean;
-  /** This peer can write its state file, or has none. */
+  /** Whether this peer can write its state file, or has none. */
   readonly stateFile: boolean;
-  /** This peer has copied the records that it forgot, so the next voter may restart (14.5). */
+  /** Whether this peer has copied the records, so that the next voter may restart (rule 14.5). */
   readonly records: boolean;
-  /** With `discover`: the mesh has had all its voters since this peer came (rule 13.11). */
+  /** With `discover`, whether the mesh has been settled since this peer joined (rule 13.11). */
   readonly settled: boolean;
 }
 
-/** What can explain that a peer is not ready. */
+/** The information needed to explain why a peer is not ready. */
 export interface Causes {
   /** All voters, as this peer sees them now. */
   readonly voters: () => readonly VoterView[];
-  /** Where this peer listens; `''` while the server that it shares does not listen. */
+  /** The listener's URL, or `''` while a shared server is not listening. */
   readonly url: () => string | null;
-  /** What discovery waits for, or why the mesh options block this peer; otherwise `null`. */
+  /** What discovery is waiting for, or why the mesh options block this peer; otherwise `null`. */
   readonly whyNoMesh: () => string | null;
 }
 
-/** Only time counts, not failed calls, so a service that retries does not fill its log. */
+/** Delays between warnings. Failed calls trigger none, so retries do not flood the log. */
 const warnAfterMs = [2_500, 60_000, 600_000] as const;
 
-/** Many processes may start at once on one host. Discovery warns of real faults much earlier. */
+/**
+ * Delay before the first warning in single-host mode, where many processes may start concurrently.
+ * Discovery warns about real faults much earlier.
+ */
 const singleHostStartMs = 30_000;
 
 export class Readiness {
@@ -50,7 +54,7 @@ export class Readiness {
   #isReady = false;
   #wasReady = false;
   #hasFailed = false;
-  /** Runs while the quorum is missing. */
+  /** Repeats the warning while there is no quorum. */
   #reminder: Reminder | null = null;
   #warnedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -70,15 +74,15 @@ export class Readiness {
     return !this.#needs.records;
   }
 
-  /** Whether the peer only waits for a settled mesh. */
+  /** Whether the peer is only waiting for the mesh to settle. */
   get isSettling(): boolean {
     const { ownVote, quorum, records, settled } = this.#needs;
     return quorum && ownVote && records && !settled;
   }
 
   /**
-   * The needs are reported, and not read from the core. One step of the core may change several,
-   * and `ready` must follow the events of its causes.
+   * Updates the conditions. They are passed in rather than read from the core, because one step may
+   * change several, and `ready` must be emitted after the events that caused it.
    */
   set(changed: Partial<Needs>): void {
     this.#needs = { ...this.#needs, ...changed };
@@ -94,7 +98,10 @@ export class Readiness {
     this.#context.emitter.emit(isReady ? 'ready' : 'unready');
   }
 
-  /** The voters may have changed. A member needs no vote, even if it was a voter in recovery. */
+  /**
+   * Called when the voters may have changed. A member need not vote, even if it was just a voter in
+   * recovery.
+   */
   onVoters(): void {
     const { mesh, options } = this.#context;
     if (!mesh.voters.includes(options.id)) this.set({ ownVote: true });
@@ -108,7 +115,8 @@ export class Readiness {
   }
 
   /**
-   * Rejects with the error of `fail`, or with the reason of `options.signal` and an added cause.
+   * Resolves once the peer is ready. Rejects with the error passed to `fail`, or with the reason of
+   * `options.signal` and an added cause.
    *
    * @throws `TypeError` for invalid options
    */
@@ -117,7 +125,7 @@ export class Readiness {
     if (signal?.aborted === true) return Promise.reject(signal.reason);
     if (this.#isReady) return Promise.resolve();
     return this.#waiters.wait(signal).catch((reason: unknown) => {
-      // The peer takes locks, so a timeout that suffices for that must not fail.
+      // The peer can already acquire locks, so a timeout while the mesh settles is not an error.
       if (reason === signal?.reason && this.isSettling) return;
       this.#explain(reason);
       throw reason;
@@ -128,7 +136,7 @@ export class Readiness {
     if (this.#reminder !== null || this.#hasFailed) return;
     const { runtime } = this.#context;
     const [firstMs, ...later] = warnAfterMs;
-    // A flapping quorum causes no more lines than a missing quorum.
+    // Delay the warning, so that a flapping quorum logs no more often than a missing one.
     const quietMs = Math.max(
       firstMs,
       quietMsMin,
@@ -143,7 +151,7 @@ export class Readiness {
     reminder?.cancel();
     if (!reminder?.hasReported || this.#hasFailed) return;
     const absence = `There was no quorum for ${describeMs(reminder.lastedMs)}`;
-    // A log that shows the warning also shows this line, because both have the same level.
+    // Use the warning's level, so that any log that shows the warning also shows this line.
     this.#context.log.write('warn', `Locks can now be granted. ${absence}.`);
   }
 
@@ -152,13 +160,13 @@ export class Readiness {
     const { quorum } = mesh.options;
     this.#warnedAtMs = runtime.monotonic();
     const isFirst = !this.#wasReady && !this.#awaitsServer;
-    // The advice about single voters is for fixed voters, unless the cause has its own.
+    // Suggest per-voter fixes only with fixed voters, and only if the cause has no fix of its own.
     const hasAdvice = options.discovery !== null || this.#causes.whyNoMesh() !== null;
     const voters = hasAdvice ? [] : this.#causes.voters();
     warner.warn(noQuorumWarning({ why: this.#whyNot(), voters, quorum, isFirst }));
   }
 
-  /** Whether the shared HTTP server does not listen yet. */
+  /** Whether the shared HTTP server is not listening yet. */
   get #awaitsServer(): boolean {
     return !this.#wasReady && this.#causes.url() === '';
   }

@@ -1,6 +1,7 @@
 /**
- * Logs each step of a rollout, and warns if it lasts. The core reports no wish of another peer, so
- * this file looks once a second, but only while the mesh differs from the options of this peer.
+ * Logs the progress of a rolling update that changes the mesh options, and warns if it stalls. The
+ * core has no output for other peers' desired configurations, so this file polls once a second, but
+ * only while the mesh differs from this peer's options.
  */
 
 import type { WishView } from '../../protocol/change/fixed-ids.ts';
@@ -15,7 +16,7 @@ import { differencesOfWish, type RolloutSources, rolloutOf } from './rollout.ts'
 
 const lookEveryMs = 1_000;
 
-/** A restart of one voter can block a peer for a short time. A slow rollout takes minutes. */
+/** Restarting one voter can block a peer briefly, and a slow rolling update takes minutes. */
 const warnAfterMs = { blocking: 30_000, other: 600_000 } as const;
 
 export class RolloutWatch {
@@ -23,11 +24,11 @@ export class RolloutWatch {
   readonly #view: () => WishView | null;
   #timer: Timer | undefined;
   #wasInForce = false;
-  /** The voters of the last state that was founded. */
+  /** The voters in the most recent bootstrapped state. */
   #voters: readonly PeerId[] = [];
   readonly #removed = new Set<PeerId>();
   #logged: string | null = null;
-  /** The present wait. One that begins or ceases to block the peer is a new wait. */
+  /** The current wait. A new one begins whenever `blocking` changes. */
   #wait: { readonly blocking: boolean; readonly reminder: Reminder } | null = null;
 
   constructor(context: SharedContext, view: () => WishView | null) {
@@ -40,14 +41,14 @@ export class RolloutWatch {
     return sources && rolloutOf(sources);
   }
 
-  /** Why the options keep this peer from working, as the end of a sentence; otherwise `null`. */
+  /** Returns why the mesh options block this peer, as a clause to end a sentence, or `null`. */
   whyBlocked(): string | null {
     const status = this.status();
     if (!status?.blocking) return null;
     return status.message.charAt(0).toLowerCase() + status.message.slice(1, -1);
   }
 
-  /** The state of the mesh or of a voter has changed. */
+  /** Called when the state of the mesh or of a voter changes. */
   onNews(): void {
     const sources = this.#sources();
     if (sources === null) return;
@@ -57,7 +58,7 @@ export class RolloutWatch {
       this.#wasInForce ||= !differs;
       for (const voter of this.#voters) this.#removed.add(voter);
       for (const voter of configuration.voters) this.#removed.delete(voter);
-      // No removed voter runs now. If one of these ids returns, it may be an added voter.
+      // Without members, no removed voter is left. An ID that returns may be a newly added voter.
       if (!configuration.members) this.#removed.clear();
       this.#voters = configuration.voters;
     }
@@ -96,7 +97,7 @@ export class RolloutWatch {
     const { runtime, warner } = this.#context;
     return new Reminder(runtime, [warnAfterMs[blocking ? 'blocking' : 'other']], (lastedMs) => {
       const status = this.status();
-      // The wait may have ended since the last look.
+      // The wait may have ended since the last poll.
       if (status?.blocking !== blocking) return;
       const message = `${status.message} This peer has been waiting for ${describeMs(lastedMs)}.`;
       warner.warn({ type: 'mesh-options', message });

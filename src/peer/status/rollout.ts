@@ -1,4 +1,4 @@
-/** Finds out why the mesh options of a peer with fixed voters are not in force (section 16). */
+/** With fixed voters, explains why a peer's mesh options are not in force (protocol section 16). */
 
 import type { WishView } from '../../protocol/change/fixed-ids.ts';
 import type { StartWait } from '../../protocol/change/start.ts';
@@ -13,15 +13,15 @@ export interface RolloutSources {
   readonly id: PeerId;
   readonly view: WishView;
   readonly state: MeshState;
-  /** Whether the options of this peer were in force at some time since its start. */
+  /** Whether this peer's options have been in force at any time since it started. */
   readonly wasInForce: boolean;
-  /** The peers that a change has removed from the voters. */
+  /** The former voters that a configuration change has removed. */
   readonly removed: ReadonlySet<PeerId>;
 }
 
 type Finding = Pick<RolloutStatus, 'code' | 'waitingFor' | 'blocking'> & {
   readonly differences?: readonly OptionDifference[];
-  /** The peers that the sentences are about, if that is not this peer. */
+  /** The peers that the message describes. Defaults to this peer. */
   readonly peers?: readonly PeerId[];
 };
 
@@ -38,7 +38,10 @@ export function rolloutOf(sources: RolloutSources): RolloutStatus | null {
   return { ...status, message: `${text.what} ${text.why} ${text.mend}` };
 }
 
-/** `members` does not count if the mesh has turned it on by itself (rules 16.1, 16.10). */
+/**
+ * Returns how this peer's desired configuration differs from the one in force. Ignores `members` if
+ * the mesh enabled it automatically (rules 16.1 and 16.10).
+ */
 export function differencesOfWish({ id, state, view }: RolloutSources): OptionDifference[] {
   const { wish, wishes } = view;
   const isWished = [...wishes].some(([peer, { members, voters }]) => {
@@ -48,7 +51,7 @@ export function differencesOfWish({ id, state, view }: RolloutSources): OptionDi
   return differencesOf(wish, { ...state.configuration, members });
 }
 
-/** What keeps this peer from voting, or from taking locks. */
+/** Returns what prevents this peer from voting or acquiring locks, if anything. */
 function findBlock(sources: RolloutSources, ofWish: readonly OptionDifference[]): Finding | null {
   const { id, state, view } = sources;
   const { reason, peers } = foreseenWait(sources) ?? { reason: 'lease', peers: [] };
@@ -63,7 +66,7 @@ function findBlock(sources: RolloutSources, ofWish: readonly OptionDifference[])
   }
   if (reason === 'old-voters') return { ...block, code: 'lost-voters' };
   if (reason === 'running-voters') return { ...block, code: reason };
-  // Without a difference, this is an ordinary missing quorum.
+  // If the options do not differ, this is an ordinary missing quorum.
   if (reason === 'start-quorum' && ofWish.length > 0 && state.configuration.voters.includes(id)) {
     return { ...block, code: reason };
   }
@@ -72,7 +75,10 @@ function findBlock(sources: RolloutSources, ofWish: readonly OptionDifference[])
   return { code, waitingFor: view.exclusion.peers, blocking: true };
 }
 
-/** The core looks at the wishes only after its lease. But time alone does not end a mixed start. */
+/**
+ * Returns what a starting peer is waiting for, anticipating conflicting desired configurations. The
+ * core compares them only after the recovery lease, but waiting does not resolve a conflict.
+ */
 function foreseenWait({ state, view }: RolloutSources): StartWait | null {
   const { start, wish, wishes } = view;
   if (start?.reason !== 'lease' || isFounded(state)) return start;
@@ -88,7 +94,7 @@ const codes: Record<Exclude<Obstacle['reason'], 'absent'>, RolloutCode> = {
   'too-many-voters': 'two-steps',
 };
 
-/** What the operator still has to do, while this peer works. */
+/** Returns what the operator still has to do, in the cases that do not block this peer. */
 function findWait(sources: RolloutSources, ofWish: readonly OptionDifference[]): Finding | null {
   const { id, removed, state, view, wasInForce } = sources;
   const { obstacle, outsiders } = view;

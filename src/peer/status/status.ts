@@ -22,7 +22,7 @@ import type { CurrentMesh } from '../options/current-mesh.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
 import { countGroups, groupsWithout } from './group-counts.ts';
 
-/** The most groups without a quorum that a status names. */
+/** Maximum number of groups without a quorum that a status lists. */
 const withoutMax = 100;
 
 export interface ViewSources {
@@ -92,7 +92,7 @@ export function describeHealth(
 
 interface Waits {
   readonly isCopying: boolean;
-  /** Set if the peer waits only for discovery (rule 13.11). */
+  /** The explanation, if the peer is only waiting for the mesh to settle (rule 13.11). */
   readonly whyUnsettled: string | undefined;
 }
 
@@ -113,7 +113,7 @@ function whyUnready(sources: ViewSources, { isCopying, whyUnsettled }: Waits): s
 
 const ofOptions = 'the peers have different mesh-wide options';
 
-/** All voters, sorted by id. */
+/** Describes all voters, sorted by ID. */
 export function viewVoters(sources: ViewSources): readonly VoterView[] {
   const links = sources.driver.linkStatus();
   const { quorum, voters } = sources.mesh.options;
@@ -123,7 +123,8 @@ export function viewVoters(sources: ViewSources): readonly VoterView[] {
     const link = linkTo(id, links);
     const status = describeVoter(id, link, sources);
     const leftMs = status.state === 'recovering' ? recoveryLeftMs(link, sources) : null;
-    // After its lease, a voter waits for others (rule 16.5). Then those are the ones to check.
+    // A voter whose recovery lease has passed is waiting for other voters (rule 16.5). It is not
+    // overdue while too few are reachable, because those are the ones to check.
     const isOverdue = leftMs !== null && leftMs < -recoverySlackMs && isQuorumLinked;
     const votesInMs = leftMs === null || isOverdue ? null : Math.max(0, leftMs);
     const fault = link?.state === 'down' ? link.cause?.code : undefined;
@@ -148,24 +149,27 @@ function whyNoVote(voter: VoterStatus, { driver, durable, wallMs }: ViewSources)
     : 'recovering from a restart';
 }
 
-/** The longest remaining lease of a recovery (rule 7.3); `null` if the voter waits for more. */
+/**
+ * Returns the maximum time left in a voter's recovery lease (rule 7.3), or `null` if the voter is
+ * waiting for something else too.
+ */
 function recoveryLeftMs(
   link: LinkStatus | undefined,
   { driver, durable, nowMs, mesh, rollout }: ViewSources,
 ): number | null {
-  // The other voters in recovery probably wait for the same reason (rules 7.7, 16.6, 16.7).
+  // Other recovering voters are probably waiting for the same reason (rules 7.7, 16.6 and 16.7).
   if (driver.givesWay || rollout?.blocking) return null;
   const view = driver.node.wishView;
   if (link === undefined) {
     if (durable.fault !== null || durable.setBackFrom !== undefined) return null;
     return (view?.leaseEndsAt ?? driver.startedMs + mesh.options.leaseMs) - nowMs;
   }
-  // Another voter started no later than its link. It waits for the longest lease that it knows.
+  // A remote voter started before its link came up, and waits for the longest lease it knows.
   const leases = [mesh.options, mesh.state.target, view?.wishes.get(link.peer)];
   return link.sinceMs + Math.max(...leases.map((options) => options?.leaseMs ?? 0)) - nowMs;
 }
 
-/** By how much a recovery may seem too long, since clocks differ and messages take time. */
+/** Tolerance before a recovery counts as overdue, to allow for clock drift and message delays. */
 const recoverySlackMs = 1_000;
 
 function describeGroups(sources: StatusSources): GroupsStatus {
@@ -176,12 +180,12 @@ function describeGroups(sources: StatusSources): GroupsStatus {
   return { count: all, quorate, without };
 }
 
-/** The word for a voter's state outside of the core. */
+/** Converts the core's voter state to its public name. */
 export function publicState(state: CoreVoterState): VoterState {
   return state === 'unlinked' ? 'unreachable' : state;
 }
 
-/** The core does not know that a state file cannot be written. */
+/** Returns a voter's state, allowing for an unwritable state file, which the core cannot see. */
 function stateOf(voter: PeerId, { driver, durable, options }: ViewSources): VoterState {
   const state = publicState(driver.voterState(voter));
   return voter === options.id && durable.fault !== null && state === 'voting'
@@ -211,12 +215,12 @@ function describeVoter(
   };
 }
 
-/** Why the state file or the options keep this voter from voting. */
+/** Returns why the state file or the mesh options prevent this peer from voting, or `null`. */
 function ownReason(state: VoterState, { durable, rollout }: ViewSources): string | null {
   return durable.fault?.message ?? (state !== 'voting' && rollout?.blocking ? ofOptions : null);
 }
 
-/** Why a voter is unreachable. */
+/** Returns why a voter is unreachable. */
 function reasonOf(link: LinkStatus | undefined, { mesh, options }: ViewSources): string {
   if (link === undefined) return 'never connected';
   if (link.state !== 'up') {
@@ -224,6 +228,6 @@ function reasonOf(link: LinkStatus | undefined, { mesh, options }: ViewSources):
   }
   const { members, voters } = mesh.options;
   const isAdmitted = members || voters.includes(options.id);
-  // An admitted peer only waits for the voter's greeting (rule 16.10).
+  // An admitted peer is only waiting for the voter's HELLO (rule 16.10).
   return isAdmitted ? 'just connected' : 'connected, but the mesh has not admitted this peer yet';
 }
