@@ -1,6 +1,6 @@
 /**
- * Takes the values of records out of a step, because a result of `runOnce` may be a secret. The
- * core uses only the length of a value, so the step can still be replayed.
+ * Masks record values in traced steps, because a `runOnce` result may be a secret. The core uses
+ * only a value's length, so the steps can still be replayed.
  */
 
 import type { Input } from '../../protocol/model/input.ts';

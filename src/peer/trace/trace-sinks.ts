@@ -26,12 +26,12 @@ export async function openSink(
 }
 
 async function openFile(path: string, limits: TraceLimits): Promise<TraceSink> {
-  // The trace shows names and their holders, so only the owner of the file may read it.
+  // The trace reveals lock names and holders, so only the file's owner may read it.
   const file = createWriteStream(path, { flags: 'a', mode: 0o600 });
   try {
     await once(file, 'open');
     const { size } = await stat(path);
-    // End any unfinished line of an earlier process, and mark it with an empty line.
+    // Terminate any partial line left by an earlier process, and add an empty line as a marker.
     if (size > 0) file.write('\n\n');
     return new StreamSink(file, limits, limits.traceFileBytesMax - size);
   } catch (error) {
@@ -53,7 +53,7 @@ class FunctionSink implements TraceSink {
   take(record: TraceRecord): void {
     try {
       const result = this.#listener(record);
-      // No other code awaits the promise of an async listener.
+      // Nothing else awaits an async listener, so handle its rejection here.
       if (types.isPromise(result)) result.catch((error: unknown) => this.onTrouble(error));
     } catch (error) {
       this.onTrouble(error);
@@ -63,7 +63,7 @@ class FunctionSink implements TraceSink {
   async close(): Promise<void> {}
 }
 
-/** Writes lines of JSON, until the first error of the stream. */
+/** Writes one line of JSON per record, and stops at the stream's first error. */
 class StreamSink implements TraceSink {
   onTrouble: (error: unknown) => void = () => {};
   readonly #stream: Writable;
@@ -74,13 +74,13 @@ class StreamSink implements TraceSink {
   #isOpen = true;
   #isBehind = false;
 
-  /** @param bytesLeft how much a file of ours may still grow */
+  /** @param bytesLeft how much the file may still grow. Passed only if this module opened it */
   constructor(stream: Writable, limits: TraceLimits, bytesLeft?: number) {
     this.#stream = stream;
     this.#backlogBytesMax = limits.traceBacklogBytesMax;
     this.#isOwn = bytesLeft !== undefined;
     this.#bytesLeft = bytesLeft ?? Number.POSITIVE_INFINITY;
-    // Stays after the close, because an error without a listener would end the process.
+    // Keep this listener after `close`, because an unhandled error would crash the process.
     stream.on('error', (error) => this.#giveUp(error));
   }
 
@@ -102,7 +102,7 @@ class StreamSink implements TraceSink {
     const wasOpen = this.#isOpen;
     this.#isOpen = false;
     if (!this.#isOwn) return;
-    // A file that has failed is closed already.
+    // A file stream that has failed is already closed.
     if (!wasOpen && this.#stream.destroyed) return;
     await new Promise<void>((resolve) => {
       this.#stream.once('close', () => resolve());

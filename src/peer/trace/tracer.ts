@@ -1,6 +1,4 @@
-/**
- * Records each step of a peer's cores in a sink.
- */
+/** Writes a trace record to a sink for the start, each step and the end of a peer's cores. */
 
 import type { Time } from '../../protocol/model/input.ts';
 import { coreVersion } from '../../protocol/wire/version.ts';
@@ -16,16 +14,17 @@ import type {
 import { hideInInput, hideInOutput } from './hide-records.ts';
 
 /**
- * Raise this if the format changes, and keep reading the older formats. Formats 1 and 2 have the
- * same fields, and format 3 adds inputs, outputs and messages. If the core answers an input in
- * another way, raise `coreVersion` instead: then stored traces are not replayed.
+ * The trace format version. Increment it when the format changes, and keep supporting the older
+ * formats. Formats 1 and 2 have the same fields, and format 3 adds inputs, outputs and messages. If
+ * the core's response to an input changes, increment `coreVersion` instead, so that stored traces
+ * are not replayed.
  */
 export const traceVersion = 3;
 
 export interface TraceSink {
-  /** Receives the errors of the sink. The code that runs the peer sets it. */
+  /** Callback for the sink's errors, set by the code that runs the peer. */
   onTrouble: (error: unknown) => void;
-  /** Never throws, and never waits. */
+  /** Writes or drops a record. Never throws or blocks. */
   take(record: TraceRecord): void;
   /** Resolves once all records are written. Never rejects. */
   close(): Promise<void>;
@@ -33,7 +32,7 @@ export interface TraceSink {
 
 export class Tracer implements StepWatcher {
   readonly #sink: TraceSink;
-  /** The number of records of each running core. */
+  /** The number of records so far for each running core. */
   readonly #counts = new Map<WatchedCore, number>();
 
   constructor(sink: TraceSink) {
