@@ -1,7 +1,7 @@
 /**
- * What fast-check.ts and vitest.ts need from the simulator. In the package, these two are ES
- * modules and the rest is CommonJS. They import only this module, so they share classes and state
- * with `lockmesh` and `lockmesh/sim`. See scripts/bundle.js.
+ * Re-exports what fast-check.ts and vitest.ts need from the simulator. In the package, those two
+ * are ES modules and the rest is CommonJS. They import only this module, so that they share classes
+ * and state with `lockmesh` and `lockmesh/sim`. See scripts/bundle.js.
  */
 
 export type { Lock } from '../peer/api/lock.ts';

@@ -1,24 +1,24 @@
 /**
- * The place of a call in the user's code. It is captured at the call and parsed only on demand,
- * because most places are never read.
+ * Finds the source location of a call in the user's code. The stack is captured at the call but
+ * parsed only on demand, because most locations are never read.
  */
 
 import { isAbsolute, normalize, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** The library's own files. This one is one folder deep, both in `src` and in the package. */
+/** The library's root directory. This file is one level below it, in `src` and in the package. */
 const own = fileURLToPath(new URL('../', import.meta.url));
 
-/** A place in the calling code, unread. */
+/** A lazily parsed location in the calling code. */
 export interface CallSite {
-  /** `test/orders.test.ts:12:5`, from the working directory; `an unknown location` without one. */
+  /** Returns a relative location such as `test/orders.test.ts:12:5`, or `an unknown location`. */
   toString(): string;
 }
 
 /**
- * Where the function that calls this one was called from, outside of this library.
+ * Captures the nearest location on the current stack that is outside this library.
  *
- * @param framesMax how many calls away that is at most: each costs
+ * @param framesMax maximum number of stack frames to capture. Each frame takes time
  */
 export function callSite(framesMax: number): CallSite {
   const before = Error.stackTraceLimit;
@@ -26,25 +26,25 @@ export function callSite(framesMax: number): CallSite {
   const trace: { stack?: unknown } = {};
   Error.captureStackTrace(trace, callSite);
   Error.stackTraceLimit = before;
-  // On Windows, vitest writes the paths of a stack with forward slashes.
+  // On Windows, vitest writes stack paths with forward slashes.
   const isOwn = (path: string): boolean => normalize(path).startsWith(own);
   return { toString: () => firstPlace(trace.stack, isOwn) ?? 'an unknown location' };
 }
 
-/** `at f (file:1:2)`, `at async file:1:2`; what has no line, such as `Array.map`, has no match. */
+/** Matches `at f (file:1:2)` and `at async file:1:2`, but no frame without a line number. */
 const frame = /^\s*at (?:async )?(?:.+? \()?(.+:\d+:\d+)\)?$/;
 
 /**
- * The first place in a file that is neither Node's nor among those to pass over: `src/a.ts:1:2`,
- * from the working directory.
+ * Returns the first location in `stack` that is neither in Node nor skipped, such as
+ * `src/a.ts:1:2`, relative to the working directory.
  *
- * @param isPassedOver is asked with the full path
+ * @param isPassedOver receives a frame's full path, and returns whether to skip the frame
  */
 export function firstPlace(
   stack: unknown,
   isPassedOver: (path: string) => boolean = () => false,
 ): string | null {
-  // Who has set `Error.prepareStackTrace` may have made something else of it.
+  // With a custom `Error.prepareStackTrace`, the stack may not be a string.
   const lines = typeof stack === 'string' ? stack.split('\n') : [];
   for (const line of lines) {
     const place = frame.exec(line)?.[1];

@@ -1,6 +1,6 @@
 /**
- * A core answers each claim at most once, and never after its release. It grants its conflicting
- * claims in the order of the calls (protocol.md, section 1, *Order*).
+ * Checks that a core reports each claim's outcome at most once, and never after its release. A core
+ * must also grant its conflicting claims in call order (protocol section 1, *Fairness*).
  */
 
 import type { RoundNumber } from '../../protocol/model/ids.ts';
@@ -10,7 +10,10 @@ import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
-/** With several groups of voters, an older claim may get its quorum later (rule 10.3). */
+/**
+ * Returns whether the older claim began its round only after the newer one was requested. With
+ * several voter groups, an older claim may get its quorum later (rule 10.3).
+ */
 function beganLater(older: Claim, { core, askedIn }: Claim): boolean {
   return (
     older.preparedIn > askedIn && core.meshesSince(older.askedIn).some((mesh) => mesh.isDivided)

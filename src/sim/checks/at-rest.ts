@@ -1,6 +1,7 @@
 /**
- * After all faults and claims have ended, no core keeps an entry or a round. Each process has at
- * most one timer, each pair has one connection, and all peers agree on which voters vote.
+ * Checks that the mesh is idle once all faults and claims have ended. No core may keep an entry or
+ * a round, each process has at most one timer apart from discovery's, each linked pair has one
+ * connection, and all peers agree on which voters are voting.
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
@@ -13,7 +14,7 @@ import { describeClaim, describeCore } from './wording.ts';
 const notIdle = 'the mesh should be idle, but';
 
 export class AtRest extends Checker {
-  /** By core and peer: when the core last closed their link as silent, in true time. */
+  /** When each core last closed its link to each peer as unresponsive, in virtual time. */
   readonly #silent = new WeakMap<CoreView, Map<PeerId, number>>();
 
   watch(model: MeshModel): void {
@@ -55,7 +56,7 @@ export class AtRest extends Checker {
 
   #checkProcess(host: Host): void {
     const { timerCount } = host.process;
-    // Discovery has its own timer, and one for each dial: it asks departed instances for a while.
+    // Discovery has a timer, plus one per dial. It keeps dialing exited instances for a while.
     const dialCount = this.model.world.network.dialCountOf(host.process);
     if (timerCount > (host.instance === null ? 1 : 2 + dialCount))
       this.violate(`${notIdle} ${host.name} still has ${timerCount} active timers`);
@@ -67,7 +68,7 @@ export class AtRest extends Checker {
     );
   }
 
-  /** Both ends of each link agree that it exists, and no other connection is open. */
+  /** Checks that both ends of each link know about it, and that no other connection is open. */
   #checkLinks(cores: readonly CoreView[]): void {
     let links = 0;
     let isComplete = true;
@@ -82,7 +83,7 @@ export class AtRest extends Checker {
       }
     }
     const { openCount } = this.model.world.network;
-    // A pair without a link may have a connection in its handshake.
+    // A pair without a link may have a connection that is still in its handshake.
     if (openCount === links / 2 || (openCount > links / 2 && !isComplete)) return;
     this.violate(
       `${notIdle} it has ${openCount} open connections instead of ${links / 2} ` +
@@ -112,8 +113,9 @@ export class AtRest extends Checker {
   }
 
   /**
-   * Whether `core` closed its link to `other` as silent so recently that `other` may not know yet.
-   * If messages take a tenth of a lease, a healthy pair is sometimes silent for half a lease.
+   * Returns whether `core` closed its link to `other` as unresponsive so recently that `other` may
+   * not know yet. If messages take a tenth of a lease, even a healthy link can go half a lease
+   * without traffic.
    */
   #hasJustLeft(core: CoreView, other: CoreView): boolean {
     const leftAtMs = this.#silent.get(core)?.get(other.core.peer);

@@ -1,6 +1,6 @@
 /**
- * Four things are bounded: the state of a core, the rounds that a vote waits for, the rate of empty
- * frames, and the steps at one instant.
+ * Checks four limits: the size of a core's state, the number of rounds that a vote waits for, the
+ * rate of empty frames, and the number of steps at one instant.
  */
 
 import type { NodeSizes } from '../../protocol/node.ts';
@@ -9,10 +9,10 @@ import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 
-/** The sizes of a core are checked once in this many steps. */
+/** Number of steps between size checks. */
 const lookSteps = 64;
 
-/** No burst has this many steps at one instant of true time, so it is an endless loop. */
+/** Number of steps at one instant that indicates an infinite loop. No real burst has this many. */
 const stepsAtOnceMax = 500_000;
 
 export class Bounds extends Checker {
@@ -76,7 +76,7 @@ export class Bounds extends Checker {
     this.violate(`${describeCore(core)} is tracking ${size} ${what}, but the limit is ${most}`);
   }
 
-  /** An empty frame is allowed only after an idle time, or if an echo is due (rule 6.2). */
+  /** Checks that an empty frame is sent only on an idle link, or if an echo is due (rule 6.2). */
   #onKeptAlive(core: CoreView, { peer, sentAt, echoed, receivedStamp }: LinkView): void {
     const silentMs = core.time.now - sentAt;
     const dueMs = Math.min(Math.floor(core.mesh.leaseMs / 6), 3_000);

@@ -1,6 +1,6 @@
 /**
- * A core carries only the valid locks of the previous core, and changes none (rule 13.17). A lock
- * is an orphan only if its old mesh has too few running voters left for a quorum (rule 13.21).
+ * Checks that a core carries over only the previous core's valid locks, unchanged (rule 13.17). A
+ * lock may be an orphan only if its old mesh has too few running voters for a quorum (rule 13.21).
  */
 
 import type { ClaimId, PeerId } from '../../protocol/model/ids.ts';
@@ -9,13 +9,13 @@ import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeNames } from './wording.ts';
 
-/** The times of a real clock have fractions. */
+/** Tolerance for rounding errors, because real clocks report fractional times. */
 const roundingMs = 0.001;
 
 export class Carry extends Checker {
-  /** The claims that the last core of each process had at its end. */
+  /** The claims that each process's previous core had when it stopped. */
   readonly #left = new WeakMap<CoreView['process'], Map<ClaimId, Claim>>();
-  /** Those whose `validForMs` is of that core's last step. */
+  /** The claims whose `validForMs` was measured in that core's last step. */
   readonly #measured = new WeakSet<Claim>();
   readonly #processes = new Map<PeerId, CoreView['process']>();
 
@@ -23,7 +23,8 @@ export class Carry extends Checker {
     model.begun.push(({ core, process }) => this.#processes.set(core.peer, process));
     model.gone.push(({ claims, looks, process, steppedUs }) => {
       for (const claim of looks.after) this.#measured.add(claim);
-      // Each step ends the invalid claims. The check `lost-is-final` sees to that.
+      // The claims are known to be valid only if the core has just run a step. Each step ends the
+      // invalid ones, which the `lost-is-final` check verifies.
       this.#left.set(process, new Map(steppedUs === model.world.kernel.nowUs ? claims : []));
     });
     model.carried.push((claim, _token, isOrphan) => {

@@ -1,4 +1,4 @@
-/** The goals of a mesh that changes its configuration (protocol.md, section 12). */
+/** Detects the simulation's coverage goals for configuration changes (protocol section 12). */
 
 import type { MeshOptions } from '../../protocol/model/configuration.ts';
 import type { CoreView } from '../model/core-view.ts';

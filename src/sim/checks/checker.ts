@@ -1,4 +1,4 @@
-/** A checker listens to the model (mesh-model.ts), and reports violations of one guarantee. */
+/** The base class for checkers, which each watch the mesh model for violations of one guarantee. */
 
 import { printable } from '../../peer/api/printable.ts';
 import type { MeshModel } from '../model/mesh-model.ts';

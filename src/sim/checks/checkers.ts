@@ -1,4 +1,4 @@
-/** The list of the checks of guarantees (protocol.md, section 1). */
+/** Lists and starts the checkers for the protocol's guarantees (protocol section 1). */
 
 import type { MeshModel } from '../model/mesh-model.ts';
 import { Answers } from './answers.ts';
@@ -17,7 +17,7 @@ import { Takeover } from './takeover.ts';
 import { Tokens } from './tokens.ts';
 import { ToldFirst } from './told-first.ts';
 
-/** By name, in the order in which they see each event. The judge adds `circles`. */
+/** The checkers by name, in the order in which they receive events. `circles` starts separately. */
 const checkers = {
   exclusion: Exclusion,
   'told-first': ToldFirst,
@@ -46,7 +46,7 @@ export function startCheckers(
   }
 }
 
-/** The key of further checks, in the options of `runSim` and `checkTrace`. It is not public. */
+/** The private option key for passing additional checks to `runSim` and `checkTrace`. */
 export const moreChecks: unique symbol = Symbol('moreChecks');
 
 export type StartChecks = (model: MeshModel, onViolation: OnViolation) => void;
@@ -55,12 +55,12 @@ export function moreChecksOf(options: object): StartChecks | undefined {
   return Reflect.get(options, moreChecks);
 }
 
-/** The name of each check that a release has had. Programs may still name any of them. */
+/** Every check name from any release, because programs may still pass any of them. */
 export const checkNames: readonly string[] = [
   ...Object.keys(checkers),
   'circles',
   'replay',
-  // The package no longer has these checks of single rules.
+  // These per-rule checks are not part of the package.
   'contention',
   'epochs',
   'floors',

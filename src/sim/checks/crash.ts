@@ -1,4 +1,4 @@
-/** No peer has an internal error. */
+/** Checks that no peer fails with an internal error. */
 
 import { InternalError } from '../../peer/api/errors.ts';
 import { isError } from '../../peer/api/words.ts';

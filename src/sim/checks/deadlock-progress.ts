@@ -1,7 +1,7 @@
 /**
- * A deadlock ends in time, if no fault is active. Its youngest claim probes within one
- * `deadlockProbeAfter`, and again if the voters did not know the whole cycle yet (rule 9.1). The
- * probe then takes two messages for each claim, twice around (rule 9.4).
+ * Checks that a deadlock is resolved in time while no fault is active. The youngest claim sends a
+ * probe within one `deadlockProbeAfter`, and another if the voters did not know the whole cycle yet
+ * (rule 9.1). The probe then needs two messages per claim, for each of two laps (rule 9.4).
  */
 
 import { conflicts } from '../../protocol/model/resources.ts';
@@ -13,13 +13,16 @@ import { slowestMs } from '../world/latency.ts';
 import { type OnViolation, Violation } from './checker.ts';
 import { describeClaim } from './wording.ts';
 
-/** The time between two searches for cycles. */
+/** Interval between searches for cycles. */
 const lookMs = 20;
 
 /** How late a timer may fire. */
 const timerMs = 2;
 
-/** With more claims that hold and wait, a probe may need further attempts (rule 9.3). */
+/**
+ * Maximum number of waiting claims whose callers hold locks. With more, a probe may need further
+ * attempts (rule 9.3), so the check is skipped.
+ */
 const boundMax = 16;
 
 interface ProgressSetup {
@@ -38,7 +41,7 @@ export function watchDeadlockProgress(setup: ProgressSetup, model: MeshModel): v
   const { isFaulty, maxClockDrift, onViolation } = setup;
   const first = [...world.hosts.values()];
   const spans = new ClaimSpans(model);
-  /** By the youngest claim. */
+  /** The current cycles, keyed by their youngest claim. */
   let cycles = new Map<ClaimSpan, Cycle>();
   let nextMs = 0;
   model.stepped.push(({ mesh: { limits } }) => {
@@ -46,12 +49,12 @@ export function watchDeadlockProgress(setup: ProgressSetup, model: MeshModel): v
     nextMs = world.nowMs + lookMs;
     const before = cycles;
     cycles = new Map();
-    // A full voter does not record further claims, and a probe looks behind 1,000 (rule 9.2).
+    // A full voter records no more claims, and a probe searches at most 1,000 rounds (rule 9.2).
     const claimsMax = Math.min(limits.waitersMax, limits.entriesMax, 1_000);
     if (spans.bound.size > boundMax || spans.all.size > claimsMax) return;
     const links = [...world.network.links()];
     const isBlocked = links.some(({ isHeld, tap }) => isHeld || tap !== null);
-    // Extra processes do not count, but the instances of a deployment do.
+    // Ignore hosts that were added later, unless they are instances of a deployment.
     const staying = [...world.hosts.values()].filter((host) => {
       return !host.isGone && (host.instance !== null || first.includes(host));
     });
@@ -75,7 +78,10 @@ export function watchDeadlockProgress(setup: ProgressSetup, model: MeshModel): v
   });
 }
 
-/** Whether all peers run promptly, have all their links, and are outside recovery and joint. */
+/**
+ * Returns whether all peers run without delays, are fully linked, and are neither in recovery nor
+ * in joint consensus.
+ */
 function areWell(hosts: readonly Host[], { present }: MeshModel): boolean {
   const cores = hosts.flatMap((host) => (host.isUp ? (present.get(host) ?? []) : []));
   if (cores.length < hosts.length) return false;
@@ -86,7 +92,7 @@ function areWell(hosts: readonly Host[], { present }: MeshModel): boolean {
   });
 }
 
-/** Whether the first core has a working link to the second. Two members need none. */
+/** Returns whether the first core has a working link to the second. Two members need none. */
 function areLinked({ isVoter, links, steps }: CoreView, { core, ...other }: CoreView): boolean {
   if (!isVoter && !other.isVoter) return true;
   const link = links.get(core.peer);
@@ -95,8 +101,8 @@ function areLinked({ isVoter, links, steps }: CoreView, { core, ...other }: Core
 }
 
 /**
- * The cycle in which `youngest` is the youngest claim, beginning with it; `null` if there is none.
- * The cycle includes the waiters in between that hold nothing.
+ * Returns the cycle whose youngest claim is `youngest`, starting with that claim, or `null`. The
+ * cycle includes intermediate waiters that hold no lock.
  */
 function cycleOf(youngest: ClaimSpan, spans: ClaimSpans): readonly ClaimSpan[] | null {
   const passed = new Set([youngest]);
@@ -118,7 +124,7 @@ function cycleOf(youngest: ClaimSpan, spans: ClaimSpans): readonly ClaimSpan[] |
 
 type Way = readonly ClaimSpan[];
 
-/** The held claims that block a waiter, each with the path of waiters that leads to it. */
+/** Returns the held claims that block a waiter, each with the path of waiters that leads to it. */
 function awaited(waiter: ClaimSpan, { all }: ClaimSpans): ReadonlyMap<ClaimSpan, Way> {
   const held = new Map<ClaimSpan, Way>();
   const before = new Map<ClaimSpan, Way>([[waiter, [waiter]]]);
@@ -137,7 +143,7 @@ function awaited(waiter: ClaimSpan, { all }: ClaimSpans): ReadonlyMap<ClaimSpan,
   return held;
 }
 
-/** Whether the caller of the second claim has declared that it holds the first claim. */
+/** Returns whether the second claim's caller has declared that it holds the first claim. */
 function isHeldBy({ claim }: ClaimSpan, { claim: { asked, core } }: ClaimSpan): boolean {
   return (
     claim.core === core && !asked.isGuess && asked.holding?.includes(claim.asked.claim) === true

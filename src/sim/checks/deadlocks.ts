@@ -1,7 +1,7 @@
 /**
- * A claim fails for a deadlock only if the cycle existed, at the end of the probe's first lap or
- * later. The failed claim is the youngest of the cycle, and its caller keeps its locks. No claim
- * forwards one attempt twice (rules 9.3 and 9.4).
+ * Checks that a claim fails with a deadlock error only if the cycle existed at or after the end of
+ * the probe's first lap. The failed claim must be the youngest in the cycle, its caller must keep
+ * its locks, and no claim may forward the same attempt twice (rules 9.3 and 9.4).
  */
 
 import { type PeerId, partsOf, type RoundNumber, roundId } from '../../protocol/model/ids.ts';
@@ -25,7 +25,7 @@ import { aroundAt, type Search, Searches, undecidedAt } from '../model/searches.
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
-/** A waiter that may be between a claim and a holder, as far as a voter knows. */
+/** A waiter that may be queued between a claim and a holder, as far as a voter knows. */
 interface Between extends Aged {
   readonly resources: readonly Resource[];
   readonly steals: boolean;
@@ -38,7 +38,7 @@ export class Deadlocks extends Checker {
     const what = `peer ${origin}, round ${round}, attempt ${attempt}`;
     this.violate(`${describeCore(core)} forwarded the same deadlock probe twice (${what})`);
   });
-  /** The locks of the caller whose claim fails in this step. */
+  /** The locks held by the caller whose claim failed in this step. */
   #holding: readonly Claim[] = [];
 
   watch(model: MeshModel): void {
@@ -77,7 +77,7 @@ export class Deadlocks extends Checker {
     this.#holding = held.filter(({ state }) => state === 'held');
   }
 
-  /** Why `cycle` was no deadlock; `null` if it was a deadlock. */
+  /** Returns why `cycle` was not a real deadlock, or `null` if it was one. */
   #whyNone(claim: Claim, cycle: readonly Hop[]): string | null {
     const origin = this.#spans.of(claim);
     const last = cycle.at(-1);
@@ -116,7 +116,7 @@ export class Deadlocks extends Checker {
     return null;
   }
 
-  /** The waiters that a voter knew in the second pass of the probe, or knows now. */
+  /** Returns the waiters known to a voter, either now or during the probe's second lap. */
   #known(voter: PeerId, searches: readonly Search[], during: Span): readonly Between[] {
     const present = [...this.model.present.values()].filter((each) => each.core.peer === voter);
     const kept = present.flatMap(undecidedAt);
@@ -145,7 +145,7 @@ export class Deadlocks extends Checker {
   }
 }
 
-/** The interval in which `target` blocked a waiter: directly, or through the waiters ahead. */
+/** Returns the interval in which `target` blocked a waiter, directly or through waiters ahead. */
 function keptOutBy(waiter: ClaimSpan, target: ClaimSpan, known: readonly Between[]): Span {
   let widest: Span = { from: 0, to: -1 };
   const before = new Set([betweenOf(waiter)]);
