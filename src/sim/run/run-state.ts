@@ -1,4 +1,4 @@
-/** The parts of one run behind `Sim`: the world, the faults, the judge and the first failure. */
+/** The internal state of one simulation run: its world, faults, checks and first failure. */
 
 import { ConfigError } from '../../peer/api/errors.ts';
 import { messageOf } from '../../peer/api/words.ts';
@@ -23,7 +23,7 @@ import { Witness } from './witness.ts';
 
 /** Why a run failed. */
 export interface RunStateFailure {
-  /** `scenario`, `node a`, `hang`, or the name of a check. */
+  /** The source of the failure: `scenario`, a node (`node a`), `hang`, or the name of a check. */
   readonly source: string;
   readonly error: unknown;
   readonly atMs: number;
@@ -36,7 +36,7 @@ export interface RunStateSetup {
   readonly steps: readonly FaultStep[];
   /** Whether to record the call site of each wait. */
   readonly keepsSites?: boolean;
-  /** Records all events, for a trace. */
+  /** The recorder that receives all events, if the run is traced. */
   readonly recorder?: TraceRecorder | undefined;
 }
 
@@ -44,7 +44,7 @@ export class RunState {
   readonly options: ResolvedSim;
   readonly seed: number;
   readonly world: World;
-  /** The hosts of the nodes, by their index. */
+  /** The host of each node, indexed like `sim.nodes`. */
   readonly hosts: Host[] = [];
   readonly discovery: Discovery | null;
   readonly faults: Faults;
@@ -54,12 +54,12 @@ export class RunState {
   readonly witness: Witness = new Witness();
   readonly grants: { count: number; underFault: number } = { count: 0, underFault: 0 };
   readonly trail: EventTrail;
-  /** Called when the process of a host has ended. */
+  /** Listeners that are called when a host's process exits or crashes. */
   readonly onDeath: Set<(host: Host) => void> = new Set();
-  /** Called before `heal` ends the faults. */
+  /** Listeners that are called before `heal` ends the faults. */
   readonly onHeal: Set<() => void> = new Set();
   readonly judge: Judge | null;
-  /** Begins the scheduled faults. */
+  /** The scheduler that injects the scheduled faults. */
   readonly chance: FaultSteps;
   readonly #steps: readonly FaultStep[];
   readonly #recorder: TraceRecorder | undefined;
@@ -81,7 +81,7 @@ export class RunState {
     }
     this.#steps = steps;
     this.#recorder = recorder;
-    // Attach the recorder before the judge, so that a violation follows its step in the trace.
+    // Attach the recorder before the checks, so that a violation follows its step in the trace.
     recorder?.attach(world);
     this.faults = new Faults({
       world,
@@ -100,7 +100,8 @@ export class RunState {
     const place = (step: FaultStep): FaultStep | null => placeStep(step, this);
     this.chance = new FaultSteps({ kernel, hosts, faults, place, points });
     if (this.discovery !== null) {
-      // Jumps that were drawn for several instances must not add up to a lease on one of them.
+      // Clock jumps that were generated for different instances can land on the same one. Skip any
+      // jump that would put two wall clocks further apart than the protocol assumes.
       const clocks = new WallClocks(mesh, false);
       this.chance.admits = (fault) => fault.do !== 'jump' || clocks.set(fault.host, fault.ms);
     }
@@ -117,7 +118,7 @@ export class RunState {
     return this.#failure;
   }
 
-  /** Adds the host of a node. Discovery lists it after `lagMs`, or after a drawn time. */
+  /** Adds a node's host. Discovery lists it after `lagMs`, which defaults to a random delay. */
   add(setup: HostSetup, lagMs?: number): Host {
     const instance = this.discovery?.enroll(setup.name, setup.peer.zone ?? setup.name, lagMs);
     const host = this.world.add({ ...setup, instance });
@@ -132,19 +133,19 @@ export class RunState {
     this.#recorder?.onViolation(source, messageOf(error));
   }
 
-  /** Starts the timing of the scheduled faults. */
+  /** Starts the fault schedule. */
   arm(): void {
     this.chance.arm(this.#steps);
   }
 
-  /** The mesh options with which the first node began. */
+  /** The initial mesh options of the first node. */
   get mesh(): { lease: number; quorum: number; replicas: number; voters: readonly string[] } {
     const first = this.options.nodes[0] ?? instanceOf(this.options, { id: nameAt(0), index: 0 });
     const { leaseMs: lease, quorum, replicas, voters } = first.resolved.mesh;
     return { lease, quorum, replicas, voters };
   }
 
-  /** Schedules `run` outside of all machines. */
+  /** Schedules `run` in virtual time, on no machine, so pauses and crashes do not affect it. */
   later(delayMs: number, run: () => void): { cancel(): void } {
     const { kernel } = this.world;
     const act = (): void => {
@@ -161,18 +162,21 @@ export class RunState {
     };
   }
 
-  /** Begins a fault of the scenario. Returns a function that ends it; further calls do nothing. */
+  /** Injects a fault for the scenario. Returns an idempotent function that ends the fault. */
   begin(fault: Fault): () => void {
     this.judge?.note(fault);
     return this.faults.begin(fault, () => new Promise((resolve) => this.later(0, resolve)));
   }
 
-  /** Goals that were reached: the scenario's, and the built-in goals. */
+  /** The goals reached so far, including both scenario goals and built-in goals. */
   get witnessed(): readonly string[] {
     return [...this.witness.reached, ...(this.judge?.witnessed ?? [])].sort();
   }
 
-  /** Registers a fault that `end` undoes. The returned function or `heal` calls `end`, once. */
+  /**
+   * Registers an active fault, and returns a function that undoes it by calling `end`. `heal` also
+   * undoes the fault, but `end` runs at most once.
+   */
   spoil(end: () => void, link?: Link): () => void {
     const undo = (): void => {
       if (this.#spoils.delete(undo)) end();
@@ -189,19 +193,19 @@ export class RunState {
     this.faults.healAll();
   }
 
-  /** Ends the faults of these hosts, and between them. All other faults last until `heal`. */
+  /** Ends the faults on these hosts and on the links between them. Others last until `heal`. */
   healOnly(hosts: readonly Host[]): void {
     this.chance.stop();
     this.faults.freeze();
     const names = hosts.map(({ name }) => name);
-    // These faults end with the healing, and must not be undone a second time.
+    // `healWithin` resets these links, so their faults must not be undone a second time.
     for (const [undo, link] of this.#spoils) {
       if (link && names.includes(link.from) && names.includes(link.to)) this.#spoils.delete(undo);
     }
     this.faults.healWithin(hosts);
   }
 
-  /** Ends the run. Later calls on its nodes cause no events. */
+  /** Ends the run by killing every process, so that later calls on its nodes cause no events. */
   end(): void {
     for (const { process } of this.world.hosts.values()) process.die();
   }
@@ -210,7 +214,10 @@ export class RunState {
     return this.faults.isActive || this.#spoils.size > 0;
   }
 
-  /** A peer may refuse to run for two reasons: its disk fails, or a node has its id. */
+  /**
+   * Returns whether a peer's error is expected, because its disk has a fault or because it is an
+   * extra peer that uses a node's id.
+   */
   #isExcused(host: Host, error: unknown): boolean {
     if (!(error instanceof ConfigError)) return false;
     if (error.field === 'stateFile' && host.disk?.fault) return true;
@@ -247,7 +254,7 @@ export class RunState {
     this.points.onStep(seen);
   }
 
-  /** Runs after the checkers, so that a waiting scenario continues only after a checked turn. */
+  /** Runs after the checks, so that a waiting scenario resumes only once the turn is checked. */
   #onTurn(): void {
     for (const { host, error } of this.world.failures.splice(0)) {
       if (this.#isExcused(host, error)) continue;

@@ -1,4 +1,4 @@
-/** The faults that the option `faults` schedules for one seed. */
+/** Turns the `faults` option into the fault schedule for one seed. */
 
 import type { Fault, FaultStep } from '../faults/fault.ts';
 import { drawFaultSteps, isSwarm, type Swarm } from '../faults/swarm.ts';
@@ -11,7 +11,7 @@ export function stepsOf(sim: ResolvedSim, seed: number): readonly FaultStep[] {
   if (faults === null) return [];
   if (isSwarm(faults)) {
     const steps = drawForNodes(sim, faults, seed);
-    // A running peer that refuses breaks the assumption of `discover`.
+    // Skip `refuse` faults, because `discover` assumes that a running peer accepts connections.
     return steps.filter(({ act }) => sim.discovery === null || act.do !== 'refuse');
   }
   return faults.steps.flatMap(({ when, act }): FaultStep[] => {
@@ -19,7 +19,10 @@ export function stepsOf(sim: ResolvedSim, seed: number): readonly FaultStep[] {
   });
 }
 
-/** A swarm numbers the voters first, but the option `nodes` may have any order. */
+/**
+ * Generates a swarm's faults, and maps its host numbers to node indices. A swarm numbers the voters
+ * first, but the `nodes` option may list them in any order.
+ */
 function drawForNodes(sim: ResolvedSim, swarm: Swarm, seed: number): readonly FaultStep[] {
   const nodes = sim.nodes.toSorted((one, other) => Number(other.votes) - Number(one.votes));
   const indices = nodes.map((node) => sim.nodes.indexOf(node));
@@ -29,8 +32,9 @@ function drawForNodes(sim: ResolvedSim, swarm: Swarm, seed: number): readonly Fa
 }
 
 /**
- * A swarm is drawn for the first instances. Once the instances have changed, each step draws its
- * hosts again. That draw ignores the other steps, because shrinking leaves some of them out.
+ * Retargets a fault step at the current instances, or returns `null` if there are none. A swarm is
+ * generated for the initial instances, so each step picks new random hosts once instances have been
+ * added or removed. The choice does not depend on other steps, because shrinking removes some.
  */
 export function placeStep(step: FaultStep, { options, hosts, seed }: Deployed): FaultStep | null {
   if (options.discovery === null) return step;

@@ -1,4 +1,4 @@
-/** The errors of a simulation. */
+/** The error classes that a simulation throws or reports. */
 
 import { isError } from '../../peer/api/words.ts';
 import { formatMs } from './waits.ts';
@@ -90,7 +90,7 @@ export interface SimFailureDetails {
   readonly token: string;
 }
 
-/** How many of the last events a message shows. */
+/** Maximum number of recent events in a failure message. */
 const shownMax = 12;
 
 /** Thrown when a simulation run fails. The message explains how to repeat the run. */

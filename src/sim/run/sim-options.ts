@@ -1,4 +1,4 @@
-/** The options of a simulation. resolve-sim.ts checks them and adds the defaults. */
+/** Option types for `runSim`. resolve-sim.ts validates the options and applies the defaults. */
 
 import type { PeerOptions } from '../../peer/api/options.ts';
 import type { Plan } from '../deprecated/plan.ts';

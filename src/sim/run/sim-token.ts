@@ -1,24 +1,26 @@
 /**
- * The token that repeats a run: which options it belongs to, the seed, and which of the faults were
- * left in.
- *
- *     sim1-v4-0f3c9a21-7-1ab   version, fingerprint, seed, faults as bits; the last two in base 36
+ * Formats and parses replay tokens, such as `sim1-v4-0f3c9a21-7-1ab`. After `sim1`, a token
+ * contains the version, a fingerprint of the options, the seed, and an optional bitmask of the
+ * faults to inject. The seed and the bitmask are in base 36.
  */
 
 import { describeValue } from '../../peer/api/words.ts';
 import { coreVersion } from '../../protocol/wire/version.ts';
 
-/** With another core, the same seed gives another run, which may pass by chance. */
+/**
+ * Tokens include the core version, because a different core turns the same seed into a different
+ * run, which might pass.
+ */
 const tokenVersion = coreVersion;
 
-/** A token without a version is from version 2. */
+/** The token format. A token without a version field is from version 2. */
 const tokenShape = /^sim1-(?:v(\d+)-)?([0-9a-f]{8})-([0-9a-z]{1,11})(?:-([0-9a-z]{1,200}))?$/;
 
-/** The contents of a token: they identify one run of a scenario. */
+/** The contents of a replay token, which identify one run of a scenario. */
 export interface SimRunName {
   readonly fingerprint: string;
   readonly seed: number;
-  /** The indices of the faults that happen; `null`: all. */
+  /** Indices of the faults to inject, or `null` for all faults. */
   readonly kept: readonly number[] | null;
 }
 
@@ -29,7 +31,7 @@ export function formatToken({ fingerprint, seed, kept }: SimRunName): string {
   return `${name}-${bits.toString(36)}`;
 }
 
-/** @throws `TypeError` for an invalid token, or a token of another version */
+/** @throws `TypeError` if the token is invalid or is from a different version */
 export function parseToken(token: unknown): SimRunName {
   const text = typeof token === 'string' ? token.trim() : '';
   const match = tokenShape.exec(text);

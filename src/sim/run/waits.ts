@@ -1,4 +1,4 @@
-/** What the scenario and its programs are waiting for, for the report of a hang. */
+/** Tracks the pending calls of the scenario and its programs, so a hang report can list them. */
 
 import type { WatchedCore } from '../../peer/runtime/runtime.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
@@ -6,18 +6,18 @@ import { type CallSite, callSite } from '../call-site.ts';
 import type { Actor } from '../world/schedule.ts';
 import type { SeenStep, WorldListener } from '../world/world.ts';
 
-/** One call that has not returned. */
+/** A call that has not returned yet. */
 export interface Wait {
-  /** The process that waits; `null` for the scenario. */
+  /** The waiting process, or `null` for the scenario. */
   readonly actor: Actor | null;
   /** A description, such as `is sleeping for 5 ms`. */
   readonly what: string;
   readonly sinceMs: number;
-  /** `null` unless call sites are recorded. Recording costs more than the rest of a call. */
+  /** The call site, or `null` if not recorded. Capturing it is the slowest part of a call. */
   readonly site: CallSite | null;
 }
 
-/** The most waits that a report lists. */
+/** Maximum number of waits in a hang report. */
 const listedMax = 30;
 
 export class Waits {
@@ -31,9 +31,9 @@ export class Waits {
   }
 
   /**
-   * Records that a call waits, until `end`.
+   * Records a pending call until `end` is called.
    *
-   * @param framesMax the most stack frames between this method and the caller's code
+   * @param framesMax maximum number of stack frames between this method and the user's code
    */
   begin(actor: Actor | null, what: string, framesMax = 8): Wait {
     const site = this.#keepsSites ? callSite(framesMax) : null;
@@ -46,7 +46,7 @@ export class Waits {
     this.#all.delete(wait);
   }
 
-  /** One line for each wait. The waits of ended processes come last. */
+  /** Returns one line per wait. Waits of processes that have exited come last. */
   describe(): readonly string[] {
     const all = [...this.#all];
     const living = all.filter(({ actor }) => actor?.isAlive !== false);
@@ -71,10 +71,10 @@ export function formatMs(ms: number): string {
   return `${ms.toLocaleString('en-US', { maximumFractionDigits: 3 })} ms`;
 }
 
-/** Enough stack frames to get from a core through its peer to the caller. */
+/** Number of stack frames needed to reach the user's code from a core, through its peer. */
 const framesMax = 28;
 
-/** Records each unanswered `acquire` as a wait. */
+/** Records each pending `acquire` as a wait. */
 export class AcquireWaits implements WorldListener {
   readonly #waits: Waits;
   readonly #pending = new Map<WatchedCore, Map<ClaimId, Wait>>();

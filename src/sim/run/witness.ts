@@ -1,9 +1,9 @@
-/** The goals that a scenario declares. At least one seed must reach each goal. */
+/** Tracks the goals that a scenario declares. At least one seed must reach each goal. */
 
 export class Witness {
   readonly #reached = new Map<string, boolean>();
 
-  /** Declares a goal, and whether it is reached now. A reached goal stays reached. */
+  /** Declares a goal, and records whether it was reached. A reached goal stays reached. */
   note(goal: string, isReached: boolean): void {
     this.#reached.set(goal, isReached || this.#reached.get(goal) === true);
   }
