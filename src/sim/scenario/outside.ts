@@ -1,12 +1,12 @@
-/** Calls to a service outside the mesh, such as a database. Its links can have faults, too. */
+/** Simulates calls to an external service, such as a database, over links that can fail. */
 
 import { outside } from '../run/resolve-sim.ts';
 import type { RunState } from '../run/run-state.ts';
 import type { Process } from '../world/process.ts';
 
 /**
- * Runs `act` outside of all machines, after one network delay. Its result returns after another
- * delay. The process receives the result only if it still exists and its machine runs.
+ * Runs `act` on no machine after one network delay, and returns its result after a second delay.
+ * The process receives the result only if it is still alive, and not while its machine is paused.
  */
 export function callOutside<Result>(
   runState: RunState,

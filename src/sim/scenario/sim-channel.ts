@@ -1,4 +1,4 @@
-/** Channels between the programs of nodes. They use the same simulated network as the peers. */
+/** Message channels between programs on different nodes, over the peers' simulated network. */
 
 import { describeValue } from '../../peer/api/words.ts';
 import type { Connection } from '../../peer/runtime/transport.ts';
@@ -6,7 +6,7 @@ import { functionOf, refuse } from '../refusals.ts';
 import type { RunState } from '../run/run-state.ts';
 import type { Process } from '../world/process.ts';
 
-/** Where the programs of a node listen. */
+/** Returns the URL on which a node's program listens for `service`. */
 function urlOfService(node: string, service: string): string {
   return `ws://${node}:80/${encodeURIComponent(service)}`;
 }
@@ -86,7 +86,7 @@ export class SimChannel implements AsyncIterable<unknown> {
     });
   }
 
-  /** Receives each message, until the channel closes. */
+  /** Yields each message until the channel closes. */
   async *[Symbol.asyncIterator](): AsyncGenerator<unknown, void, void> {
     while (this.#arrived.length > 0 || !this.isClosed) {
       const message = await this.receive().catch(() => ended);
@@ -136,10 +136,13 @@ export class SimChannel implements AsyncIterable<unknown> {
   }
 }
 
-/** A marker that differs from every message. */
+/** A sentinel value that cannot equal any message. */
 const ended = Symbol('ended');
 
-/** Returns `ended` for invalid JSON, which is what `send` makes of a function or a symbol. */
+/**
+ * Parses a message, or returns `ended` if it is not valid JSON. `send` produces invalid JSON for a
+ * function or a symbol.
+ */
 function parsed(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(Buffer.from(bytes).toString());
@@ -172,7 +175,7 @@ interface ChannelListener {
   readonly onError: (error: unknown) => void;
 }
 
-/** Accepts channels that others open to a process. */
+/** Accepts incoming channels for a service of a process. */
 export function listenOn(
   runState: RunState,
   process: Process,

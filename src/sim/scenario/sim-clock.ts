@@ -1,4 +1,4 @@
-/** The clocks of one node, as the author of a scenario sees and sets them. */
+/** Implements `node.clock`, which lets a scenario read and change a node's clocks. */
 
 import { numberOf } from '../refusals.ts';
 import { driftOf } from '../run/resolve-sim.ts';

@@ -1,4 +1,4 @@
-/** The instances of a service with `discover`, as an orchestrator adds and removes them. */
+/** Implements `sim.deployment`, which adds and removes instances like an orchestrator. */
 
 import { describeValue } from '../../peer/api/words.ts';
 import { hostsMax } from '../deprecated/parse-plan.ts';
@@ -67,7 +67,7 @@ export interface SimAnswerOptions {
   readonly zone?: string | undefined;
 }
 
-/** What a deployment needs of its `Sim`. */
+/** The dependencies that a deployment receives from its `Sim`. */
 interface DeploymentSetup {
   readonly runState: RunState;
   readonly discovery: Discovery;
@@ -76,7 +76,7 @@ interface DeploymentSetup {
   find(act: string, which: SimNodeName): SimNode;
 }
 
-/** A process that has not ended this long after its stop is killed, as in Kubernetes. */
+/** Grace period after the drain. A process that is still running is killed, as in Kubernetes. */
 const graceMs = 30_000;
 
 /**
@@ -113,9 +113,9 @@ export class SimDeployment {
   readonly #runState: RunState;
   readonly #chance: Stream;
   readonly #services: SimService<unknown>[] = [];
-  /** The instances whose addresses are silent for good. */
+  /** The instances that have been killed and removed for good. */
   readonly #ended = new Set<SimNode>();
-  /** The peer options that `roll` has changed. */
+  /** The peer options that `roll` has changed. They apply to every instance added later. */
   #release: SimPeerOptions = {};
 
   /** @internal */

@@ -1,4 +1,4 @@
-/** A partition between zones. It also holds for the machines that are added while it lasts. */
+/** Partitions a zone or a group of nodes, including machines that are added in the meantime. */
 
 import type { Host } from '../world/host.ts';
 import type { Link } from '../world/link.ts';
@@ -40,7 +40,7 @@ interface Isolation {
   readonly refuses: boolean;
 }
 
-/** @returns what ends the partition */
+/** Starts the partition, and returns a function that ends it. */
 export function isolate(world: World, { isInside, isOutside, refuses }: Isolation): () => void {
   const { hosts, network } = world;
   const cuts: Link[] = [];

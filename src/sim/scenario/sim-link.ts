@@ -1,4 +1,4 @@
-/** One direction between two nodes, as the author of a scenario sees it. */
+/** Implements `sim.link()`, which lets a scenario inject faults on a one-way network link. */
 
 import { parseFrame } from '../../peer/codec/frame-codec.ts';
 import type { Message } from '../../protocol/model/message.ts';
@@ -47,7 +47,7 @@ export class SimDrop {
     this.#left = 0;
   }
 
-  /** @internal Whether a frame with these messages is lost. */
+  /** @internal Returns whether to drop a frame with these message types, and counts the drop. */
   takes(types: readonly SimMessageType[]): boolean {
     if (this.#left === 0 || !(this.#type === null || types.includes(this.#type))) return false;
     this.#left -= 1;
@@ -129,7 +129,7 @@ export class SimLink {
       wordOf('drop', type, { what: 'the type', of: typesOf(messageTypes) });
     }
     const drop = new SimDrop(type ?? null);
-    // The link was healed meanwhile, so the earlier drops have ended.
+    // Healing a link removes its tap, which also ends the earlier drop rules.
     if (this.#link.tap !== this.#tap) this.#drops = [];
     this.#drops.push(drop);
     this.#link.tap = this.#tap;
@@ -146,7 +146,7 @@ export class SimLink {
 
   #pass(bytes: Uint8Array): Uint8Array | null {
     const parsed = parseFrame(bytes);
-    // Handshakes and the messages of programs always pass.
+    // Handshake and channel messages do not parse as frames, and are never dropped.
     if (!parsed.ok) return bytes;
     const types = typesIn(parsed.frame);
     return this.#drops.some((drop) => drop.takes(types)) ? null : bytes;

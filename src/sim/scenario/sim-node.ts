@@ -1,4 +1,4 @@
-/** A node as a scenario sees it: a machine with its clocks, its peer and its programs. */
+/** Implements `SimNode`, which lets a scenario control a machine, its peer and its programs. */
 
 import { PeerClosedError } from '../../peer/api/errors.ts';
 import type { Peer } from '../../peer/api/peer.ts';
@@ -58,7 +58,7 @@ export interface SimRestartOptions {
 const deaths: readonly Death[] = ['reset', 'reset, tail lost', 'silent'];
 const disks: readonly Kill['disk'][] = ['last write kept', 'last write lost', 'wiped'];
 
-/** The host of each node, for lockmesh's own campaign. */
+/** Maps each node to its host. Only lockmesh's own tests use this map. */
 export const hostOfNode: WeakMap<SimNode, Host> = new WeakMap();
 
 /** One node of a simulated mesh. */
@@ -75,13 +75,13 @@ export class SimNode {
   readonly #runState: RunState;
   readonly #host: Host;
   readonly #programs: Program[] = [];
-  /** These are called once, at the next start or end of a process. */
+  /** One-time listeners for the next process start and the next process exit. */
   readonly #onStart: ((peer: Peer) => void)[] = [];
   readonly #onDeath: (() => void)[] = [];
-  /** The functions that end this node's crashes and stops. The last one starts the process. */
+  /** Functions that end this node's crash and stop faults. Ending the last one restarts it. */
   readonly #revivals: (() => void)[] = [];
   readonly #pauses: (() => void)[] = [];
-  /** The option `members`, unless the peer is outside its voters. */
+  /** The scenario's `members` option. A restart defaults to `true` if the peer is not a voter. */
   #members: boolean;
 
   /** @internal */
@@ -94,10 +94,11 @@ export class SimNode {
     this.id = host.name;
     this.clock = new SimClock(runState, host, index);
     host.onStarted = (peer) => this.#started(peer);
-    // `some` would stop only the first program.
+    // Use `map`, because `some` would stop only the first program.
     host.abortPrograms = () => this.#programs.map((program) => program.stop()).includes(true);
     host.onCaught = (error, from) => {
-      // Work may fail: a singleton runs again, and a database refuses the holder of a lost lock.
+      // Only listener errors and failed assertions fail the run. Other errors are normal: a
+      // singleton runs again after it throws, and a database rejects the holder of a lost lock.
       if (from !== 'listener' && !isAssertion(error)) return;
       if (host.isStopping && error instanceof PeerClosedError) return;
       if (this.#programs.some((program) => program.endsWith(error))) return;
@@ -233,7 +234,7 @@ export class SimNode {
     msOf(act, options.drain ?? 0, 'drain');
     host.isGone = true;
     await this.stop(options);
-    // A process that still opens its peer cannot close it.
+    // A process that is still creating its peer cannot shut down gracefully, so kill it.
     if (host.process.isAlive) this.crash({ network: 'reset' });
     for (const end of this.#revivals.splice(0)) end();
   }
@@ -286,7 +287,7 @@ export class SimNode {
     const changed = restartOptionsOf(restart, options.peer);
     const { mesh } = resolveOptions(changed);
     await this.stop();
-    // A process that has begun meanwhile has the old options.
+    // Kill any process that has started in the meantime, because it has the old options.
     if (options.peer !== undefined && this.#host.process.isAlive) this.crash({ network: 'reset' });
     this.#members = options.peer?.members ?? this.#members;
     this.#host.options = changed;
@@ -297,7 +298,7 @@ export class SimNode {
     const started = this.#waits<Peer>('start', this.#onStart);
     this.resume();
     for (const end of this.#revivals.splice(0)) end();
-    // A scheduled fault may have stopped the process.
+    // If a scheduled fault stopped the process, the calls above have not restarted it.
     if (!this.#host.process.isAlive) this.#runState.faults.start(this.#host);
     return await started;
   }
@@ -413,7 +414,10 @@ export class SimNode {
     if (ms !== undefined) this.#runState.later(ms, end);
   }
 
-  /** Adds a callback to `list`, and resolves at its call. The scenario waits meanwhile. */
+  /**
+   * Returns a promise that resolves when the listeners in `list` are next called. The wait appears
+   * in hang reports.
+   */
   #waits<Value = void>(what: string, list: ((value: Value) => void)[]): Promise<Value> {
     const { kernel } = this.#runState.world;
     const wait = this.#runState.waits.begin(null, `is waiting for ${this.id} to ${what}`);

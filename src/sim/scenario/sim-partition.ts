@@ -1,4 +1,4 @@
-/** Partitions as the author of a scenario sees them. */
+/** Implements `sim.partition()`, which turns node groups or a named shape into network faults. */
 
 import type { Fault, Shape } from '../faults/fault.ts';
 import { booleanOf, msOf, wordOf } from '../refusals.ts';
@@ -42,14 +42,14 @@ export interface SimPartition {
   heal(): void;
 }
 
-/** The groups or the shape of a partition. Nodes are given by index. */
+/** A partition's layout, as either explicit groups or a named shape. Nodes are given by index. */
 interface Division {
   readonly groups: readonly (readonly number[])[] | null;
   readonly shape: Shape | null;
   readonly order: readonly number[];
 }
 
-// A record, so that a shape that is missing here does not compile.
+// This is a record rather than an array, so that the compiler reports a missing shape.
 const shapes: Readonly<Record<Shape, true>> = Object.freeze({
   bridge: true,
   halves: true,
@@ -104,7 +104,7 @@ function requireShape(shape: Shape, forMs: number): void {
   }
 }
 
-/** The faults that block all traffic between different groups. */
+/** Returns the faults that block all traffic between different groups. */
 function faultsBetween(groups: readonly (readonly number[])[], breaks: boolean): readonly Fault[] {
   return groups.flatMap((group, at) => {
     const others = groups.filter((_, other) => other !== at).flat();

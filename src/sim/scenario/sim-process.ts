@@ -82,7 +82,7 @@ interface ProgramStart {
   readonly onError: (error: unknown) => void;
 }
 
-/** Creates the argument of a program, for one start. */
+/** Creates the `SimProcess` that a program receives each time it starts. */
 export function createSimProcess(
   runState: RunState,
   host: Host,
@@ -100,7 +100,7 @@ export function createSimProcess(
     random: () => chance.next() / 0x1_0000_0000,
     request: (act) => callOutside(runState, process, functionOf('call', act, 'the request')),
     sleep: (ms, options = {}) => {
-      // The owner of a signal, such as a lock or this process, has other members.
+      // Allow unknown keys if there is a `signal`, so that callers can pass a lock or a process.
       if (!('signal' in Object(options))) knownOptions('sleep', options, ['signal']);
       return sleepOn(runState, process, { ms, ...options });
     },

@@ -1,4 +1,7 @@
-/** A program of a node. It starts with each process, is aborted by a stop, dies in a crash. */
+/**
+ * Runs a program that was passed to `node.run()`. The program starts with each new process. A
+ * graceful shutdown aborts its signal, and a crash kills it.
+ */
 
 import { PeerClosedError } from '../../peer/api/errors.ts';
 import type { RunState } from '../run/run-state.ts';
@@ -13,7 +16,7 @@ export class Program {
   #ending = new AbortController();
   #starts = 0;
 
-  /** `name` distinguishes the programs of one host. */
+  /** `name` must be unique among the host's programs. */
   constructor(
     runState: RunState,
     host: Host,
@@ -62,14 +65,14 @@ export class Program {
     return true;
   }
 
-  /** Whether an error is the expected end of the aborted program. */
+  /** Returns whether `error` is an expected result of aborting the program. */
   endsWith(error: unknown): boolean {
     const { aborted, reason } = this.#ending.signal;
     return aborted && (error === reason || error instanceof PeerClosedError);
   }
 }
 
-/** Whether an error comes from `node:assert`, or from the `expect` of vitest, chai or Jest. */
+/** Returns whether `error` is a failed assertion from `node:assert`, vitest, chai or Jest. */
 export function isAssertion(error: unknown): boolean {
   return Object(error).name === 'AssertionError' || 'matcherResult' in Object(error);
 }

@@ -1,4 +1,4 @@
-/** Random values for scenarios, from the seed of the run. */
+/** Implements `sim.random`, which derives random values for a scenario from the run's seed. */
 
 import { numberOf, refuse } from '../refusals.ts';
 import { Stream } from '../world/random.ts';
@@ -51,7 +51,7 @@ export class SimRandom {
    */
   pick<Item>(items: readonly Item[]): Item {
     const at = this.#stream.below(items.length);
-    // The list may contain `undefined` as an item.
+    // Do not compare the item with `undefined`, because the list may contain that value.
     for (const item of items.slice(at, at + 1)) return item;
     return refuse('generate a random value', 'the list must not be empty', items);
   }

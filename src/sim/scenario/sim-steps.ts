@@ -1,14 +1,14 @@
-/** Manual delivery of messages. The scenario decides the order, and delivery takes no time. */
+/** Implements `sim.stepwise()`, which lets a scenario deliver messages one at a time. */
 
 import type { RunState } from '../run/run-state.ts';
 import { kindOfMessage, type Link, type Parcel, type ParcelWire } from '../world/link.ts';
 import type { Passing } from '../world/point.ts';
 import type { SimNodeName } from './sim-node.ts';
 
-/** How long two nodes may take to dial each other again, in milliseconds. */
+/** Maximum time that `meet` waits for either node to redial, in milliseconds. */
 const redialMsMax = 100;
 
-/** More moves than two crossing handshakes need. */
+/** Maximum number of steps in `meet`. This is more than two simultaneous handshakes need. */
 const movesMax = 200;
 
 type Ends = readonly [to: string, from: string];
@@ -24,14 +24,14 @@ type Ends = readonly [to: string, from: string];
 export class SimSteps {
   readonly #runState: RunState;
   readonly #idOf: (which: SimNodeName) => string;
-  /** By the two ends: the new links of the first end since the last `meet`. */
+  /** Number of links established since the last `meet`, keyed by `keyOf([node, other])`. */
   readonly #unmet = new Map<string, number>();
-  /** The pairs of ends whose first end has seen the link go down. */
+  /** Keys of the `[node, other]` pairs in which `node` has seen the link go down. */
   readonly #apart = new Set<string>();
-  /** The connections that are still in their handshake. */
+  /** The connections that have not finished their handshake. */
   readonly #strange = new Set<ParcelWire>();
   readonly #passesBy = (parcel: Parcel): boolean => this.#passesByItself(parcel);
-  /** Holds a link if it joins two nodes. */
+  /** Switches a link to manual delivery if both of its ends are nodes. */
   readonly #hold = (link: Link): void => {
     const ends = this.#runState.hosts.filter(({ name }) => name === link.from || name === link.to);
     if (ends.length === 2) link.holdEach(this.#passesBy);
@@ -131,13 +131,13 @@ export class SimSteps {
     for (const link of network.links()) link.releaseEach(this.#passesBy);
   }
 
-  /** Delivers one parcel of a handshake between the two nodes. */
+  /** Delivers one handshake parcel between the two nodes. Returns `false` if none is queued. */
   async #shake(ends: Ends, back: Ends): Promise<boolean> {
     const found = [ends, back].flatMap((way) => {
       const parcels = this.#waiting(way).filter(isOfHandshake);
       return parcels.map((parcel) => ({ way, parcel }));
     });
-    // Prefer the connection that `from` has dialled, because the dialled end links first.
+    // Prefer the connection that `from` dialed, because the accepting side finishes first.
     const [, from] = ends;
     const next = found.find(({ parcel }) => parcel.wire.dialler === from) ?? found[0];
     if (next === undefined) return false;
@@ -149,7 +149,7 @@ export class SimSteps {
     return this.#waiting(ends).find(isMeant);
   }
 
-  /** The parcels in transit, except those whose receiver is gone. */
+  /** Returns the parcels in transit, after discarding those whose receiver is gone. */
   #waiting(ends: Ends): readonly Parcel[] {
     const link = this.#link(ends);
     for (const parcel of link.parcels) if (parcel.isMoot()) link.take(parcel, 'lose');
@@ -165,7 +165,7 @@ export class SimSteps {
     await this.#settle(0);
   }
 
-  /** Waits `ms`, and then for the tasks that follow at the same instant. */
+  /** Waits for `ms`, and then for the follow-up tasks at the same virtual time. */
   async #settle(ms: number): Promise<void> {
     const wait = this.#runState.waits.begin(null, 'is waiting for a sim.stepwise() step to finish');
     await this.#later(ms);
@@ -189,7 +189,10 @@ export class SimSteps {
     return false;
   }
 
-  /** These pass at once: keep-alives, messages of programs, and the end of a failed handshake. */
+  /**
+   * Returns whether a parcel is delivered automatically. This applies to keep-alives, channel
+   * messages, and the close of a connection whose handshake failed.
+   */
   #passesByItself({ kind, wire, bytes }: Parcel): boolean {
     const messageKind = bytes === null ? null : kindOfMessage(bytes);
     if (kind === 'dial') this.#strange.add(wire);

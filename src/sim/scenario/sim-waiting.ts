@@ -1,4 +1,4 @@
-/** Waits for a condition or a point of the protocol, with a timeout. */
+/** Implements `sim.until()` and `sim.at()`, which wait for a condition or a protocol event. */
 
 import { functionOf, knownOptions, msOf, numberOf, wordOf } from '../refusals.ts';
 import type { RunState } from '../run/run-state.ts';
@@ -35,7 +35,7 @@ export interface SimPassing {
   readonly other: string | null;
 }
 
-/** The passing to wait for. Nodes are given by id; `null` means any node. */
+/** The protocol event to wait for. Nodes are given by id, and `null` matches any node. */
 export interface Barrier {
   readonly point: Point;
   readonly node: string | null;
@@ -44,7 +44,7 @@ export interface Barrier {
   readonly timeout: number | undefined;
 }
 
-/** A wait that can be cancelled with an error. */
+/** A wait that can be canceled with an error. */
 interface Pending<Result> {
   readonly result: Promise<Result>;
   giveUp(error: unknown): void;
@@ -110,7 +110,7 @@ function passingOf(
   return { result, giveUp };
 }
 
-/** Runs a wait with a timeout, and records it for the report of a hang. */
+/** Runs a wait with an optional timeout, and records it for hang reports. */
 async function bounded<Result>(
   runState: RunState,
   { what, timeout }: { readonly what: string; readonly timeout: number | null },
@@ -128,14 +128,14 @@ async function bounded<Result>(
   }
 }
 
-/** The most stack frames from `bounded` to the caller of the method of `Sim`. */
+/** Maximum number of stack frames between `bounded` and the code that called `Sim`. */
 const framesMax = 10;
 
 function timeoutOf(act: string, timeout: number | undefined): number | null {
   return timeout === undefined ? null : msOf(act, timeout, 'timeout');
 }
 
-/** The source of a condition, without `() =>`, short enough for a line. */
+/** Returns a condition's source code without the leading `() =>`, shortened to one line. */
 function written(condition: () => unknown): string {
   const source = String(condition).replace(/^\(\)\s*=>\s*/, '');
   const body = source.replace(/\s+/g, ' ');

@@ -1,4 +1,4 @@
-/** A simulated mesh as the author of a scenario sees it. */
+/** Implements `Sim`, the object through which a scenario controls a simulated mesh. */
 
 import { describeValue } from '../../peer/api/words.ts';
 import type { Shape } from '../faults/fault.ts';
@@ -57,7 +57,7 @@ export interface SimMesh {
   readonly voters: readonly string[];
 }
 
-/** The state of each run, for lockmesh's own campaign. */
+/** Maps each `Sim` to its internal state. Only lockmesh's own tests use this map. */
 export const runStateOfSim: WeakMap<Sim, RunState> = new WeakMap();
 
 /** A single simulation run. The scenario receives this object as its argument. */
@@ -402,14 +402,15 @@ export class Sim {
       if (!host?.peer || host.isStopping || !host.machine.isPrompt) return false;
       const { state, voters } = host.peer.status();
       if (state !== 'ready' || voters.some((voter) => voter.state !== 'voting')) return false;
-      // A peer needs up to a lease to notice that a voter or a connection is dead.
+      // Check the real connections too, because a peer can take up to one lease period to notice
+      // that a voter or a connection has failed.
       const linked = world.network.linkedTo(host.process);
       const living = hosts.filter((other) => !other.isStopping && linked.includes(other.process));
       return voters.every(({ id, self }) => self || living.some(({ peer }) => peer?.id === id));
     };
     const votersOf = ({ peer }: SimNode) => String(peer.status().voters.map(({ id }) => id));
     const what = 'every peer is ready and reports all voters as voting';
-    // To save time, test only one unready node until it is ready.
+    // To save time, keep checking one unready node, and check the others only once it is ready.
     let [ill] = this.#present;
     const areAllWell = (): boolean => {
       const present = this.#present;
@@ -420,7 +421,7 @@ export class Sim {
     await this.until(areAllWell, { what, timeout: ms });
   }
 
-  /** The nodes without the spare ones, and without the removed instances. */
+  /** All nodes except spare nodes and removed instances. */
   get #present(): readonly SimNode[] {
     const { hosts } = this.#runState;
     return this.#deployment?.instances ?? this.nodes.filter(({ index }) => !hosts[index]?.isGone);
@@ -436,7 +437,7 @@ export class Sim {
     );
   }
 
-  /** Validates the order of nodes, and returns their indices. */
+  /** Validates the `order` option, and returns its node indices. */
   #order(order: readonly SimNodeName[]): readonly number[] {
     if (!Array.isArray(order))
       refuse('partition', 'the "order" option must be a list of nodes', order);
@@ -454,7 +455,7 @@ export class Sim {
     return [...known];
   }
 
-  /** Validates the groups, and returns their indices. Unlisted nodes form a last group. */
+  /** Validates the groups, and converts them to node indices. Unlisted nodes form a last group. */
   #groups(groups: readonly (readonly SimNodeName[])[]): readonly (readonly number[])[] {
     const known = new Set<number>();
     const found = groups.map((group) => {
