@@ -1,7 +1,7 @@
 /**
- * Judges a trace: replays each core on its recorded inputs, under the simulator's checkers. A core
- * of another version cannot be replayed, nor can a core whose first steps are missing. Both are
- * judged by their recorded outputs.
+ * Checks a trace by replaying each core on its recorded inputs and running the simulator's checks.
+ * A core cannot be replayed if it has a different version or its first steps are missing. In that
+ * case, only its recorded outputs are checked.
  */
 
 import { printable } from '../../peer/api/printable.ts';
@@ -117,12 +117,15 @@ export function checkTrace(trace: Trace, options: CheckTraceOptions = {}): Trace
 interface Running {
   readonly host: Host;
   readonly core: ReplayedCore | RecordedCore;
-  /** After different outputs, only the checkers continue. After a gap or an error, nothing does. */
+  /**
+   * Replay state. `different`: the outputs have diverged, so comparison stops but the checks
+   * continue. `stopped`: after a gap or an error, the remaining steps are skipped.
+   */
   state: 'same' | 'different' | 'stopped';
   sequence: number;
 }
 
-/** The checks that only a running simulation makes. */
+/** The checks that need a running simulation, and are therefore skipped for a trace. */
 const liveChecks = [
   'told-first',
   'one-mesh',
@@ -135,7 +138,7 @@ const liveChecks = [
   'carry',
 ];
 
-/** The guarantees that recorded outputs can show. They are the same in every version. */
+/** The checks that need only recorded outputs. Their guarantees are the same in every version. */
 const outputChecks = { exclusion: Exclusion, tokens: Tokens, answers: Answers };
 
 const findingsMax = 100;
@@ -145,12 +148,12 @@ class Replay {
   readonly #events: readonly TimedEvent[];
   /** The events of each process. */
   readonly #logs = new Map<string, readonly TimedEvent[]>();
-  /** The processes that have their start, but not the steps right after it. */
+  /** The processes whose `start` record is present, but whose first steps are missing. */
   readonly #late = new Set<string>();
   readonly #clock: ReplayClock;
   readonly #world = new World({ seed: 0, latency: latencies.loopback });
   readonly #model = new MeshModel(this.#world);
-  /** `null` for a process whose start is missing. */
+  /** The replay state of each process, or `null` if its `start` record is missing. */
   readonly #processes = new Map<string, Running | null>();
   readonly #incarnations = new Set<string>();
   readonly #findings: TraceFinding[] = [];
@@ -198,7 +201,7 @@ class Replay {
     return { findings: this.#findings, ...this.#counts, notReplayed, unjudged };
   }
 
-  /** If a core has no replay, only the checks of recorded outputs run. */
+  /** Starts the checks. If any core cannot be replayed, only the `outputChecks` run. */
   #startCheckers(waived: readonly string[], more?: StartChecks): void {
     const model = this.#model;
     const find: OnViolation = ({ check, message }) => this.#find(check, message);
@@ -209,7 +212,7 @@ class Replay {
       more?.(model, find);
       return;
     }
-    // An answer to an unknown call would be a false finding.
+    // If first steps are missing, `answers` would wrongly report responses to unrecorded calls.
     const skipped = late === '' ? waived : [...waived, 'answers'];
     for (const [name, Check] of Object.entries(outputChecks)) {
       if (!skipped.includes(name)) new Check(name, model, find).watch(model);
@@ -337,7 +340,7 @@ function failsAgain({ input }: PeerEvent & { type: 'end' }, { core }: Running): 
   }
 }
 
-/** Deep equality that ignores prototypes and the order of fields. */
+/** Compares two values deeply, ignoring prototypes and key order. */
 function isSameData(one: unknown, other: unknown): boolean {
   if (Array.isArray(one) && Array.isArray(other)) {
     return one.length === other.length && one.every((item, at) => isSameData(item, other[at]));

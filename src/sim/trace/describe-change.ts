@@ -1,4 +1,4 @@
-/** Formats configurations and the state of their change, for describe.ts. */
+/** Formats configurations and configuration change state as text, for describe.ts. */
 
 import {
   type Configuration,
@@ -8,12 +8,15 @@ import {
 import type { State } from '../../protocol/model/message.ts';
 import type { Save } from '../../protocol/model/output.ts';
 
-/** For example `[a,b,c lease=10000]`. A majority of all voters needs no word. */
+/**
+ * Formats a configuration, as in `[a,b,c lease=10000]`. Omits `replicas` if it equals the number of
+ * voters, and `quorum` if it is a simple majority.
+ */
 export function describeConfiguration(configuration: Configuration, hasFixedIds = false): string {
   const { members, voters, quorum, replicas, leaseMs } = configuration;
   const groups = replicas < voters.length ? ` replicas=${replicas}` : '';
   const votes = quorum > Math.floor(replicas / 2) + 1 ? ` quorum=${quorum}` : '';
-  // Only fixed voters turn `members` on and off (rule 16.10).
+  // Show `members` only with fixed voters, because only they turn it on and off (rule 16.10).
   const open = hasFixedIds && members ? ' members' : '';
   return `[${voters.join(',')}${groups}${votes} lease=${leaseMs}${open}]`;
 }
@@ -27,7 +30,7 @@ export function describeMeshState(state: Omit<MeshState, 'origin'>): string {
   return `epoch=${epoch} ${describe(configuration)}${proposal}${next}${founding}`;
 }
 
-/** Without a number, the state is written with the next mark. */
+/** Formats a `save` output. `later` means that the write waits for the next high-water mark. */
 export function describeSave({ kept, number }: Save): string {
   const { state, promised, isBound } = kept;
   const marks = [
@@ -39,7 +42,10 @@ export function describeSave({ kept, number }: Save): string {
   return ['save', ...marks.filter((mark) => mark !== false)].join(' ');
 }
 
-/** The output `configuration` shows what the epoch and the ballot stand for. */
+/**
+ * Formats a STATE message. Configurations are omitted, because the `configuration` output shows
+ * them for each epoch and ballot.
+ */
 export function describeState(state: State): string {
   const { epoch, ballot, promised, session } = state;
   const marks = [
@@ -52,7 +58,10 @@ export function describeState(state: State): string {
   return [head, ...marks.filter((mark) => mark !== false)].join(' ');
 }
 
-/** A voter with the options in force, and nothing to write, needs no word (section 16). */
+/**
+ * Returns the labels for fixed voters (protocol section 16). A voter normally has none once its
+ * desired configuration is in force and its state is saved.
+ */
 function fixedMarksOf({ configuration, fixed, foundedAt }: State): readonly (string | false)[] {
   if (fixed === undefined) return [];
   const hasOtherWish = !isSameOptions(fixed.wish, configuration);

@@ -1,4 +1,7 @@
-/** Describes events for diagrams and findings. A token is a whole number, as in `lock.token`. */
+/**
+ * Describes trace events as text for diagrams and findings. Fencing tokens are shown as integers,
+ * as in `lock.token`.
+ */
 
 import type { Input } from '../../protocol/model/input.ts';
 import type { Frame } from '../../protocol/model/message.ts';
@@ -22,7 +25,7 @@ export type EventKind =
   | 'fault'
   | 'violation';
 
-/** The most important output of a step decides its kind. Otherwise the input decides. */
+/** Classifies an event. A step's kind depends on its most important output, or else its input. */
 export function kindOf(event: TraceEvent): EventKind {
   if (!isOfPeer(event)) return event.type;
   if (event.type !== 'step') return 'life';
@@ -63,19 +66,19 @@ const kinds: Readonly<Record<Input['type'], EventKind>> = Object.freeze({
   saved: 'other',
 });
 
-/** Whether a step at most renews leases. */
+/** Returns whether a step does nothing except, possibly, send or receive keep-alives. */
 function isQuiet({ input, outputs }: PeerEvent & { readonly type: 'step' }): boolean {
   if (outputs.some((output) => output.type !== 'frame' || !isKeepAlive(output.frame))) return false;
   if (input.type === 'frame') return isKeepAlive(input.frame);
   return input.type === 'wake' || input.type === 'flush';
 }
 
-/** Whether a frame only renews leases. */
+/** Returns whether a frame has no messages, and therefore only renews leases. */
 export function isKeepAlive({ messages }: Frame): boolean {
   return messages.length === 0;
 }
 
-/** A summary on one line. */
+/** Returns a one-line summary of an event. */
 export function titleOf(event: TraceEvent): string {
   switch (event.type) {
     case 'fault':
@@ -95,14 +98,17 @@ export function titleOf(event: TraceEvent): string {
   }
 }
 
-/** A peer with `discover` starts a new core for each mesh, and for the time between two meshes. */
+/**
+ * Describes why a core starts. A peer with `discover` starts a new core for each mesh, and one for
+ * the time between meshes.
+ */
 function startOf({ discovery, kept }: NodeOptions): string {
   if (discovery === undefined) return 'starts';
   if (!kept?.state.epoch) return 'starts without a mesh';
   return discovery.isFounder ? 'bootstraps a mesh' : 'joins a mesh';
 }
 
-/** The details, one to a line. */
+/** Returns the details of an event as lines of text. */
 export function linesOfEvent(event: TraceEvent): readonly string[] {
   if (!isOfPeer(event)) return event.type === 'fault' ? [event.what] : event.message.split('\n');
   if (event.type === 'start') {
@@ -124,7 +130,7 @@ export function linesOfEvent(event: TraceEvent): readonly string[] {
   return [describeInput(input, String), ...received, ...asked];
 }
 
-/** The message types of a frame, with their counts. */
+/** Returns a frame's label, which lists its message types and their counts. */
 export function labelOf({ messages }: Frame): string {
   const counts = new Map<string, number>();
   for (const { type } of messages) counts.set(type, (counts.get(type) ?? 0) + 1);
@@ -225,7 +231,7 @@ function outcomeOf(output: Output): readonly string[] {
   }
 }
 
-/** Names the first output that differs between the record and the replay. */
+/** Describes the first output that differs between the recording and the replay. */
 export function describeDifference(
   { process, input, outputs }: PeerEvent & { readonly type: 'step' },
   others: readonly Output[],
@@ -243,7 +249,7 @@ export function describeDifference(
   );
 }
 
-/** A line for each output, and for each message of a frame. */
+/** Returns one line for each output, plus one for each message in a frame. */
 function linesOf(outputs: readonly Output[]): readonly string[] {
   return outputs.flatMap((output) => {
     if (output.type !== 'frame') return [describeOutput(output, String)];

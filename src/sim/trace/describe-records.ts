@@ -1,4 +1,4 @@
-/** Formats the inputs, messages and outputs about records. It never shows a value. */
+/** Formats the inputs, messages and outputs for replicated records. Values are never shown. */
 
 import { unreachable } from '../../protocol/model/assert.ts';
 import type { Stamp } from '../../protocol/model/ids.ts';
@@ -14,7 +14,7 @@ import type { RecordSlot, StoredRecord } from '../../protocol/model/record.ts';
 
 type Show = (stamp: Stamp) => string;
 
-/** The most slots that one line shows. */
+/** Maximum number of record slots on one line. */
 const slotsMax = 4;
 
 export function describeRecordCall(call: RecordCall, show: Show): string {

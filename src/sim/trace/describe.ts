@@ -33,17 +33,17 @@ import {
   describeRecordOutput,
 } from './describe-records.ts';
 
-/** How tokens and other stamps are written. */
+/** A function that formats tokens and other clock stamps. */
 export type ShowStamp = (stamp: Stamp) => string;
 
-/** A stamp as `milliseconds.counter` of its clock's epoch; `-` for none. */
+/** Formats a stamp as `milliseconds.counter` since the clock's epoch, or `-` for `noStamp`. */
 export function describeStamp(stamp: Stamp): string {
   if (stamp === noStamp) return '-';
   const ms = aheadMs(stamp, wallMs(0)) - aheadMs(noStamp, wallMs(0));
   return `${ms}.${stamp - stampAfter(noStamp, ms)}`;
 }
 
-/** Marks shared names. Exclusive names have no mark. */
+/** Formats lock names. A shared name gets the suffix `:shared`. */
 export function describeResources(resources: readonly Resource[]): string {
   return resources.map(({ name, mode }) => (mode === 'shared' ? `${name}:shared` : name)).join(' ');
 }
@@ -104,7 +104,7 @@ export function describeMessage(message: Message, show: ShowStamp = describeStam
   }
 }
 
-/** The header of a frame. Each message has its own line. */
+/** Formats a frame's header only. Use `describeMessage` for its messages. */
 export function describeFrame(frame: Frame, show: ShowStamp = describeStamp): string {
   const { sequence, stamp, echo, clock } = frame;
   return `frame sequence=${sequence} stamp=${stamp} echo=${echo} clock=${show(clock)}`;

@@ -1,4 +1,4 @@
-/** Writes a trace as text. */
+/** Serializes a trace as newline-delimited JSON. */
 
 import { printableJson } from '../../peer/api/printable.ts';
 import type { Trace } from './trace-event.ts';

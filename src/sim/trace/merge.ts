@@ -1,7 +1,7 @@
 /**
- * Merges recorded events into one order, and finds the cause of each event. A simulation is already
- * in order. In the files of real peers, each frame is sent before it arrives, each process keeps
- * its own order, and wall clocks decide the rest.
+ * Merges recorded events into a single sequence, and finds the cause of each event. A simulation's
+ * events are already ordered. Events from real peers are sorted so that each process keeps its own
+ * order and each frame is sent before it is received. Wall clocks order the remaining events.
  */
 
 import type { Frame } from '../../protocol/model/message.ts';
@@ -9,16 +9,16 @@ import { getOrCreate } from '../history/maps.ts';
 import type { RecordedEvent, RecordedStep, Trace, TraceEvent } from './trace-event.ts';
 import { claimsEndedBy, claimsHeldFrom, isOfPeer, isTimed } from './trace-event.ts';
 
-/** The events of one process, by sequence. */
+/** The events of one process, sorted by sequence number. */
 type Log = [RecordedStep, ...RecordedStep[]];
 
 type Clock = Record<string, number>;
 
-/** @param sources the events of one simulation, or of one file for each peer */
+/** @param sources the events of one simulation, or one list of events per peer's file */
 export function mergeTraces(sources: readonly (readonly RecordedEvent[])[]): Trace {
   const all = sources.flat();
   const isOrdered = sources.length === 1 && all.every(({ at }) => at !== undefined);
-  // Among several files, a violation has no known place. It must not get lost.
+  // A violation belongs to no process and cannot be ordered across files, so append it.
   const violations = all.filter(({ type }) => type === 'violation');
   const events = isOrdered ? all : [...inCausalOrder(logsOf(all)), ...violations];
   const logs = logsOf(events);
@@ -27,7 +27,7 @@ export function mergeTraces(sources: readonly (readonly RecordedEvent[])[]): Tra
   for (const [process, log] of logs) for (const event of log) processes.set(event, process);
   const idOf = (event: RecordedStep): string => `${processes.get(event)}:${event.sequence}`;
   const causes = new Causes();
-  // The clock of each event by its id, and the latest clock of each process by its name.
+  // Vector clocks: each event's clock by event id, and each process's latest clock by name.
   const clocks = new Map<string, Clock>();
   return events.map((event, index): TraceEvent => {
     if (event.type === 'fault' || event.type === 'violation') {
@@ -39,7 +39,7 @@ export function mergeTraces(sources: readonly (readonly RecordedEvent[])[]): Tra
     const clock = { ...clocks.get(process) };
     let cause = causes.ofPeer(event, id, process);
     const sender = senders.get(event);
-    // The sender has no clock yet if a damaged trace shows the arrival first.
+    // In a damaged trace, a frame may arrive before it is sent, so the sender has no clock yet.
     const sent = sender && clocks.get(idOf(sender));
     if (sender !== undefined && sent !== undefined) {
       cause = idOf(sender);
@@ -65,7 +65,7 @@ function logsOf(events: readonly RecordedEvent[]): ReadonlyMap<string, Log> {
     if (event.type === 'fault' || event.type === 'violation') continue;
     const key = `${event.host ?? ''} ${event.peer} ${event.incarnation}`;
     let log = latest.get(key);
-    // A second start of one incarnation is a bug. It gets its own log, so that the check sees it.
+    // Starting an incarnation twice is a bug. Use a separate log, so that `checkTrace` reports it.
     if (log === undefined || event.type === 'start') {
       log = [event];
       logs.push(log);
@@ -89,7 +89,8 @@ function logsOf(events: readonly RecordedEvent[]): ReadonlyMap<string, Log> {
 function pairFrames(logs: ReadonlyMap<string, Log>): ReadonlyMap<RecordedStep, RecordedStep> {
   const sent = new Map<string, RecordedStep[]>();
   const received = new Map<RecordedStep, string>();
-  // A trace that begins late lacks the first links. They lead to the first process of each peer.
+  // A trace that starts late is missing the first `link-up` inputs. Assume that those links lead to
+  // each peer's first process.
   const firsts = [...logs.values()]
     .reverse()
     .map(([each]) => [each.peer, each.incarnation] as const);
@@ -110,7 +111,8 @@ function pairFrames(logs: ReadonlyMap<string, Log>): ReadonlyMap<RecordedStep, R
   }
   const pairs = new Map<RecordedStep, RecordedStep>();
   for (const [event, key] of received) {
-    // Two links within one millisecond can carry frames with equal keys. They pair up in order.
+    // Two links that open within one millisecond can carry frames with equal keys. Pair such frames
+    // in order.
     const senders = sent.get(key) ?? [];
     const sender = senders.length > 1 ? senders.shift() : senders[0];
     if (sender !== undefined) pairs.set(event, sender);
@@ -146,14 +148,14 @@ function inCausalOrder(logs: ReadonlyMap<string, Log>): readonly RecordedEvent[]
     return best?.log[best.next++];
   };
   for (;;) {
-    // In a damaged trace, every process may wait for a sender. Then the wall clocks decide.
+    // In a damaged trace, every process may be waiting for a sender. Fall back to the wall clocks.
     const event = takeEarliest(isReady) ?? takeEarliest(() => true);
     if (event === undefined) return [...ordered];
     ordered.add(event);
   }
 }
 
-/** The time of each event in milliseconds from the first. No event precedes its cause. */
+/** Returns each event's time in milliseconds since the first. No event precedes its cause. */
 export function timesOf(trace: Trace): readonly number[] {
   const hasTrueTime = isTimed(trace);
   const starts = new Map<string, RecordedStep>();
@@ -161,7 +163,7 @@ export function timesOf(trace: Trace): readonly number[] {
   let at = 0;
   const times = trace.map((event) => {
     if (hasTrueTime) return event.at ?? 0;
-    // A violation has the time of the event before it.
+    // A violation takes the time of the preceding event.
     if (!isOfPeer(event)) return at;
     const start = getOrCreate(starts, event.process, () => event);
     at = Math.max(steadyWallOf(event, start), known.get(event.cause) ?? -Infinity);
@@ -172,21 +174,24 @@ export function timesOf(trace: Trace): readonly number[] {
   return times.map((time) => time - first);
 }
 
-/** The wall clock at the start of a process plus the time since then. This ignores clock jumps. */
+/**
+ * Returns an event's wall time without clock jumps: the wall time at which its process started,
+ * plus the monotonic time since then.
+ */
 function steadyWallOf(event: RecordedStep, start: RecordedStep): number {
   return start.wall + event.now - start.now;
 }
 
-/** Finds the causes that are not frames. It must see all events in order. */
+/** Finds the causes of events, other than received frames. It must receive all events in order. */
 class Causes {
-  /** For each process: its latest event, its latest `persist`, and each claim's call or grant. */
+  /** Event ids per process: its latest event and `persist`, and each claim's request or grant. */
   readonly #processes = new Map<string, Map<'event' | 'persist' | number, string>>();
   readonly #faults = new Map<number, string>();
   readonly #faultOfHost = new Map<string | undefined, { id: string; at: number }>();
   #lastId: string | null = null;
 
   ofWorld(event: Exclude<RecordedEvent, RecordedStep>, id: string): string | null {
-    // A check fails during the step that breaks it.
+    // A violation is caused by the step that was being checked, which is the latest one.
     if (event.type === 'violation') return this.#lastId;
     for (const host of event.hosts) this.#faultOfHost.set(host, { id, at: event.at });
     const begun = this.#faults.get(event.fault) ?? null;
@@ -200,7 +205,7 @@ class Causes {
     latest.set('event', id);
     this.#lastId = id;
     if (event.type !== 'step') {
-      // A fault causes the start or end of a process at the same moment.
+      // A process start or end is caused by a fault on the same host at the same time, if any.
       const fault = this.#faultOfHost.get(event.host);
       return fault !== undefined && fault.at === event.at ? fault.id : null;
     }

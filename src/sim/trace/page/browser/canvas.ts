@@ -1,4 +1,4 @@
-/** The two canvases: their sizes, their colours, and the heights of lanes and rows. */
+/** Sizes, colors and vertical layout for the trace viewer's chart and overview canvases. */
 
 import type { EventKind } from '../../describe-event.ts';
 import { byId } from './elements.ts';
@@ -13,7 +13,7 @@ export const overview = byId<HTMLCanvasElement>('overview');
 type Surface = 'paper' | 'panel' | 'band';
 type Stroke = 'line' | 'lane' | 'arrow' | 'accent';
 type Lettering = 'ink' | 'soft' | 'bar';
-/** A variable of style.css. */
+/** The name of a CSS variable in style.css. */
 type Colour = Surface | Stroke | Lettering | EventKind | `h${number}`;
 
 const colours = new Map<Colour, string>();
@@ -31,7 +31,7 @@ export function colourOfLane(lane: number): string {
   return colourOf(`h${lane % 8}`);
 }
 
-/** For a change of the theme. */
+/** Clears the color cache. Call this when the theme changes. */
 export function forgetColours(): void {
   colours.clear();
 }

@@ -1,4 +1,4 @@
-/** Draws arrows, events, the selection, the names of the lanes, and the overview. */
+/** Draws the trace viewer's message arrows, events, selection, lane labels and overview. */
 
 import type { EventKind } from '../../describe-event.ts';
 import type { PageEvent, PageMessage } from '../page-data.ts';
@@ -91,7 +91,7 @@ function head(context: Context, { from, to }: PageMessage, colour: string): void
   context.restore();
 }
 
-/** Beside each arrow, near where it arrives, unless another stands there. */
+/** Draws a label near the middle of each arrow, unless it would overlap a previous label. */
 function labelMessages(context: Context, visible: readonly PageMessage[]): void {
   context.font = '10.5px system-ui, sans-serif';
   context.textAlign = 'center';
@@ -147,11 +147,11 @@ interface Title {
   readonly kind: EventKind;
   readonly x: number;
   readonly y: number;
-  /** Where the previous title of the lane ends. */
+  /** The x coordinate at which the lane's previous title ends. */
   readonly free: number;
 }
 
-/** Above the lane, where there is room. @returns where it ends */
+/** Draws an event's title above its lane if there is room. Returns the new value for `free`. */
 function drawTitle(context: Context, { event, kind, x, y, free }: Title): number {
   context.font = '500 11px system-ui, sans-serif';
   const text = cut(event.title, 44);
@@ -224,7 +224,7 @@ export function drawGutter(context: Context, height: number): void {
   });
 }
 
-/** The ids of peers with discover differ only at their end. */
+/** Shortens a long peer id to its suffix, because ids with `discover` differ only at the end. */
 function endOf(id: string): string {
   return id.length > 9 ? `…${id.slice(-6)}` : id;
 }
@@ -233,7 +233,10 @@ function cut(text: string, most: number): string {
   return text.length > most ? `${text.slice(0, most - 1)}…` : text;
 }
 
-/** Who held what along all of the trace, what came of calls, and where the window is. */
+/**
+ * Draws the whole trace in miniature: faults, held locks, major events, violations and the visible
+ * range.
+ */
 export function drawOverview(): void {
   const width = view.width;
   const height = 46;
