@@ -1,5 +1,6 @@
 /**
- * Reads the file that a variable names, within limits of size and time. The file may be a pipe.
+ * Reads the file that an environment variable points to, with limits on size and time. The file may
+ * be a pipe.
  */
 
 import { isUtf8 } from 'node:buffer';
@@ -9,11 +10,14 @@ import { codeOf } from '../../peer/api/words.ts';
 import { describeDenial } from '../../peer/runtime/permission-model.ts';
 import { type Environment, parsePath, readVariable, refuseVariable } from './values.ts';
 
-/** Long enough to unlock the password manager that writes into a pipe. */
+/** Maximum wait for a pipe: long enough to unlock a password manager that writes to it. */
 const waitMsMax = 30_000;
 const pauseMs = 10;
 
-/** An error has neither the path nor a cause, because the "path" may be the secret by mistake. */
+/**
+ * Returns the file's contents, or `null` if the variable is unset. Errors include neither the path
+ * nor a `cause`, because the variable may contain the secret instead of a path by mistake.
+ */
 export function readSmallFile(env: Environment, variable: string, bytesMax: number): Buffer | null {
   const path = readVariable(env, variable);
   if (path === undefined) return null;
@@ -46,7 +50,8 @@ function refuseUtf16(variable: string): never {
 function readStart(path: string, length: number, variable: string): Buffer {
   const file = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
-    // A named pipe seems to end until its writer has opened it. The pipe of a shell has its writer.
+    // A named pipe reports end-of-file until its writer opens it. A pipe that a shell provides
+    // already has a writer, so its end-of-file is real.
     const isNamedPipe =
       fstatSync(file, { bigint: true }).isFIFO() && !/^\/(dev\/(fd|stdin)|proc)\b/.test(path);
     const buffer = Buffer.alloc(length);
@@ -70,7 +75,7 @@ function readStart(path: string, length: number, variable: string): Buffer {
   }
 }
 
-/** Returns `null` if a pipe has no bytes yet, and 0 at the end. */
+/** Returns the number of bytes read: 0 at end-of-file, or `null` if a pipe has no data yet. */
 function readReady(file: number, buffer: Buffer): number | null {
   try {
     return readSync(file, buffer);

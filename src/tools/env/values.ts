@@ -1,5 +1,6 @@
 /**
- * How the text of a variable becomes a value: a name, a number, a time, a switch, a path or a list.
+ * Validates environment variables, and parses them into names, numbers, durations, booleans, paths
+ * and lists.
  */
 
 import { isIPv6 } from 'node:net';
@@ -10,7 +11,10 @@ import { isPlaceholder } from '../../peer/options/placeholder.ts';
 /** Environment variables by name, as in `process.env`. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** May leave an invalid text unchanged, so that the check of the option refuses and shows it. */
+/**
+ * A parser for one variable. It may return an invalid string unchanged, so that option validation
+ * rejects the string and shows it in the error.
+ */
 export type Parser = (text: string, variable: string) => unknown;
 
 const msByUnit: Readonly<Record<string, number>> = {
@@ -26,7 +30,10 @@ export function refuseVariable(variable: string, why: string): never {
   throw new ConfigError(`Check ${variable}: ${why}`, { field: variable });
 }
 
-/** Refuses an empty variable, because that is usually a template with a missing value. */
+/**
+ * Returns the trimmed value. Rejects an empty variable, because that usually comes from a template
+ * with a missing value.
+ */
 export function readText(env: Environment, variable: string): string | undefined {
   const text = env[variable]?.trim();
   if (text !== undefined && /.LOCKMESH_[A-Z_]{1,40}=/s.test(text)) {
@@ -41,8 +48,9 @@ export function readText(env: Environment, variable: string): string | undefined
 }
 
 /**
- * Refuses what a shell or a template should have removed. A repair would give a running peer
- * another state file. No error shows the text, which may be a secret in the wrong variable.
+ * Returns the trimmed value, and rejects quotes, comments and placeholders that a shell or template
+ * should have removed. Stripping them here could switch a deployed peer to a different state file.
+ * Errors never show the value, because it may be a secret in the wrong variable.
  */
 export function readVariable(env: Environment, variable: string): string | undefined {
   const text = readText(env, variable);
@@ -66,7 +74,10 @@ export function readVariable(env: Environment, variable: string): string | undef
   return text;
 }
 
-/** Splits at commas and line breaks. An empty entry may be a template with a missing value. */
+/**
+ * Splits a list at commas and line breaks. Rejects an empty comma-separated entry, because it may
+ * come from a template with a missing value.
+ */
 export function parseList(text: string, variable: string): string[] {
   const parts = text.split(',');
   const empty = parts.findIndex((part) => part.trim() === '');
@@ -82,7 +93,10 @@ export function parseWord(text: string): string {
   return text.toLowerCase();
 }
 
-/** Helm writes a million as `1e+06`. A word, such as `majority`, comes back in lower case. */
+/**
+ * Parses a number, including exponent notation, because Helm writes a million as `1e+06`. Returns a
+ * word, such as `majority`, in lowercase.
+ */
 export function parseNumber(text: string, variable: string): number | string {
   if (/^[1-9]\d{0,2}([.,'’\s]\d{3})+$|^\d+,\d+$/.test(text)) {
     const mend = 'Omit thousands separators and use a period for decimals, as in 100000 or 1.5';
@@ -93,11 +107,11 @@ export function parseNumber(text: string, variable: string): number | string {
   return /^[a-z]+$/i.test(text) ? parseWord(text) : text;
 }
 
-/** Returns milliseconds. */
+/** Parses a duration, such as `10s`, into milliseconds. */
 export function parseTime(text: string, variable: string): number {
   const [, amount = text, unit = 'ms'] = /^(.*\d) ?(ms|s|m|min|h)$/.exec(text) ?? [];
   const number = parseNumber(amount, variable);
-  // 1.1 * 3600000 is not whole in floating point.
+  // Round away floating-point error: 1.1 * 3600000 is not an integer.
   if (typeof number === 'number') return Number((number * (msByUnit[unit] ?? 1)).toPrecision(15));
   const mend = 'Use a value such as 5000, 500ms, 10s, 2m or 1h';
   return refuseVariable(variable, `invalid duration ${describeValue(text)}. ${mend}`);
@@ -108,13 +122,16 @@ export function parseSwitch(text: string): boolean | string {
   return /^(false|no|off|0)$/i.test(text) ? false : text;
 }
 
-/** A URL has an IPv6 address in brackets, and `listen` has it without. */
+/** Removes the brackets around an IPv6 address. URLs need them, but `listen` takes none. */
 export function parseHost(text: string): string {
   const inner = text.slice(1, -1);
   return text === `[${inner}]` && isIPv6(inner) ? inner : text;
 }
 
-/** No error shows the path, which may be a secret by mistake. */
+/**
+ * Validates a file path. Errors omit the path, which may be a misplaced secret, unless it is a
+ * keyword such as `false`.
+ */
 export function parsePath(text: string, variable: string): string {
   if (/^(~|\$\w|%\w|undefined[/\\])|\/\$[A-Z_]|%[A-Z_]+%/.test(text)) {
     const why = 'the path contains an unexpanded ~ or variable';
@@ -135,15 +152,18 @@ export function parsePath(text: string, variable: string): string {
   return text;
 }
 
-/** A DNS name with a port, a folder, or pods. The key of a label may have a slash. */
+/**
+ * Validates a discovery source: a DNS name with a port, a directory, or a Kubernetes pod selector.
+ * A selector is not checked as a path, although its label key may contain a slash.
+ */
 export function parseSource(text: string, variable: string): string {
   if (!/[/\\]/.test(text) || text.startsWith('kubernetes:')) return text;
-  // The peer itself replaces this ~ with the home.
+  // A leading ~ is allowed, because the peer expands it to the home directory.
   parsePath(text.replace(/^~(?=[/\\])/, ''), variable);
   return text;
 }
 
-/** `false` turns off a trace that the code asks for. */
+/** Parses a trace file path. The value `false` disables a trace that the code has enabled. */
 export function parseTrace(text: string, variable: string): string | undefined {
   return parseSwitch(text) === false ? undefined : parsePath(text, variable);
 }

@@ -1,5 +1,5 @@
 /**
- * The names of the environment variables.
+ * Lists the supported environment variables, and detects unknown or corrupted variable names.
  */
 
 import type { PeerOptions } from '../../peer/api/options.ts';
@@ -25,7 +25,7 @@ type PlainOption = Exclude<
 
 const prefix = 'LOCKMESH_';
 
-/** The type makes the compiler ask for a variable when an option is added. */
+/** Parser for each option that maps to one variable. A missing option is a compile error. */
 export const plainOptions: Readonly<Record<PlainOption, Parser>> = {
   advertise: String,
   allowSteal: parseSwitch,
@@ -66,19 +66,19 @@ export const variables: readonly string[] = [
   'LOCKMESH_VOTERS',
 ];
 
-/** `limits.claimsMax` → `LOCKMESH_LIMITS_CLAIMS_MAX`. */
+/** Returns an option's variable name: `limits.claimsMax` → `LOCKMESH_LIMITS_CLAIMS_MAX`. */
 export function variableOf(option: string): string {
   return prefix + option.replaceAll(/\.|(?=[A-Z])/g, '_').toUpperCase();
 }
 
 /**
- * `node --env-file` leaves a byte-order mark, or an earlier line without `=`, in a name. No error
- * shows that line, which may be a secret.
+ * Rejects corrupted variable names. `node --env-file` can include a byte-order mark, or a preceding
+ * line without `=`, in a name. Errors never show that line, because it may be a secret.
  */
 export function requireIntactNames(env: Environment): void {
   for (const [name, text] of Object.entries(env)) {
     if (text === undefined) continue;
-    // This is all that Node keeps of such a file.
+    // Node parses a whole UTF-16 env file into one variable with this garbled name.
     if (/^\uFFFD\uFFFD.?$/.test(name)) {
       refuseVariable(
         '--env-file',
@@ -106,7 +106,7 @@ function damageOf(name: string, meant: string): string {
   return `the name is surrounded by extra characters. Write the line as ${meant}=value`;
 }
 
-/** Never shows the value of an unknown variable, which may be a secret. */
+/** Rejects unknown `LOCKMESH_` variables. Errors never show the value, which may be a secret. */
 export function requireKnownNames(env: Environment): void {
   requireIntactNames(env);
   for (const [name, text] of Object.entries(env)) {
@@ -121,14 +121,17 @@ export function requireKnownNames(env: Environment): void {
 }
 
 function isOfOtherProgram(name: string, text: string): boolean {
-  // The commands and the simulator read these.
+  // The CLI and the simulator read these.
   if (name === 'LOCKMESH_URL' || name.startsWith('LOCKMESH_SIM_')) return true;
-  // Kubernetes sets these in each pod, for each Service whose name begins with `lockmesh`.
+  // Kubernetes sets these in every pod, for each Service whose name starts with `lockmesh`.
   if (name.endsWith('_PORT') && /^(tcp|udp|sctp):\/\//.test(text)) return true;
   return /_SERVICE_(HOST|PORT(_\w+)?)$|_PORT_\d+_(TCP|UDP|SCTP)(_ADDR|_PORT|_PROTO)?$/.test(name);
 }
 
-/** Finds wrong letters, missing words as in `PORT`, and extra words as in `LEASE_MS`. */
+/**
+ * Returns the known variable that `name` resembles. Detects typos, missing words (as in `PORT`) and
+ * extra words (as in `LEASE_MS`).
+ */
 function similarVariable(name: string): string | undefined {
   const given = name.slice(prefix.length).toUpperCase();
   const known = variables.map((variable) => variable.slice(prefix.length));

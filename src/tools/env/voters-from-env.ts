@@ -1,5 +1,6 @@
 /**
- * Reads the option `voters`: from a list, or from the description of a StatefulSet.
+ * Builds the `voters` option from environment variables that either list the voters or describe a
+ * Kubernetes StatefulSet.
  */
 
 import { ConfigError } from '../../peer/api/errors.ts';
@@ -14,7 +15,7 @@ const defaultPort = 7400;
 
 type StatefulSet = RawOptions & { readonly voters: Readonly<Record<string, string>> };
 
-/** Returns `voters`, and for a StatefulSet also the `id` and `listen` that `options` lack. */
+/** Returns `voters`. For a StatefulSet, also returns `id` and `listen` with defaults filled in. */
 export function votersFromEnv(env: Environment, options: RawOptions): RawOptions {
   const list = readVariable(env, 'LOCKMESH_VOTERS');
   const ofSet = variableOfSet(env);
@@ -27,7 +28,8 @@ export function votersFromEnv(env: Environment, options: RawOptions): RawOptions
   }
   if (list !== undefined) return { voters: parseVoters(list) };
   if (options.voters !== undefined) return {};
-  // If the variables got lost, each instance would be a mesh of one, and grant every lock.
+  // There is no default: if the variables were missing by mistake, each instance would form its own
+  // mesh and grant every lock.
   const message =
     'Neither LOCKMESH_DISCOVER nor LOCKMESH_VOTERS is set. Set LOCKMESH_DISCOVER so that the ' +
     'instances can find each other. Use a DNS name such as billing-peers:7400, or a directory ' +
@@ -36,14 +38,15 @@ export function votersFromEnv(env: Environment, options: RawOptions): RawOptions
   throw new ConfigError(message, { field: 'LOCKMESH_VOTERS' });
 }
 
-/** The URLs for a command, in the order in which it tries them. */
+/** Returns the voter URLs for the CLI, in the order in which it should try them. */
 export function voterUrlsFromEnv(env: Environment, tls: unknown): readonly string[] {
   const list = readVariable(env, 'LOCKMESH_VOTERS');
   if (list !== undefined) return Object.values(parseVoters(list) ?? {});
   if (variableOfSet(env) === undefined) return [];
   const { id, voters } = readStatefulSet(env, { id: readVariable(env, 'LOCKMESH_ID'), tls });
   const urls = Object.values(voters);
-  // The voter of this pod answers even if DNS is the fault. A certificate needs the real name.
+  // Try this pod's own voter over loopback first, because that works even if DNS is broken. With
+  // TLS, loopback is not an option: the certificate needs the real hostname.
   const isLocal = tls === undefined && env.LOCKMESH_LISTEN_HOST === undefined;
   if (!isLocal || !Object.hasOwn(voters, String(id))) return urls;
   const port = readVariable(env, 'LOCKMESH_LISTEN_PORT') ?? readPort(env, {});
@@ -56,7 +59,7 @@ function variableOfSet(env: Environment): string | undefined {
     .find((variable) => env[variable] !== undefined);
 }
 
-/** Never shows an entry, because a URL may contain the password of a proxy. */
+/** Parses `id=url` entries. Errors never show a URL, because it may contain a proxy password. */
 function parseVoters(list: string): Record<string, string> | undefined {
   if (list.toLowerCase() === 'alone') return undefined;
   const voters = new Map<string, string>();
@@ -98,7 +101,10 @@ function readStatefulSet(env: Environment, options: RawOptions): StatefulSet {
   };
 }
 
-/** The port of a shared server is unknown here, so then the variable has no default. */
+/**
+ * Returns the voters' port. With `listen.server`, the port is unknown here, so
+ * `LOCKMESH_STATEFULSET_PORT` is required.
+ */
 function readPort(env: Environment, listen: RawOptions): unknown {
   if (env.LOCKMESH_STATEFULSET_PORT !== undefined || listen.server !== undefined) {
     return readCount(env, 'LOCKMESH_STATEFULSET_PORT', 65_535);
