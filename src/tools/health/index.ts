@@ -81,7 +81,7 @@ export function healthHandler(peer: Peer, options?: HealthOptions): HealthHandle
     );
   }
   const act = 'create health handler';
-  // `peers.map(healthHandler)` passes an index.
+  // Ignore the array index that `peers.map(healthHandler)` passes as `options`.
   const known = optionsOf(typeof options === 'number' ? undefined : options, act, ['joined']);
   const joined = flagOf(known.joined ?? false, 'joined', act);
   const paths = joined ? ['/livez', '/readyz', '/joined'] : ['/livez', '/readyz'];
