@@ -1,10 +1,10 @@
 /**
- * Finds the user's client for Prometheus: prom-client, or its successor @prometheus-io/client.
+ * Loads the application's Prometheus client: prom-client or its successor, @prometheus-io/client.
  */
 
 import type { Counter, Gauge, Histogram, Registry } from 'prom-client';
 
-/** What lockmesh uses is the same in both packages. */
+/** The exports that lockmesh uses, which are the same in both packages. */
 export interface Client {
   readonly Counter: typeof Counter;
   readonly Gauge: typeof Gauge;
@@ -13,7 +13,8 @@ export interface Client {
 }
 
 /**
- * Returns the package that made `registry`. A registry of another copy gets the first package.
+ * Returns the package that created `registry`. If the registry comes from a different copy of a
+ * package, returns the first package that loads.
  *
  * @throws `Error` if neither package loads
  */
@@ -33,8 +34,9 @@ export function clientFor(registry: unknown): Client {
 }
 
 /**
- * The package is CommonJS, so it has `require`. Keep each call literal and in its own `try`: only
- * then a user's bundler includes the installed client, and accepts that the other one is missing.
+ * Yields each client that loads. lockmesh is built as CommonJS, so `require` is available. Keep
+ * each call literal and in its own `try`. Only then does an application's bundler include the
+ * installed client and tolerate the missing one.
  */
 function* installedClients(errors: unknown[]): Generator<Client> {
   try {

@@ -1,5 +1,5 @@
 /**
- * The metrics that are read from the peers at each scrape.
+ * Defines the Prometheus gauges, whose values are read from the peers on each scrape.
  */
 
 import type { Registry } from 'prom-client';
@@ -25,15 +25,15 @@ export interface MeasuredPeer {
 
 interface Reading {
   readonly help: string;
-  /** The labels for the ids in the values. */
+  /** Label names for the `id` and `ids` in {@link Values}, in the same order. */
   readonly labels?: readonly string[];
   read(measured: MeasuredPeer): Values | Promise<Values>;
 }
 
-/** One value, or a value for each peer or job. Further ids are for further labels. */
+/** A single value, or one value per peer or job. `id` and `ids` are the label values. */
 type Values = number | readonly (readonly [id: string, value: number, ...ids: string[]])[];
 
-/** In docs/api/metrics.md, the comment of each member follows its help. */
+/** All gauges. Each member's comment is appended to its help text in docs/api/metrics.md. */
 const readings: Readonly<Record<string, Reading>> = {
   /** Includes leader and singleton locks. */
   locks_held: {
@@ -197,7 +197,7 @@ function secondsByJob(
   return byJob(({ [field]: ms }) => (typeof ms === 'number' ? ms / 1_000 : undefined));
 }
 
-/** Prometheus sets the label `job` itself. */
+/** Builds a per-job gauge. The label is `job_name` because Prometheus reserves `job`. */
 function byJob(measure: (job: JobReport) => number | undefined): Omit<Reading, 'help'> {
   const read = ofJobs((job) => {
     const value = measure(job);
@@ -210,7 +210,10 @@ function ofJobs(read: (job: JobReport) => Exclude<Values, number>): Reading['rea
   return async ({ jobs }) => (await jobs())?.jobs.flatMap(read) ?? [];
 }
 
-/** A peer that was closed on purpose has no values, because it misses no voter. */
+/**
+ * Builds a reader for a voter gauge. A peer that was closed deliberately reports no values, because
+ * its disconnected voters are not a fault.
+ */
 function ofVoters(read: (voters: readonly VoterStatus[]) => Values): Reading['read'] {
   return ({ life, peer }) => {
     return life.state === 'closed' && life.failure === undefined ? [] : read(peer.status().voters);

@@ -1,6 +1,6 @@
 /**
- * Times hand-overs: from a release to the grant of a claim that was already waiting. A voter learns
- * of both, so it needs only its own clock.
+ * Measures lock handoffs: the time from a release until the grant of a claim that was already
+ * waiting. A voter sees both events, so the measurement needs only its own clock.
  */
 
 import { Table } from '../../protocol/collections/table.ts';
@@ -13,18 +13,18 @@ export interface TimedClaim {
   readonly askedAt: number;
 }
 
-/** The newest grant of a name. */
+/** The latest grant of a lock name. */
 interface Turn {
   readonly token: number;
   releasedAt: number | null;
 }
 
-/** Beyond this many names, or rounds of one peer, some samples are lost. */
+/** Maximum number of tracked names, and of tracked rounds per peer. Beyond it, samples are lost. */
 const entriesMax = 10_000;
 
 export class HandOvers {
   readonly #observe: (ms: number) => void;
-  /** In the order of the grants. */
+  /** Latest grant of each name, ordered from oldest to newest. */
   readonly #turns = new Table<string, Turn>();
   readonly #rounds = new Map<PeerId, Map<number, TimedClaim>>();
 
@@ -32,7 +32,7 @@ export class HandOvers {
     this.#observe = observe;
   }
 
-  /** Follows the claims of other peers. */
+  /** Tracks other peers' claims by inspecting the core's inputs. */
   onInput(input: Input, now: number): void {
     if (input.type === 'link-up' || input.type === 'link-down') this.forget(input.peer);
     if (input.type !== 'frame') return;
@@ -49,7 +49,7 @@ export class HandOvers {
     let freeAt = -Infinity;
     for (const { name } of resources) {
       const previous = this.#turns.get(name);
-      // The messages of different peers can overtake each other.
+      // Ignore a stale grant. Messages from different peers can arrive out of order.
       if (previous !== undefined && previous.token >= token) continue;
       freeAt = Math.max(freeAt, previous?.releasedAt ?? -Infinity);
       this.#turns.delete(name);
@@ -62,7 +62,7 @@ export class HandOvers {
   onRelease({ resources }: TimedClaim, token: number, now: number): void {
     for (const { name } of resources) {
       const turn = this.#turns.get(name);
-      // A shared lock is free after its last release, which may have an older token.
+      // A shared lock becomes free at its last release, which may carry an older token.
       if (turn && (token >= turn.token || turn.releasedAt !== null)) turn.releasedAt = now;
     }
   }

@@ -26,11 +26,14 @@ export interface MetricsRegistry {
 
 interface Registered {
   readonly instruments: Instruments;
-  /** By their labels. */
+  /** Registered peers, keyed by peer ID and mesh name. */
   readonly peers: Map<string, MeasuredPeer>;
 }
 
-/** The key is a metric and not its registry, because the caller may clear the registry. */
+/**
+ * State of each registry. The key is its grants counter rather than the registry itself, because
+ * the application may clear the registry.
+ */
 const registered = new WeakMap<object, Registered>();
 
 const sampleEveryMs = 100;
@@ -67,7 +70,8 @@ export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
     const wanted = 'a Registry from prom-client or @prometheus-io/client';
     refuse(`the registry must be ${wanted}, received ${describeValue(registry)}`);
   }
-  // package.json allows every version, to block no install. `zero` is the newest call in use.
+  // package.json accepts any version, so that it never blocks an install. Check the version here
+  // instead: `zero` is the newest API that lockmesh uses.
   if (!('zero' in client.Histogram.prototype)) {
     refuse('the installed prom-client is older than 13.2. Update prom-client');
   }
@@ -89,7 +93,10 @@ export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
   emitter.add('close', stop);
 }
 
-/** With `discover`, the successor of a closed peer has another id, and so other series. */
+/**
+ * Removes the series of closed peers in this mesh. With `discover`, a replacement peer has a
+ * different ID, so it never reuses them.
+ */
 function removeReplaced(peers: Registered['peers'], meshName: string): void {
   for (const [key, { life, mesh, meter }] of peers) {
     if (life.state !== 'closed' || mesh.options.name !== meshName) continue;
@@ -112,7 +119,10 @@ function registeredIn(registry: Registry, client: Client): Registered {
   return added;
 }
 
-/** Returns a function that stops the sampling. The timer does not keep the process alive. */
+/**
+ * Samples the event loop delay, and returns a function that stops the sampling. The timer does not
+ * keep the process alive.
+ */
 function sampleEventLoop(runtime: Runtime, observe: (ms: number) => void): () => void {
   let ranAt = runtime.monotonic();
   const timer = nodeTimers

@@ -1,5 +1,6 @@
 /**
- * The counters and histograms of one registry. All its peers share them, with different labels.
+ * Defines the Prometheus counters and histograms. All peers in a registry share them, each with its
+ * own labels.
  */
 
 import type { Counter, Histogram, Registry } from 'prom-client';
@@ -15,7 +16,7 @@ import type { Client } from './client.ts';
  */
 export type PeerLabels = Readonly<Record<'mesh' | 'peer', string>>;
 
-/** In docs/api/metrics.md, the comment of each member follows its help. */
+/** Counters and histograms. Each member's comment follows its help text in docs/api/metrics.md. */
 export interface Instruments {
   /** Includes semaphore permits and leader locks. */
   readonly grants: Counter;
@@ -51,7 +52,7 @@ export interface Instruments {
   readonly eventLoop: Histogram;
 }
 
-/** In seconds. */
+/** Histogram bucket bounds, in seconds. */
 const shortBuckets = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 const longBuckets = [...shortBuckets, 60, 300, 900, 3_600];
 

@@ -1,16 +1,22 @@
 /**
- * Reads the last runs of jobs for a scrape. The voters keep them, so they outlast a deploy, and
- * this process keeps no list of names.
+ * Fetches the last run of each job for a Prometheus scrape. The runs come from the voters' records,
+ * so they survive a deploy, and this process needs no list of job names.
  */
 
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import { observePeer } from '../observer/observe-peer.ts';
 import type { JobsReport } from '../observer/report.ts';
 
-/** The most jobs with series. Overdue jobs come first, so the alert finds one among any number. */
+/**
+ * Maximum number of jobs that get their own series. Overdue jobs come first, so the alert detects
+ * one however many jobs there are.
+ */
 const jobsMax = 1_000;
 
-/** The gauges of one scrape share one report. It is `null` for a member, or without an answer. */
+/**
+ * Returns a function that fetches the jobs report, which all gauges of one scrape share. The report
+ * is `null` on a member, if no run is known, or if the query fails.
+ */
 export function jobsReader({
   core,
   mesh,

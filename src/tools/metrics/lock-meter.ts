@@ -1,5 +1,5 @@
 /**
- * Counts and times the calls, locks, fires and refusals of one peer.
+ * Records one peer's metrics for lock calls, held locks, job runs and refused connections.
  */
 
 import { type ErrorCode, LockmeshError, type LostReason } from '../../peer/api/errors.ts';
@@ -25,7 +25,7 @@ const failureReasons: Partial<Record<ErrorCode, string>> = {
   ERR_REENTRANT: 'deadlock',
 };
 
-/** The type makes the compiler reject a missing reason. */
+/** All loss reasons, as a `Record` so that a missing reason is a compile error. */
 const lostReasons: Record<LostReason, true> = {
   failed: true,
   lease: true,
@@ -46,7 +46,10 @@ type Counter = Instruments['grants'];
 
 interface OwnClaim extends TimedClaim {
   grant: { readonly token: number; readonly at: number } | null;
-  /** A grant to the line of a semaphore counts only when a call takes it. */
+  /**
+   * Whether a semaphore's queue made this claim and no call has taken the permit yet. The grant is
+   * counted only when a call takes it.
+   */
   isUntaken: boolean;
 }
 
@@ -57,7 +60,7 @@ export class LockMeter implements Meter {
   readonly #handOvers: HandOvers;
   readonly #mesh: PeerParts['mesh'];
   readonly #waiting: PeerParts['calls']['waiting'];
-  /** The oldest call comes first. */
+  /** Waiting calls, oldest first. */
   readonly #calls = new Set<{ readonly askedAt: number }>();
   readonly #claims = new Map<ClaimId, OwnClaim>();
 
@@ -70,7 +73,7 @@ export class LockMeter implements Meter {
     this.#handOvers = new HandOvers((ms) => handOver.observe(labels, ms / 1_000));
     this.#mesh = mesh;
     this.#waiting = calls.waiting;
-    // Prometheus sees the first increase only if the series was 0 before.
+    // Start every series at 0, because Prometheus would otherwise miss its first increase.
     for (const [counter, series] of this.#counterSeries()) counter.inc(series, 0);
     for (const histogram of [acquire, eventLoop, handOver, hold]) histogram.zero(labels);
   }
@@ -95,7 +98,10 @@ export class LockMeter implements Meter {
     ];
   }
 
-  /** Only a voter of all names sees each holder before its own claims. */
+  /**
+   * Whether this peer votes on every lock name. Only then does it see every holder that precedes
+   * its own claims, which it needs to measure their handoffs.
+   */
   get #seesAllHolders(): boolean {
     const { replicas, voters } = this.#mesh.options;
     return replicas === voters.length && voters.some((voter) => voter === this.labels.peer);
@@ -130,12 +136,16 @@ export class LockMeter implements Meter {
 
   #onTaken({ grant }: HeldLock): void {
     const claim = this.#claims.get(grant.claim);
-    // A shared lock on the claim of its caller has no grant of the core.
+    // A lock that reuses an enclosing shared lock's claim gets no grant from the core, so it is
+    // counted here too.
     if (claim?.isUntaken || grant.id !== grant.claim) this.#instruments.grants.inc(this.labels);
     if (claim !== undefined) claim.isUntaken = false;
   }
 
-  /** A series for each job would never end, and Prometheus would miss its first increase. */
+  /**
+   * Counts a finished or skipped run. The job name is not a label, because per-job series would
+   * never be removed, and Prometheus would miss their first increase.
+   */
   onFire(_job: string, outcome: FireOutcome): void {
     this.#instruments.fires.inc({ ...this.labels, outcome });
   }
@@ -164,7 +174,7 @@ export class LockMeter implements Meter {
   #grant({ claim: id, token }: Granted, now: number): void {
     const claim = this.#claims.get(id);
     if (!claim?.isUntaken) this.#instruments.grants.inc(this.labels);
-    // The claim may be older than this meter.
+    // The claim may have been made before this meter was registered.
     if (claim === undefined) return;
     claim.grant = { token, at: now };
     this.#handOvers.onGrant(claim, token, now);
