@@ -1,5 +1,5 @@
 /**
- * The peer that collects the answers of other peers.
+ * Defines the interface through which a peer queries other peers while it builds a report.
  */
 
 import type { Shape } from '../../peer/options/shapes.ts';
@@ -9,8 +9,8 @@ import type { Question } from './questions.ts';
 
 export interface Asker {
   readonly parts: PeerParts;
-  /** How long `ask` waits. */
+  /** Timeout for each `ask` call, in milliseconds. */
   readonly waitMs: number;
-  /** Asks a linked peer, or this peer itself. Resolves to `null` without a valid answer. */
+  /** Queries a linked peer or the local peer. Resolves to `null` if no valid response arrives. */
   ask<T>(peer: string, question: Question, shape: Shape<T>): Promise<Answer<T> | null>;
 }

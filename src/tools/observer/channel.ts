@@ -1,11 +1,11 @@
 /**
- * Questions and answers in JSON, over a link or the connection of an observer.
+ * Exchanges JSON queries and responses over a link or an observer's connection.
  *
- * A message travels in parts: `[observerMark, kind, ...bytes]`. The next part leaves only after the
- * receiver has confirmed the last one. So at most one part is ever ahead of a frame of the core.
+ * A message is sent in chunks, called parts: `[observerMark, kind, ...bytes]`. Each part must be
+ * acknowledged before the next is sent, so at most one part can delay a frame from the core.
  *
- * The first bytes of a message say what it is, and so how large it may be. The receiver keeps and
- * parses only a message within these limits.
+ * The first bytes of a message identify its type, which determines its size limits. The receiver
+ * buffers and parses a message only if it is within those limits.
  */
 
 import { observerMark } from '../../peer/connections/observer-gate.ts';
@@ -18,15 +18,15 @@ import { isQuestion, limitMax, type Question } from './questions.ts';
 
 export interface ChannelSetup {
   readonly runtime: Pick<Runtime, 'monotonic' | 'setTimer' | 'wall'>;
-  /** At least `partBytesMin`. */
+  /** Maximum size of a sent part, in bytes. Must be at least `partBytesMin`. */
   readonly partBytes: number;
   readonly receivedBytesMax: number;
-  /** How many questions of the other side may be open. */
+  /** Maximum number of pending queries from the other side. */
   readonly questionsMax: number;
   send(bytes: Uint8Array): void;
-  /** Resolves to `undefined` to decline. Never rejects. */
+  /** Handles a query. Resolves to `undefined` to decline it, and never rejects. */
   answer(question: Question): Promise<unknown>;
-  /** The other side broke the format. The channel has dropped the message. */
+  /** Called when the other side sends a malformed message, which the channel drops. */
   onMalformed(): void;
 }
 
@@ -38,20 +38,23 @@ export interface Answer<T> {
 
 export type NoAnswer = 'declined' | 'timeout' | 'malformed' | 'closed';
 
-/** The limit for one message, and for all unsent messages of a channel. */
+/** Maximum size of one message, and of all unsent messages on a channel, in bytes. */
 export const messageBytesMax: number = 16 * 1024 * 1024;
 
-/** A few more short messages fit, so that a full channel can still decline. */
+/** Space reserved for short messages, so that a full channel can still decline queries. */
 const spareBytes = 4_096;
 const unsentMax = 256;
 
-/** Only the last part of a message may be shorter. So a message has about 1,000 parts at most. */
+/** Minimum size of every part but the last. It limits a message to about 1,000 parts. */
 const partBytesMin = 16 * 1024;
 
-/** The report of 10,000 names with a holder and a waiter each has about 200,000 values. */
+/**
+ * Maximum number of JSON values in a response. A report of 10,000 names, each with one holder and
+ * one waiter, contains about 200,000.
+ */
 export const valuesMax = 500_000;
 
-/** For a message that is no answer. Only a question that lists names is long. */
+/** Limits for all messages except responses and the queries that list names (`namesHead`). */
 const shortLimits: JsonLimits = { bytesMax: 16 * 1024, valuesMax: 1_000 };
 const namesHead = /^\{"id":\d+,"question":\{"type":"(claims|locked|named-runs|permits|queues)",/;
 const answerHead = /^\{"id":(\d+),"value":/;
@@ -61,12 +64,12 @@ const kinds = Object.freeze({ part: 0, lastPart: 1, confirmation: 2 });
 
 type Reply = { readonly value: unknown; readonly at: number } | NoAnswer;
 
-/** A message whose last part is still to come. */
+/** A partially received message. */
 type Incoming =
   | { readonly state: 'dropped' }
   | {
       readonly state: 'kept';
-      /** The id of the question that the message answers; `null` for other messages. */
+      /** ID of the query that this message responds to, or `null` if it is not a response. */
       readonly answers: number | null;
       readonly gauge: JsonGauge;
       readonly parts: Buffer[];
@@ -88,7 +91,7 @@ export class Channel {
     this.#setup = setup;
   }
 
-  /** Never rejects. */
+  /** Sends a query, and resolves to the response or the reason there is none. Never rejects. */
   async ask<T>(question: Question, shape: Shape<T>, ms: number): Promise<Answer<T> | NoAnswer> {
     if (this.#isClosed) return 'closed';
     const { runtime } = this.#setup;
@@ -120,7 +123,7 @@ export class Channel {
       this.#incoming = null;
       return this.#setup.onMalformed();
     }
-    // A dropped part is confirmed too. Otherwise, the sender could never send another message.
+    // Acknowledge even a dropped part, or the sender could never send another message.
     this.#setup.send(Uint8Array.of(observerMark, kinds.confirmation));
     const incoming = this.#keep(this.#incoming ?? this.#begin(part), part);
     this.#incoming = isLast || this.#isClosed ? null : incoming;
@@ -150,7 +153,7 @@ export class Channel {
   #keep(incoming: Incoming, part: Uint8Array): Incoming {
     if (incoming.state === 'dropped') return dropped;
     const { answers, gauge, parts } = incoming;
-    // An answer that comes after its timeout is no fault.
+    // A response may arrive after its query has timed out. That is not an error.
     if (answers !== null && !this.#asked.has(answers)) return dropped;
     if (gauge.add(part)) {
       parts.push(Buffer.from(part));
@@ -174,12 +177,15 @@ export class Channel {
     else this.#settle(id, value === undefined ? 'declined' : 'malformed');
   }
 
-  /** A question gets one reply, so it lets the other side send one large message. */
+  /**
+   * Resolves a pending query. A query accepts only one reply, so it lets the other side send at
+   * most one large message.
+   */
   #settle(id: number, reply: Reply): void {
     this.#asked.get(id)?.(reply);
   }
 
-  /** Declines an unknown question, which may come from a later version. */
+  /** Responds to a query. Declines an unknown query, because it may come from a newer version. */
   async #answer(id: number, question: unknown): Promise<void> {
     const { answer, questionsMax, runtime } = this.#setup;
     if (isQuestion(question) && this.#answering + this.#unsent.length < questionsMax) {
@@ -192,7 +198,7 @@ export class Channel {
     this.#post({ id }, messageBytesMax);
   }
 
-  /** Returns whether there was room for the message. */
+  /** Queues a message for sending, and returns whether there was room for it. */
   #post(message: object, bytesMax: number): boolean {
     if (this.#isClosed || this.#unsent.length >= unsentMax) return false;
     const bytes = encode(message);
@@ -217,7 +223,7 @@ export class Channel {
   }
 }
 
-/** An answer can be longer than the longest string. */
+/** Serializes a message. Returns `undefined` on failure, as when it exceeds V8's string limit. */
 function encode(message: object): Buffer | undefined {
   try {
     return Buffer.from(JSON.stringify(message));
@@ -235,8 +241,8 @@ function parse(parts: readonly Buffer[]): unknown {
 }
 
 /**
- * What to add to the times of an answer, to have them by this peer's clock. Whole seconds keep the
- * time of an event the same from one report to the next.
+ * Returns the milliseconds to add to a response's timestamps to convert them to this peer's clock.
+ * Rounding to whole seconds keeps an event's time stable from one report to the next.
  */
 export function shiftOf({ clockOffsetMs, roundTripMs }: Answer<unknown>): number {
   return Math.abs(clockOffsetMs) <= roundTripMs ? 0 : -Math.round(clockOffsetMs / 1_000) * 1_000;

@@ -1,5 +1,5 @@
 /**
- * Makes an observer out of its options, on Node's own clocks and sockets.
+ * Validates observer options, and creates an observer that uses Node's real clocks and sockets.
  */
 
 import { ConfigError } from '../../peer/api/errors.ts';
@@ -53,7 +53,7 @@ export function setupOf(options: unknown): ObserverSetup {
     );
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    // The checks are those of a peer.
+    // The validators are shared with `createPeer`, so their messages mention a peer.
     const message = error.message.replace('create peer', 'create observer');
     throw new ConfigError(message, { field: error.field });
   }

@@ -1,33 +1,37 @@
 /**
- * Measures a JSON text part by part, before it is parsed. `JSON.parse` has no limits: it takes
- * seconds, and fifty times the size of the text, for megabytes of brackets.
+ * Checks the size and structure of incoming JSON, part by part, before it is parsed. `JSON.parse`
+ * has no limits: megabytes of brackets take it seconds, and fifty times their size in memory.
  */
 
 import { randomInt } from 'node:crypto';
 
 export interface JsonLimits {
   readonly bytesMax: number;
-  /** Counts the items of all arrays, and the fields of all objects. */
+  /** Maximum total number of array items and object fields. */
   readonly valuesMax: number;
 }
 
-/** A report of the mesh has nine levels. */
+/** Maximum nesting depth. A mesh report has nine levels. */
 const depthMax = 32;
 
-/** An empty object takes 64 bytes of memory. Reports have 30 bytes of text or more for each. */
+/**
+ * Minimum JSON bytes per array or object, beyond the first `freeContainers`. An empty object takes
+ * 64 bytes of memory. Real reports contain at least 30 bytes of JSON per container.
+ */
 const bytesPerContainerMin = 16;
 const freeContainers = 4_096;
 
 /**
- * V8 makes a class for each new list of keys, at almost 1 kB for each key. All reports together
- * have about 200 keys in such lists. A wide object has many keys, or numbers as keys, and is costly
- * each time. Only the counts for the groups of voters are one.
+ * Limits on object keys. V8 creates a hidden class for each distinct key list (a layout), at almost
+ * 1 kB per key. The layouts of all real reports have about 200 keys in total. A wide object has
+ * many keys or numeric keys, and every such object is expensive. In real reports, only the totals
+ * per voter group are wide.
  */
 const layoutKeysMax = 2_048;
 const narrowKeysMax = 32;
 const wideKeysMax = 16_384;
 
-/** The sender must not be able to give two lists of keys the same hash. */
+/** Random hash seed, so that a sender cannot craft two key lists with the same hash. */
 const seed = randomInt(2 ** 31);
 
 const [quote, backslash, colon, comma, openArray, closeArray, openObject, closeObject] =
@@ -35,21 +39,24 @@ const [quote, backslash, colon, comma, openArray, closeArray, openObject, closeO
 
 export class JsonGauge {
   readonly #limits: JsonLimits;
-  /** The arrays and objects that have not ended, with the number and the hash of their keys. */
+  /** Stack of unclosed arrays and objects, each with the count and hash of its keys. */
   readonly #open: { keys: number; hash: number; isWide: boolean }[] = [];
   readonly #layouts = new Set<number>();
   readonly #counts = { bytes: 0, commas: 0, containers: 0, layoutKeys: 0, wideKeys: 0 };
   #state: 'between' | 'start' | 'string' | 'escape' = 'between';
-  /** Whether the latest string begins with a digit, or with an escape that may be one. */
+  /** Whether the latest string starts with a digit, or with an escape that may encode one. */
   #mayBeNumber = false;
-  /** Covers the latest string, and the keys before it in its object. */
+  /** Hash of the latest string and the preceding keys in its object. */
   #hash = seed;
 
   constructor(limits: JsonLimits) {
     this.#limits = limits;
   }
 
-  /** Returns whether the text is still within the limits. It may be invalid all the same. */
+  /**
+   * Scans the next part, and returns whether the JSON is within the limits. The JSON may still be
+   * invalid.
+   */
   add(part: Uint8Array): boolean {
     const counts = this.#counts;
     counts.bytes += part.length;

@@ -1,7 +1,8 @@
 /**
- * Lists the locks of the mesh in two steps. The voters list their queues. Then the peers in these
- * queues explain their claims. Each name shows the queue of one voter at one moment, so a hand-over
- * between the steps does not show two holders. For whole semaphores, see semaphores-report.ts.
+ * Builds the locks report in two steps. The voters list their queues, and then the peers in those
+ * queues add details about their own claims. Each lock shows one voter's queue at one moment, so a
+ * handoff between the steps does not appear as two holders. See semaphores-report.ts for how a
+ * semaphore's permits are combined into one entry.
  */
 
 import { Groups } from '../../protocol/model/groups.ts';
@@ -28,7 +29,7 @@ interface Chosen {
   readonly rank: number;
 }
 
-/** The answer of a peer about its claims. */
+/** A peer's response to the `claims` query, indexed for lookup. */
 interface Explanation {
   readonly incarnation: number;
   readonly shiftMs: number;
@@ -81,12 +82,15 @@ export async function reportLocks(asker: Asker, selection: Selection): Promise<L
     locks: withBoundedHolding(locks),
     total: locks.length + unlisted,
     truncated: unlisted > 0,
-    // A peer without a mesh cannot say that a lock is free.
+    // A peer without a mesh lists itself, so that a lock is not mistaken for free.
     unanswered: all.length === 0 ? [options.id] : [...new Set([...notVoting, ...silent])].sort(),
   };
 }
 
-/** An older voter lists all claims on permits, and counts the permits as names. */
+/**
+ * Applies `described` to the response of an older voter, which ignores that field. Such a voter
+ * lists all claims on permits, and includes the permits in its name totals.
+ */
 function asIfDescribed(answer: Answer<VoterQueues>, described: Described): Answer<VoterQueues> {
   if (answer.value.permitPeers !== undefined) return answer;
   const semaphoreOf = describedIn(described.semaphores);
@@ -101,7 +105,10 @@ function asIfDescribed(answer: Answer<VoterQueues>, described: Described): Answe
   return { ...answer, value: { queues, totals: {} } };
 }
 
-/** Many waiters can refer to one round. A copy of its `holding` for each could take gigabytes. */
+/**
+ * Empties the `holding` lists that exceed a total size limit. Many waiters can refer to the same
+ * round, and a copy of its list for each of them could take gigabytes.
+ */
 function withBoundedHolding(locks: readonly LockReport[]): LockReport[] {
   let length = 0;
   const bounded = (waiter: WaiterReport): WaiterReport => {
@@ -115,7 +122,10 @@ function rankOf({ holders, waiters }: ListedQueue | LockReport): number {
   return Math.min(uncontended + (holders[0]?.since ?? 0), ...waiters.map(({ since }) => since));
 }
 
-/** The voters of a group know the same names, so each group counts once. */
+/**
+ * Returns the total across all voter groups. Voters in a group report the same names, so each group
+ * is counted once.
+ */
 export function totalOf(answers: readonly Answer<Pick<VoterQueues, 'totals'>>[]): number {
   const byGroup = new Map<string, number>();
   for (const [group, count] of answers.flatMap(({ value }) => Object.entries(value.totals))) {
@@ -137,7 +147,9 @@ function chooseQueues(answers: readonly Answer<VoterQueues>[]): Chosen[] {
   return [...byName.values()];
 }
 
-/** The newer holder decides, then the longer queue. */
+/**
+ * Returns whether `one` is the better view of a queue: it has a newer holder, or else is longer.
+ */
 function knowsMore(one: ListedQueue, other: ListedQueue): boolean {
   const newer = (one.holders.at(-1)?.token ?? 0) - (other.holders.at(-1)?.token ?? 0);
   return (newer || one.holderCount - other.holderCount || one.waiterCount - other.waiterCount) > 0;
@@ -189,7 +201,8 @@ function describeLock({ queue, shiftMs }: Chosen, explanations: Explanations): L
   const holders = queue.holders.flatMap((listed): HolderReport[] => {
     const explanation = explanationOf(listed);
     const own = explanation?.rounds.get(listed.round);
-    // The holder has released the lock since. With waiters, the next holder is not known yet.
+    // Omit a holder that has released the lock since the voter responded. If there are waiters,
+    // keep it, because the next holder is not known yet.
     if (explanation && !own && queue.waiterCount === 0) return [];
     const { peer, mode } = listed;
     const kind = explanation ? (own?.kind ?? 'held') : 'unknown';

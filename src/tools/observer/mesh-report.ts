@@ -1,5 +1,5 @@
 /**
- * Collects the reports of all peers.
+ * Builds the mesh report by collecting each peer's report on its own state.
  */
 
 import { isFlag } from '../../peer/options/shapes.ts';
@@ -52,7 +52,8 @@ async function hear({ ask, parts }: Asker, id: string): Promise<Heard> {
     const isLinked = driver.linkStatus().some(({ peer, state }) => peer === id && state === 'up');
     return unheard(isLinked ? 'too-old' : 'unreachable');
   }
-  // The first round trip includes the time to make the report, and perhaps to load this code.
+  // Measure the clock with a second query. The first round trip includes the time to build the
+  // report, and possibly to load this module.
   const clock = (await ask(id, { type: 'clock' }, isFlag)) ?? own;
   const { roundTripMs, clockOffsetMs } = clock;
   return { report: shifted(own.value, shiftOf(clock)), missing: null, roundTripMs, clockOffsetMs };
@@ -62,7 +63,10 @@ function unheard(missing: PeerEntry['missing']): Heard {
   return { report: null, missing, roundTripMs: null, clockOffsetMs: null };
 }
 
-/** Only a few peers probe at once, because a voter limits its connections in the handshake. */
+/**
+ * Collects each peer's probe results. Only a few peers probe concurrently, because a voter limits
+ * its number of unauthenticated connections.
+ */
 async function collectProbes(
   { ask, parts, waitMs }: Asker,
   ids: readonly string[],

@@ -1,5 +1,5 @@
 /**
- * The view from a peer of this process.
+ * Implements `observePeer`, which inspects a mesh through a peer in this process.
  */
 
 import type { Peer } from '../../peer/api/peer.ts';

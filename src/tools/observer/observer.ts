@@ -1,5 +1,5 @@
 /**
- * The calls, options and errors of an observer.
+ * Defines the public observer API: its methods, options and errors.
  */
 
 import type { ListAddresses, TlsOptions } from '../../peer/api/options.ts';

@@ -1,6 +1,6 @@
 /**
- * What a peer knows about its own claims, and voters do not: the kind of each lock, the exact
- * times, and the claims that wait without a round (rule 8.5).
+ * Reports the details of a peer's own claims that voters do not have: the kind of each lock, the
+ * exact times, and the followers, which are claims that wait without a round (rule 8.5).
  */
 
 import type { Call } from '../../peer/locks/call.ts';
@@ -24,9 +24,9 @@ import { claimsMax } from './voter-queues.ts';
 
 export interface OwnRound {
   readonly round: number;
-  /** `null` while the claim waits. */
+  /** Kind of lock, or `null` while the claim is waiting. */
   readonly kind: HolderReport['kind'] | null;
-  /** `null` for a cached lock. */
+  /** Wall-clock time when the lock was acquired or the wait began. `null` for a cached lock. */
   readonly since: number | null;
   readonly token: number | null;
   readonly permits: number | null;
@@ -34,7 +34,7 @@ export interface OwnRound {
   readonly candidate?: boolean | undefined;
 }
 
-/** The claims on one name that have no round. */
+/** The claims on one name that are waiting without a round. */
 export interface Followers {
   readonly name: string;
   readonly count: number;
@@ -96,7 +96,8 @@ export function listClaims(parts: PeerParts, names: readonly string[]): OwnClaim
       }
       if (line === undefined) continue;
       tally.count += line.count - 1;
-      // A copy of the line for each of 1,024 names would be too large.
+      // List the queued calls under only one permit. A copy for each of 1,024 permits would be too
+      // large.
       tally.listed.push(...line.unlisted.splice(0));
     }
   }
@@ -106,7 +107,9 @@ export function listClaims(parts: PeerParts, names: readonly string[]): OwnClaim
   return { incarnation: driver.incarnation, rounds, followers };
 }
 
-/** The calls of a line. Each claim of the line stands for all of them. */
+/**
+ * The calls in a semaphore's local queue (its line). Each claim of the line represents them all.
+ */
 interface Line {
   readonly count: number;
   readonly first: Pick<OwnRound, 'since' | 'holding'>;
@@ -163,7 +166,7 @@ function describe(claim: Claim, { calls }: PeerParts): OwnRound {
 }
 
 function kindOf({ state }: Claim, lock: Grant | undefined): HolderReport['kind'] {
-  // The first lock on a shared claim may end before the locks within it.
+  // A shared claim can outlive its outermost lock, if locks nested in it are still held.
   if (lock === undefined) return state === 'cached' ? 'cached' : 'held';
   if (lock.isRemembered) return 'remembered';
   if (lock.isOfLeader) return 'leader';

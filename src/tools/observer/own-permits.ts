@@ -1,6 +1,6 @@
 /**
- * What a peer knows about semaphores, and voters do not: which names are permits, and which calls
- * wait in a line.
+ * Reports the details of a peer's semaphores that voters do not have: which lock names are permits,
+ * and which calls are queued locally.
  */
 
 import type { Call } from '../../peer/locks/call.ts';
@@ -13,12 +13,12 @@ import type { HolderReport, WaiterReport } from './report.ts';
 import { isHolder, isWaiter } from './report-shapes.ts';
 import { claimsMax } from './voter-queues.ts';
 
-/** The part of one peer in a semaphore. */
+/** One peer's held permits and waiting calls for a semaphore. */
 export interface OwnPermits {
   readonly name: string;
-  /** The numbers of permits that the callers use. */
+  /** The distinct permit counts that callers have configured. */
   readonly permits: readonly number[];
-  /** All held slots, also those of unlisted holders. */
+  /** All held slots, including those of holders that `holders` omits. */
   readonly slots: readonly number[];
   readonly holders: readonly HolderReport[];
   readonly waiters: readonly WaiterReport[];
@@ -36,13 +36,16 @@ export const isOwnPermits: Shape<readonly OwnPermits[]> = listOf(
   }),
 );
 
-/** The permits of further semaphores are listed under their own names. */
+/** Maximum number of semaphores in a report. Any others are listed permit by permit. */
 const semaphoresMax = 1_000;
 
-/** The most holders, and the most waiters, of one answer. */
+/** Maximum number of holders, and separately of waiters, in one response. */
 const listedMax = 5_000;
 
-/** Each name once, with its greatest number. Large semaphores come first: they have most names. */
+/**
+ * Deduplicates semaphores by name, keeping the highest permit count. Returns the largest first,
+ * because they account for the most lock names.
+ */
 export function largestOf(semaphores: readonly KnownSemaphore[]): KnownSemaphore[] {
   const sizes = new Map<string, number>();
   for (const { name, permits } of semaphores) {
@@ -53,7 +56,10 @@ export function largestOf(semaphores: readonly KnownSemaphore[]): KnownSemaphore
     .slice(0, semaphoresMax);
 }
 
-/** The semaphores that this peer holds or waits for. A search also finds one by a permit's name. */
+/**
+ * Lists the selected semaphores that this peer holds or is waiting for. A search also matches a
+ * semaphore by the name of one of its permits.
+ */
 export function listSemaphores({ calls }: PeerParts, selection: Selection): KnownSemaphore[] {
   const used = calls.waitingCalls().flatMap(({ request }) => request.semaphore ?? []);
   for (const { names, permits } of calls.grants.held.values()) {
@@ -69,7 +75,10 @@ export function listSemaphores({ calls }: PeerParts, selection: Selection): Know
   );
 }
 
-/** A plain lock on the name of a permit takes that permit, so it counts too. */
+/**
+ * Lists this peer's holders and waiters for each semaphore. A plain lock on a permit's name
+ * occupies that permit, so it is included.
+ */
 export function listPermits(parts: PeerParts, semaphores: readonly KnownSemaphore[]): OwnPermits[] {
   const { core } = parts;
   const permitOf = describedIn(semaphores);

@@ -1,5 +1,5 @@
 /**
- * What a peer reports about itself. No message is sent.
+ * Builds a peer's report on its own state, without sending any messages.
  */
 
 import { pid, versions } from 'node:process';
@@ -10,7 +10,7 @@ import type { PeerParts } from '../../peer/peer-parts.ts';
 import { protocolVersions } from '../../protocol/wire/version.ts';
 import type { LinkReport, PeerCounts, PeerReport } from './report.ts';
 
-/** The build inlines this, because an application's bundle cannot read package.json at run time. */
+/** The lockmesh version, inlined by the build because a bundled app cannot read package.json. */
 export const packageVersion: string = manifest.version;
 
 export function ownReport(parts: PeerParts): PeerReport {
@@ -43,7 +43,10 @@ export function ownReport(parts: PeerParts): PeerReport {
   };
 }
 
-/** Around a change, a missing link is a fault only after a dial has failed. */
+/**
+ * Returns whether to list a link. During and just after a configuration change, a missing link is a
+ * fault only if a dial has failed.
+ */
 function isWorthReporting(link: LinkStatus, { changes, mesh }: PeerParts): boolean {
   if (link.state === 'up') return true;
   if (mesh.options.voters.includes(link.peer) && !changes.isLinking) return true;

@@ -1,4 +1,4 @@
-/** A peer lists its registered schedules from memory. That takes no lock and reads no file. */
+/** Lists a peer's registered schedules from memory, without acquiring locks or reading files. */
 
 import { createHash } from 'node:crypto';
 import { isText, listOf, objectOf, type Shape } from '../../peer/options/shapes.ts';
@@ -17,7 +17,10 @@ import {
   withinBytes,
 } from './voter-runs.ts';
 
-/** Only `runs` obeys the limit, because a member cannot tell which jobs have a record. */
+/**
+ * A peer's schedules for which it has no record. The query's `limit` applies only to `runs`,
+ * because a member cannot determine which jobs have a record on the voters.
+ */
 export interface OwnSchedules {
   /** The schedules without a saved run. */
   readonly planned: readonly PlannedJob[];
@@ -33,7 +36,7 @@ export const isOwnSchedules: Shape<OwnSchedules> = objectOf<OwnSchedules>({
   runs: listOf(isListedRun),
 });
 
-/** Equal for peers that have registered the same names. Empty for a peer without schedules. */
+/** Returns a hash of the registered schedule names, or an empty string if there are none. */
 export function digestSchedules({ schedules }: PeerParts): string {
   const names = Array.from(schedules.all(), ({ name }) => name).sort();
   if (names.length === 0) return '';

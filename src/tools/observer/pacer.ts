@@ -1,16 +1,16 @@
 /**
- * Spaces the questions about the whole mesh, so that observers in a tight loop get only a small
- * part of a peer's time. Each question books several times the time that its answer takes.
+ * Rate-limits mesh-wide queries, so that observers in a tight loop use only a small share of a
+ * peer's time. Each query reserves several times as much time as its response takes to build.
  */
 
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import { askedMembersMax } from './mesh-report.ts';
 import type { MeshQuestion } from './questions.ts';
 
-/** This much may be booked before a question waits. */
+/** Time that can be reserved before further queries are delayed, in milliseconds. */
 const burstMs = 500;
 
-/** Stands for the question of an observer for the report of this peer alone. */
+/** The query passed to the pacer when an observer requests only this peer's own report. */
 export const ownQuestion = { type: 'own', waitMs: 500 } as const;
 
 type Paced = MeshQuestion | typeof ownQuestion;
@@ -23,7 +23,10 @@ export class Pacer {
     this.#parts = parts;
   }
 
-  /** Waits for the turn of the question. Resolves to `false` at once if that takes too long. */
+  /**
+   * Waits until the query may run. Resolves to `false` immediately if the delay would exceed the
+   * query's `waitMs`.
+   */
   async admit(question: Paced): Promise<boolean> {
     const { runtime } = this.#parts;
     const nowMs = runtime.monotonic();
@@ -43,7 +46,7 @@ export class Pacer {
     }
     const { name, limit } = question.selection;
     if (question.type === 'jobs') {
-      // One such question must not make the peer decline the next question.
+      // The cost is capped, so that one jobs query cannot make the peer decline the next query.
       const schedules = [...this.#parts.schedules.all()];
       const length = Math.max(driver.node.records.names().length, schedules.length);
       return Math.min(burstMs, 10 + length / 25 + Math.min(limit, length) / 20);

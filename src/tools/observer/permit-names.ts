@@ -1,6 +1,6 @@
 /**
- * A permit is a lock with the name `semaphore#slot`. Other locks may have such names, too: only a
- * peer that uses the semaphore knows the difference.
+ * Parses and matches permit names. A permit is a lock named `semaphore#slot`. Ordinary locks can
+ * have such names too, and only a peer that uses the semaphore can distinguish them.
  */
 
 import type { KnownSemaphore } from './questions.ts';
@@ -10,14 +10,14 @@ export interface PermitName {
   readonly slot: number;
 }
 
-/** `undefined` if no permit can have this name. */
+/** Splits a permit name into semaphore and slot. Returns `undefined` if it cannot be a permit. */
 export function permitNamed(name: string): PermitName | undefined {
   const at = name.lastIndexOf('#');
   if (at < 0 || !/^(0|[1-9]\d{0,3})$/.test(name.slice(at + 1))) return undefined;
   return { semaphore: name.slice(0, at), slot: Number(name.slice(at + 1)) };
 }
 
-/** Returns a function that finds a permit of these semaphores by its name. */
+/** Returns a function that parses a lock name if it is a permit of one of these semaphores. */
 export function describedIn(
   semaphores: readonly KnownSemaphore[],
 ): (name: string) => PermitName | undefined {
@@ -28,7 +28,10 @@ export function describedIn(
   };
 }
 
-/** Whether a name contains `text` (in lower case), and is `only` or may be a permit of `only`. */
+/**
+ * Returns whether `name` contains `text`, which must be lowercase. If `only` is set, the name must
+ * also equal `only` or look like one of its permits.
+ */
 export function selects(name: string, only: string | null, text: string): boolean {
   if (only !== null && name !== only && permitNamed(name)?.semaphore !== only) return false;
   return text === '' || name.toLowerCase().includes(text);

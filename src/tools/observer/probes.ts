@@ -1,6 +1,6 @@
 /**
- * Tests the url of each voter with a new connection. A link cannot show a port that is closed one
- * way, because either side may have dialled it.
+ * Tests each voter's URL with a new connection. An existing link cannot reveal a port that is
+ * blocked in one direction, because either side may have dialed it.
  */
 
 import { Dial } from '../../peer/connections/dial.ts';

@@ -1,5 +1,6 @@
 /**
- * The questions that a peer answers, made from the arguments of a call or from received JSON.
+ * Defines the queries that a peer serves to observers and other peers. Builds them from API
+ * arguments, and validates those received as JSON.
  */
 
 import { lockName, nameOf, optionsOf, refuse } from '../../peer/options/checks.ts';
@@ -25,19 +26,22 @@ export interface Selection {
   readonly semaphores?: boolean | undefined;
 }
 
-/** A semaphore, with the greatest number of permits that a peer uses. */
+/** A semaphore, with the highest permit count that any peer has configured. */
 export interface KnownSemaphore {
   readonly name: string;
   readonly permits: number;
 }
 
-/** These peers have described their claims on these semaphores, so a voter leaves them out. */
+/**
+ * Semaphores, and the peers that have already reported their own claims on them. A voter omits
+ * those claims from its queues.
+ */
 export interface Described {
   readonly semaphores: readonly KnownSemaphore[];
   readonly peers: readonly string[];
 }
 
-/** The peer asks other peers, and waits `waitMs` for each of their answers. */
+/** A mesh-wide query. The receiver queries other peers, and waits `waitMs` for each response. */
 export type MeshQuestion =
   | { readonly type: 'mesh'; readonly probe: boolean; readonly waitMs: number }
   | { readonly type: 'locks' | 'jobs'; readonly selection: Selection; readonly waitMs: number };
@@ -58,13 +62,13 @@ export type Question =
   | {
       readonly type: 'locked';
       readonly names: readonly string[];
-      /** For each name, as for `hasLock`. An older voter ignores them. */
+      /** The `token` argument of `hasLock` for each name. Older voters ignore this field. */
       readonly tokens?: readonly (number | null)[] | undefined;
     };
 
 export const defaultTimeoutMs = 5_000;
 
-/** The most names of one list. */
+/** Maximum number of names in one list. */
 export const limitMax = 10_000;
 const waitMsMax = 10_000;
 
@@ -102,19 +106,22 @@ export const isQuestion: Shape<Question> = anyOf<Question>(
   }),
 );
 
-/** An answer needs several exchanges in a row. A silent peer must not make the caller time out. */
+/**
+ * Returns how long the queried peer may wait for each other peer. A report takes several sequential
+ * exchanges, and an unresponsive peer must not make the caller time out.
+ */
 export function waitWithin(timeoutMs: number): number {
   return Math.min(waitMsMax, timeoutMs / 4);
 }
 
-/** @throws `TypeError` */
+/** @throws `TypeError` if an option is invalid */
 export function meshQuestionOf(options: unknown, timeoutMs: number): MeshQuestion {
   const { probe = false } = optionsOf(options, 'report', ['probe']);
   if (!isFlag(probe)) return refuse('report', 'the "probe" option must be true or false', probe);
   return { type: 'mesh', probe, waitMs: waitWithin(timeoutMs) };
 }
 
-/** @throws `TypeError` */
+/** @throws `TypeError` if an option is invalid */
 export function listQuestionOf(
   type: 'locks' | 'jobs',
   options: unknown,

@@ -1,5 +1,6 @@
 /**
- * An observer that asks one peer over a connection of its own, and then turns to another peer.
+ * Implements `Observer`. It queries one peer over a dedicated connection, and switches to a
+ * different peer when necessary.
  */
 
 import type { DialOptions } from '../../peer/connections/dial.ts';
@@ -25,21 +26,21 @@ interface UrlSetup extends DialOptions {
 
 export type ObserverSetup = UrlSetup | SurveySetup;
 
-/** In a rolling update, the next peer may be the next to end. */
+/** Maximum attempts per query. In a rolling update, the second peer may be about to exit too. */
 const attemptsMax = 3;
 
-/** The first version of the wire protocol with records (rule 14.10). */
+/** The first wire protocol version that supports records (rule 14.10). */
 const recordsVersion = 3;
 
 export class RemoteObserver implements Observer {
   url = '';
   readonly #setup: ObserverSetup;
-  /** The latest session. It may be closed. */
+  /** The latest session, which may be closed. */
   #session: Session | undefined;
   #connecting: Promise<Session> | undefined;
   #survey: Survey | undefined;
   #callCount = 0;
-  /** Whether the latest answer suggests that another peer knows more. */
+  /** Whether a response suggested that a different peer has a better view of the mesh. */
   #isDoubted = false;
   #isClosed = false;
 
@@ -83,7 +84,7 @@ export class RemoteObserver implements Observer {
     nameOf(name, { ...lockName, act: 'steal' });
     const extraMs = await this.#read({ type: 'steal-time' }, isAmount);
     const waitMs = waitWithin(this.#setup.timeoutMs);
-    // A second attempt could take the lock from the next holder.
+    // Never retry a steal, because a second attempt could take the lock from the next holder.
     const report = unwrap(await this.#ask({ type: 'steal', name, waitMs }, isStealReport, extraMs));
     this.#isDoubted ||= report.outcome === 'failed';
     return report;
@@ -100,7 +101,10 @@ export class RemoteObserver implements Observer {
     return this.close();
   }
 
-  /** An older peer declines a question for jobs, as a busy peer does. Only its version tells. */
+  /**
+   * Returns a `too-old` error if the peer's version cannot list jobs. Such a peer declines the
+   * query just as a busy peer does, so only its version distinguishes the two.
+   */
   async #explainAge(peer: string | null): Promise<ObserverError | undefined> {
     const mesh = await this.report().catch(() => null);
     const versions = mesh?.peers.find(({ id }) => id === peer)?.report?.versions;
@@ -108,7 +112,10 @@ export class RemoteObserver implements Observer {
     return this.#session?.error('too-old', `${peer} runs a lockmesh version that cannot list jobs`);
   }
 
-  /** With discovery, a peer that ends is normal. Then another peer gets the question. */
+  /**
+   * Sends a read-only query. With discovery, peers exit routinely, so the query is retried on a
+   * different peer if the connection breaks.
+   */
   async #read<T>(question: Question, shape: Shape<T>): Promise<T> {
     const attempts = 'urls' in this.#setup ? 1 : attemptsMax;
     for (let attempt = 1; ; attempt++) {
@@ -143,7 +150,7 @@ export class RemoteObserver implements Observer {
     return await this.#connecting;
   }
 
-  /** Tries the url of the last connection last. */
+  /** Connects to the first URL that works, starting after the most recently used one. */
   async #tryUrls(setup: UrlSetup): Promise<Session> {
     const { urls } = setup;
     const first = urls.indexOf(this.url) + 1;

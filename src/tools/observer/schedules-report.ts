@@ -1,6 +1,6 @@
 /**
  * Finds the schedules that have no record in the mesh: new jobs, and all jobs after a full
- * shutdown. Only the peers that have registered a schedule know it, so members are asked too.
+ * shutdown. A schedule is known only to the peers that registered it, so members are queried too.
  */
 
 import { isText, listOf } from '../../peer/options/shapes.ts';
@@ -9,7 +9,10 @@ import { askedMembersMax } from './mesh-report.ts';
 import { isOwnSchedules, type OwnSchedules } from './own-schedules.ts';
 import type { Selection } from './questions.ts';
 
-/** Most instances have the same schedules, so only one peer for each digest sends its list. */
+/**
+ * Fetches the peers' schedule lists. Most instances have the same schedules, so only one peer per
+ * digest is asked for its list.
+ */
 export async function askForSchedules(
   { ask, parts }: Asker,
   selection: Selection,
@@ -28,7 +31,10 @@ export async function askForSchedules(
   return (await Promise.all(asking)).flat();
 }
 
-/** Lists each job once. A record wins over a saved run, and a saved run over no run. */
+/**
+ * Merges the lists so that each job appears once. A job with a record is omitted, and a saved run
+ * takes precedence over a planned one.
+ */
 export function mergeSchedules(
   lists: readonly OwnSchedules[],
   hasRecord: (job: string) => boolean,

@@ -1,7 +1,8 @@
 /**
- * Reports each semaphore as one lock. The peers with claims on names like `text#7` say which
- * semaphores they use. Then they describe their parts of all these semaphores. The voters add only
- * the claims of the peers that gave no description, because they are older or silent.
+ * Reports each semaphore as a single lock. First, the peers with claims on names like `text#7` list
+ * the semaphores that they use. Each of those peers then reports its own holders and waiters for
+ * all the listed semaphores. The voters add only the claims of peers that did not report, because
+ * they run an older version or are unresponsive.
  */
 
 import type { Asker } from './asker.ts';
@@ -14,7 +15,7 @@ import { joinParts, partOfPermits } from './whole-semaphore.ts';
 
 export interface FoundSemaphores {
   readonly described: Described;
-  /** With the times of the asked peer. */
+  /** Each peer's holders and waiters, with timestamps converted to the local clock. */
   readonly parts: readonly OwnPermits[];
 }
 
@@ -44,7 +45,11 @@ export async function askSemaphores(
   return { described: { semaphores, peers }, parts };
 }
 
-/** @param others the permits, with only the claims of the peers that gave no description */
+/**
+ * Combines the permits of each semaphore into one lock report.
+ *
+ * @param others the individual permits, with only the claims of peers that did not report
+ */
 export function wholeSemaphores(
   { described, parts }: FoundSemaphores,
   others: readonly LockReport[],

@@ -1,6 +1,6 @@
 /**
- * Answers the questions of observers, of other peers and of this process. A peer loads this file
- * at the first question.
+ * Serves queries from observers, from other peers and from this process. A peer loads this module
+ * lazily, on the first query.
  */
 
 import type { ObserverService } from '../../peer/connections/observer-gate.ts';
@@ -30,7 +30,10 @@ import { hasLock, listJobNames, listNamedRuns, listRuns } from './voter-runs.ts'
 const linkLimits = { partBytes: 32 * 1024, receivedBytesMax: messageBytesMax, questionsMax: 128 };
 const observerLimits = { partBytes: 512 * 1024, receivedBytesMax: 16 * 1024, questionsMax: 8 };
 
-/** The other questions are for peers. An observer could avoid the pacer with them. */
+/**
+ * Query types that an observer may send. The rest are only for peers, because an observer could use
+ * them to bypass the rate limit.
+ */
 const ofObservers: readonly Question['type'][] = [
   'mesh',
   'locks',
@@ -42,7 +45,7 @@ const ofObservers: readonly Question['type'][] = [
 
 const reportShapes = { mesh: isMeshReport, locks: isLocksReport, jobs: isJobsReport };
 
-/** A silent observer loses its place after this time, plus the time of a steal. */
+/** Time until an idle observer is disconnected, in addition to the maximum duration of a steal. */
 const idleMs = 60_000;
 
 const services = new WeakMap<PeerParts, Service>();
@@ -57,7 +60,7 @@ export class Service implements ObserverService {
   readonly #parts: PeerParts;
   readonly #pacer: Pacer;
   readonly #observers = new Map<Connection, { readonly channel: Channel; idle: Timer }>();
-  /** A channel goes with its link. Its open questions then time out. */
+  /** Channel for each link. It is discarded with its link, and its pending queries time out. */
   readonly #links = new WeakMap<Connection, Channel>();
   readonly #running = new Map<string, Promise<unknown>>();
 
@@ -101,9 +104,10 @@ export class Service implements ObserverService {
   }
 
   /**
-   * Resolves to `undefined` to decline. A bug here must not end the peer.
+   * Handles a query, and resolves to `undefined` to decline it. Catches all errors, because a bug
+   * here must not crash the peer.
    *
-   * @param observer the address of the observer, if an observer asks
+   * @param observer the observer's address, if the query came from an observer
    */
   async answer(question: Question, observer?: string): Promise<unknown> {
     try {
@@ -137,7 +141,7 @@ export class Service implements ObserverService {
         return this.#collect(question);
       case 'steal': {
         if (observer === undefined) return undefined;
-        // A second steal would take the lock from the next holder.
+        // Concurrent requests share one steal. A second would take the lock from the next holder.
         const { name, waitMs } = question;
         return this.#share(`steal ${name}`, () => steal(this.asker(waitMs), name, observer));
       }
@@ -182,13 +186,14 @@ export class Service implements ObserverService {
     const { mesh } = this.#parts;
     const { epoch } = mesh.state;
     const report = await this.#gather(question);
-    // A new epoch closes links and moves names, so the answers may not fit together.
+    // A new epoch closes links and moves lock names to different voters, so the responses may be
+    // inconsistent. Collect them once more in that case.
     return mesh.state.epoch === epoch ? report : this.#gather(question);
   }
 
   async #gather(question: MeshQuestion): Promise<unknown> {
     const { changes, runtime } = this.#parts;
-    // The first moments of an epoch would look like an outage.
+    // Wait while the peer links to a new epoch's voters, which would look like an outage.
     while (changes.awaitsQuorum) await new Promise<void>((done) => runtime.setTimer(20, done));
     const voter = this.#voterToAsk();
     const waitMs = voter === undefined ? question.waitMs : question.waitMs / 2;
@@ -206,7 +211,10 @@ export class Service implements ObserverService {
     return list(this.asker(waitMs), question.selection);
   }
 
-  /** A member has no links to other members. Without a quorum, its own view explains more. */
+  /**
+   * Returns the voter to forward a mesh-wide query to, if any. A member forwards because it has no
+   * links to other members. Without a quorum it does not, because its own view explains more.
+   */
   #voterToAsk(): PeerId | undefined {
     const { core, mesh, options, peer } = this.#parts;
     const { voters } = mesh.options;
@@ -214,7 +222,7 @@ export class Service implements ObserverService {
     return voters.find((id) => core.driver.voterState(id) === 'voting' && this.#linkTo(id));
   }
 
-  /** Calls with the same key share the work that is running. */
+  /** Runs `work`, or joins the run that is already in progress for the same key. */
   #share(key: string, work: () => Promise<unknown>): Promise<unknown> {
     const running = this.#running.get(key) ?? work().finally(() => this.#running.delete(key));
     this.#running.set(key, running);
@@ -236,7 +244,7 @@ export class Service implements ObserverService {
         if (this.#linkTo(peer) === link) core.driver.links.write(peer, link, bytes);
       },
       answer: (question) => this.answer(question),
-      // The link stays, because locks depend on it.
+      // Keep the link open, because locks depend on it.
       onMalformed: () => log.write('debug', 'Dropped a malformed report', { other: peer }),
     });
     this.#links.set(link, channel);

@@ -1,5 +1,5 @@
 /**
- * One connection of an observer to one peer.
+ * Manages one connection from an observer to a peer: the handshake, queries and errors.
  */
 
 import { printable } from '../../peer/api/printable.ts';
@@ -28,7 +28,7 @@ function adviceFor(cause: DialError | undefined): string | undefined {
   return cause?.code === 'tls' ? 'Check the URL and the "tls" option' : undefined;
 }
 
-/** What a peer with `tls.ca` needs from a client. */
+/** Description of what a peer with `tls.ca` requires from a client, for error messages. */
 export const clientCertificate: string =
   'a valid client authentication certificate issued by a CA that the peers trust';
 
@@ -53,7 +53,7 @@ export class Session {
   readonly #channel: Channel;
   #isClosed = false;
 
-  /** Call `open` at once. */
+  /** Starts dialing. The caller must call `open` immediately afterward. */
   constructor(url: string, options: DialOptions) {
     this.url = url;
     this.#options = options;
@@ -76,12 +76,14 @@ export class Session {
     return this.#isClosed;
   }
 
-  /** The id that the other side gave. */
+  /** The ID that the other side reported. */
   get peer(): string | null {
     return this.#dial.peer;
   }
 
-  /** Resolves to `null`, or to the reason why the session has closed. */
+  /**
+   * Performs the handshake. Resolves to `null`, or closes the session and resolves to the error.
+   */
   async open(): Promise<ObserverError | null> {
     const error = await this.#shakeHands();
     if (error !== null) {
@@ -96,11 +98,11 @@ export class Session {
     return null;
   }
 
-  /** Never rejects. */
+  /** Sends a query, and resolves to the response or to an error. Never rejects. */
   async ask<T>(question: Question, shape: Shape<T>, extraMs = 0): Promise<T | ObserverError> {
     const answer = await this.#channel.ask(question, shape, this.#options.timeoutMs + extraMs);
     if (typeof answer === 'object') return answer.value;
-    // The host may be gone without a sign.
+    // The host may have gone down without closing the connection.
     if (answer === 'timeout') this.close();
     return this.error(...failures[answer]);
   }
@@ -139,7 +141,7 @@ export class Session {
   }
 }
 
-/** A peer that answered explains more than a dead address. */
+/** Returns whether the other side responded. Such an error explains more than a dead address. */
 export function isTelling({ code, fault }: ObserverError): boolean {
   return code !== 'unreachable' || fault === 'tls';
 }

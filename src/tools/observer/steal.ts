@@ -1,5 +1,5 @@
 /**
- * Steals a lock for an observer, and releases it at once.
+ * Steals a lock on behalf of an observer, and releases it immediately.
  */
 
 import { describeValue, messageOf } from '../../peer/api/words.ts';
@@ -9,13 +9,16 @@ import type { Asker } from './asker.ts';
 import { reportLocks } from './locks-report.ts';
 import type { LockReport, StealReport } from './report.ts';
 
-/** A steal waits for the lease of an unreachable holder (rule 8.8). */
+/**
+ * Returns the timeout for a steal, in milliseconds. A steal may have to wait until an unreachable
+ * holder's lease expires (rule 8.8).
+ */
 export function stealTimeOf({ mesh, options }: PeerParts): number {
   const leaseMs = Math.max(mesh.options.leaseMs, mesh.state.target?.leaseMs ?? 0);
   return leaseMs + 2 * options.prepareTimeoutMs;
 }
 
-/** @param observer the address of the observer, for the log */
+/** @param observer the observer's address, for the log */
 export async function steal(asker: Asker, name: string, observer: string): Promise<StealReport> {
   const { log, mesh, peer, runtime } = asker.parts;
   const before = await look(asker, name);
@@ -50,7 +53,7 @@ function whyNoQuorum({ core, mesh }: PeerParts, name: string): string | null {
   return voting >= quorum ? null : `${voting} of ${replicas} voters available, ${quorum} required`;
 }
 
-/** The hand-over takes a few messages, so this looks a few times. */
+/** Returns the next holder or waiter. The handoff takes a few messages, so this polls briefly. */
 async function findNext(
   asker: Asker,
   stolen: { readonly name: string; readonly token: number },

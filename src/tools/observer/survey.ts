@@ -1,5 +1,6 @@
 /**
- * Asks the addresses of a source of discovery, to find the best peer or to hear all peers.
+ * Queries the addresses that a discovery source lists, either to find the best peer for an observer
+ * or to collect a report from every peer.
  */
 
 import { printable } from '../../peer/api/printable.ts';
@@ -19,27 +20,30 @@ import { isTelling, Session } from './session.ts';
 
 export interface SurveySetup extends DialOptions {
   readonly source: {
-    /** For messages. */
+    /** Description of the source, for error messages. */
     readonly name: string;
     readonly scheme: 'ws' | 'wss';
-    /** What to do if the list is late. */
+    /** Suggested fix if the lookup times out. */
     readonly lateAdvice?: string | undefined;
     list(signal: AbortSignal): Promise<Answer>;
   };
 }
 
-/** What one address has answered. */
+/** The result of querying one address. */
 export interface Sighting {
   readonly address: string;
   readonly answer: PeerReport | ObserverError;
 }
 
-/** Each wave dials twice as many addresses. So a healthy mesh gets few connections. */
+/**
+ * Delay between batches of dials, in milliseconds. Each batch is twice as large as the previous
+ * one, so a healthy mesh receives few connections.
+ */
 const waveMs = 50;
 
-/** Call one method, once. */
+/** A single-use survey of the addresses. Call only one of its query methods, and only once. */
 export class Survey {
-  /** The answer of the source, once it has come. */
+  /** Result of the discovery lookup. The list is empty until the lookup completes. */
   answer: SourceAnswer = { list: [] };
   readonly #setup: SurveySetup;
   readonly #sessions = new Map<string, Session>();
@@ -55,7 +59,7 @@ export class Survey {
     this.#setup = setup;
   }
 
-  /** Resolves to one sighting for each address, or to the reason why there is no list. */
+  /** Resolves to one result per address, or to an error if the lookup fails or finds no address. */
   async hearAll(): Promise<readonly Sighting[] | ObserverError> {
     const error = await this.#run(({ address }) => this.#sessions.get(address)?.close());
     this.close();
@@ -63,7 +67,10 @@ export class Survey {
     return error ?? sightings.sort((one, other) => one.address.localeCompare(other.address));
   }
 
-  /** An extra address counts only if a peer answers there that the list lacks (rule 13.3). */
+  /**
+   * Returns whether to include a result. An extra address counts only if its peer responded and was
+   * not also found at a listed address (rule 13.3).
+   */
   #counts({ address, answer }: Sighting): boolean {
     const { list } = this.answer;
     if (list.includes(address)) return true;
@@ -75,8 +82,8 @@ export class Survey {
   }
 
   /**
-   * Resolves to the first peer with a quorum. Otherwise, it takes the oldest peer, which knows best
-   * why no mesh forms. The caller closes the session.
+   * Resolves to a session with the first peer that has a quorum. Falls back to the oldest peer,
+   * which can best explain why no mesh has formed. The caller must close the session.
    */
   async findBest(): Promise<Session | ObserverError> {
     const error = await this.#run(({ answer }) => {
@@ -145,7 +152,7 @@ export class Survey {
     this.#sessions.set(address, session);
     const own = (await session.open()) ?? (await session.ask({ type: 'own' }, isPeerReport));
     if (!(own instanceof ObserverError) || session.isClosed) return own;
-    // An older peer gives an observer its own report only within that of the mesh.
+    // An older peer sends an observer its own report only as part of a mesh report.
     const waitMs = waitWithin(this.#setup.timeoutMs);
     const mesh = await session.ask({ type: 'mesh', probe: false, waitMs }, isMeshReport);
     if (mesh instanceof ObserverError) return mesh;
@@ -185,7 +192,7 @@ function idIn(answer: Sighting['answer']): string | null {
   return answer instanceof ObserverError ? null : answer.status.id;
 }
 
-/** The smallest is the best. */
+/** Ranks a peer for `findBest`. Lower is better. */
 function rankOf({ startedAt, status }: PeerReport): number {
   if (hasQuorum(status)) return 0;
   const { state } = status;

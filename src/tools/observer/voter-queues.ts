@@ -1,5 +1,6 @@
 /**
- * A voter counts all its matching queues, and lists only the most urgent ones.
+ * Lists a voter's lock queues for the locks report. It counts all matching queues, but lists only
+ * those with the longest waits, followed by those with the oldest holders.
  */
 
 import type { LockMode } from '../../peer/api/lock.ts';
@@ -41,9 +42,9 @@ export interface ListedQueue {
 
 export interface VoterQueues {
   readonly queues: readonly ListedQueue[];
-  /** The number of matching names, for each group of voters. */
+  /** Number of matching names in each voter group. */
   readonly totals: Readonly<Record<string, number>>;
-  /** The peers with claims on matching names that may be permits. An older voter has no list. */
+  /** Peers with claims on matching names that may be permits. Older voters omit this field. */
   readonly permitPeers?: readonly string[] | undefined;
 }
 
@@ -72,26 +73,29 @@ export const isVoterQueues: Shape<VoterQueues> = objectOf<VoterQueues>({
   permitPeers: orAbsent(listOf(isPeerId)),
 });
 
-/** The most holders, and the most waiters, that are listed for a name. */
+/** Maximum number of holders, and separately of waiters, that are listed for one lock. */
 export const claimsMax = 100;
 
 const listBytesMax = 4 * 1024 * 1024;
 const roundBytes = 200;
 
-/** Greater than any time. Adding it sorts a lock without waiters behind those with waiters. */
+/** Rank offset that exceeds any timestamp. It sorts locks without waiters after all others. */
 export const uncontended = 2e15;
 
 interface Candidate {
   readonly name: string;
   readonly queue: EntryQueue;
   readonly rank: number;
-  /** The peers whose claims are left out. */
+  /** Peers whose claims are omitted. */
   readonly skipped?: ReadonlySet<string>;
 }
 
 type SinceOf = (entry: Entry) => number;
 
-/** The permits of described semaphores come last. They count neither for `limit` nor as names. */
+/**
+ * Lists the selected queues. Permits of the semaphores in `described` come last, and count toward
+ * neither `limit` nor `totals`.
+ */
 export function listQueues(
   parts: PeerParts,
   selection: Selection,
@@ -123,7 +127,8 @@ export function listQueues(
     const isDescribed = semaphoreOf(name) !== undefined;
     if (!isDescribed && !selects(name, only, text)) continue;
     const group = groups?.groupOf(name).mask ?? 0;
-    // A voter gets all names of a round. For a name of another group, it knows a part of the queue.
+    // A voter receives all names in a round, including those of other voter groups. Skip those,
+    // because its queues for them are incomplete.
     if (groups !== null && (position < 0 || ((group >>> position) & 1) === 0)) continue;
     if (isDescribed) {
       if (peersOf(queue).some((peer) => !skipped.has(peer)))
