@@ -1,6 +1,8 @@
-/** The future tasks in a binary heap, ordered by true time and then by insertion. */
+/**
+ * Keeps the simulator's pending tasks in a binary heap, ordered by true time, then by insertion.
+ */
 
-/** The kind of an event, for traces and for the hash. */
+/** The kind of a simulated event, used in traces and in the run's hash. */
 export type EventKind =
   | 'accept'
   | 'close'
@@ -18,28 +20,27 @@ export type EventKind =
 export interface Actor {
   readonly machine?: { whenAwake(send: () => void): void };
   readonly name: string;
-  /** No task runs if this is false. */
+  /** Whether the process is still running. If not, its tasks are dropped. */
   readonly isAlive: boolean;
   /** Whether the task may run now. If not, the actor queues it. */
   admits(task: Task): boolean;
-  /** Runs `body` as code of this actor, which reads the actor's clocks. */
+  /** Runs `body` inside this actor, so that it reads the actor's clocks. */
   enter(body: () => void): void;
   /** Called after a task has run. */
   ran(): void;
 }
 
 export interface Task {
-  /** In true time. */
+  /** When the task is due, in microseconds of true (simulated) time. */
   readonly atUs: number;
   readonly kind: EventKind;
-  /** `null`: outside of all machines. */
+  /** The process that runs the task, or `null` if the task runs outside all machines. */
   readonly actor: Actor | null;
   /** The delivered bytes, or a description. */
   readonly detail: Uint8Array | string;
   readonly run: () => void;
 }
 
-/** A task in the schedule. */
 export interface Scheduled {
   readonly task: Task;
   readonly sequence: number;
@@ -68,7 +69,7 @@ export class Schedule {
     return Number.POSITIVE_INFINITY;
   }
 
-  /** Removes and returns the next task that is not cancelled; `undefined` if there is none. */
+  /** Removes and returns the next task that is not canceled, or `undefined` if there is none. */
   take(): Task | undefined {
     for (let first = this.#takeFirst(); first !== undefined; first = this.#takeFirst()) {
       if (!first.isCancelled) return first.task;
@@ -128,7 +129,7 @@ function isBefore(one: Scheduled, other: Scheduled): boolean {
   return atUs < other.task.atUs || (atUs === other.task.atUs && one.sequence < other.sequence);
 }
 
-/** Calls `send` now, or at the end of the actor's pause. */
+/** Calls `send` immediately, or when the actor's machine resumes if it is paused. */
 export function whenAwake({ machine }: Actor, send: () => void): void {
   if (machine === undefined) send();
   else machine.whenAwake(send);

@@ -1,4 +1,4 @@
-/** The world of one run: hosts, network, true time and observers. */
+/** Holds the hosts, network and true time of one simulated run, and reports events to listeners. */
 
 import type { CoreEnd, CoreStart, WatchedCore, WatchedStep } from '../../peer/runtime/runtime.ts';
 import { Asks } from './asks.ts';
@@ -11,23 +11,22 @@ import { Network } from './network.ts';
 /** Receives each step of each core, before its outputs take effect. */
 export interface WorldListener {
   onStep(seen: SeenStep): void;
-  /** A turn has ended. */
+  /** Called when a task and its microtasks have finished. */
   onTurn?(): void;
   onStart?(host: Host, core: WatchedCore, start: CoreStart): void;
   onEnd?(host: Host, core: WatchedCore, end: CoreEnd): void;
-  /** A process was killed. */
+  /** Called when a process is killed. */
   onKilled?(host: Host): void;
-  /** A fault begins. Returns a function that is called at its end. */
+  /** Called when a fault begins. Returns a function that is called when the fault ends. */
   onFault?(fault: SeenFault): () => void;
-  /** All faults of these hosts, and of the links between them, have ended. */
+  /** Called when all faults on these hosts, and on the links between them, have ended. */
   onHealed?(hosts: readonly Host[]): void;
 }
 
-/** A fault, as listeners receive it. */
+/** A fault, as reported to listeners. */
 export interface SeenFault {
   /** A description of the fault. */
   readonly what: string;
-  /** The affected hosts. */
   readonly hosts: readonly Host[];
   /** Whether the fault has a duration. */
   readonly lasts: boolean;
@@ -51,11 +50,11 @@ export class World {
   readonly effects: Effects = new Effects();
   readonly asks: Asks = new Asks();
   readonly network: Network;
-  /** By the names of their machines, in the order added. */
+  /** The hosts by machine name, in the order they were added. */
   readonly hosts: Map<string, Host> = new Map();
-  /** Peers that closed by themselves. */
+  /** The hosts whose peers closed because of an error. */
   readonly failures: { readonly host: Host; readonly error: unknown }[] = [];
-  /** What the cores have received. A keep-alive is a frame without messages. */
+  /** Counts of what the cores have received. A keep-alive is a frame without messages. */
   readonly delivered: { keepAlives: number; messages: number } = { keepAlives: 0, messages: 0 };
   readonly #observers: WorldListener[] = [];
   readonly #atTurn: (() => void)[] = [];
@@ -104,7 +103,7 @@ export class World {
     for (const observer of this.#observers) observer.onKilled?.(host);
   }
 
-  /** Reports a fault to the observers. @returns a function that reports its end */
+  /** Reports a fault to the listeners. Returns a function that reports the end of the fault. */
   onFault(fault: () => SeenFault): () => void {
     const ends = this.#observers.flatMap((observer) => observer.onFault?.(fault()) ?? []);
     return () => {
@@ -126,7 +125,7 @@ export class World {
       this.kernel.noteMicrotasks();
     }
     for (const output of outputs) {
-      // Any other output may settle a promise of the application, or begin a write.
+      // An output other than a frame may settle an application promise, or start a write.
       if (output.type !== 'frame') this.kernel.noteMicrotasks();
     }
     const seen = { host, core, step };
