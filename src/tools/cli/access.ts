@@ -1,4 +1,4 @@
-/** Finds the peers, the secret and the certificates in flags or environment variables. */
+/** Reads the mesh address, secret and TLS certificates from CLI flags and environment variables. */
 
 import type { TlsOptions } from '../../peer/api/options.ts';
 import { messageOf } from '../../peer/api/words.ts';
@@ -12,7 +12,7 @@ import { voterUrlsFromEnv } from '../env/voters-from-env.ts';
 import { Failure } from './failure.ts';
 import type { OutputFlags } from './output.ts';
 
-/** The flags of each command that asks a mesh. */
+/** The flags shared by all commands that query a mesh. */
 export interface MeshFlags extends OutputFlags {
   readonly url?: string;
   readonly discover?: string;
@@ -25,7 +25,7 @@ export interface MeshFlags extends OutputFlags {
 }
 
 export interface Access {
-  /** If this is set, `urls` is empty. */
+  /** The discovery source. If it is set, `urls` is empty. */
   readonly discover: string | undefined;
   readonly urls: readonly string[];
   readonly secret: readonly string[] | undefined;
@@ -61,7 +61,7 @@ export function readAccess(flags: MeshFlags): Access {
   }
 }
 
-/** `--secret` is taken as it is, so it can give a secret with a comma or with quotes. */
+/** Reads the secrets. `--secret` is used verbatim, so it may contain commas or quotes. */
 function readSecrets({ secret, secretFile }: MeshFlags, env: Environment): Access['secret'] {
   return secret !== undefined && secretFile === undefined ? [secret] : secretsFromEnv(env);
 }
@@ -75,7 +75,10 @@ function readTls(env: Environment): TlsOptions | undefined {
   throw new Failure('usage', 'TLS requires both --tls-cert-file and --tls-key-file', mend);
 }
 
-/** A flag outranks a variable. `LOCKMESH_URL` is for commands only, so it outranks the rest. */
+/**
+ * Returns the discovery source, or `undefined` if URLs apply. Flags override environment variables.
+ * `LOCKMESH_URL` overrides `LOCKMESH_DISCOVER`, because only the CLI reads it.
+ */
 function readDiscover({ discover, url }: MeshFlags, env: Environment): string | undefined {
   if (discover !== undefined && url !== undefined) {
     throw new Failure(
@@ -91,7 +94,8 @@ function readDiscover({ discover, url }: MeshFlags, env: Environment): string | 
     sourceOf(text);
     return text;
   } catch (error) {
-    // The peer's words show the value. A path has no password, but a url may have one.
+    // The original error includes the value. That is safe for a path or a pod selector, but a URL
+    // may contain a password.
     if (isFolderPath(text) || /^kubernetes:/i.test(text)) {
       refuseVariable('LOCKMESH_DISCOVER', messageOf(error).replace('Cannot create peer: ', ''));
     }

@@ -1,4 +1,4 @@
-/** The commands and their flags. help.ts has the rest of their `--help`. */
+/** Defines the CLI commands and their flags. The longer `--help` texts are in help.ts. */
 
 import { randomBytes } from 'node:crypto';
 import { Command, InvalidArgumentError, Option } from 'commander';
@@ -18,12 +18,12 @@ import { status } from './status.ts';
 import { steal } from './steal.ts';
 import { watch } from './watch.ts';
 
-/** @param args what the program will parse */
+/** Builds the argument parser. `args` must be the arguments that it will later parse. */
 export function createProgram(args: readonly string[]): Command {
   const program = new Command('lockmesh')
     .description('Inspect the locks, jobs and voters of a mesh, or run a command under a lock.')
     .version(packageVersion, '-V, --version', 'print the version of lockmesh')
-    .enablePositionalOptions() // `--search -V` is a search
+    .enablePositionalOptions() // `--search -V` searches for "-V"
     .addHelpText('after', help.program)
     .configureOutput({ outputError: () => {} }) // main.ts prints errors
     .exitOverride();
@@ -37,7 +37,7 @@ export function createProgram(args: readonly string[]): Command {
   return program;
 }
 
-/** Moves the name of the command to the front, so that its flags may also stand before it. */
+/** Moves the command name to the front, so that the command's flags may also precede it. */
 export function commandFirst({ commands }: Command, args: readonly string[]): readonly string[] {
   const options = commands.flatMap((command) => command.options);
   let at = 0;
@@ -47,7 +47,7 @@ export function commandFirst({ commands }: Command, args: readonly string[]): re
     if (option === undefined) break;
     at += option.required && value === undefined ? 2 : 1;
   }
-  // Without a command, the help lists the commands.
+  // If there is no command, drop the flags too, so that the parser prints the list of commands.
   const name = args[at];
   return name === undefined ? [] : [name, ...args.toSpliced(at, 1)];
 }
@@ -160,7 +160,7 @@ function addRun(program: Command, args: readonly string[]): void {
     throw new Failure('usage', what, 'Usage: npx lockmesh run NAME -- COMMAND ARGUMENTS');
   };
   const words = args.slice(args.indexOf('--') + 1);
-  // This check comes before the parser, which would take the flags of the command for its own.
+  // Check for `--` before parsing, or the parser would treat the user command's flags as its own.
   program.hook('preSubcommand', (_, chosen) => {
     if (chosen !== command || args.includes('--')) return;
     if (args.length > 2 || !/^(-h|--help)$/.test(args[1] ?? ''))
@@ -211,7 +211,7 @@ function addDemo(program: Command): void {
     )
     .option('--verbose', 'show log output from the peers')
     .action(async (flags) => (await import('./demo/demo.ts')).demo(flags));
-  // The demo starts this program again for each of its processes.
+  // The demo forks this program to start each worker, so only a forked process gets this command.
   if (process.send === undefined) return;
   program
     .command('demo-worker', { hidden: true })
@@ -252,7 +252,7 @@ function addTrace(program: Command): void {
       wholeNumber(0),
     )
     .action(async (paths, flags) => {
-      const { trace } = await import('./trace.ts'); // loads the simulator
+      const { trace } = await import('./trace.ts'); // imported lazily: it loads the simulator
       printAnswer(await trace(paths, flags), flags);
     });
 }
@@ -260,7 +260,7 @@ function addTrace(program: Command): void {
 function keygen(flags: OutputFlags): void {
   const secret = randomBytes(32).toString('hex');
   printAnswer({ exitCode: 0, lines: [secret], json: { secret } }, flags);
-  // In a file, the advice could be taken for a second secret.
+  // Print the hint only on a terminal. In a file, it could be mistaken for a second secret.
   if (!process.stdout.isTTY) return;
   print(['Use this secret on every peer, and keep it private.'], process.stderr);
 }
@@ -272,7 +272,7 @@ function wholeNumber(min: number, max = 2 ** 31 - 1): (text: string) => number {
   };
 }
 
-/** Returns milliseconds. It reads a time as the variables do. */
+/** Returns a parser for a duration in milliseconds, with the syntax of environment variables. */
 function time(min: number, max = 2 ** 31 - 1): (text: string) => number {
   return (text) => {
     try {
@@ -285,7 +285,10 @@ function time(min: number, max = 2 ** 31 - 1): (text: string) => number {
   };
 }
 
-/** For `flock` and `sleep`, a number without a unit means seconds. */
+/**
+ * Wraps `parse` to warn about a number without a unit that is below `likelyMs`. The user may have
+ * meant seconds, as in `flock` and `sleep`.
+ */
 function warnBelow<T>(
   likelyMs: number,
   flag: string,
@@ -309,12 +312,12 @@ function fileName(text: string): string {
   throw new InvalidArgumentError('Expected the name of an output file.');
 }
 
-/** Returns milliseconds since 1970. A time without a zone is local. */
+/** Parses a timestamp into Unix time in milliseconds. A timestamp without a zone is local time. */
 function moment(text: string): number {
   if (/^\d{13}$/.test(text)) return Number(text);
   const day = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d)?$/.exec(text)?.[1];
   const at = Date.parse(text);
-  // `Date` takes 30 February for a day in March.
+  // Check the day too, because `Date` parses February 30 as a day in March.
   if (day !== undefined && !Number.isNaN(at) && new Date(day).toJSON().startsWith(day)) return at;
   throw new InvalidArgumentError(
     'Expected a timestamp such as 2026-01-31T14:05:00Z, or Unix time in milliseconds.',

@@ -1,4 +1,4 @@
-/** Gives a command its connection to a peer. */
+/** Connects a CLI command to a peer, and converts connection errors into CLI failures. */
 
 import { ConfigError } from '../../peer/api/errors.ts';
 import { setupOf } from '../observer/create-observer.ts';
@@ -15,7 +15,11 @@ export function withObserver<Result>(
   return withSetup(flags, (setup) => observing(setup, work));
 }
 
-/** @throws {Failure} for the errors of the flags and of an observer */
+/**
+ * Runs `work` with the connection settings from the flags and the environment.
+ *
+ * @throws {Failure} if the settings are invalid, or if `work` throws an `ObserverError`
+ */
 export async function withSetup<Result>(
   flags: MeshFlags,
   work: (setup: ObserverSetup) => Promise<Result>,
@@ -43,7 +47,7 @@ export async function observing<Result>(
   }
 }
 
-/** For access, the advice here names the flags. */
+/** Converts an observer error. For secret and TLS errors, the suggested fix names the CLI flags. */
 function failureOf({
   code,
   facts,

@@ -1,4 +1,4 @@
-/** `lockmesh doctor --discover`: asks each listed address, and then examines the mesh. */
+/** Implements `lockmesh doctor --discover`: queries every listed address, then checks the mesh. */
 
 import { findPid } from '../../peer/sources/folder-listeners.ts';
 import { hasQuorum } from '../observer/has-quorum.ts';
@@ -17,7 +17,7 @@ import type { Finding } from '../report/findings-model.ts';
 import { doctor, withoutPeer } from './doctor.ts';
 import type { Answer } from './output.ts';
 
-/** @throws {ObserverError} if the command itself is refused */
+/** @throws {ObserverError} if the peers refuse the CLI's own connection */
 export async function doctorOfAll(setup: SurveySetup): Promise<Answer> {
   const { name: source } = setup.source;
   const survey = new Survey(setup);
@@ -35,16 +35,16 @@ export async function doctorOfAll(setup: SurveySetup): Promise<Answer> {
   };
   const answering = addressesOf(listing, 'answers');
   if (answering.length === 0) {
-    // If each peer has another secret, the secret of the command is wrong.
+    // If no peer accepts the CLI, the problem is in the CLI's settings, such as its secret.
     for (const { answer } of sightings) {
       if (answer instanceof ObserverError && isTelling(answer) && answer.code !== 'timeout') {
         throw answer;
       }
     }
-    // If no peer runs, the stopped containers are the fault.
+    // No peer is running, so count the addresses of stopped containers as problems too.
     return withoutPeer(addressFindingsOf({ ...listing, stopped: [] }), listing);
   }
-  // A member would pass the question on, and leave the peers half of the time to answer.
+  // Prefer voters. A member would forward the query, which halves the time for peers to respond.
   const voters = listing.results.filter((each) => each.kind === 'answers' && votes(each.report));
   const list = async () => ({
     list: voters.length > 0 ? voters.map(({ address }) => address) : answering,

@@ -1,4 +1,7 @@
-/** The job check of `doctor`. A failed job is not a mesh fault, and sets no exit code. */
+/**
+ * Checks jobs for `lockmesh doctor`. A failed job is not a mesh problem, so it does not affect the
+ * exit code.
+ */
 
 import { messageOf } from '../../peer/api/words.ts';
 import type { MeshView } from '../observer/observer.ts';

@@ -1,4 +1,4 @@
-/** Why a command has no answer: one line on stderr, and an exit code. */
+/** Defines the error for a failed CLI command, reported as one line on stderr and an exit code. */
 
 import { messageOf } from '../../peer/api/words.ts';
 import { type OutputFlags, print, printJson } from './output.ts';
@@ -9,7 +9,7 @@ const exitCodes = {
   refused: 3,
   unreachable: 3,
   failed: 3,
-  // For `run`, whose command may exit with the small codes. These follow sysexits.h and shells.
+  // Codes for `run`, whose command may use the low codes itself. They follow sysexits.h and shells.
   'no-mesh': 69,
   held: 75,
   lost: 76,
@@ -19,7 +19,7 @@ const exitCodes = {
 
 export class Failure extends Error {
   readonly code: keyof typeof exitCodes;
-  /** The next step, as a sentence. */
+  /** The suggested fix, as a sentence. */
   readonly mend: string;
 
   constructor(code: Failure['code'], what: string, mend: string) {

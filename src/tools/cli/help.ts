@@ -1,4 +1,4 @@
-/** What `--help` prints below the flags. Lines have at most 80 characters, to fit a terminal. */
+/** The text that `--help` prints below the flags. Lines must fit an 80-column terminal. */
 
 export const program = `
 Output (all commands except run):

@@ -1,4 +1,4 @@
-/** `lockmesh locks`: who holds each lock, and who waits? */
+/** Implements `lockmesh locks`: shows the holders and waiters of each lock. */
 
 import { printableName } from '../../peer/api/printable.ts';
 import type {
@@ -32,7 +32,7 @@ export interface LocksFlags extends OutputFlags {
   readonly search?: string;
 }
 
-/** Far more names than rows, because cached locks have no row. */
+/** Number of lock names to request. Far more than are shown, because cached locks are hidden. */
 export const namesAsked = 1_000;
 const namesMax = 10_000;
 export const rowsShown = 20;
@@ -63,7 +63,7 @@ export async function listLocks(
   return { exitCode: outage.length === 0 ? 0 : 1, lines, json: jsonOf(locks) };
 }
 
-/** Programs read each permit under its own name in `locks`. */
+/** Builds the JSON output, in which `locks` lists each semaphore permit under its own name. */
 function jsonOf(report: LocksReport): LocksReport & { readonly semaphores: readonly LockReport[] } {
   const semaphores = joinPermits(report.locks).filter(({ permits }) => permits);
   return { ...splitPermits(report), semaphores };
@@ -94,14 +94,17 @@ export async function findLock(view: MeshView, name: string): Promise<LocksRepor
   await refuseEscaped(view, name);
   const whole = await view.locks({ name, semaphores: true });
   if (whole.locks.length > 0) return whole;
-  // Older peers know only the names of the permits.
+  // Older peers can look up a semaphore only by the names of its permits.
   const similar = await view.locks({ search: name, limit: namesMax });
   const locks = similar.locks.filter((lock) => permitNamed(lock.name)?.semaphore === name);
   const isSemaphore = joinPermits(locks).some(({ permits }) => permits);
   return isSemaphore ? { ...similar, locks, total: locks.length } : whole;
 }
 
-/** Tables show hidden characters as escapes. A copy of such a name must not be called free. */
+/**
+ * Throws if `name` is the escaped form of an existing lock's name, as copied from a table. The lock
+ * would otherwise be reported as free.
+ */
 async function refuseEscaped(view: MeshView, name: string): Promise<void> {
   if (!/\\[xuU]/.test(name)) return;
   const search = name.slice(0, name.indexOf('\\')) || undefined;

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** The program behind `npx lockmesh`. */
+/** The entry point of the `lockmesh` CLI. */
 
 import { CommanderError } from 'commander';
 import { commandFirst, createProgram } from './commands.ts';
@@ -16,13 +16,14 @@ program
   .parseAsync(words, { from: 'user' })
   .catch(fail)
   .then(() => {
-    // On Windows, Node cannot cancel a dial to a paused peer, and would wait 30 s for it.
+    // Force an exit on Windows, where Node cannot cancel a dial to a paused peer and would wait
+    // 30 s for it.
     if (process.platform !== 'win32') return;
     process.stdout.write('', () => process.stderr.write('', () => process.exit()));
   });
 
 function fail(error: unknown): void {
-  // The parser may have stopped before it came to `--json`.
+  // The parser may have failed before it reached `--json`.
   const isJson = args.find((arg) => arg === '--json' || arg === '--') === '--json';
   const flags = isJson ? { json: isJson } : {};
   if (!(error instanceof CommanderError)) printFailure(error, flags);

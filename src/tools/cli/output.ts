@@ -1,5 +1,5 @@
 /**
- * All that the commands print passes here, so no name can control the terminal.
+ * Prints CLI output. Control characters are escaped, so that a name cannot control the terminal.
  */
 
 import { printable, printableJson } from '../../peer/api/printable.ts';
@@ -7,9 +7,9 @@ import type { Line, Tone } from '../report/line.ts';
 
 export type Lines = readonly (Line | string)[];
 
-/** The result of a command, for people and for programs. */
+/** The result of a command, as both text and JSON. */
 export interface Answer {
-  /** 0: yes. 1: no. 2: the call is invalid. 3: there is no answer. */
+  /** 0: success. 1: negative result. 2: usage error. 3: no response, or inconclusive. */
   readonly exitCode: 0 | 1 | 2 | 3;
   readonly lines: Lines;
   readonly json: object;
@@ -60,8 +60,9 @@ export function hasColour(stream: NodeJS.WriteStream = process.stdout): boolean 
 }
 
 /**
- * Node makes a pipe non-blocking when it opens it, for all processes that share the pipe. The
- * command of another `lockmesh run` then fails with EAGAIN. Node has no public call to undo that.
+ * Restores blocking mode on stdout and stderr, for which Node has no public API. When Node opens a
+ * pipe, it makes the pipe non-blocking for every process that shares it. A command started by a
+ * different `lockmesh run` would then fail with EAGAIN.
  */
 export function keepOutputBlocking(): void {
   for (const name of ['stdout', 'stderr'] as const) {
@@ -69,7 +70,7 @@ export function keepOutputBlocking(): void {
   }
 }
 
-/** Ends quietly when a reader such as `head` has read enough. */
+/** Exits if writing to stdout fails. The exit is quiet if a reader such as `head` closed it. */
 export function exitWhenOutputFails(): void {
   process.stderr.on('error', () => {}); // there is no other place to report this
   process.stdout.on('error', ({ code }: NodeJS.ErrnoException) => {

@@ -1,4 +1,6 @@
-/** Reads the files of `lockmesh trace` as streams, and keeps no more than the heap can judge. */
+/**
+ * Streams the input files of `lockmesh trace`, and rejects input that is too large for the heap.
+ */
 
 import { isUtf8 } from 'node:buffer';
 import { createReadStream, statSync } from 'node:fs';
@@ -14,20 +16,20 @@ export interface Recording {
   readonly lines: readonly JsonLine[];
 }
 
-/** The heap that a byte of input needs at most, to be parsed, checked and drawn. */
+/** Maximum heap bytes needed to parse, check and render one byte of input. */
 const heapPerByte = 20;
-/** No record is shorter. A line takes memory even if it is empty. */
+/** Minimum record length. It limits the line count, because even an empty line uses memory. */
 const bytesPerLine = 80;
-/** Each event has a vector clock, in which each process counts as this many bytes. */
+/** Input bytes charged for each entry of an event's vector clock, which has one per process. */
 const bytesPerClockEntry = 6;
 
-/** @param period the part of a trace to keep; `null` for everything */
+/** @param period the time range to keep, or `null` to keep everything */
 export async function readRecordings(
   paths: readonly string[],
   period: TracePeriod | null,
 ): Promise<readonly Recording[]> {
   const budget = new Budget(paths);
-  // A pipe has the size 0, and is refused when it has delivered too much.
+  // A pipe reports size 0, so it is rejected only once too much has been read from it.
   const sizes = paths.map((path) =>
     path === '-' ? 0 : Number(statSync(path, { bigint: true }).size),
   );
@@ -51,7 +53,7 @@ export async function readRecordings(
   return recordings;
 }
 
-/** Endless input is refused sooner if no line is looked at. */
+/** Buffers the stream without splitting it into lines, so endless input is rejected sooner. */
 async function collect(stream: AsyncIterable<Buffer>, budget: Budget): Promise<readonly Buffer[]> {
   const chunks: Buffer[] = [];
   let bytes = 0;
@@ -80,7 +82,7 @@ async function readLines(
     decoder ??= decoderFor(chunk);
     const text = decoder.ofChunk(chunk);
     const fresh = isAfterReturn && text.startsWith('\n') ? text.slice(1) : text;
-    const parts = fresh.split(text.includes('\r') ? lineEnd : '\n'); // a text splits faster
+    const parts = fresh.split(text.includes('\r') ? lineEnd : '\n'); // faster than a regex
     isAfterReturn = text.endsWith('\r');
     parts[0] = rest + parts[0];
     rest = parts.pop() ?? '';
@@ -95,7 +97,10 @@ interface Decoder {
   ofLine(text: string, number: number): string;
 }
 
-/** Windows PowerShell writes UTF-16. The first character of a record is ASCII. */
+/**
+ * Chooses a decoder from a file's first bytes, because Windows PowerShell writes UTF-16. Without a
+ * byte-order mark, detection relies on the first character of a record being ASCII.
+ */
 export function decoderFor(head: Buffer): Decoder {
   if (isCompressed(head)) throw new Error('the file is compressed. Decompress it first');
   const [first, second] = head;
@@ -110,16 +115,19 @@ export function isCompressed(head: Buffer): boolean {
   return head[0] === 0x1f && head[1] === 0x8b;
 }
 
-/** Decodes line by line, because only an unfinished line may end within a character. */
+/**
+ * Decodes one line as UTF-8. Invalid bytes are allowed only in a truncated line, which may end in
+ * the middle of a character.
+ */
 function asUtf8(latin1: string, number: number): string {
   if (Buffer.byteLength(latin1) === latin1.length) return latin1; // ASCII
   const bytes = Buffer.from(latin1, 'latin1');
   if (isUtf8(bytes) || !latin1.trimEnd().endsWith('}')) return bytes.toString();
-  // With replacement characters, two different names could become equal.
+  // Replacement characters could make two different names equal.
   throw new Error(`line ${number} is not UTF-8. Save the file as UTF-8`);
 }
 
-/** Estimates the size of the kept lines, before any of them is parsed. */
+/** Limits the input by estimating the memory for the kept lines, before any of them is parsed. */
 class Budget {
   readonly #bytesMax = getHeapStatistics().heap_size_limit / heapPerByte;
   readonly #paths: readonly string[];

@@ -1,4 +1,4 @@
-/** `lockmesh status`: does the mesh grant locks? */
+/** Implements `lockmesh status`: shows whether the mesh can grant locks. */
 
 import type { MeshReport, MeshView } from '../observer/index.ts';
 import { addressRows, describeDiscovery } from '../report/discovery.ts';
@@ -56,7 +56,7 @@ function discoveryLines(report: MeshReport): Lines {
   return [text, ...(rows.length > 0 ? table([head, ...shown], []) : []), ...more, ''];
 }
 
-/** Has no line without a mesh. */
+/** Returns the table of voters, or no lines if there is no mesh yet. */
 export function voterTable(report: MeshReport): Line[] {
   if (report.mesh.voters.length === 0) return [];
   const rows = voterRows(report).map((voter) => [
@@ -70,13 +70,13 @@ export function voterTable(report: MeshReport): Line[] {
   return table([['VOTER', 'STATE', 'FOR', 'HELD', 'WAITING', 'ADDRESS'], ...rows], [2, 3, 4]);
 }
 
-/** Leaves out what the verdict and `waitLines` already say. */
+/** Returns one line per finding, except those that the verdict or `waitLines` already covers. */
 export function findingLines(report: MeshReport): Line[] {
   const isSaid = verdictOf(report).grants !== 'all';
   const said = [isSaid && 'no-quorum', askedStatus(report)?.discovery?.waiting?.code];
   const findings = findingsOf(report).filter(({ code }) => !said.includes(code));
   return findings.map(({ code, urgent, what, why, mend }) => {
-    // The cure of a rollout refers to its second sentence.
+    // The fix for an `options` finding refers to its `why` sentence, so include that too.
     const text = code === 'options' ? `${what} ${why} ${mend}` : `${what} ${mend}`;
     return { text: `${urgent ? '✕' : '!'} ${text}`, tone: urgent ? 'bad' : 'warning' };
   });

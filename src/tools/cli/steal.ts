@@ -1,4 +1,4 @@
-/** `lockmesh steal`: takes a lock from its holder, so that the queue moves on. */
+/** Implements `lockmesh steal`: takes a lock from its holder, so that the next waiter gets it. */
 
 import { createInterface } from 'node:readline';
 import { printableName } from '../../peer/api/printable.ts';
@@ -59,7 +59,10 @@ export async function steal(
   return answerOf(await observer.steal(name));
 }
 
-/** The operator types the name and not "y", because the wrong terminal may be open. */
+/**
+ * Prompts for confirmation, then checks that the holder has not changed. The operator must type the
+ * lock name instead of "y", in case they are in the wrong terminal.
+ */
 async function confirm(observer: Observer, { name, holders }: LockReport): Promise<void> {
   const typed = await ask('Type the lock name to confirm: ');
   if (typed !== name && typed !== printableName(name)) {
@@ -71,7 +74,7 @@ async function confirm(observer: Observer, { name, holders }: LockReport): Promi
   throw notTaken('The lock has a new holder', lookAgain(name));
 }
 
-/** Resolves with `null` after Ctrl-C or Ctrl-D. */
+/** Prompts for a line of input. Resolves to `null` after Ctrl-C or Ctrl-D. */
 async function ask(question: string): Promise<string | null> {
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   const typed = await new Promise<string | null>((resolve) => {

@@ -1,4 +1,4 @@
-/** Lays text out in the columns of a terminal. */
+/** Formats tables and wraps text to fit the terminal. */
 
 import { printable } from '../../peer/api/printable.ts';
 import type { Line } from '../report/line.ts';
@@ -8,10 +8,10 @@ const gap = '  ';
 const columnWidthMin = 12;
 
 /**
- * On a terminal, cuts the widest columns until the table fits. In a pipe, cuts nothing.
+ * Formats rows as a table. On a terminal, truncates the widest columns until the table fits.
  *
- * @param rows the first row is the head
- * @param rightAligned the indexes of the columns with numbers
+ * @param rows the header row, followed by the data rows
+ * @param rightAligned the indexes of the numeric columns
  */
 export function table(
   rows: readonly (readonly string[])[],
@@ -21,7 +21,7 @@ export function table(
   const widths = (cells[0] ?? []).map((_, column) => {
     return cells.reduce((widest, row) => Math.max(widest, widthOf(row[column] ?? '')), 0);
   });
-  // The gap after the last column leaves room for the marker of `watch`.
+  // Counting a gap after the last column leaves room for the selection marker in `watch`.
   let excess = widths.reduce((sum, width) => sum + width + gap.length, 0) - screenWidth();
   for (; excess > 0 && Math.max(...widths) > columnWidthMin; excess -= 1) {
     const widest = Math.max(...widths);
@@ -41,7 +41,7 @@ function screenWidth(): number {
   return process.stdout.isTTY ? process.stdout.columns || 100 : Infinity;
 }
 
-/** Breaks printable text into the rows of the screen. */
+/** Wraps already escaped text at the terminal width. */
 export function wrap(text: string): string[] {
   const rows: string[] = [];
   const rest = [...text];
@@ -50,7 +50,7 @@ export function wrap(text: string): string[] {
   return rows;
 }
 
-/** Names often differ only at their end, so the end stays. */
+/** Shortens text by cutting out its middle, because names often differ only at the end. */
 function cutMiddle(text: string, width: number): string {
   if (widthOf(text) <= width) return text;
   const start = fitting([...text], Math.floor(width / 2)).join('');

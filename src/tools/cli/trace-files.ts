@@ -1,4 +1,4 @@
-/** Writes the files of `lockmesh trace`, and never over a recording. */
+/** Writes the output files of `lockmesh trace`, and makes sure that no recording is overwritten. */
 
 import {
   type BigIntStats,
@@ -19,7 +19,7 @@ export interface TraceFile {
   readonly path: string;
 }
 
-/** A second copy of each record would look like a broken guarantee. */
+/** Rejects an input that is listed twice, because duplicate records would look like a violation. */
 export function requireDistinct(inputs: readonly string[]): void {
   const identities = inputs.map(identityOf);
   const repeated = inputs.find((_, at) => identities.indexOf(identities[at] ?? '') < at);
@@ -27,7 +27,10 @@ export function requireDistinct(inputs: readonly string[]): void {
   throw new Failure('usage', `The file ${repeated} is listed twice`, 'Pass each file only once.');
 }
 
-/** Of `--html *.ndjson`, the shell makes `--html a.ndjson b.ndjson`. */
+/**
+ * Rejects an output path that would overwrite an input, a recording or a different output. This
+ * happens easily: the shell expands `--html *.ndjson` to `--html a.ndjson b.ndjson`.
+ */
 export function requireWritable(files: readonly TraceFile[], inputs: readonly string[]): void {
   const uses = new Map(inputs.map((path) => [identityOf(path), 'is also an input']));
   for (const { flag, path } of files) {
@@ -42,7 +45,7 @@ export function requireWritable(files: readonly TraceFile[], inputs: readonly st
   }
 }
 
-/** The file shows the names of locks, so only its owner may read it, as with a recording. */
+/** Writes a file that only its owner can read, because it contains lock names, like a recording. */
 export function writePrivately(path: string, parts: Iterable<string>): void {
   const file = openSync(path, 'w', 0o600);
   try {
@@ -53,16 +56,16 @@ export function writePrivately(path: string, parts: Iterable<string>): void {
   }
 }
 
-/** An existing file would keep its mode. A terminal or a pipe must keep it. */
+/** Sets mode 600 on a regular file, because opening an existing file does not change its mode. */
 function restrict(file: number): void {
   try {
     if (fstatSync(file, { bigint: true }).isFile()) fchmodSync(file, 0o600);
   } catch {
-    // The file belongs to another user, or its file system has no modes.
+    // The file belongs to a different user, or its file system does not support modes.
   }
 }
 
-/** The same for all names of one file. */
+/** Returns a key that is the same for all paths to one file. */
 function identityOf(path: string): string {
   const stats = path === '-' ? fstatSync(0, { bigint: true }) : statOf(path);
   return stats?.isFile() ? `${stats.dev} ${stats.ino}` : resolve(path);
@@ -74,15 +77,16 @@ function statOf(path: string): BigIntStats | undefined {
 
 function isRecording({ flag, path }: TraceFile, inputs: readonly string[]): boolean {
   if (!statOf(path)?.isFile()) return false;
-  // A peer that has just started has an empty file.
+  // Check the extension first, because the recording of a peer that has just started is empty.
   if (flag !== 'out' && /\.(ndjson|jsonl)$/i.test(path)) return true;
   const head = headOf(path);
   if (isCompressed(head)) return true;
   const record = /^.{0,3}\{.*"(sequence|op)"\s*:.*/m.exec(decoderFor(head).ofChunk(head))?.[0];
   if (record === undefined) return false;
-  // `--out` may replace what it wrote before. Peers record no causes.
+  // `--out` may overwrite its own earlier output, which has causes. A peer's recording has none.
   if (flag !== 'out' || !record.includes('"cause":')) return true;
-  // A simulation records causes, too. If an input follows its name, a pattern may have matched it.
+  // A simulated trace also has causes. Protect it if the next argument is an input, because both
+  // names may come from one glob.
   const next = process.argv[process.argv.lastIndexOf(path) + 1];
   return record.includes('"at":') && inputs.some((input) => input === next);
 }

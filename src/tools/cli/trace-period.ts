@@ -1,4 +1,4 @@
-/** Selects the lines of a trace by their wall clock. It parses no line, so any size is quick. */
+/** Filters trace lines by wall-clock time. It parses no JSON, so it is fast even on large files. */
 
 import type { JsonLine } from '../../sim/json-lines.ts';
 
@@ -8,28 +8,28 @@ export class TracePeriod {
   #first = Infinity;
   #last = -Infinity;
 
-  /** Both in milliseconds since 1970, and inclusive. */
+  /** Both bounds are inclusive, in Unix milliseconds. */
   constructor(from: number = -Infinity, to: number = Infinity) {
     if (from > to) throw new Error('--from must not be later than --to');
     this.#from = from;
     this.#to = to;
   }
 
-  /** The times of all lines that were seen, as the flags take them. `null` if no line had one. */
+  /** The time range of all lines seen, in the flags' format, or `null` if no line had a time. */
   get span(): string | null {
     if (this.#first > this.#last) return null;
     return `from ${new Date(this.#first).toJSON()} to ${new Date(this.#last).toJSON()}`;
   }
 
   /**
-   * Returns a function for the lines of one file. It passes on the lines in the period, the start
-   * of each process that has such a line, and all lines without a wall clock.
+   * Returns a filter for the lines of one file. It calls `keep` for each line in the period, for
+   * the start record of each process that has such a line, and for each line without a timestamp.
    */
   select(keep: (line: JsonLine) => void): (line: JsonLine) => void {
     const starts = new Map<string, JsonLine>();
     return (line) => {
       const { text } = line;
-      // A cut line may end within the number.
+      // Require a non-digit after the number, because a truncated line may end inside it.
       const wall = Number(/"wall":\s*(\d+)\D/.exec(text)?.[1]);
       if (Number.isNaN(wall)) return keep(line);
       this.#first = Math.min(this.#first, wall);
@@ -49,7 +49,7 @@ export function isStart(text: string): boolean {
   return text.includes('start"') && /"type":\s*"start"/.test(text);
 }
 
-/** A record names its own process before any other. */
+/** Returns a key for the process that wrote a record. A record names its own process first. */
 function processOf(text: string): string {
   return `${/"peer":\s*"([^"]*)/.exec(text)?.[1]} ${/"incarnation":\s*(\d+)/.exec(text)?.[1]}`;
 }

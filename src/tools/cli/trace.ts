@@ -1,4 +1,4 @@
-/** `lockmesh trace`: draws and checks traces, and checks histories. */
+/** Implements `lockmesh trace`: renders and checks traces, and checks lock histories. */
 
 import { basename } from 'node:path';
 import { describeList, describeValue, messageOf } from '../../peer/api/words.ts';
@@ -60,11 +60,11 @@ function filesOf(flags: TraceFlags) {
 
 interface ReadTrace {
   readonly events: Trace;
-  /** One sentence for each line that was left out. */
+  /** One sentence for each skipped line. */
   readonly notes: readonly string[];
 }
 
-/** The text of the files is garbage once this returns. */
+/** Reads and parses the files. Their raw text can be garbage-collected once this returns. */
 async function read(
   paths: readonly string[],
   flags: TraceFlags,
@@ -81,7 +81,7 @@ async function read(
   });
   const events = mergeTraces(records);
   if (events.some(isOfPeer) || (events.length > 0 && !period)) return { events, notes };
-  // A recorder that wrote nothing must not pass as a good run.
+  // An empty recording must not pass as a correct run.
   const where = period?.span
     ? ` in the selected time range. They cover the period ${period.span}`
     : '';
@@ -148,7 +148,7 @@ function showTrace(input: ReadTrace, paths: readonly string[], flags: TraceFlags
   return { ...answer, lines: [...lines, ...answer.lines], json: { ...answer.json, ...json } };
 }
 
-/** A whole trace can be longer than the longest string. */
+/** Formats the trace in chunks, because the whole may exceed the maximum string length. */
 function* inParts(events: Trace): Generator<string> {
   for (let at = 0; at < events.length; at += 1_000) {
     yield formatTrace(events.slice(at, at + 1_000));
@@ -157,7 +157,7 @@ function* inParts(events: Trace): Generator<string> {
 
 function judgeTrace(events: Trace, report: TraceReport, skipped: readonly string[]): Answer {
   const { compared, grants, notReplayed } = report;
-  // A simulation records its failure, and makes checks that a replay cannot make.
+  // Include the violations that a simulation recorded, because a replay cannot repeat every check.
   const recorded = events.flatMap((each) => {
     return each.type === 'violation'
       ? { check: each.check, event: each.id, message: each.message }
@@ -169,7 +169,8 @@ function judgeTrace(events: Trace, report: TraceReport, skipped: readonly string
   for (const { check, event, message } of findings) {
     lines.push(...`${check}: ${message} (${event})`.replaceAll('\n', '\n  ').split('\n'));
   }
-  // Another version is one entry of `unjudged`. It leaves no guarantee unjudged.
+  // A different protocol version adds one entry to `unjudged`, but the guarantees are still
+  // checked, so that entry does not make the result inconclusive.
   const isPartial = report.unjudged.length > (notReplayed.length > 0 ? 1 : 0);
   const exitCode = findings.length > 0 ? 1 : isPartial ? 3 : 0;
   const result = {

@@ -1,4 +1,4 @@
-/** `lockmesh watch` on a terminal: the voters above the locks, with keys. */
+/** Implements the interactive screen of `lockmesh watch`, which shows the voters and the locks. */
 
 import { emitKeypressEvents, type Key } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -22,7 +22,7 @@ type Mode =
   | { readonly type: 'list' | 'search' }
   | { readonly type: 'lock'; readonly name: string; lines: Lines; top: number };
 
-/** The second screen of the terminal, without a cursor. */
+/** Switches to the terminal's alternate screen, and hides the cursor. */
 const enterScreen = '\x1b[?1049h\x1b[?25l';
 const leaveScreen = '\x1b[?25h\x1b[?1049l';
 const searchLengthMax = 60;
@@ -33,11 +33,11 @@ export class WatchScreen {
   #mode: Mode = { type: 'list' };
   #latest: readonly [MeshReport, LocksReport] | undefined;
   #rows: readonly LockRow[] = [];
-  /** A name and not an index, because the rows change their order. */
+  /** The name of the selected lock. An index would not work, because the rows are reordered. */
   #chosen: string | undefined;
   #answeredAt = Date.now();
   #fault: string | null = null;
-  /** Aborts when a key needs a new answer. */
+  /** Aborted to cut the polling delay short when a key press requires new data. */
   #pause = new AbortController();
 
   constructor(view: MeshView, search: string) {
@@ -60,7 +60,7 @@ export class WatchScreen {
         await this.#ask();
       }
     } finally {
-      // The error must appear on the first screen.
+      // Leave the alternate screen now, so that the error is printed on the normal screen.
       process.off('exit', leave);
       process.stdin.setRawMode(false).pause();
       leave();

@@ -1,4 +1,4 @@
-/** `lockmesh watch`: asks the mesh each second, until the operator ends it. */
+/** Implements `lockmesh watch`: polls the mesh every second until the user quits. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { printableName } from '../../peer/api/printable.ts';
@@ -37,7 +37,7 @@ async function printChanges(view: MeshView, { json, search }: WatchFlags): Promi
       }
       isAnswering = true;
       wasTruncated = locks.truncated;
-      // Programs read each permit under its own name.
+      // JSON output lists each semaphore permit under its own name.
       const listed = json ? splitPermits(locks).locks : joinPermits(locks.locks);
       for (const change of finder.next(report, { ...locks, locks: listed })) {
         const name = printableName(change.name).padEnd(16);
