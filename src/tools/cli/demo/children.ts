@@ -1,22 +1,22 @@
 /**
- * The processes that the demo starts. None of them outlives it: each is killed by its own pid,
- * whatever ends the demo, Ctrl-C included.
+ * Starts and controls the demo's worker processes. Each one is killed by its PID when the demo
+ * exits for any reason, including Ctrl-C.
  */
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import type { WorkerNews, WorkerOrder, WorkerSetup } from './messages.ts';
 
-/** On Windows, each signal kills. So orders pause and stop a worker there. */
+/** Whether signals can pause and stop a worker. On Windows every signal kills, so IPC is used. */
 export const hasSignals: boolean = process.platform !== 'win32';
 
-/** A worker, with the news that it sends and the orders that it takes. */
+/** A worker process and the IPC channel to it. */
 export class Child {
   readonly #process: ChildProcess;
   #mayExit = false;
 
   constructor(setup: WorkerSetup, onNews: (news: WorkerNews) => void) {
-    // Other users can read the arguments of a process, so the setup goes into its environment.
+    // Pass the setup in the environment, because other users can read a process's arguments.
     const env = { ...process.env, DEMO_SETUP: JSON.stringify(setup) };
     const stdio = ['pipe', process.stderr, process.stderr, 'ipc'] as const;
     this.#process = fork(process.argv[1] ?? '', ['demo-worker'], { env, stdio: [...stdio] });
@@ -35,7 +35,7 @@ export class Child {
   }
 
   order(order: WorkerOrder): void {
-    this.#process.send(order, () => {}); // 'exit' reports a worker that has ended
+    this.#process.send(order, () => {}); // if the worker has died, the 'exit' listener reports it
   }
 
   pause(): void {
@@ -48,7 +48,7 @@ export class Child {
     else this.#process.stdin?.write('\n');
   }
 
-  /** Ends the process, and waits until it is gone. */
+  /** Kills or gracefully stops the process, and waits until it has exited. */
   async end(signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
     this.#mayExit = true;
     if (this.#process.exitCode !== null || this.#process.signalCode !== null) return;
@@ -61,19 +61,19 @@ export class Child {
 const running = new Set<ChildProcess>();
 let fail: (error: Error) => void = () => {};
 
-/** Rejects when a process ends that should not. */
+/** Rejects when a worker exits unexpectedly, or when its process or stdin reports an error. */
 export const trouble: Promise<never> = new Promise((_, reject) => {
   fail = reject;
 });
-trouble.catch(() => {}); // code that awaits `trouble` still gets the error
+trouble.catch(() => {}); // avoids an unhandled rejection; awaiting it still throws
 
-/** Kills what is still running. SIGKILL ends a stopped process too. */
+/** Kills all remaining workers. SIGKILL also works on a paused process. */
 export function killAll(): void {
   fail = () => {};
   for (const child of running) child.kill('SIGKILL');
 }
 
-/** Kills what is still running, and waits until all processes are gone. */
+/** Kills all remaining workers, and waits until they have exited. */
 export async function endAll(): Promise<void> {
   while (running.size > 0) {
     killAll();

@@ -1,6 +1,7 @@
 /**
- * `lockmesh demo`: identical processes find each other in a folder, and take turns at one lock. The
- * exit code is 0 only if the register saw no overlap and no decreasing token.
+ * Implements `lockmesh demo`: identical processes find each other in single-host mode, and take
+ * turns holding one lock. The exit code is 0 only if the register (the store that the lock
+ * protects) saw no overlapping holders and no decreasing token.
  */
 
 import { once } from 'node:events';
@@ -30,7 +31,7 @@ export interface DemoFlags extends OutputFlags {
 const defaultPort = 7480;
 const tourMsMax = 120_000;
 
-/** The path of a socket file must be short. Windows has none. */
+/** Maximum length of the temp directory's path. Socket paths must be short, except on Windows. */
 const tmpdirBytesMax = process.platform === 'win32' ? Infinity : 60;
 
 export async function demo(flags: DemoFlags): Promise<void> {
@@ -40,7 +41,7 @@ export async function demo(flags: DemoFlags): Promise<void> {
   const folder = mkdtempSync(join(isShort ? tmpdir() : '/tmp', 'lockmesh-'));
   process.once('exit', () => {
     killAll();
-    // On Windows, a killed worker holds its file a moment longer.
+    // Retry, because on Windows a killed worker keeps its file open for a moment.
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   });
   const interrupted = new Promise((resolve) => {
@@ -52,7 +53,7 @@ export async function demo(flags: DemoFlags): Promise<void> {
     folder,
     isWatched: server !== null,
   });
-  process.exitCode = 130; // until there is a verdict
+  process.exitCode = 130; // applies if the demo is interrupted before it has a result
   try {
     await play(stage, server);
   } catch (error) {
@@ -96,7 +97,7 @@ async function run(stage: Stage, server: Server | null): Promise<boolean> {
   await stage.start();
   await stage.untilVoters(1);
   if (server !== null) {
-    // No instance outlasts the tour, so the page follows the mesh from here.
+    // The tour replaces every instance, so the main process serves the dashboard.
     const observer = await createObserver({ discover: folder });
     server.on('request', pageHandler(observer)).once('close', () => observer.close());
     sayPage(server);
@@ -104,7 +105,7 @@ async function run(stage: Stage, server: Server | null): Promise<boolean> {
   return runTour(stage);
 }
 
-/** Prints little, so that the commands stay on the screen. */
+/** Keeps a mesh running after the tour. Prints little, so the suggested commands stay visible. */
 async function keepRunning(stage: Stage, server: Server): Promise<never> {
   await Promise.all([stage.start(), stage.start(), stage.start()]);
   await stage.untilVoters(3);
@@ -114,7 +115,7 @@ async function keepRunning(stage: Stage, server: Server): Promise<never> {
   say('demo', '  npx lockmesh locks import:catalog');
   say('demo', 'A holder is killed about every 20 s. Press Ctrl-C to exit.');
   for (;;) {
-    // The oldest instance stays, because it has import:catalog.
+    // Spare the oldest instance, because it holds import:catalog.
     await killHolder(stage, stage.names[1] ?? '');
     await stage.start();
     await Promise.race([sleep(15_000, null, { ref: false }), trouble]);

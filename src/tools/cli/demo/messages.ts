@@ -1,64 +1,63 @@
 /**
- * What the processes of the demo say to each other. Moments are those of the machine's monotonic
- * clock, in milliseconds, which all its processes share.
+ * Defines the IPC messages between the demo's main process and its workers. Timestamps are in
+ * milliseconds on the machine's monotonic clock, which all processes share.
  */
 
-/** How a worker is started: the variable `DEMO_SETUP`, as JSON. */
+/** A worker's settings, passed as JSON in the `DEMO_SETUP` environment variable. */
 export interface WorkerSetup {
-  /** For the screen and the register. The peer has an id of its own. */
+  /** The name used in the output and the register. It is not the peer ID. */
   readonly name: string;
-  /** The option `discover`. */
+  /** The discovery directory, passed as the `discover` option. */
   readonly folder: string;
   readonly lease: number;
   readonly verbose: boolean;
-  /** Whether a person watches the page. Then turns are slow, and there are more locks. */
+  /** Whether the dashboard is served. If so, workers hold the lock longer and take more locks. */
   readonly isWatched: boolean;
 }
 
-/** Main → worker. */
+/** A message from the main process to a worker. */
 export type WorkerOrder =
-  /** Stay inside at the next grant, until you are killed, paused or stopped. */
+  /** Keep the lock after the next grant, until killed, paused or stopped. */
   | { readonly type: 'stay' }
-  /** The register's answer to the latest request. */
+  /** The register's response to the latest request. */
   | { readonly type: 'answer'; readonly isAccepted: boolean }
-  /** In place of SIGSTOP: wait for a byte on the standard input. */
+  /** Replaces SIGSTOP on Windows: block until a byte arrives on stdin. */
   | { readonly type: 'block' }
-  /** In place of SIGTERM. */
+  /** Replaces SIGTERM on Windows. */
   | { readonly type: 'stop' }
-  /** The worker that is paused now, if any. */
+  /** The PID of the worker that is currently paused, if any. */
   | { readonly type: 'paused'; readonly pid: number | null };
 
-/** Worker → main. */
+/** A message from a worker to the main process. */
 export type WorkerNews =
   | RegisterRequest
-  /** The peer is ready. */
   | { readonly type: 'ready'; readonly id: string }
-  /** The ids of the voters in force. */
+  /** The IDs of the current voters. */
   | { readonly type: 'voters'; readonly epoch: number; readonly ids: readonly string[] }
   | { readonly type: 'staying'; readonly token: number }
   | ({ readonly type: 'woke' } & Waking);
 
-/** What a worker found when it ran again after a pause as the holder. */
+/** What a holder observed when it resumed after a pause. */
 export interface Waking {
-  /** When it first ran again. */
+  /** When the worker resumed. */
   readonly at: number;
-  /** `lock.held`, read as the first thing. */
+  /** The value of `lock.held` immediately after resuming. */
   readonly held: boolean;
   /** When `lock.signal` aborted. */
   readonly abortedAt: number;
-  /** The code of the signal's reason. */
+  /** The error code of the abort reason. */
   readonly reason: string;
-  /** Whether the register accepted the write that ignored the loss of the lock. */
+  /** Whether the register accepted the write that the worker made after losing the lock. */
   readonly lateWriteTaken: boolean;
 }
 
-/** A worker waits for the answer to each request, before it continues. */
+/** A request to the register. The worker waits for the response before it continues. */
 export type RegisterRequest =
   | { readonly type: 'enter'; readonly token: number }
   | { readonly type: 'write'; readonly token: number }
   | { readonly type: 'leave'; readonly token: number; readonly held: boolean };
 
-/** A moment that can be compared between the processes of one machine. */
+/** Returns the monotonic time in milliseconds, which is comparable across local processes. */
 export function moment(): number {
   return Number(process.hrtime.bigint()) / 1e6;
 }

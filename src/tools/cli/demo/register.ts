@@ -1,17 +1,18 @@
 /**
- * The resource that the lock of the demo protects. It runs in the main process, which takes no
- * lock. It is also the referee, and checks exclusion itself:
+ * Implements the register, the store that the demo's lock protects. It runs in the main process,
+ * which takes no lock, and checks mutual exclusion independently. A worker is *inside* between its
+ * `enter` and `leave` requests.
  *
  * - A worker that enters must have a greater token than all workers before it.
- * - A worker that enters while another is inside causes an overlap, unless the other is paused.
- *   A paused process cannot leave.
- * - A paused worker also causes an overlap if it wakes after another has entered, and its lock
- *   still counts as held.
+ * - Entering while a different worker is inside is an overlap, unless that worker is paused and
+ *   therefore cannot leave.
+ * - It is also an overlap if a paused worker resumes after a different one has entered, and still
+ *   reports its lock as held.
  */
 
 import type { RegisterRequest } from './messages.ts';
 
-/** What the register knows of one process. */
+/** A worker and its request counts. */
 export interface Visitor {
   readonly who: string;
   readonly pid: number;
@@ -22,10 +23,10 @@ export interface Visitor {
 
 export class Register {
   readonly visitors: Visitor[] = [];
-  /** A line for every enter and leave. */
+  /** The access log, with a line for every enter and leave. */
   readonly log: string[] = [];
   troubleCount = 0;
-  /** Ends the log and the judging: after the verdict, the user may steal from a holder. */
+  /** Whether the result is final. Logging and checks then stop, since the user may steal locks. */
   isJudged = false;
   #greatestToken = 0;
   #inside: Visitor | null = null;
@@ -42,7 +43,7 @@ export class Register {
     return visitor;
   }
 
-  /** Carries out the request, or returns `false` if it is refused. */
+  /** Handles a request, and returns whether it was accepted. */
   answer(visitor: Visitor, request: RegisterRequest): boolean {
     if (request.type === 'enter') return this.#enter(visitor, request.token);
     if (request.type === 'write') return this.#write(visitor, request.token);
@@ -50,13 +51,13 @@ export class Register {
     return true;
   }
 
-  /** Until this visitor leaves, others may enter. */
+  /** Marks the worker as paused, which allows others to enter until it leaves. */
   pause(visitor: Visitor): void {
     this.#paused = visitor;
     this.#note(`paused: ${visitor.who}`);
   }
 
-  /** The process is killed, so it cannot leave. */
+  /** Removes a worker that is being killed, and so cannot send `leave`. */
   vanish(visitor: Visitor): void {
     if (this.#inside !== visitor) return;
     this.#inside = null;
@@ -77,7 +78,7 @@ export class Register {
     return true;
   }
 
-  /** The fence: refuses a token smaller than the greatest that was seen. */
+  /** Applies fencing: rejects a write whose token is lower than the highest token seen. */
   #write(visitor: Visitor, token: number): boolean {
     if (token < this.#greatestToken) {
       visitor.refused += 1;

@@ -1,6 +1,6 @@
 /**
- * What the demo prints: chapters, lines with the time and who speaks, and on a terminal one live
- * line at the bottom. Plain text where the output is not a terminal.
+ * Prints the demo's output: headings, timestamped event lines, and a live status line at the bottom
+ * of a terminal. The output is plain text if stdout is not a terminal.
  */
 
 import { hasColour, isScreen, printJson } from '../output.ts';
@@ -20,7 +20,7 @@ let liveShownAt = 0;
 let isLive = false;
 let isJson = false;
 
-/** From now on, prints one object for each event, and no headings. */
+/** Switches the output to one JSON object per event, without headings. */
 export function switchToJson(): void {
   isJson = true;
 }
@@ -33,14 +33,14 @@ export function chapter(text: string): void {
   print(`\n${styled(text, 1)}`);
 }
 
-/** One thing that happened: when, to whom, what. */
+/** Prints one event, with the elapsed time and its source. */
 export function say(who: string, text: string): void {
   if (isJson) return printJson({ at: Date.now(), who, text });
   const seconds = ((performance.now() - startedAt) / 1_000).toFixed(2).padStart(6);
   print(`${styled(`${seconds} s`, 2)}  ${styled(who.padEnd(9), colours[who] ?? 1)} ${text}`);
 }
 
-/** Replaces the live line; on a terminal only, and not more often than eyes can follow. */
+/** Replaces the live status line, at most every 40 ms. Does nothing unless on a terminal. */
 export function live(who: string, text: string): void {
   if (isJson || !isScreen() || performance.now() - liveShownAt < 40) return;
   liveShownAt = performance.now();
@@ -48,7 +48,7 @@ export function live(who: string, text: string): void {
   isLive = true;
 }
 
-/** Rows of cells below each other; the first row is the head. */
+/** Prints rows in aligned columns. The first row is the header. */
 export function table(rows: readonly (readonly (string | number)[])[]): void {
   const widths = (rows[0] ?? []).map((_, column) =>
     Math.max(...rows.map((row) => String(row[column] ?? '').length)),
@@ -67,7 +67,7 @@ export function bad(text: string): string {
   return styled(text, 31);
 }
 
-/** `1.23 s`, or `4.5 ms` for what is shorter than a tenth of a second. */
+/** Formats a duration as `1.23 s`, or as `4.5 ms` if it is below 100 ms. */
 export function duration(ms: number): string {
   return ms < 100 ? `${ms.toFixed(1)} ms` : `${(ms / 1_000).toFixed(2)} s`;
 }

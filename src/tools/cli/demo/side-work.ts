@@ -1,4 +1,7 @@
-/** More locks for the page of the demo: a leader, permits, and a lock whose holder hangs. */
+/**
+ * Creates extra locks for the demo's dashboard to show: a leader election, a semaphore, and a lock
+ * whose holder hangs.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LockmeshError } from '../../../peer/api/errors.ts';
@@ -10,7 +13,7 @@ export function startSideWork(peer: Peer, signal: AbortSignal): void {
   async function repeat(work: () => Promise<unknown>): Promise<void> {
     while (!signal.aborted) {
       await work().catch((error: unknown) => {
-        // The demo loses locks on purpose.
+        // Ignore lockmesh errors, because the demo loses locks on purpose.
         if (!signal.aborted && !(error instanceof LockmeshError)) throw error;
       });
       await sleep(300);

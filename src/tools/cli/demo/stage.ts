@@ -1,6 +1,6 @@
 /**
- * The cast of the demo: a register and the workers, what has been seen of them, and a way to wait
- * for what comes next.
+ * Manages the demo's register and workers: starts, pauses and stops workers, tracks what they
+ * report, and lets the tour wait for their messages.
  */
 
 import { describeList } from '../../../peer/api/words.ts';
@@ -16,7 +16,7 @@ type NewsOf<Type extends News['type']> = Extract<News, { readonly type: Type }>;
 
 export interface StageOptions {
   readonly verbose: boolean;
-  /** Where the peers find each other. */
+  /** The discovery directory. */
   readonly folder: string;
   readonly isWatched: boolean;
 }
@@ -31,24 +31,24 @@ export class Stage {
   readonly #workers = new Map<string, Worker>();
   readonly #watchers = new Set<(news: News) => void>();
   readonly options: StageOptions;
-  /** How often a worker has lost the lock of the register. */
+  /** Number of times that a worker has lost the lock on the register. */
   lossCount = 0;
   #startCount = 0;
   readonly #namesById = new Map<string, string>();
   #voters: { readonly epoch: number; readonly ids: readonly string[] } = { epoch: 0, ids: [] };
-  /** How many more grants are shown with a line of their own. */
+  /** Number of upcoming grants to print on their own lines. */
   #linesLeft = 0;
 
   constructor(options: StageOptions) {
     this.options = options;
   }
 
-  /** The workers that run, the oldest first. */
+  /** The names of the running workers, oldest first. */
   get names(): readonly string[] {
     return [...this.#workers.keys()];
   }
 
-  /** The workers that vote, sorted. A killed voter stays here until it is replaced. */
+  /** The names of the voters, sorted. A killed voter is included until it is replaced. */
   get voters(): readonly string[] {
     return this.#voters.ids.map((id) => this.#namesById.get(id) ?? id).sort();
   }
@@ -72,7 +72,7 @@ export class Stage {
     return name;
   }
 
-  /** Ends a worker, and waits until it is gone. */
+  /** Kills or gracefully stops a worker, and waits until it has exited. */
   async end(name: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
     const { child, visitor } = this.#worker(name);
     if (signal === 'SIGKILL') this.register.vanish(visitor);
@@ -80,7 +80,7 @@ export class Stage {
     this.#workers.delete(name);
   }
 
-  /** Waits until this many voters are in force, and all of them run. */
+  /** Waits until the mesh has `count` voters, all of which are running. */
   async untilVoters(count: number): Promise<void> {
     const isSo = (): boolean => {
       return this.voters.length === count && this.voters.every((name) => this.#workers.has(name));
@@ -101,7 +101,7 @@ export class Stage {
     if (!written()) await this.next('write', written);
   }
 
-  /** Has a worker stay inside at its next grant, and waits until it does. */
+  /** Makes a worker keep the lock after its next grant, and waits for that grant. */
   async stays(name: string): Promise<void> {
     const staying = this.next('staying', (news) => news.from === name);
     this.#worker(name).child.order({ type: 'stay' });
@@ -127,7 +127,7 @@ export class Stage {
     for (const { child } of this.#workers.values()) child.order({ type: 'paused', pid });
   }
 
-  /** The next news of a type; rejects when a process ends that should not. */
+  /** Waits for the next matching message. Rejects if a worker exits unexpectedly. */
   next<Type extends News['type']>(
     type: Type,
     matches: (news: NewsOf<Type>) => boolean = () => true,
@@ -143,7 +143,7 @@ export class Stage {
     return Promise.race([found, trouble]);
   }
 
-  /** Shows the next grants with a line each. */
+  /** Prints each of the next `grantCount` grants on its own line. */
   show(grantCount: number): void {
     this.#linesLeft = grantCount;
   }

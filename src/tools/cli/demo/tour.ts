@@ -1,6 +1,6 @@
 /**
- * The tour of the demo. Identical workers take turns at one lock, while they are scaled up,
- * killed, paused, replaced and scaled down.
+ * Runs the demo's scripted tour. Identical workers take turns holding one lock, while they are
+ * scaled up, killed, paused, replaced and scaled down.
  */
 
 import { mkdtempSync, writeFileSync } from 'node:fs';
@@ -17,7 +17,7 @@ const words = hasSignals
   ? { kill: 'SIGKILL', pause: 'SIGSTOP', resume: 'SIGCONT', stop: 'SIGTERM' }
   : { kill: 'is killed', pause: 'is paused', resume: 'is resumed', stop: 'stops' };
 
-/** Begins after the start of the first worker. Resolves to the verdict. */
+/** Runs the tour once the first worker has started. Resolves to whether all checks passed. */
 export async function runTour(stage: Stage): Promise<boolean> {
   await scaleUp(stage);
   await killVoter(stage, stage.voters[0] ?? '');
@@ -58,7 +58,10 @@ export async function killHolder(stage: Stage, name: string): Promise<void> {
   );
 }
 
-/** Whether the holder, on waking, knew at once that it had lost. */
+/**
+ * Pauses the holder until its lease expires. Resolves to whether it detected the loss immediately
+ * on resuming, and the register rejected its stale write.
+ */
 async function pauseHolder(stage: Stage, name: string): Promise<boolean> {
   chapter('4  The holder is paused until its lease expires');
   await stage.stays(name);

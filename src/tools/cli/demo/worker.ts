@@ -1,6 +1,6 @@
 /**
- * One instance of the demo's service: it takes the lock, writes to the register, and releases the
- * lock, until SIGTERM. All instances give `createPeer` the same options.
+ * Runs one instance of the demo's service, which acquires the lock, writes to the register and
+ * releases the lock, until SIGTERM. All instances pass the same options to `createPeer`.
  */
 
 import { readSync } from 'node:fs';
@@ -29,13 +29,13 @@ let onAnswer: (isAccepted: boolean) => void = () => {};
 
 export async function runWorker(): Promise<void> {
   if (!process.connected) return;
-  // The channel would keep a failed worker alive. It closes after the error is printed.
+  // The IPC channel would keep a failed worker alive, so close it after the error is printed.
   await work().finally(() => setImmediate(() => process.connected && process.disconnect?.()));
 }
 
 async function work(): Promise<void> {
   process.on('SIGTERM', () => stopping.abort());
-  process.on('SIGINT', () => {}); // Ctrl-C reaches every process of the terminal: main decides
+  process.on('SIGINT', () => {}); // Ctrl-C also reaches workers, but the main process handles it
   process.on('disconnect', exit);
   process.on('message', (order: WorkerOrder) => {
     if (order.type === 'stay') shouldStay = true;
@@ -68,10 +68,10 @@ async function work(): Promise<void> {
   } catch (error) {
     if (error !== stopping.signal.reason) throw error;
   }
-  await peer.close(); // releases what is held: the next one has it at once
+  await peer.close(); // releases held locks, so the next waiter is granted immediately
 }
 
-/** If main was killed, a paused worker must run again to notice that, and to end. */
+/** Exits when the main process is gone. First resumes any paused worker, so that it exits too. */
 function exit(): void {
   try {
     if (pausedPid !== null) process.kill(pausedPid, 'SIGCONT');
@@ -80,7 +80,7 @@ function exit(): void {
   }
 }
 
-/** Takes the lock, enters the register, writes, leaves, and gives the lock back. */
+/** Acquires the lock, enters the register, writes, leaves, and releases the lock. */
 async function visit(peer: Peer): Promise<void> {
   const lock = await peer.acquire('the register', { signal: stopping.signal });
   const { token } = lock;
@@ -89,12 +89,12 @@ async function visit(peer: Peer): Promise<void> {
   await sleep(setup.isWatched ? 700 : 5);
   if (shouldStay) await stayInside(lock);
   await ask({ type: 'leave', token, held: lock.held });
-  if (stopping.signal.aborted) return; // shows that close() gives the lock back by itself
+  if (stopping.signal.aborted) return; // demonstrates that close() releases the lock
   await lock.release();
   await sleep(5 + Math.random() * 10);
 }
 
-/** Stays until SIGTERM, or until a pause is over; looks at the clock to notice one. */
+/** Keeps the lock until SIGTERM or the end of a pause, which shows as a jump of the clock. */
 async function stayInside(lock: Lock): Promise<void> {
   shouldStay = false;
   tell({ type: 'staying', token: lock.token });
@@ -113,7 +113,7 @@ async function stayInside(lock: Lock): Promise<void> {
 async function lookAround(lock: Lock, abort: Promise<number>): Promise<Waking> {
   const at = moment();
   const { held, token } = lock;
-  // Deliberately wrong: writes although the lock is lost. This is what the fence is for.
+  // Deliberately write after losing the lock, to show that the fencing token stops the write.
   const lateWriteTaken = await ask({ type: 'write', token });
   const abortedAt = await abort;
   const { reason } = lock.signal;
