@@ -1,9 +1,10 @@
 /**
- * The program between `lockmesh run` and the command. It ends the command if `lockmesh run` is
- * killed, or does not renew the limits.
+ * The guard process, which sits between `lockmesh run` and the user's command. It kills the command
+ * if `lockmesh run` is killed or stops extending the deadlines.
  *
- * The guard leads a session, so no signal for the group of `lockmesh run` reaches it. The command
- * starts in that session. As under `flock`, it leads nothing, and may start a group or a session.
+ * The guard is a POSIX session leader, so signals sent to the process group of `lockmesh run` do
+ * not reach it. The command starts in the guard's session. As under `flock`, it is not a group or
+ * session leader, so it can start a group or session of its own.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -13,16 +14,16 @@ import { isMissingFromPath } from './path-search.ts';
 import { hasEnded, killAll, send, signalAll } from './processes.ts';
 
 const pollMs = 50;
-/** Processes such as `tee` end a moment after the command. That is not worth a message. */
+/** Polls to wait before reporting leftover processes. Some, such as `tee`, exit a moment later. */
 const quietPolls = 20;
 
 let command: ChildProcess | undefined;
-/** The session that the command may start, and then that of the guard. */
+/** Session IDs to watch: the one that the command may start, followed by the guard's own. */
 let sessions: readonly number[] = [];
 let isCutShort = false;
 let timers: readonly NodeJS.Timeout[] = [];
 
-// A signal for the group of the command also reaches the guard, which must stay.
+// Signals sent to the command's process group also reach the guard, which must survive them.
 for (const name of 'ABRT ALRM HUP INT IO PWR QUIT TERM USR1 USR2 VTALRM XCPU'.split(' ')) {
   process.on(`SIG${name}`, () => {});
 }
@@ -61,7 +62,7 @@ function watch(next: readonly number[]): void {
   tell({ type: 'running', sessions });
 }
 
-/** After SIGTERM, the time of SIGKILL stays. The command cannot undo what it began to stop. */
+/** Reschedules SIGTERM and SIGKILL, unless one was sent: the command cannot undo its shutdown. */
 function renew({ termAt, killAt }: Limits): void {
   if (isCutShort || sessions.length === 0) return;
   for (const timer of timers) clearTimeout(timer);
@@ -70,7 +71,7 @@ function renew({ termAt, killAt }: Limits): void {
 }
 
 function pass(signal: NodeJS.Signals): void {
-  // These two have a meaning for one program, and would end its children.
+  // SIGUSR1 and SIGUSR2 go only to the command, because they would kill its children.
   if (signal !== 'SIGUSR1' && signal !== 'SIGUSR2') signalAll(sessions, signal);
   else if (command?.pid && (command.exitCode ?? command.signalCode) === null)
     send(command.pid, signal);
@@ -80,7 +81,7 @@ function terminate(): void {
   if (signalAll(sessions, 'SIGTERM')) isCutShort = true;
 }
 
-/** It repeats, because a search can miss a process. */
+/** Kills the command's processes, and keeps repeating because a scan can miss one. */
 function kill(): void {
   if (sessions.length === 0) return;
   if (killAll(sessions)) isCutShort = true;
@@ -88,7 +89,7 @@ function kill(): void {
 }
 
 function awaitRest(exitCode: number, polls: number): void {
-  // The system may give the id of an ended session to another process.
+  // Stop watching empty sessions, because the OS may reuse their IDs for other processes.
   const rest = sessions.filter((session) => !hasEnded(session));
   if (rest.length < sessions.length) watch(rest);
   if (rest.length === 0) {
@@ -98,12 +99,12 @@ function awaitRest(exitCode: number, polls: number): void {
   setTimeout(awaitRest, polls < quietPolls ? pollMs : 5 * pollMs, exitCode, polls + 1);
 }
 
-/** The guard ends with its whole group, so a process that no search has found ends too. */
+/** Reports the outcome, then kills the guard's whole group, including any process a scan missed. */
 function finish(end: End): void {
   tell(end, () => send(-process.pid, 'SIGKILL'));
 }
 
-/** With a callback, a closed channel is no uncaught error. */
+/** Sends a message to `lockmesh run`. The callback prevents an uncaught error if it is gone. */
 function tell(news: News, then = (): void => {}): void {
   process.send?.(news, then);
 }

@@ -1,4 +1,4 @@
-/** Runs a command through its guard, and ends it before the lock is lost. */
+/** Runs the user's command under a guard process, and stops the command before the lock is lost. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,17 +9,20 @@ import { printNotice } from './notice.ts';
 import { blockUntilEnded, killAll } from './processes.ts';
 
 /**
- * scripts/bundle.js builds this from guard.ts. The guard receives it as its first message,
- * because a new process may be unable to read the package: Yarn keeps it in a zip file.
+ * The bundled source of guard.ts, injected by scripts/bundle.js. The guard receives it as its first
+ * message, because a new process may be unable to read the package: Yarn keeps it in a zip file.
  */
 declare const GUARD_SCRIPT: string;
 const loader = "process.once('message', (script) => vm.runInThisContext(script))";
 
-/** Parts of the lease. A healthy holder has three quarters left (rule 6.2). */
+/** Fractions of the lease. A healthy holder always has at least three quarters left (rule 6.2). */
 const termBefore = 1 / 4;
 const killBefore = 1 / 20;
 const renewEvery = 1 / 20;
-/** A single voter's lock has no deadline, but it gets one as soon as other peers vote. */
+/**
+ * Cap on the deadline, as a fraction of the lease from now. The only voter's lock has no deadline,
+ * but it gets one as soon as other peers become voters.
+ */
 const trustedMax = 4 / 5;
 
 export type Outcome = End | { readonly type: 'unguarded' };
@@ -27,14 +30,14 @@ export type Outcome = End | { readonly type: 'unguarded' };
 export class GuardedCommand {
   readonly #guard: ChildProcess;
   readonly #outcome: Promise<Outcome>;
-  /** `null` until the guard reports the start of the command. */
+  /** The command's session IDs, or `null` until the guard reports that it has started. */
   #sessions: readonly number[] | null = null;
   #killAt = 0;
   #isKilled = false;
 
-  /** The guard starts at once, so that the command can start right after the grant. */
+  /** Spawns the guard in advance, so that the command can start right after the grant. */
   constructor() {
-    const env = { ...process.env, NODE_OPTIONS: undefined }; // these are for the command
+    const env = { ...process.env, NODE_OPTIONS: undefined }; // NODE_OPTIONS is for the command
     this.#guard = spawn(process.execPath, ['-e', loader, 'lockmesh-guard'], {
       env,
       detached: true,
@@ -47,14 +50,14 @@ export class GuardedCommand {
         else if (news.type === 'outlived') printNotice(outlived);
         else resolve(news);
       });
-      // `disconnect` comes after the last message, and `exit` may come before it.
+      // Use `disconnect`, which follows the last message. `exit` may come before that message.
       for (const event of ['disconnect', 'error']) {
         this.#guard.on(event, () => resolve({ type: 'unguarded' }));
       }
     });
   }
 
-  /** Resolves once no process of the command runs. */
+  /** Runs the command, and resolves once all of its processes have exited. */
   async run(program: Program, lock: Lock, peer: Peer): Promise<Outcome> {
     let timer: NodeJS.Timeout | undefined;
     const nextLimits = (): Limits => {
@@ -74,7 +77,7 @@ export class GuardedCommand {
     peer.off('configuration', renew);
     lock.signal.removeEventListener('abort', kill);
     clearTimeout(timer);
-    // The guard may have ended between the start of the command and its report.
+    // The guard may have died after starting the command, but before reporting its sessions.
     const sessions = this.#sessions ?? (this.#guard.pid ? [this.#guard.pid] : []);
     while (outcome.type === 'unguarded' && killAll(sessions)) await sleep(50);
     return this.#isKilled ? { type: 'cut-short' } : outcome;
@@ -84,23 +87,26 @@ export class GuardedCommand {
     this.#send({ type: 'signal', signal });
   }
 
-  /** Ends a guard that has started no command. */
+  /** Makes the guard exit if it has not started a command. */
   close(): void {
     if (this.#guard.connected) this.#guard.disconnect();
   }
 
-  /** A stolen lock is released right after this call, which leaves the guard no time to act. */
+  /**
+   * Kills the command synchronously. A stolen lock is released right after this call, so there is
+   * no time to leave the kill to the guard.
+   */
   #kill(): void {
-    // After `killAt`, the guard has acted, and another process may have the id of the command.
+    // After `killAt`, the guard has killed the command, and its PID may have been reused.
     if (this.#sessions !== null && Date.now() < this.#killAt) {
       this.#isKilled = killAll(this.#sessions);
     }
     this.#send({ type: 'kill' });
-    // Only the guard knows whether the command has started. It exits once the command has ended.
+    // Only the guard knows whether the command has started, so wait until its session is empty.
     if (this.#sessions === null && this.#guard.pid) blockUntilEnded(this.#guard.pid, this.#killAt);
   }
 
-  /** If the guard has ended, `#outcome` says so. */
+  /** Sends a message to the guard. Errors are ignored, because `#outcome` reports a dead guard. */
   #send(order: Order | string): void {
     if (this.#guard.connected) this.#guard.send(order, () => {});
   }

@@ -1,4 +1,4 @@
-/** Starts the peer of `lockmesh run`, which may run on a machine that discovery does not list. */
+/** Starts the peer for `lockmesh run`, which may be on a machine that discovery does not list. */
 
 import type { PeerOptions } from '../../../peer/api/options.ts';
 import type { Peer } from '../../../peer/api/peer.ts';
@@ -13,7 +13,8 @@ export async function joinMesh(options: PeerOptions): Promise<Peer> {
   const resolved = resolveOptions(options, newRunIdentity);
   if (resolved.discovery === null) return createPeer(options);
   const { allowSteal, leaseMs, maxClockDrift } = resolved.mesh;
-  // Two calls can be most of the voters. Their defaults must not replace the service's options.
+  // Request only the options that were set explicitly. Two `lockmesh run` processes can be a
+  // majority of the voters, and their defaults must not replace the service's options.
   const wish = {
     ...(options.allowSteal !== undefined && { allowSteal }),
     ...(options.lease !== undefined && { leaseMs }),
@@ -27,10 +28,12 @@ export async function joinMesh(options: PeerOptions): Promise<Peer> {
 }
 
 /**
- * An instance offers its address before it is listed (rule 13.2). A cron job is never listed, so
- * its vote would break the assumption of discovery. This peer offers only a listed address, and a
- * peer without an address gets no vote. Unlike a pod (rule 13.18), it does not expect to be listed
- * later: as a member, it looks up no more, and holds no note back.
+ * Wraps a discovery source so that the peer offers only a listed address, and otherwise cannot
+ * become a voter.
+ *
+ * An instance offers its address before it is listed (rule 13.2). A cron job may never be listed,
+ * so its vote would break the discovery assumption. Unlike a pod (rule 13.18), this peer does not
+ * expect to be listed later: as a member, it stops its lookups and does not delay its peer note.
  */
 function offerOnlyListed(source: DiscoverySource): DiscoverySource {
   const listed = new Set<string>();

@@ -1,4 +1,4 @@
-/** What `lockmesh run` and its guard send to each other. Times are milliseconds since 1970. */
+/** Defines the IPC messages between `lockmesh run` and its guard. Times are Unix milliseconds. */
 
 export interface Program {
   readonly file: string;
@@ -6,7 +6,7 @@ export interface Program {
   readonly env: NodeJS.ProcessEnv;
 }
 
-/** When the guard sends SIGTERM and SIGKILL, unless a later order moves these times. */
+/** When the guard sends SIGTERM and SIGKILL, unless a `renew` message changes these times. */
 export interface Limits {
   readonly termAt: number;
   readonly killAt: number;
@@ -18,7 +18,7 @@ export type Order =
   | { readonly type: 'signal'; readonly signal: NodeJS.Signals }
   | { readonly type: 'kill' };
 
-/** No process of the command runs. */
+/** The guard's final message, sent when none of the command's processes is running. */
 export type End =
   | { readonly type: 'exited'; readonly exitCode: number }
   | { readonly type: 'unstarted'; readonly code: string }
@@ -27,6 +27,6 @@ export type End =
 export type News =
   /** The command has started, and its processes are now in these sessions. */
   | { readonly type: 'running'; readonly sessions: readonly number[] }
-  /** The command has exited, but processes that it started still run. */
+  /** The command has exited, but some of its child processes are still running. */
   | { readonly type: 'outlived' }
   | End;

@@ -1,10 +1,10 @@
-/** A message of `lockmesh run` while its command runs. */
+/** Prints messages from `lockmesh run` without blocking the event loop. */
 
 import { write } from 'node:fs';
 
 /**
- * The command shares stderr, and may have filled it. `process.stderr` would then block the event
- * loop, and the lock would expire. This write waits in another thread.
+ * Writes a line to stderr from the thread pool. The command shares stderr and may have filled the
+ * pipe, in which case `process.stderr` would block the event loop until the lease expired.
  */
 export function printNotice(text: string): void {
   write(2, `${text}\n`, () => {}); // there is no other place to report an error

@@ -1,4 +1,4 @@
-/** Tells a missing command from one that cannot be executed. */
+/** Distinguishes a missing command from one that cannot be executed. */
 
 import { statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';

@@ -1,28 +1,33 @@
 /**
- * Finds and signals the processes of some sessions. The id of a session is that of its leader, and
- * also names its first process group. Without a list of processes, only that group is reached.
+ * Finds and signals the processes in given POSIX sessions. A session's ID is its leader's PID,
+ * which is also the ID of its first process group. If processes cannot be listed, only that group
+ * is signaled.
  */
 
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** A search can miss a process that starts while its parent ends. So two searches must agree. */
+/**
+ * Returns whether the session has no process left, apart from this one. Two scans must agree,
+ * because one can miss a process that starts while its parent exits.
+ */
 export function hasEnded(session: number): boolean {
   const found = othersIn([session]);
   if (found === null) return session === process.pid || !send(-session, 0);
   return found.length === 0 && !othersIn([session])?.length;
 }
 
-/** @returns whether a process still ran */
+/** Signals every process group in the sessions. Returns whether any process was still running. */
 export function signalAll(sessions: readonly number[], signal: NodeJS.Signals): boolean {
   const groups = new Set(othersIn(sessions)?.map(({ group }) => group) ?? sessions);
   return [...groups].filter((group) => send(-group, signal)).length > 0;
 }
 
 /**
- * Searches until it finds no new process, because one may start between a search and the signal.
+ * Kills every other process in the sessions. Repeats until a scan finds nothing new, because a
+ * process may start between a scan and the signal.
  *
- * @returns whether a process still ran
+ * @returns whether any process was still running
  */
 export function killAll(sessions: readonly number[]): boolean {
   const killed = new Set<number>();
@@ -38,13 +43,13 @@ export function killAll(sessions: readonly number[]): boolean {
   }
 }
 
-/** Blocks this process until the session has ended, or the wall clock is at `limit`. */
+/** Blocks the event loop until the session is empty, or the wall clock reaches `limit`. */
 export function blockUntilEnded(session: number, limit: number): void {
   const unchanged = new Int32Array(new SharedArrayBuffer(4));
   while (Date.now() < limit && !hasEnded(session)) Atomics.wait(unchanged, 0, 0, 10);
 }
 
-/** @returns whether the target exists */
+/** Signals a process, or a process group if `target` is negative. Returns whether it exists. */
 export function send(target: number, signal: NodeJS.Signals | 0): boolean {
   try {
     return process.kill(target, signal);
@@ -53,7 +58,7 @@ export function send(target: number, signal: NodeJS.Signals | 0): boolean {
   }
 }
 
-/** The running processes, except this one. `null` if the system gives no list. */
+/** Lists the sessions' running processes except this one, or returns `null` if it cannot. */
 function othersIn(sessions: readonly number[]): readonly Process[] | null {
   const all = process.platform === 'linux' ? listByProc() : listByPs();
   if (all === null) return null;
@@ -62,14 +67,14 @@ function othersIn(sessions: readonly number[]): readonly Process[] | null {
   });
 }
 
-/** `null` without /proc, or if it belongs to another namespace. */
+/** Lists all processes. Returns `null` if /proc is missing or is from a different PID namespace. */
 function listByProc(): readonly Process[] | null {
   if (readProcess('self')?.id !== process.pid) return null;
   const ids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
   return ids.flatMap((id) => readProcess(id) ?? []);
 }
 
-/** The `ps` of macOS shows no sessions, so each group counts as one. */
+/** Lists all processes. On macOS, `ps` shows no sessions, so each group counts as a session. */
 function listByPs(): readonly Process[] | null {
   const args = ['-A', '-o', 'pid,pgid,stat'];
   const { pid, status, stdout } = spawnSync('/bin/ps', args, { encoding: 'latin1' });
@@ -90,14 +95,15 @@ interface Process {
 function readProcess(name: string): Process | null {
   try {
     const text = readFileSync(`/proc/${name}/stat`, 'latin1');
-    // The name of the program stands in parentheses, and may contain any character.
+    // The program name is in parentheses, and may contain any character.
     const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
     const [state, , group, session] = fields;
-    // A container may never reap its zombies. A zombie with threads has only lost its first thread.
+    // Zombies count as exited, because a container may never reap them. However, a zombie with
+    // several threads is still running: only its main thread has exited.
     const isRunning = state !== 'Z' || Number(fields[17]) > 1;
     const id = Number.parseInt(text, 10);
     return { id, group: Number(group), session: Number(session), isRunning };
   } catch {
-    return null; // it has just ended
+    return null; // the process has just exited
   }
 }

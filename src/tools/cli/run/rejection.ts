@@ -1,4 +1,7 @@
-/** Notices that no instance accepts `lockmesh run`. While it waits, they cannot form a mesh. */
+/**
+ * Detects that no instance accepts the connection from `lockmesh run`. It must then give up,
+ * because the instances cannot bootstrap a mesh while it keeps trying to join.
+ */
 
 import type { AddressStatus, PeerStatus } from '../../../peer/api/status.ts';
 import { isMismatch } from '../../../peer/discovery/explanations.ts';
@@ -6,13 +9,16 @@ import { idPrefix } from './run-options.ts';
 
 export interface Rejection {
   readonly by: AddressStatus;
-  /** How long the rejection must last, because an instance that accepts the call may start. */
+  /** How long the rejection must last before giving up, since an accepting instance may start. */
   readonly patienceMs: number;
 }
 
 const aloneMs = 3_000;
 
-/** Outlasts an open question, and one wrong call that rejects several correct calls. */
+/**
+ * The longer wait, for when other addresses are undecided. It outlasts a pending query, and one
+ * misconfigured `lockmesh run` that rejects several correct ones.
+ */
 const unsureMs = 8_000;
 
 export function rejectionOf({ discovery, id, state }: PeerStatus): Rejection | null {
@@ -25,10 +31,13 @@ export function rejectionOf({ discovery, id, state }: PeerStatus): Rejection | n
   return { by, patienceMs: others.length === 0 ? aloneMs : unsureMs };
 }
 
-/** A silent instance may only be busy. Other calls do not count: they may have the same mistake. */
+/**
+ * Returns whether an instance at this address may accept the peer. An unresponsive one may just be
+ * busy. Other `lockmesh run` processes do not count, because they may share the misconfiguration.
+ */
 function mayAccept({ detail, result }: AddressStatus): boolean {
   if (result !== 'answers') return result === 'silent';
-  // For an address that answers, this field is no sentence.
+  // For an address that responds, `detail` is the peer's ID.
   const id = detail ?? '';
   return !id.startsWith(idPrefix);
 }

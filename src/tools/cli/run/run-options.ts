@@ -1,4 +1,4 @@
-/** Makes the options of the peer of `lockmesh run` from flags and the variables of a service. */
+/** Builds the peer options for `lockmesh run` from flags and a service's environment variables. */
 
 import type { PeerOptions } from '../../../peer/api/options.ts';
 import { messageOf } from '../../../peer/api/words.ts';
@@ -34,13 +34,13 @@ const flagsWithVariables = [
   'tlsKeyFile',
 ] as const;
 
-/** These belong to one process of the service. A second user would take its vote or its files. */
+/** Variables specific to one instance. Reusing them would take over its vote or its files. */
 const ofService = /^LOCKMESH_(ADVERTISE|ID|STATE_FILE|TRACE|LINGER|MEMBERS)$/;
 const ofFixedVoters = /^LOCKMESH_(VOTERS|STATEFULSET_\w+|QUORUM|REPLICAS)$/;
 const ofDiscovery = /^LOCKMESH_(DISCOVER|DISCOVERY_DELAY|ZONE)$/;
 const ofListener = /^LOCKMESH_LISTEN_/;
 
-/** Tells a call from an instance of the service. */
+/** Peer ID prefix that distinguishes a `lockmesh run` process from an instance of the service. */
 export const idPrefix = 'run-';
 
 export function newRunIdentity(): Identity {
@@ -54,13 +54,13 @@ export function readOptions(flags: RunFlags): PeerOptions {
   );
   try {
     requireIntactNames(process.env);
-    // A mapped port belongs to the instance that advertises it.
+    // With `advertise`, the listen port is mapped for that instance, so do not take the port.
     const mapped = process.env.LOCKMESH_ADVERTISE === undefined ? [] : [/^LOCKMESH_LISTEN_PORT$/];
     const ignored = [ofService, ...mapped, ...outrankedBy(flags)];
     const env = { ...without(process.env, ignored), ...ofFlags };
-    // The flag has warned of a missing unit already.
+    // Add the unit, because the flag's parser has already warned if it was missing.
     if (/^\d+$/.test(flags.lease ?? '')) env.LOCKMESH_LEASE = `${flags.lease}ms`;
-    // `--secret` is taken as it is, as in the other commands.
+    // `--secret` is used verbatim, as in the other commands.
     const own = { secret: flags.secret, logger: false } as const;
     if (env.LOCKMESH_DISCOVER !== undefined) return optionsFromEnv(own, env);
     return memberOptions(own, env);
@@ -83,10 +83,10 @@ function outrankedBy({ discover, secret, secretFile, voters }: RunFlags): readon
   ];
 }
 
-/** Beside fixed voters, the peer is a member with a new id, and does not listen. */
+/** Returns the options to join fixed voters, as a member that has a new ID and does not listen. */
 function memberOptions(own: PeerOptions, env: Environment): PeerOptions {
   const isOfSet = env.LOCKMESH_STATEFULSET_NAME !== undefined;
-  // A mesh of one process would exclude no other process.
+  // Reject a single-process mesh, because its lock would not exclude any other process.
   if (!isOfSet && /^alone$/i.test(env.LOCKMESH_VOTERS?.trim() ?? 'alone')) {
     const mend =
       'Set --discover or --voters to the same value that your other peers use. ' +

@@ -1,4 +1,4 @@
-/** `lockmesh run`: holds a lock while a command runs. Its `--help` says what it guarantees. */
+/** Implements `lockmesh run`: holds a lock while a command runs. help.ts lists the guarantees. */
 
 import { createHash } from 'node:crypto';
 import { realpathSync } from 'node:fs';
@@ -21,12 +21,13 @@ import { type RunFlags, readOptions, seeHelp } from './run-options.ts';
 import { takeLock } from './take-lock.ts';
 
 const stopping = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM'] as const;
-/** Each of these would end this process. */
+/** Signals forwarded to the command. Without a listener, each would terminate this process. */
 const passed = [...stopping, 'SIGUSR1', 'SIGUSR2'] as const;
 
 /**
- * npm passes on a signal that its whole group has received, and many commands abort at a second
- * one. Such a copy comes within this time. A person who presses Ctrl-C again takes longer.
+ * Window in which a repeated signal is dropped as a duplicate. npm forwards a signal that its whole
+ * process group has already received, and many commands abort on a second one. A person takes
+ * longer than this to press Ctrl-C again.
  */
 const copyMsMax = 200;
 
@@ -47,7 +48,7 @@ export async function run(name: string, words: readonly string[], flags: RunFlag
     peer = await joinMesh(options);
     lock = await takeLock(peer, { ...flags, name, signal: wait.signal });
     wait.signal.throwIfAborted();
-    // optionsFromEnv() in the command would refuse an unknown variable with LOCKMESH_ in front.
+    // No LOCKMESH_ prefix, because optionsFromEnv() in the command would reject unknown variables.
     const env = { ...process.env, LOCK_TOKEN: String(lock.token), LOCK_HELD: held };
     process.exitCode = exitCodeOf(await command.run({ file, args, env }, lock, peer), file, lock);
   } catch (error) {
@@ -60,7 +61,7 @@ export async function run(name: string, words: readonly string[], flags: RunFlag
     await lock?.release();
     await peer?.close();
   }
-  // A shell stops its script after Ctrl-C only if the program has died of that signal.
+  // Re-raise SIGINT, because a shell stops its script only if the program died from that signal.
   if (received.has('SIGINT') && process.exitCode === 128 + constants.signals.SIGINT) {
     process.removeAllListeners('SIGINT').kill(process.pid, 'SIGINT');
   }
@@ -77,7 +78,10 @@ function requireUsable(name: string): void {
   }
 }
 
-/** Adds this lock to those of the calls around this one. A nested call would wait for itself. */
+/**
+ * Returns the command's `LOCK_HELD` value: the locks of enclosing `lockmesh run` processes, plus
+ * this one. Throws if one of them already holds this lock, because waiting would deadlock.
+ */
 function heldWith(name: string, { discover, mesh = 'lockmesh', voters }: PeerOptions): string {
   const text = typeof discover === 'string' ? discover : JSON.stringify(voters);
   const source = isFolderPath(text) ? resolveLinks(folderOf(text)) : text;
@@ -92,7 +96,10 @@ function heldWith(name: string, { discover, mesh = 'lockmesh', voters }: PeerOpt
   throw new Failure('usage', what, mend);
 }
 
-/** The outer call may come before its folder exists. */
+/**
+ * Resolves symlinks in the part of `path` that exists. The outermost `lockmesh run` may call this
+ * before the discovery directory is created.
+ */
 function resolveLinks(path: string): string {
   try {
     return realpathSync(path);
@@ -102,7 +109,7 @@ function resolveLinks(path: string): string {
   }
 }
 
-/** @returns the signals that have come so far, each with the time of its last `onSignal` */
+/** Installs signal handlers. Returns a live map from each signal to its last `onSignal` time. */
 function listenToSignals(onSignal: (signal: NodeJS.Signals) => void): ReadonlyMap<string, number> {
   const received = new Map<string, number>();
   for (const signal of [...passed, 'SIGWINCH'] as const) {
@@ -114,7 +121,7 @@ function listenToSignals(onSignal: (signal: NodeJS.Signals) => void): ReadonlyMa
       onSignal(signal);
     });
   }
-  // A paused peer loses its lock, and delays the other peers.
+  // Ignore Ctrl-Z, because a suspended peer loses its lock and delays the other peers.
   process.on('SIGTSTP', () =>
     printNotice('"lockmesh run" cannot be suspended. Press Ctrl-C to stop it.'),
   );

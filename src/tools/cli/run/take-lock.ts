@@ -1,4 +1,4 @@
-/** Waits for the mesh and the lock of `lockmesh run`, or says why there is none. */
+/** Waits for the mesh and acquires the lock for `lockmesh run`, or explains why it could not. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NoQuorumError } from '../../../peer/api/errors.ts';
@@ -19,11 +19,14 @@ export interface Wanted extends RunFlags {
   readonly signal: AbortSignal;
 }
 
-/** A shorter wait for a mesh is normal on a busy machine, and cron would mail the message. */
+/**
+ * Delay before printing "Waiting for the mesh". A shorter wait is normal on a busy machine, and
+ * cron would email the message.
+ */
 const quietMs = 10_000;
-/** How long `--if-available` waits for an answer. */
+/** Maximum wait for a result with `--if-available`. */
 const answerMsMax = 15_000;
-/** How long a mesh may be missing, without `--timeout`. A founding by DNS can take a minute. */
+/** Maximum wait for a mesh without `--timeout`. A bootstrap with DNS can take a minute. */
 const meshMsMax = 120_000;
 const retryMs = 100;
 const checkMs = 500;
@@ -65,7 +68,10 @@ export async function takeLock(peer: Peer, wanted: Wanted): Promise<Lock> {
   throw new Failure('held', what, `See: ${commandFor('locks', name)}`);
 }
 
-/** A quorum may be missing for only a moment, for example while another `lockmesh run` ends. */
+/**
+ * Acquires the lock, and retries if there is no quorum. The quorum may be missing only briefly, for
+ * example while a different `lockmesh run` exits.
+ */
 async function claim(peer: Peer, wanted: Wanted): Promise<Lock | null> {
   const { ifAvailable, name, shared, signal } = wanted;
   const options = { mode: shared ? 'shared' : 'exclusive', signal } as const;
@@ -90,8 +96,10 @@ function watchRejection(peer: Peer, giveUp: () => void): NodeJS.Timeout {
 }
 
 /**
- * @param giveUp is called if fixed voters refuse the peer, because time does not mend that
- * @returns says why the peer has no mesh
+ * Watches the peer's warnings for the reason why it has no mesh.
+ *
+ * @param giveUp called if fixed voters refuse the peer, because waiting will not fix that
+ * @returns a function that describes the current reason
  */
 function watchMesh(peer: Peer, giveUp: () => void): () => string {
   let refusal: string | undefined;
@@ -105,7 +113,7 @@ function watchMesh(peer: Peer, giveUp: () => void): () => string {
       printNotice(message);
     if (type === 'refused') refusal = message;
     if (type === 'no-quorum') noQuorum = message;
-    // With `discover`, the refusal may concern one wrong process beside the service.
+    // With `discover`, keep waiting: the refusal may involve just one misconfigured process.
     if (refusal && noQuorum && peer.status().discovery === null) giveUp();
   });
   return () => {
