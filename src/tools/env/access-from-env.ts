@@ -1,5 +1,5 @@
 /**
- * Reads the options that give access to a mesh: `secret` and `tls`.
+ * Reads the `secret` and `tls` options from environment variables.
  */
 
 import { isUtf8 } from 'node:buffer';
@@ -9,10 +9,13 @@ import { readSmallFile } from './small-file.ts';
 import { type Environment, readText, refuseVariable } from './values.ts';
 
 const secretBytesMax = 65_536;
-/** A bundle of all public authorities has about 220,000 bytes. */
+/** Maximum size of a PEM file. A bundle of all public CAs is about 220,000 bytes. */
 const pemBytesMax = 4_194_304;
 
-/** A variable and a file have the same format, so a Secret of Kubernetes works as either. */
+/**
+ * Reads the secrets from `LOCKMESH_SECRET` or from a file. Both have the same format, so a
+ * Kubernetes Secret works as either.
+ */
 export function secretsFromEnv(env: Environment): readonly string[] | undefined {
   const text = readText(env, 'LOCKMESH_SECRET');
   const variable = 'LOCKMESH_SECRET_FILE';
@@ -27,7 +30,7 @@ export function secretsFromEnv(env: Environment): readonly string[] | undefined 
   return refuseVariable(variable, `the file is not UTF-8 text. ${mend}`);
 }
 
-/** Has a member for each variable that is set. */
+/** Reads the TLS files. The result has a property for each variable that is set. */
 export function tlsFromEnv(env: Environment): { ca?: string; cert?: string; key?: string } {
   const ca = readCertificates(env, 'LOCKMESH_TLS_CA_FILE');
   const cert = readCertificates(env, 'LOCKMESH_TLS_CERT_FILE');
@@ -35,7 +38,7 @@ export function tlsFromEnv(env: Environment): { ca?: string; cert?: string; key?
   return { ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) };
 }
 
-/** Node ignores an authority that it cannot read, and then refuses every peer. */
+/** Reads and validates a PEM file. Node would ignore an unreadable CA, then refuse every peer. */
 function readCertificates(env: Environment, variable: string): string | undefined {
   const text = readSmallFile(env, variable, pemBytesMax)?.toString();
   try {

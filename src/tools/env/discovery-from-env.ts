@@ -1,5 +1,5 @@
 /**
- * Completes the option `discover`, and refuses the variables that it excludes.
+ * Fills in the options implied by `discover`, and rejects the settings that conflict with it.
  */
 
 import { isRecord, type RawOptions } from '../../peer/options/checks.ts';
@@ -8,7 +8,7 @@ import { type Environment, refuseVariable } from './values.ts';
 
 interface Exclusion {
   readonly why: string;
-  /** The variables behind each excluded option. */
+  /** For each excluded option, a pattern that matches its environment variables. */
   readonly patterns: Readonly<Record<string, RegExp>>;
 }
 
@@ -33,9 +33,9 @@ const excludedByFolder: Exclusion = {
 };
 
 /**
- * Returns `listen` with the port in `discover`, if `options` have only a host.
+ * Returns a `listen` option with the port from `discover`, if `options.listen` has only a host.
  *
- * @throws {ConfigError} for an invalid `discover`, and for a conflict that involves a variable
+ * @throws {ConfigError} if `discover` is invalid, or a conflict involves an environment variable
  */
 export function discoveryFromEnv(env: Environment, options: RawOptions): RawOptions {
   const source = sourceOf(options.discover);

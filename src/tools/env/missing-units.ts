@@ -1,8 +1,8 @@
-/** Warns of a time without a unit that was probably meant as seconds, as a TTL is. */
+/** Warns about an environment variable whose duration has no unit and probably means seconds. */
 
 import type { Environment } from './values.ts';
 
-/** A smaller time is rarely meant. */
+/** The smallest plausible value of each variable, in milliseconds. */
 const likelyMs = {
   LOCKMESH_DEADLOCK_PROBE_AFTER: 100,
   LOCKMESH_DISCOVERY_DELAY: 1_000,
@@ -17,7 +17,7 @@ export function warnOfMissingUnits(env: Environment): void {
     const ms = Number(env[variable]);
     if (ms > 0 && ms < min) {
       const mend = `Use ${ms}s for seconds, or ${ms}ms for milliseconds`;
-      // No peer exists yet, so there is no log.
+      // Use a process warning, because there is no peer or logger yet.
       process.emitWarning(`Check ${variable}: ${ms} means ${ms} ms. ${mend}.`);
     }
   }

@@ -1,5 +1,5 @@
 /**
- * Turns environment variables into options, which then pass the checks of `createPeer`.
+ * Converts environment variables into peer options, and validates them as `createPeer` does.
  */
 
 import { ConfigError } from '../../peer/api/errors.ts';
@@ -178,13 +178,13 @@ function readOptions(env: Environment, parsers: Record<string, Parser>, path = '
   return options;
 }
 
-/** Throws the error of an option again, with the name of its variable. */
+/** Rethrows an option's validation error, naming the environment variable that set the option. */
 function blameVariable(error: unknown, env: Environment): never {
   if (!(error instanceof ConfigError) || variables.includes(error.field)) throw error;
   const variable = variableToMend(error.field, env);
   if (!variables.includes(variable)) throw error;
   const why = error.message.replace('Cannot create peer: ', '');
-  // A URL may contain the password of a proxy.
+  // Omit the received value, because a URL may contain a proxy password.
   const showsUrl = error.field.startsWith('voters.');
   return refuseVariable(variable, showsUrl ? why.replace(/, received .*/, '') : why);
 }
@@ -200,7 +200,7 @@ function variableToMend(field: string, env: Environment): string {
   if (field === 'listen') {
     return env.LOCKMESH_LISTEN_HOST ? 'LOCKMESH_LISTEN_HOST' : 'LOCKMESH_LISTEN_PORT';
   }
-  // The lease is also refused if it is too short for prepareTimeout.
+  // An error about `lease` can also mean that the lease is too short for `prepareTimeout`.
   const isTimeout = field === 'lease' && !env.LOCKMESH_LEASE && env.LOCKMESH_PREPARE_TIMEOUT;
   return isTimeout ? 'LOCKMESH_PREPARE_TIMEOUT' : variableOf(field);
 }

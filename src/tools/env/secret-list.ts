@@ -1,14 +1,14 @@
 /**
- * Finds the secrets in the text of a variable or a file. Each secret opens the mesh, so no comment
- * may become one. No text is repaired, because that would change the secret of a running mesh.
- * No message shows any of the text.
+ * Parses the list of secrets in an environment variable or a file. Every entry grants access to the
+ * mesh, so a comment must not be accepted as a secret. Malformed text is never repaired, because
+ * that would change the secret of a running mesh. Error messages never include the text.
  */
 
 import { isGeneratedKey } from '../../peer/options/generated-key.ts';
 import { secretLengthMin } from '../../peer/options/resolve-access.ts';
 import { parseList, refuseVariable } from './values.ts';
 
-/** What a secret should not look like, and what the message says about it. */
+/** Patterns that a secret must not match, each with its error message. */
 const faults: readonly (readonly [RegExp, string])[] = [
   [
     /(?![\t\u200c\u200d])[\p{Cc}\p{Cf}\uFFFD]/u,
@@ -41,7 +41,10 @@ export function parseSecrets(text: string, variable: string): readonly string[] 
   return refuseVariable(variable, `${why}. ${mend}`);
 }
 
-/** A random password can look like anything except a note, so other doubts only warn. */
+/**
+ * Checks a multi-line list. Rejects only lines that look like comments, and warns about other
+ * suspicious entries, because a random password can look like anything else.
+ */
 function checkLines(text: string, secrets: readonly string[], variable: string): void {
   const note = text.split('\n').findIndex((line) => isNote(line.trim()));
   if (note >= 0) {
@@ -58,7 +61,7 @@ function checkLines(text: string, secrets: readonly string[], variable: string):
     const why = `${entry} does not look like a generated key, but still grants access to the mesh`;
     const mend =
       'Remove any entry that is not a secret. To generate a key, run: npx lockmesh keygen';
-    // No peer exists yet, so there is no log.
+    // Use a process warning, because there is no peer or logger yet.
     process.emitWarning(`Check ${variable}: ${why}. ${mend}.`);
   }
 }
@@ -69,7 +72,7 @@ function isNote(line: string): boolean {
 }
 
 function isComment(entry: string): boolean {
-  // One key in 4,096 begins with `//` in base64. With `//` before it, a key has another length.
+  // One base64 key in 4,096 starts with `//`. A commented-out key differs from it in length.
   const isBase64 = entry.length % 4 === 0 && /^\/\/(?![\da-f]+$)[a-z\d+/]{20,}=*$/i.test(entry);
   return /^([#;]|\/\/)/.test(entry) && !(isBase64 && isGeneratedKey(entry));
 }
@@ -109,7 +112,10 @@ function faultOf(secret: string): string | undefined {
   return faults.find(([pattern]) => pattern.test(secret))?.[1];
 }
 
-/** A list on one line may hold passphrases, so white space alone does not show a note. */
+/**
+ * Detects a comment in a single-line list. Whitespace alone is not enough evidence, because the
+ * list may contain passphrases.
+ */
 function faultInList(secret: string, list: string): string | undefined {
   if (/^#[a-z]+(-[a-z\d]+)*$/.test(secret)) return 'looks like a comment. Remove it';
   if (!/,\s/.test(list) || !/\s/.test(secret)) return undefined;
