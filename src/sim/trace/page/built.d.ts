@@ -1,7 +1,7 @@
 /**
- * scripts/bundle.js writes built.js from the folder `browser`, and Git ignores it. If it is
- * missing, run `npm run compile`. It is a module, so that the sources draw a page under any
- * runner or bundler.
+ * Declares the trace viewer's bundled script and stylesheet. scripts/bundle.js generates built.js
+ * from the `browser` directory, and Git ignores it. If it is missing, run `npm run compile`. It is
+ * a module so that `traceToHtml` works from source under any test runner or bundler.
  */
 
 export const script: string;

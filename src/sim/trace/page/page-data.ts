@@ -1,4 +1,4 @@
-/** The timeline as the page's script receives it, in JSON. Indices replace repeated names. */
+/** Defines the JSON timeline that the trace viewer reads. Indices replace repeated names. */
 
 import type { EventKind } from '../describe-event.ts';
 import type { Timeline, TimelineEvent, TimelineHold, TimelineMessage } from '../timeline.ts';
@@ -16,7 +16,7 @@ export interface PageEvent extends Pick<TimelineEvent, 'at' | 'lane' | 'title' |
   readonly resources: readonly number[];
   /** The rows of the details panel. */
   readonly facts: readonly (readonly [term: string, value: string])[];
-  /** The event in full. */
+  /** The full description of the event, line by line. */
   readonly lines: readonly string[];
 }
 

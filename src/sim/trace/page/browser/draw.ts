@@ -1,4 +1,4 @@
-/** Draws the visible window on the canvas, and skips the events outside of it. */
+/** Draws the visible part of the trace on the viewer's canvas, skipping off-screen events. */
 
 import type { TimelineFault } from '../../timeline.ts';
 import type { PageHold } from '../page-data.ts';
@@ -98,7 +98,7 @@ function drawAxis(context: Context, height: number): void {
   }
 }
 
-/** On the lanes that they befall; what befalls none of them is marked on the axis. */
+/** Shades each fault on the lanes that it affects, or marks it on the axis if it affects none. */
 function drawFaults(context: Context): void {
   const free = lanes.map(() => Number.NEGATIVE_INFINITY);
   for (const fault of faults) {
@@ -127,7 +127,7 @@ interface FaultName {
   readonly lane: number;
 }
 
-/** @returns where it ends */
+/** Draws a fault's label, and returns the x coordinate at which the next label may start. */
 function drawFaultName(context: Context, { fault, left, right, lane }: FaultName): number {
   const top = laneY(lane) - laneGap() / 2;
   context.save();
@@ -189,7 +189,7 @@ function drawHolds(context: Context): void {
   }
 }
 
-/** How many holders of the same resource it came upon. */
+/** Returns how many other holders had the same resource when this hold began, at most 2. */
 function overlapsOf(hold: PageHold): number {
   let count = 0;
   for (const other of holds) {

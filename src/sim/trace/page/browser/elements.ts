@@ -1,6 +1,6 @@
-/** Finds and makes the elements of the page. */
+/** Helpers that look up and create DOM elements in the trace viewer. */
 
-/** to-html.ts writes the elements that have an id. */
+/** Returns the element with this id. The ids are defined in to-html.ts. */
 export function byId<Found extends HTMLElement>(id: string): Found {
   const found = document.querySelector<Found>(`#${id}`);
   if (found === null) throw new Error(`The page has no element ${id}`);

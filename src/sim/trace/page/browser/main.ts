@@ -1,4 +1,7 @@
-/** The entry of the page's script: keys, pointer, controls, and the details of an event. */
+/**
+ * The entry point of the trace viewer's script. Handles keyboard and pointer input, the toolbar
+ * controls and the event details panel.
+ */
 
 import type { PageEvent, PageHold } from '../page-data.ts';
 import { chart, forgetColours, laneY, overview, rowY } from './canvas.ts';
@@ -50,7 +53,7 @@ function select(index: number): void {
   redraw();
 }
 
-/** To the next event that is shown: of all, or of the lane of the one that is selected. */
+/** Selects the next or previous shown event. With `isOnLane`, stays on the current lane. */
 function step(by: number, isOnLane: boolean): void {
   if (shown.length === 0) return;
   const lane = view.selected >= 0 ? eventAt(view.selected).lane : -1;
@@ -120,7 +123,7 @@ function filter(change: Partial<Settings>): void {
   redraw();
 }
 
-/** The selected event stays where it is, or else the middle of the window. */
+/** Zooms around the selected event, or around the center of the view if none is selected. */
 function zoomBy(factor: number): void {
   const middle = gutter + (view.width - gutter) / 2;
   zoom(factor, view.selected >= 0 ? xOf(placeOf(view.selected)) : middle);
@@ -282,7 +285,7 @@ if (shown.length > 160) {
 if (violations[0] !== undefined) select(violations[0]);
 showDetails();
 drawAll();
-/** When the page was first drawn, in milliseconds from when it began to load. */
+/** Records the time from the start of the page load to the first paint, in milliseconds. */
 requestAnimationFrame(() =>
   setTimeout(() => {
     document.documentElement.dataset.openedMs = String(Math.round(performance.now()));

@@ -1,8 +1,8 @@
 /**
- * The data of the page, its filters and its window.
+ * Holds the trace viewer's state: the trace data, the filters and the visible range.
  *
- * A place is a number on the axis: the rank of an event among the shown events, or its time. The
- * window begins at place `view.from`, with `view.scale` pixels for each place.
+ * A "place" is a coordinate on the horizontal axis: either an event's rank among the shown events,
+ * or its time. The visible range starts at place `view.from`, with `view.scale` pixels per place.
  */
 
 import type { EventKind } from '../../describe-event.ts';
@@ -10,7 +10,7 @@ import type { PageData, PageEvent, PageHold, PageMessage } from '../page-data.ts
 import { byId } from './elements.ts';
 
 export interface Settings {
-  /** -1 for all. */
+  /** Index of the resource to show, or -1 for all resources. */
   resource: number;
   keepAlives: boolean;
   axis: 'order' | 'time';
@@ -19,14 +19,14 @@ export interface Settings {
 const data: PageData = JSON.parse(byId('data').textContent);
 export const { lanes, resources, messages, holds, faults } = data;
 export const total = data.events.length;
-/** The width of the names at the left, in pixels. */
+/** Width of the label column on the left, in pixels. */
 export const gutter = 96;
 export const settings: Settings = { resource: -1, keepAlives: false, axis: 'order' };
-/** `selected` is the index of an event, or -1. */
+/** The viewport. `selected` is the index of the selected event, or -1. */
 export const view = { from: 0, scale: 10, width: 800, height: 600, selected: -1 };
 /** The indices of the events that pass the filters. */
 export let shown: number[] = [];
-/** The resource of each row of holds. */
+/** The resource index for each row of lock bars. */
 export let rows: readonly number[] = [];
 const places = new Float64Array(total);
 export const incoming = new Map(messages.map((message) => [message.to, message]));
@@ -58,12 +58,12 @@ export function kindOf(event: PageEvent): EventKind {
   return itemAt(data.kinds, event.kind);
 }
 
-/** An empty trace has only the place 0. */
+/** Returns an event's place on the axis, or 0 if the trace is empty. */
 export function placeOf(index: number): number {
   return places[index] ?? 0;
 }
 
-/** Events of the world and of processes are about every resource. */
+/** Returns whether an event or message passes the resource filter. */
 export function isAbout(item: PageEvent | PageMessage): boolean {
   return settings.resource < 0 || item.resources.includes(settings.resource);
 }
@@ -75,7 +75,7 @@ function isShown(event: PageEvent): boolean {
   return kind === 'life' || isAbout(event);
 }
 
-/** Which events are shown, and where all of them stand. */
+/** Applies the filters, and recomputes the place of every event. */
 export function arrange(): void {
   shown = [];
   let rank = 0;
@@ -109,7 +109,7 @@ export function placeAt(x: number): number {
   return view.from + (x - gutter) / view.scale;
 }
 
-/** The position in shown of the first event at or after a place. */
+/** Returns the position in `shown` of the first event at or after a place. */
 export function firstShownAt(place: number): number {
   let low = 0;
   let high = shown.length;
@@ -121,7 +121,7 @@ export function firstShownAt(place: number): number {
   return low;
 }
 
-/** The position in shown of an event, or of the next that is shown. */
+/** Returns an event's position in `shown`, or that of the next shown event if it is hidden. */
 export function positionOf(index: number): number {
   let low = 0;
   let high = shown.length;
@@ -150,7 +150,7 @@ export function zoomToFit(): void {
   clampView();
 }
 
-/** Keeps what stands at x where it is. */
+/** Zooms by `factor`, keeping the point at pixel `x` fixed. */
 export function zoom(factor: number, x: number): void {
   const place = placeAt(x);
   view.scale *= factor;
