@@ -15,8 +15,8 @@ import { type SimMatchers, simMatchers } from './scenario/sim-matchers.ts';
 
 export type { Scenario, SimMatchers, SimOptions };
 
-// The type parameters differ between versions of vitest. All have defaults, so a declaration
-// without any fits each version. Before 3.2, vitest has only Assertion.
+// The type parameters differ between vitest versions. They all have defaults, so a declaration
+// without type parameters fits every version. Before 3.2, vitest has only `Assertion`.
 declare module 'vitest' {
   interface Assertion extends SimMatchers {}
   interface Matchers extends SimMatchers {}
@@ -24,10 +24,10 @@ declare module 'vitest' {
 
 expect.extend(simMatchers);
 
-/** The environment variable that names the run to repeat. */
+/** The environment variable that selects the run to replay. */
 const replayVariable = 'LOCKMESH_SIM_REPLAY';
 
-/** How long a test may take in real time, unless it says so: it ends in virtual time by itself. */
+/** Default real-time limit for a test. It can be generous, as runs have a virtual time limit. */
 const wallMsMax = 600_000;
 
 /** The options of a simulation, plus a real-time limit. */
@@ -51,7 +51,10 @@ export interface SimTest extends DeclareSimTest {
   readonly skip: DeclareSimTest;
 }
 
-/** How every version of vitest declares a test. The place of an object with options has changed. */
+/**
+ * A `test()` signature that every vitest version accepts. It omits the options object, because the
+ * position of that argument differs between versions.
+ */
 type Declare = (
   name: string,
   body: (context: TestContext) => Promise<void>,
@@ -96,12 +99,13 @@ function declaring(declare: Declare): DeclareSimTest {
   };
 }
 
-/** The command that repeats one run of one test. */
+/** Returns the shell command that replays one run of one test. */
 function lineFor(token: string, { task }: TestContext): string {
   if (process.platform === 'win32') {
-    // A dot matches each character that cmd or PowerShell would read, also the space.
+    // Replace spaces, and anything that cmd or PowerShell might interpret, with a regex dot.
     const run = `npx vitest run "${task.file.name}" -t "${task.name.replace(/\W/g, '.')}"`;
-    // Both shells keep a variable, so later runs would skip all other seeds.
+    // Clear the environment variable afterward. Both shells would keep it, and later runs would
+    // then skip all other seeds.
     const inCmd = `set "${replayVariable}=${token}" & ${run} & set "${replayVariable}="`;
     const inPowerShell = `$env:${replayVariable}='${token}'; ${run}; $env:${replayVariable}=$null`;
     return `\n  cmd: ${inCmd}\n  PowerShell: ${inPowerShell}`;

@@ -1,4 +1,7 @@
-/** The schema of one line of a trace. It is strict, because a replay feeds the result to a core. */
+/**
+ * Parses and validates one line of a trace. The schema is strict, because a replay feeds the parsed
+ * inputs to a core.
+ */
 
 import { resolve } from 'node:path';
 import type { PeerOptions } from '../../peer/api/options.ts';
@@ -349,7 +352,7 @@ function readOptions(value: unknown): NodeOptions {
   const { length } = list(peer)(raw.voters, 'voters');
   const defaults = { allowSteal: false, deadlockProbeMs: null, replicas: length || 1 };
   const options = nodeOptions({ ...defaults, ...raw }, 'options');
-  // A peer with `discover` has its voters from `kept`.
+  // With `discover`, the voters come from `kept`, so `voters` must be empty.
   if (options.discovery !== undefined && length > 0) read.reject('voters', 'empty', raw.voters);
   if ((options.replicas === 0) !== (options.discovery !== undefined)) {
     read.reject('replicas', '0 if "discovery" is set, and at least 1 otherwise', options.replicas);
@@ -365,7 +368,7 @@ function readOptions(value: unknown): NodeOptions {
 }
 
 function readLimits(value: unknown): Limits {
-  // Older traces have no limits for records.
+  // Traces from older versions omit the record limits.
   const { recordBytesMax, recordsMax } = defaultLimits;
   const raw: Record<string, unknown> = {
     recordBytesMax,
@@ -376,7 +379,7 @@ function readLimits(value: unknown): Limits {
   return Object.fromEntries(given);
 }
 
-/** Encodes a frame and parses it again, so that the parser of the wire validates each field. */
+/** Validates a frame by encoding it and parsing it again with the wire parser. */
 function readFrame(value: unknown): Frame {
   try {
     const raw = read.record(value, 'frame');
@@ -392,7 +395,7 @@ function readFrame(value: unknown): Frame {
   }
 }
 
-/** The nested arrays of a frame on the wire. Unlike `encodeFrame`, it keeps invalid values. */
+/** Converts a frame to its nested wire arrays. Unlike `encodeFrame`, keeps invalid values. */
 function toArrays(frame: Frame): unknown {
   const fields: (() => unknown)[] = [];
   let taken = 0;
@@ -405,7 +408,7 @@ function toArrays(frame: Frame): unknown {
   return next();
 }
 
-/** The peer options that lead to these core options. The addresses are placeholders. */
+/** Returns peer options that resolve to these core options. The addresses are placeholders. */
 export function peerOptionsOf(options: NodeOptions): PeerOptions {
   const { id, allowSteal, voters, leaseMs, maxClockDrift, members, quorum, limits } = options;
   const own = {
@@ -419,7 +422,8 @@ export function peerOptionsOf(options: NodeOptions): PeerOptions {
     prepareTimeout: options.prepareTimeoutMs,
   };
   if (options.discovery !== undefined) return { ...own, discover: resolve('/placeholder') };
-  // The option `replicas` must be odd, so it cannot stand for an even number of all voters.
+  // The `replicas` option must be odd, so omit it when it equals the number of voters, which may be
+  // even.
   const replicas = options.replicas < voters.length ? { replicas: options.replicas } : {};
   const urls = voters.map((voter): [string, string] => [voter, `ws://${voter}.invalid:7400`]);
   return {

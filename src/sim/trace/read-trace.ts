@@ -1,4 +1,4 @@
-/** Reads traces from lines of JSON. */
+/** Parses traces from newline-delimited JSON. */
 
 import { printable } from '../../peer/api/printable.ts';
 import { type JsonLine, linesOf, parseLine } from '../json-lines.ts';
@@ -67,8 +67,8 @@ export function readRecords(
 }
 
 /**
- * Whether a line was cut off. Such a line has no line end, or a restarted process has marked it
- * with an empty line. After a power cut, it may consist of zeros.
+ * Returns whether a line was truncated. Such a line either has no line ending, or is followed by
+ * the empty line that a restarted process writes. After a power failure, it may consist of zeros.
  */
 function isUnfinished(lines: readonly JsonLine[], index: number): boolean {
   const isMarked = lines[index + 1]?.text === '' && index + 2 < lines.length;

@@ -1,12 +1,12 @@
-/** Building blocks that validate parsed JSON and give it a type. */
+/** Composable validators that turn parsed JSON into typed values. */
 
 import { isRecord } from '../../peer/options/checks.ts';
 import { showValue } from '../json-lines.ts';
 
-/** Returns the value with its type, or throws {@link InvalidValue}. `name` is for the message. */
+/** Returns the typed value, or throws {@link InvalidValue}. `name` appears in the error message. */
 export type Reader<Value> = (value: unknown, name: string) => Value;
 
-/** A reader for each field, so that a new field without a reader does not compile. */
+/** One reader per field, so that adding a field without a reader is a compile error. */
 type Fields<Value> = { readonly [Name in keyof Value]-?: Reader<Value[Name]> };
 
 export class InvalidValue extends Error {}
@@ -50,7 +50,7 @@ export function list<Item>(read: Reader<Item>): Reader<readonly Item[]> {
   };
 }
 
-/** Reads the given fields, and drops all others. `label` replaces the name in messages. */
+/** Reads the given fields and drops all others. `label` replaces `name` in error messages. */
 export function object<Value>(fields: NoInfer<Fields<Value>>, label?: string): Reader<Value> {
   const readers = Object.entries<Reader<unknown>>(fields);
   return (value, name) => {

@@ -1,4 +1,7 @@
-/** Stands in for a core that cannot be replayed. Its recorded steps show what it holds. */
+/**
+ * A substitute for a core that cannot be replayed. It infers which claims were held from the
+ * recorded steps.
+ */
 
 import type { WatchedCore } from '../../peer/runtime/runtime.ts';
 import type { ClaimId, Incarnation, PeerId } from '../../protocol/model/ids.ts';
@@ -13,9 +16,9 @@ export class RecordedCore implements WatchedCore {
   readonly startedMs: number;
   readonly #clock: ReplayClock;
   /**
-   * For each granted claim, the last step that it outlived. It was held until then, because each
-   * step ends the expired claims (rule 6.6). The step that ends it proves nothing: a paused process
-   * takes that step long after the expiry.
+   * For each granted claim, the time of the last step that it survived. The claim was held until
+   * then, because every step ends expired claims (rule 6.6). The step that ends the claim proves
+   * nothing, because a paused process takes that step long after the claim has expired.
    */
   readonly #heldUntil = new Map<number, number>();
 
@@ -26,7 +29,7 @@ export class RecordedCore implements WatchedCore {
     this.#clock = clock;
     const held = new Set<number>();
     let lastAt = 0;
-    // The missing records after a gap may have ended any claim.
+    // Stop at the first gap, because the missing records may have ended any claim.
     for (const event of untilGap(events.slice(1))) {
       if (event.type !== 'step') continue;
       for (const { claim } of claimsHeldFrom(event)) held.add(claim);
@@ -42,7 +45,7 @@ export class RecordedCore implements WatchedCore {
     throw new Error("Cannot check a peer's memory use: traces do not record it");
   }
 
-  /** Whether the claim is certainly held now, even if the clocks differ by the full skew. */
+  /** Returns whether the claim is certainly held now, even with the maximum clock skew. */
   holds(claim: ClaimId): boolean {
     return this.validForMs(claim) > this.#clock.skewMs;
   }

@@ -1,4 +1,4 @@
-/** Records a simulated run: the steps of all cores, the faults and the violations, in true time. */
+/** Records a simulated run as a trace of core steps, faults and violations, in true time. */
 
 import { isError } from '../../peer/api/words.ts';
 import type { CoreEnd, CoreStart, WatchedCore } from '../../peer/runtime/runtime.ts';
@@ -12,7 +12,7 @@ import type { RecordedEvent, Trace, TraceFault } from './trace-event.ts';
 
 export class TraceRecorder implements WorldListener {
   readonly #events: RecordedEvent[] = [];
-  /** How many events each running core has had. */
+  /** Number of events recorded for each running core. */
   readonly #sequences = new Map<WatchedCore, number>();
   readonly #latest = new Map<Host, WatchedCore>();
   readonly #open = new Set<TraceFault>();
@@ -25,7 +25,7 @@ export class TraceRecorder implements WorldListener {
     world.watch(this);
   }
 
-  /** What was recorded, in order, with clocks and causes. */
+  /** Returns the recorded events in order, with their vector clocks and causes. */
   trace(): Trace {
     return mergeTraces([this.#events]);
   }

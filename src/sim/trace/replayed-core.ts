@@ -1,4 +1,7 @@
-/** A new core that receives the recorded inputs of one process. Checkers ask it what it holds. */
+/**
+ * Replays one process's recorded inputs on a new core, so that the checks can query which claims it
+ * holds.
+ */
 
 import type { WatchedCore } from '../../peer/runtime/runtime.ts';
 import {
@@ -14,16 +17,16 @@ import type { Output } from '../../protocol/model/output.ts';
 import { Node, type NodeSizes } from '../../protocol/node.ts';
 import { claimsEndedBy, type PeerEvent } from './trace-event.ts';
 
-/** An event, with its time in milliseconds from the first event of the trace. */
+/** An event with its time, in milliseconds since the first event of the trace. */
 export type TimedEvent = PeerEvent & { readonly at: number };
 
-/** The current time of a replay, and how far the clocks of two machines may differ. */
+/** The current time of a replay, and the maximum clock skew between two machines. */
 export interface ReplayClock {
   at: number;
   readonly skewMs: number;
 }
 
-/** The events of a process, up to the first missing record. */
+/** Returns the events of a process up to the first missing record. */
 export function untilGap(events: readonly TimedEvent[]): readonly TimedEvent[] {
   const first = events[0]?.sequence ?? 0;
   const gap = events.findIndex(({ sequence }, index) => sequence !== first + index);
@@ -37,9 +40,9 @@ export class ReplayedCore implements WatchedCore {
   readonly #node: Node;
   readonly #clock: ReplayClock;
   readonly #events: readonly TimedEvent[];
-  /** When each claim ends. */
+  /** The time at which each claim ends. */
   readonly #ends = new Map<number, number>();
-  /** After this time, a record that is missing may have ended any claim. */
+  /** The time after which a missing record may have ended any claim. */
   readonly #knownUntil: number;
   #position = 0;
 
@@ -52,7 +55,7 @@ export class ReplayedCore implements WatchedCore {
       for (const claim of claimsEndedBy(event)) this.#ends.set(claim, event.at);
     }
     const last = untilGap(events).at(-1);
-    // The file of a real process may be cut. A simulation records each process until the run ends.
+    // A real process's file may be truncated, but a simulation records until the run ends.
     const isWhole = last === events.at(-1) && last?.host !== undefined;
     this.#knownUntil = isWhole ? Infinity : (last?.at ?? 0);
     const time = this.#timeAt(clock.at);
@@ -64,13 +67,13 @@ export class ReplayedCore implements WatchedCore {
     return this.#node.sizes;
   }
 
-  /** Runs the input of the next event. */
+  /** Applies the next event's input to the core. */
   step(input: Input): readonly Output[] {
     this.#position += 1;
     return this.#node.step(input, this.#timeAt(this.#clock.at));
   }
 
-  /** Whether the claim is certainly held now, even if the clocks differ by the full skew. */
+  /** Returns whether the claim is certainly held now, even with the maximum clock skew. */
   holds(claim: ClaimId): boolean {
     const at = this.#clock.at + this.#clock.skewMs;
     if (Math.min(this.#ends.get(claim) ?? Infinity, this.#knownUntil) < at) return false;
@@ -81,7 +84,7 @@ export class ReplayedCore implements WatchedCore {
     return this.#node.validForMs(claim, this.#timeAt(this.#clock.at));
   }
 
-  /** Interpolates the clocks of the process between its latest event and its next event. */
+  /** Interpolates the process's clocks between its latest event and its next event. */
   #timeAt(at: number): Time {
     const last = this.#events[this.#position] ?? { at: 0, now: 1, wall: 0 };
     const next = this.#events[this.#position + 1];

@@ -1,4 +1,7 @@
-/** What diagrams show of a trace: events, messages, holds and faults. References are indices. */
+/**
+ * Converts a trace into the data that diagrams show: events, messages, held locks and faults. Items
+ * refer to events and lanes by index.
+ */
 
 import type { FrameArrived } from '../../protocol/model/input.ts';
 import type { Resource } from '../../protocol/model/message.ts';
@@ -15,18 +18,18 @@ import {
 
 export interface TimelineEvent {
   readonly event: TraceEvent;
-  /** In milliseconds from the first event. */
+  /** Time since the first event, in milliseconds. */
   readonly at: number;
-  /** -1 for a fault or a violation. */
+  /** Lane index, or -1 for a fault or a violation. */
   readonly lane: number;
   readonly kind: EventKind;
   readonly title: string;
-  /** -1 if unknown. */
+  /** Index of the event that caused this one, or -1 if unknown. */
   readonly cause: number;
   readonly resources: readonly string[];
 }
 
-/** A frame that arrived. */
+/** A delivered frame. */
 export interface TimelineMessage {
   readonly from: number;
   readonly to: number;
@@ -35,14 +38,14 @@ export interface TimelineMessage {
   readonly resources: readonly string[];
 }
 
-/** A claim while it was held. */
+/** The period during which a claim held one resource. */
 export interface TimelineHold {
   readonly resource: string;
   readonly lane: number;
   readonly mode: 'exclusive' | 'shared';
   readonly token: number;
   readonly from: number;
-  /** The last event of the trace if the end is unknown. */
+  /** Index of the event that ends the hold, or of the last event if the end is unknown. */
   to: number;
   end: 'released' | 'lost' | 'process ended' | 'not known';
 }
@@ -145,16 +148,16 @@ function namesOf(resources: readonly Resource[]): readonly string[] {
   return [...new Set(resources.map(({ name }) => name))];
 }
 
-/** These messages name a round of their receiver. All others name a round of their sender. */
+/** Message types whose round belongs to the receiver. In all others, it belongs to the sender. */
 const replies: ReadonlySet<string> = new Set(['vote', 'queued', 'refuse', 'inquire', 'chase']);
 
-/** Finds the resources behind the claim numbers and round numbers that events contain. */
+/** Maps the claim numbers and round numbers in events to their resources. */
 class Resources {
   readonly #claims = new Map<string, readonly Resource[]>();
   readonly #rounds = new Map<string, readonly Resource[]>();
   /** The incarnation at the other end of each link. */
   readonly #linked = new Map<string, number>();
-  /** The first incarnation of each peer, for links that came up before the trace begins. */
+  /** The first incarnation of each peer, used for links that opened before the trace starts. */
   readonly #firsts = new Map<string, number>();
 
   constructor(trace: Trace) {
@@ -177,7 +180,7 @@ class Resources {
     return this.#claims.get(`${process} ${claim}`) ?? [];
   }
 
-  /** Must see all events in order, because it follows the links. */
+  /** Returns an event's resources. Call it for every event in order, because it tracks links. */
   ofEvent(event: TraceEvent): readonly Resource[] {
     if (event.type !== 'step') return [];
     const { input, outputs, process } = event;

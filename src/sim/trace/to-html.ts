@@ -1,4 +1,4 @@
-/** Draws a trace as one HTML page that needs no network and no other file. */
+/** Renders a trace as a self-contained HTML page that works offline. */
 
 import { printable } from '../../peer/api/printable.ts';
 import { knownOptions } from '../refusals.ts';
@@ -47,7 +47,7 @@ export function traceToHtml(trace: Trace, options: HtmlOptions = {}): string {
   const timeline = timelineOf(withFindings(trace, options.report));
   const title = escaped(options.title ?? 'Trace');
   const shown = (_: string, each: unknown) => (typeof each === 'string' ? printable(each) : each);
-  // Without "<", the data cannot close its script element.
+  // Escape "<" so that the data cannot close its script element.
   const json = JSON.stringify(dataOf(timeline), shown).replace(/</g, '\\u003c');
   return `<!doctype html>
 <html lang="en" data-theme="light">
@@ -77,7 +77,7 @@ ${footer}
 
 const policy = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'";
 
-/** Each finding becomes a violation, right after its event. */
+/** Inserts each finding as a violation, directly after its event. */
 function withFindings(trace: Trace, report: TraceReport | undefined): Trace {
   const findings = report?.findings ?? [];
   const ids = new Set(findings.map(({ event }) => event));
@@ -91,7 +91,7 @@ function withFindings(trace: Trace, report: TraceReport | undefined): Trace {
   });
 }
 
-/** The class and the text of the label in the header. */
+/** Returns the CSS class and the text of the verdict label in the header. */
 function verdictOf(
   { events }: Timeline,
   report: TraceReport | undefined,
@@ -179,7 +179,7 @@ function dataOf(timeline: Timeline): PageData {
   };
 }
 
-/** The rows of the details panel. */
+/** Returns the rows of the details panel for an event. */
 function factsOf({ event, resources }: TimelineEvent): readonly (readonly [string, string])[] {
   if (!isOfPeer(event)) return event.type === 'fault' ? [['hosts', event.hosts.join(' ')]] : [];
   const clock = Object.entries(event.clock).map(([process, count]) => `${process} ${count}`);

@@ -1,4 +1,4 @@
-/** Draws a trace as a Mermaid sequence diagram. */
+/** Renders a trace as a Mermaid sequence diagram. */
 
 import { printable } from '../../peer/api/printable.ts';
 import { knownOptions, numberOf } from '../refusals.ts';
@@ -67,7 +67,7 @@ export function traceToMermaid(trace: Trace, options: MermaidOptions = {}): stri
   return `${['sequenceDiagram', ...participants, ...lines].join('\n  ')}\n`;
 }
 
-/** The note of a grant leaves out the frame that brought it, because an arrow shows that frame. */
+/** Returns an event's note. A grant omits the frame that caused it, which an arrow shows. */
 function noteOf({ event, kind, title }: TimelineEvent): string {
   if (kind !== 'granted' || event.type !== 'step' || event.input.type !== 'frame') return title;
   const grants = event.outputs.filter((output) => output.type === 'granted');

@@ -1,4 +1,4 @@
-/** The events of a trace: as they are recorded, and with their place after merging. */
+/** Defines trace events, both as recorded and with the positions that merging adds. */
 
 import type { TraceRecord } from '../../peer/api/trace-record.ts';
 
@@ -90,12 +90,12 @@ export function isOfPeer(event: TraceEvent): event is PeerEvent {
   return event.type === 'start' || event.type === 'step' || event.type === 'end';
 }
 
-/** Whether the true time of every event is known, as in a simulation. */
+/** Returns whether every event has a true time, as in a simulation. */
 export function isTimed(trace: Trace): boolean {
   return trace.every(({ at }) => at !== undefined);
 }
 
-/** The claims that are granted or carried in an event. */
+/** Returns the claims that an event grants or carries over. */
 export function claimsHeldFrom(event: RecordedStep): readonly { claim: number; token: number }[] {
   if (event.type !== 'step') return [];
   const { input, outputs } = event;
@@ -103,7 +103,7 @@ export function claimsHeldFrom(event: RecordedStep): readonly { claim: number; t
   return input.type === 'carry' ? [...input.locks, ...granted] : granted;
 }
 
-/** The claims that are released, lost or failed in an event. */
+/** Returns the claims that are released, lost or failed in an event. */
 export function claimsEndedBy(event: RecordedStep): readonly number[] {
   if (event.type !== 'step') return [];
   const { input, outputs } = event;

@@ -1,13 +1,17 @@
-/** Finds the processes that took part in a run, but whose records are missing from its trace. */
+/** Finds processes that took part in a run, but whose records are missing from its trace. */
 
 import type { TimedEvent } from './replayed-core.ts';
 
-/** A killed process may lose the records of its last moments. That does not count as missing. */
+/** Tolerance for the final records that a killed process may lose. They do not count as missing. */
 const lastMomentsMs = 1_000;
 
-/** Returns one entry of `unjudged` for each such peer. Frames without a known sender show them. */
+/**
+ * Returns one `unjudged` entry for each peer with missing records. The evidence is a received frame
+ * that has no matching send event.
+ */
 export function findUnrecorded(events: readonly TimedEvent[]): readonly string[] {
-  // Both by peer and by incarnation, because a trace that begins late lacks the first links.
+  // Index by peer as well as by incarnation, because a trace that starts late has no `link-up`
+  // events for its first links.
   const lasts = new Map<string, TimedEvent>();
   for (const event of events) {
     lasts.set(event.peer, event).set(`${event.peer} ${event.incarnation}`, event);
