@@ -1,24 +1,27 @@
-/** Detects a program that retries in microtasks for ever, so that no virtual time passes. */
+/** Detects a program that retries forever in microtasks, which stops virtual time. */
 
 import { type CallSite, callSite } from '../call-site.ts';
 
-/** More calls at one instant mean an endless loop, because no peer may have so many claims. */
+/**
+ * Maximum number of calls within one task. A higher count indicates an infinite loop, because no
+ * peer may have that many claims.
+ */
 export const asksAtOnceMax: number = 250_000;
 
-/** The limit for calls that are refused at once, as by a closed peer. A retry cannot help. */
+/** Limit for calls that are rejected immediately, as by a closed peer. Retries cannot help. */
 export const refusalsAtOnceMax: number = 20_000;
 
-/** The most stack frames between this file and the calling program. */
+/** Maximum number of stack frames between this file and the calling program. */
 const framesMax = 20;
 
-/** A call: the name of its node, and whether it is refused at once. */
+/** An API call: the name of its node, and whether the peer rejects it immediately. */
 export interface Ask {
   readonly name: string;
   readonly isRefused: boolean;
 }
 
 export class Asks {
-  /** Called when an endless loop is detected. */
+  /** Called when an infinite loop is detected. */
   onEndlessLoop: (name: string, count: number, site: CallSite) => void = () => {};
   /** The kernel's task count at the first of the counted calls. */
   #taskCount = 0;
@@ -26,10 +29,10 @@ export class Asks {
   #refused = 0;
 
   /**
-   * Counts a call of a program.
+   * Counts an API call that a program has made.
    *
-   * @param taskCount the kernel's task count, which does not change during an endless loop
-   * @returns a promise that never settles if a limit is exceeded; this stops the loop
+   * @param taskCount the kernel's task count, which does not change during an infinite loop
+   * @returns if a limit is exceeded, a promise that never settles, which stops the loop
    */
   note({ name, isRefused }: Ask, taskCount: number): Promise<never> | undefined {
     if (taskCount !== this.#taskCount) {

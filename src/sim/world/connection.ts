@@ -21,15 +21,18 @@ export interface Wire extends ParcelWire {
   readonly isTls: boolean;
   /** Called when both ends are closed. */
   onGone(): void;
-  /** A message that an earlier connection carried in the same direction, if there is one. */
+  /** Returns a message that was sent earlier on this link, for a `replayed` fault. */
   earlier(link: Link, ordinal: number): Uint8Array | null;
   remember(link: Link, ordinal: number, bytes: Uint8Array): void;
 }
 
-/** The largest message that a receiver accepts, as in the WebSocket transport. */
+/** Maximum size of a received message, as in the WebSocket transport. */
 const messageBytesMax = 1024 * 1024;
 
-/** The first messages may settle promises without a core step. Later ones go through the core. */
+/**
+ * Number of initial messages that may settle promises without a core step. Later messages go
+ * through the core.
+ */
 const handshakeMessages = 4;
 
 /** How long a closing end waits for the other end to confirm. */
@@ -38,27 +41,27 @@ const closeUs = 1_000_000;
 /** One end of a connection. */
 export class End implements Connection {
   readonly remote: string;
-  /** No simulated process reads the network. */
+  /** Always false, because no simulated process eavesdrops on the network. */
   readonly isExposed = false;
   readonly isTls: boolean;
   onGone?: () => void;
   readonly actor: Actor;
-  /** The link that carries the messages of this end. */
+  /** The link that carries this end's outgoing messages. */
   readonly link: Link;
   readonly #wire: Wire;
   #other: End | undefined;
   #handlers: ConnectionHandlers = { onClose() {}, onMessage() {}, onOpen() {} };
   #state: 'connecting' | 'open' | 'closing' | 'closed' = 'connecting';
-  /** Whether the messages of this end are lost without notice. */
+  /** Whether this end's outgoing messages are silently dropped. */
   #isDeaf = false;
-  /** Bytes that were sent and have not arrived. */
+  /** Number of bytes that were sent but have not arrived. */
   #backlog = 0;
   /** The arrival time of the last sent message. No later message arrives before it. */
   #lastArrivalUs = 0;
   /** The arrival time of the last message that a fault has delayed. */
   #lateUntilUs = 0;
   #sentCount = 0;
-  /** A message in transit is lost if this number has changed since the message was sent. */
+  /** A counter that is incremented to drop all messages in transit. */
   #lane = 0;
   #receivedCount = 0;
   /** When a reset reaches the socket of this end. A busy process notices it later. */
@@ -80,7 +83,7 @@ export class End implements Connection {
     return this.#state === 'open';
   }
 
-  /** Whether this is an open end of a peer, and its messages can arrive in the usual time. */
+  /** Whether this end is open, belongs to a peer, and delivers its messages without extra delay. */
   get isSound(): boolean {
     const { isProgram, kernel } = this.#wire;
     return this.isOpen && !this.#isDeaf && !isProgram && this.#lateUntilUs <= kernel.nowUs;
@@ -100,7 +103,7 @@ export class End implements Connection {
     this.#handlers = handlers;
   }
 
-  /** Opens this end. Calls `onOpen` if `notifies` is true, as for the end that dialled. */
+  /** Opens this end. Calls `onOpen` if `notifies` is true, as for the end that dialed. */
   open(notifies: boolean): void {
     if (this.#state !== 'connecting') return;
     this.#state = 'open';
@@ -114,7 +117,7 @@ export class End implements Connection {
 
   #send(bytes: Uint8Array): void {
     const { effects, kernel } = this.#wire;
-    // Node destroys a socket whose write fails, with all that the process has not read.
+    // Node destroys a socket when a write fails, and discards any unread data.
     if (this.#resetAtUs <= kernel.nowUs && !readsOnAfter('EPIPE')) this.break('write EPIPE', 0);
     if (this.#isDeaf) {
       effects.count('messages lost');
@@ -128,7 +131,7 @@ export class End implements Connection {
       return;
     }
     const index = link.next();
-    // A program relies on its channel as on TCP. Only peers detect mishaps.
+    // Programs rely on their channels as they would on TCP. Only peers detect message faults.
     const isHostile = link.hostility !== null && !this.#wire.isProgram;
     const mishap = isHostile ? link.mishap(index) : null;
     if (isHostile) this.#wire.remember(link, this.#sentCount, passed);
@@ -182,14 +185,14 @@ export class End implements Connection {
     this.#reset();
   }
 
-  /** Loses all further messages of this end, without notice. */
+  /** Silently drops this end's messages, both those in transit and all later ones. */
   deafen(): void {
     if (this.#state !== 'open') return;
     this.#isDeaf = true;
     this.#loseTail();
   }
 
-  /** Closes this end because its process has ended. The other end gets a reset, unless silent. */
+  /** Closes this end because its process has exited. Resets the other end, unless `silent`. */
   die(how: 'reset' | 'reset, tail lost' | 'silent'): void {
     if (how !== 'reset') this.#loseTail();
     if (how === 'silent') this.#isDeaf = true;
@@ -214,7 +217,7 @@ export class End implements Connection {
     if (this.#other?.isGone !== false) this.#wire.onGone();
   }
 
-  /** Closes the other end, as soon as the link lets the reset pass. */
+  /** Sends a reset, which closes the other end once the link delivers it. */
   #reset(): void {
     const index = this.link.next();
     this.link.whenOpen(this.#parcel('end'), () => {
@@ -286,7 +289,7 @@ export class End implements Connection {
       run: () => {
         this.#backlog -= bytes.length;
         if (this.#backlog === 0 && this.isOpen) this.#handlers.onDrain?.();
-        // A program may send as soon as it accepts, and so overtake the answer to the dial.
+        // A program may send as soon as it accepts, so its message can overtake the dial's reply.
         if (lane === this.#lane && this.#wire.isProgram) other.open(true);
         if (lane === this.#lane && other.isOpen) other.#receive(bytes);
         else if (lane !== this.#lane || other.#state !== 'closing')
@@ -321,7 +324,7 @@ export class End implements Connection {
         this.#backlog += bytes.length;
         return this.#arriveAt(kernel.nowUs + 3 * this.link.delayUs(index) + 1_000, bytes);
       case 'corrupted':
-        // A byte that MessagePack never uses. A peer could not detect well-formed damage.
+        // MessagePack never uses this byte. A peer could not detect corruption that still parses.
         return this.#carry(Uint8Array.of(0xc1, ...bytes.subarray(1)), index);
       case 'truncated':
         return this.#carry(bytes.subarray(0, this.link.choice(index, bytes.length)), index);

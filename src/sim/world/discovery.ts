@@ -1,6 +1,6 @@
 /**
- * A simulated discovery: gives each instance an address, and answers the peers that ask for the
- * list. An answer may be late, cached, truncated, frozen or missing.
+ * Simulates a discovery source. It assigns each instance an address, and returns the address list
+ * to peers. A response may be late, cached, truncated or frozen, or the lookup may fail.
  */
 
 import type { DiscoverySource, SourceAnswer } from '../../peer/runtime/discovery-source.ts';
@@ -24,11 +24,11 @@ export interface DiscoverySetting {
   readonly zones: number;
 }
 
-/** A machine of the service. It keeps its address while its process restarts. */
+/** One instance of the service. It keeps its address when its process restarts. */
 export interface Instance {
   readonly zone: string;
   readonly ip: string;
-  /** Only in Kubernetes. */
+  /** The instance's pod, in Kubernetes only. */
   readonly pod: SimPod | undefined;
   /** Creates the transport and the discovery source for a new process of this instance. */
   equip(process: ClockedActor): Equipment;
@@ -42,10 +42,10 @@ export interface Equipment {
   readonly runDirectory?: Directory;
 }
 
-/** A fault of the answers in one zone, or in all zones if `zone` is `null`. */
+/** A discovery fault in one zone, or in all zones if `zone` is `null`. */
 interface Disturbance {
   readonly zone: string | null;
-  /** The frozen answer; `null` for an outage. */
+  /** The frozen response, or `null` for an outage. */
   readonly answer: SourceAnswer | null;
 }
 
@@ -58,22 +58,22 @@ interface DiscoveryWorld {
 const port = 7400;
 const clusterAddress = `10.96.0.12:${port}`;
 
-/** How long an answer takes. */
+/** Latency of a lookup. */
 const answerUs = 500;
 
 export class Discovery {
-  /** Used only in single-host mode. */
+  /** The files of saved job runs. Used only in single-host mode. */
   readonly runFiles: RunFiles;
   readonly #world: DiscoveryWorld;
   readonly #setting: DiscoverySetting;
   readonly #chance: Stream;
-  /** The instances that the platform lists, before any cache. */
+  /** The instances that the platform currently lists. Caches may lag behind. */
   readonly #listed = new Set<Instance>();
-  /** The instances that are never listed again. */
+  /** The instances that will never be listed again. */
   readonly #unlisted = new WeakSet<Instance>();
-  /** The socket files of a folder, with the process that listens on each. */
+  /** The socket files in the discovery directory, with the process that listens on each. */
   readonly #files = new Map<string, Actor>();
-  /** In Kubernetes: the pod of each machine. */
+  /** The pod of each machine, in Kubernetes only. */
   readonly #pods = new Map<string, SimPod>();
   readonly #caches = new Map<string, { untilUs: number; answer: SourceAnswer }>();
   readonly #disturbances = new Set<Disturbance>();
@@ -88,7 +88,7 @@ export class Discovery {
     world.network.onDied = ({ name }, how) => this.#pods.get(name)?.stop(how !== 'silent');
   }
 
-  /** Gives a machine an address, and lists it after `lagMs`. */
+  /** Assigns a machine an address, and lists it after `lagMs`. */
   enroll(machine: string, zone: string, lagMs: number = this.#drawLag()): Instance {
     const reused = this.#chance.chance(this.#setting.reuse) ? this.#freeIps.pop() : undefined;
     const ip = reused ?? this.#createIp();
@@ -106,7 +106,10 @@ export class Discovery {
     return instance;
   }
 
-  /** Kubernetes learns that a pod is ready no earlier than it learns its `podIP`. */
+  /**
+   * Returns whether Kubernetes has yet to report this pod's `podIP`. It cannot report the pod as
+   * ready before then.
+   */
   awaitsIp(pod: Instance | null): boolean {
     const isKnown = pod === null || this.#listed.has(pod) || this.#unlisted.has(pod);
     return !isKnown && this.#setting.source === 'kubernetes';
@@ -117,7 +120,7 @@ export class Discovery {
     this.#listed.delete(instance);
   }
 
-  /** The machine is gone. Its address stays listed for `lagMs`, and is then free. */
+  /** Removes a machine. Its address stays listed for `lagMs`, and can then be reused. */
   dismiss(instance: Instance, machine: string, lagMs: number = this.#drawLag()): void {
     if (this.#setting.source !== 'folder') this.#world.network.darken(machine);
     this.#later(lagMs, `frees ${instance.ip}`, () => {
@@ -126,7 +129,7 @@ export class Discovery {
     });
   }
 
-  /** Begins a fault of the answers. Returns a function that ends it. */
+  /** Starts a discovery fault, and returns a function that ends it. */
   disturb(zone: string | null, how: 'fails' | 'is frozen'): () => void {
     const disturbance = { zone, answer: how === 'fails' ? null : this.#records() };
     this.#disturbances.add(disturbance);
@@ -137,7 +140,7 @@ export class Discovery {
     if (this.#setting.source === 'folder') return this.#equipInFolder(instance, process);
     const address = addressOf(instance);
     const inner = this.#world.network.transport(process, `ws://${address}`);
-    // The worst cluster IP has session affinity, and leads each peer to itself.
+    // Model the worst case for a cluster IP: session affinity routes each peer to itself.
     const dial: Transport['dial'] = (url) => inner.dial(url.replace(clusterAddress, address));
     const { pod } = instance;
     pod?.start(process.wall());
@@ -168,7 +171,7 @@ export class Discovery {
     return { transport: folder.transportOf(process, file, inner), discovery, runDirectory };
   }
 
-  /** Gives a process an answer, a moment later. `null` is a failure. */
+  /** Delivers a response to a process after a short delay. Rejects if `answer` is `null`. */
   #deliver<Answer>(actor: Actor, answer: Answer | null): Promise<Answer> {
     const isApi = this.#setting.source === 'kubernetes';
     const why = isApi ? 'the API server is not responding' : 'getaddrinfo EAI_AGAIN';
@@ -178,7 +181,7 @@ export class Discovery {
     });
   }
 
-  /** The addresses that an instance receives; `null` in an outage. */
+  /** Returns the response that an instance receives, or `null` during an outage. */
   #answer({ zone }: Instance): SourceAnswer | null {
     const faults = [...this.#disturbances].filter((each) => (each.zone ?? zone) === zone);
     const fault = faults.find(({ answer }) => answer === null) ?? faults[0];
@@ -198,7 +201,7 @@ export class Discovery {
     if (source === 'folder') return { list: [...this.#files.keys()] };
     if (source === 'cluster-ip') return { list: [clusterAddress] };
     const all = [...this.#listed];
-    // Each reader makes its own list from the pods.
+    // Each peer derives its own address list from the pods.
     if (source === 'kubernetes')
       return { list: [], pods: all.flatMap((it) => it.pod?.shown ?? []) };
     return { list: this.#chance.shuffled(all).slice(0, recordsMax).map(addressOf) };

@@ -4,23 +4,23 @@ import type { Storage } from '../../peer/runtime/runtime.ts';
 import type { Kernel } from './kernel.ts';
 import type { Actor } from './schedule.ts';
 
-/** How long a write takes. */
+/** Duration of a read or write. */
 const writeUs = 500;
 
 export class Disk {
   readonly #kernel: Kernel;
   #bytes: Uint8Array | undefined;
   #writing: Uint8Array | undefined;
-  /** By how much writes are slower than usual, in microseconds. */
+  /** Extra delay for each read and write, in microseconds. */
   extraUs = 0;
-  /** The error message of each write; `null` if writes succeed. */
+  /** The error message with which every write fails, or `null` if writes succeed. */
   fault: string | null = null;
 
   constructor(kernel: Kernel) {
     this.#kernel = kernel;
   }
 
-  /** Ends a write in progress at a crash. The write is kept if `keepsLast` is true. */
+  /** Interrupts the write in progress, if any. The write is kept if `keepsLast` is true. */
   crash(keepsLast: boolean): void {
     if (this.#writing !== undefined && keepsLast) this.#bytes = this.#writing;
     this.#writing = undefined;
@@ -31,7 +31,7 @@ export class Disk {
     this.#writing = undefined;
   }
 
-  /** The disk as one process sees it. */
+  /** Returns the `Storage` through which one process accesses this disk. */
   storageOf(actor: Actor): Storage {
     return {
       load: () => this.#later(actor, 'load', () => this.#bytes && Uint8Array.from(this.#bytes)),

@@ -1,8 +1,8 @@
-/** Runs all microtasks. This is the simulator's only wait for the real event loop. */
+/** Drains the microtask queue. This is the simulator's only wait for the real event loop. */
 
 import { nodeTimers } from '../../peer/runtime/node-timers.ts';
 
-/** Resolves in another turn of the event loop, when the microtasks of this one are done. */
+/** Resolves in a later event loop turn, after all pending microtasks have run. */
 export function microtasks(): Promise<void> {
   return new Promise((resolve) => {
     nodeTimers.setImmediate(resolve);

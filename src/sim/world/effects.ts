@@ -1,4 +1,7 @@
-/** Counts the effects of faults. A cut that meets no message has no effect. */
+/**
+ * Counts the effects that faults actually have. For example, cutting a link has no effect if no
+ * message is sent on it.
+ */
 
 /** A kind of effect, e.g. `messages lost`. */
 export type Effect =
@@ -39,7 +42,7 @@ export class Effects {
     return this.#counts.get(effect) ?? 0;
   }
 
-  /** Sorted by name. */
+  /** Returns all counts, sorted by effect name. */
   all(): Readonly<Record<string, number>> {
     return Object.fromEntries([...this.#counts].sort(([one], [other]) => (one < other ? -1 : 1)));
   }

@@ -1,15 +1,18 @@
-/** A simulated folder of socket files on Linux (rules 13.13, 13.16). */
+/** Simulates a discovery directory of socket files on Linux (rules 13.13 and 13.16). */
 
 import type { Transport } from '../../peer/runtime/transport.ts';
 import type { Kernel } from './kernel.ts';
 import type { Actor } from './schedule.ts';
 
-/** The folder as one process sees it. The file of a killed process stays, and refuses. */
+/**
+ * One process's view of the discovery directory. A killed process leaves its socket file behind,
+ * and that file refuses connections.
+ */
 export class Folder {
-  /** The process that has listened on each file. All processes share this map. */
+  /** The process that listens or listened on each file. All processes share this map. */
   readonly #files: Map<string, Actor>;
   readonly #kernel: Kernel;
-  /** When each file first refused this process. */
+  /** When each file first refused a connection from this process. */
   readonly #refusedUs = new Map<string, number>();
 
   constructor(files: Map<string, Actor>, kernel: Kernel) {
@@ -21,7 +24,7 @@ export class Folder {
     return this.#refusedUs.has(file);
   }
 
-  /** Whether a dial finds this file without a listener. */
+  /** Returns whether this file has lost its listener, and records the first such refusal. */
   refuses(file: string): boolean {
     if (this.#files.get(file)?.isAlive !== false) return false;
     if (!this.hasRefused(file)) this.#refusedUs.set(file, this.#kernel.nowUs);
@@ -34,7 +37,7 @@ export class Folder {
     }
   }
 
-  /** A transport that has this file while it listens. */
+  /** Wraps a transport so that its socket file is in the directory while it listens. */
   transportOf(process: Actor, file: string, inner: Transport): Transport {
     return {
       listen: async (onConnection) => {

@@ -1,4 +1,4 @@
-/** One node of the mesh: its machine, its process, and the real `MeshPeer` in it. */
+/** Simulates one node of the mesh: a machine whose process runs a real `MeshPeer`. */
 
 import type { PeerOptions } from '../../peer/api/options.ts';
 import type { Peer } from '../../peer/api/peer.ts';
@@ -30,15 +30,18 @@ export interface HostSetup {
   readonly clock: ClockSetting;
   /** Whether the peer keeps a state file. */
   readonly hasDisk: boolean;
-  /** Whether no process returns under its id. Its options are then no wish (section 16). */
+  /**
+   * Whether no process ever restarts under the same id. If so, the peer's options do not define a
+   * desired configuration (protocol section 16).
+   */
   readonly hasUniqueIds?: boolean;
-  /** The monotonic clock at true time 0, in microseconds. The default is random. */
+  /** The monotonic clock's value at true time 0, in microseconds. The default is random. */
   readonly startUs?: number;
-  /** Set if the peer has the option `discover`. */
+  /** The discovery instance, if the peer has the `discover` option. */
   readonly instance?: Instance | undefined;
 }
 
-/** What a host needs of its world. */
+/** The parts of the simulated world that a host uses. */
 interface HostWorld {
   readonly kernel: Kernel;
   readonly network: Network;
@@ -49,7 +52,7 @@ interface HostWorld {
   onEnd(host: Host, core: WatchedCore, end: CoreEnd): void;
   onAsk(name: string, isRefused: boolean): Promise<never> | undefined;
   onKilled(host: Host): void;
-  /** A peer has closed by itself. */
+  /** Called when a peer has closed because of an error. */
   onFailure(host: Host, error: unknown): void;
 }
 
@@ -63,12 +66,12 @@ export interface Kill {
   readonly disk: 'last write kept' | 'last write lost' | 'wiped';
 }
 
-/** Where the peer on a machine listens. */
+/** Returns the URL at which a machine's peer listens. */
 export function urlOf(machine: string, port = 7400): string {
   return `ws://${machine}:${port}`;
 }
 
-/** The name of the node in the id of a peer. With `discover`, an id is `CHANCE.NODE.START`. */
+/** Returns the node name in a peer id. With `discover`, an id is `RANDOM.NODE.START_COUNT`. */
 export function nodeOfPeer(id: string): string {
   return id.split('.')[1] ?? id;
 }
@@ -80,22 +83,22 @@ export class Host {
   readonly instance: Instance | null;
   /** The peer options for the next start. */
   options: PeerOptions;
-  /** Whether its process never starts again. */
+  /** Whether this host's process will never start again. */
   isGone = false;
   /** Called with each peer that has started on this host. */
   onStarted: (peer: Peer) => void = () => {};
-  /** Aborts the signals of its programs. Returns whether any was not yet aborted. */
+  /** Aborts the signals of this host's programs. Returns whether any was not yet aborted. */
   abortPrograms: () => boolean = () => false;
-  /** Called when its instance is removed for good, so that its faults end. */
+  /** Called when this host's instance is permanently removed, so that its faults can end. */
   onRemoved: () => void = () => {};
-  /** Called with each error of the application that the peer has caught. */
+  /** Called with each application error that the peer has caught. */
   onCaught: StepWatcher['onCaught'];
   readonly #world: HostWorld;
   readonly #hasUniqueIds: boolean;
   #process: Process;
   #peer: MeshPeer | null = null;
   #core: WatchedCore | null = null;
-  /** The last process that has opened its peer. */
+  /** The latest process that has opened its peer. */
   #started: Process | null = null;
   #stopping: Process | null = null;
   #starts = 0;
@@ -123,7 +126,7 @@ export class Host {
     return this.#process;
   }
 
-  /** The peer that runs here; `null` while there is none. */
+  /** The running peer, or `null` if there is none. */
   get peer(): Peer | null {
     return this.#peer;
   }
@@ -132,17 +135,17 @@ export class Host {
     return this.#peer !== null;
   }
 
-  /** Whether the process has opened its peer, and lives. A program may have closed that peer. */
+  /** Whether the process has opened its peer and is alive. A program may have closed that peer. */
   get isRunning(): boolean {
     return this.#started?.isAlive === true;
   }
 
-  /** Whether the stop of its process has begun. */
+  /** Whether the current process has begun a graceful shutdown. */
   get isStopping(): boolean {
     return this.#stopping === this.#process;
   }
 
-  /** The core of the peer; `null` while there is none. */
+  /** The running peer's core, or `null` if there is none. */
   get core(): WatchedCore | null {
     return this.#peer === null ? null : this.#core;
   }
@@ -174,7 +177,7 @@ export class Host {
     if (this.#process !== process || !process.isAlive) return await new Promise(() => {});
     this.#peer = peer;
     this.#started = process;
-    // A warning may reach the application without a step of the core.
+    // A warning may reach the application without a core step.
     peer.on('warning', () => this.#world.kernel.noteMicrotasks());
     peer.on('close', (error) => {
       if (!process.isAlive) return;
@@ -185,7 +188,7 @@ export class Host {
     return peer;
   }
 
-  /** Ends the process without notice, like `kill -9` or a power failure. */
+  /** Kills the process without warning, like `kill -9` or a power failure. */
   kill({ network, disk }: Kill): void {
     if (!this.#process.isAlive) return;
     this.#world.effects.count('processes killed');
@@ -198,12 +201,12 @@ export class Host {
     this.#world.network.died(this.#process, network);
   }
 
-  /** Aborts the programs, closes the peer after `turn`, and ends the process. */
+  /** Shuts down gracefully: aborts the programs, awaits `turn`, closes the peer, and exits. */
   async stop(drainMs = 0, turn?: () => Promise<void>): Promise<void> {
     const { process } = this;
     this.#stopping = process;
     this.#world.kernel.noteMicrotasks();
-    // The programs react before the peer closes.
+    // Let the programs react to the abort before the peer closes.
     if (turn !== undefined) {
       this.abortPrograms();
       await turn();

@@ -1,27 +1,28 @@
 /**
- * The event loop of a simulated world. It finishes the turn of one task before it takes the next:
+ * The simulator's event loop. It completes one task's turn before it takes the next task:
  *
- *     take ──▶ run ──▶ microtasks, if any were caused ──▶ ends of turns ──▶ after ──▶ take …
- *                          ▲                                  │
- *                          └──────────────────────────────────┘
+ *     take ──▶ run ──▶ microtasks, if any ──▶ end-of-turn callbacks ──▶ afterTurn ──▶ take …
+ *                          ▲                          │
+ *                          └──────────────────────────┘
  *
- * True time is a whole number of microseconds; it jumps to the next task, and passes no other way.
+ * "True time" is the simulation's reference clock, an integer number of microseconds. It advances
+ * only by jumping to the next task.
  */
 
 import { microtasks } from './drain.ts';
 import { RollingHash } from './rolling-hash.ts';
 import { type Actor, type EventKind, Schedule, type Scheduled, type Task } from './schedule.ts';
 
-/** How many of the latest tasks are kept for the report of a failure. */
+/** Number of recent tasks that are kept for failure reports. */
 const recentMax = 1_024;
 
-/** The number of tasks between two saved hashes. They locate the difference of two runs. */
+/** Number of tasks between hash checkpoints, which locate where two runs diverge. */
 export const checkpointTasks = 1_000;
 
-/** A run with more tasks counts as endless. */
+/** Maximum number of tasks in a run. A longer run is assumed never to finish. */
 export const tasksMax: number = 20_000_000;
 
-/** No burst has this many tasks at one instant, so it is an endless loop. */
+/** Maximum number of tasks at one instant. No burst is this large, so more is an infinite loop. */
 export const tasksAtOnceMax: number = 1_000_000;
 
 interface TurnEnd {
@@ -29,16 +30,16 @@ interface TurnEnd {
   callback(): void;
 }
 
-/** Why a run cannot go on. */
+/** The reason why a run cannot continue. */
 export type Halt = 'time-limit' | 'task-limit' | 'standstill' | 'nothing-left';
 
 export class Kernel {
-  /** True time. */
+  /** The current true time. */
   nowUs = 0;
-  /** How many tasks have happened. */
+  /** Number of tasks that have run. */
   taskCount = 0;
   readonly hash: RollingHash = new RollingHash();
-  /** The hash after each thousand tasks. */
+  /** The hash after every `checkpointTasks` tasks. */
   readonly checkpoints: string[] = [];
   /** Called when a turn is over, before the next task. */
   afterTurn: () => void = () => {};
@@ -46,12 +47,12 @@ export class Kernel {
   onTask: ((task: Task, count: number) => void) | null = null;
   readonly #schedule = new Schedule();
   readonly #recent: Task[] = [];
-  /** How many tasks had happened when the present instant began. */
+  /** The value of `taskCount` when true time last advanced. */
   #tasksBefore = 0;
   #turnEnds: TurnEnd[] = [];
   #hasMicrotasks = false;
 
-  /** Schedules a task. If its time has passed, it runs after the present task. */
+  /** Schedules a task. If its time has passed, it runs after the current task. */
   add(task: Task): Scheduled {
     return this.#schedule.add(task);
   }
@@ -62,12 +63,12 @@ export class Kernel {
     return this.#schedule.add({ atUs: this.nowUs + delayUs, kind, actor, detail, run });
   }
 
-  /** Calls back when the present turn, microtasks included, is done. */
+  /** Calls `callback` when the current turn, including its microtasks, is complete. */
   atEndOfTurn(actor: Actor, callback: () => void): void {
     this.#turnEnds.push({ actor, callback });
   }
 
-  /** A promise may have been settled: microtasks run before anything else happens. */
+  /** Notes that a promise may have settled, so that microtasks run before anything else. */
   noteMicrotasks(): void {
     this.#hasMicrotasks = true;
   }
@@ -101,7 +102,7 @@ export class Kernel {
     }
   }
 
-  /** Runs a task now, unless its process has ended or its machine is paused or busy. */
+  /** Runs a task now, unless its process has exited or its machine is paused or busy. */
   perform(task: Task): void {
     const { actor } = task;
     if (actor !== null && !(actor.isAlive && actor.admits(task))) return;
@@ -111,7 +112,7 @@ export class Kernel {
     actor?.ran();
   }
 
-  /** The latest tasks that have happened, in order. */
+  /** Returns the most recent tasks, oldest first. */
   recent(): readonly Task[] {
     const cut = this.taskCount % recentMax;
     return [...this.#recent.slice(cut), ...this.#recent.slice(0, cut)];

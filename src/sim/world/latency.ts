@@ -1,4 +1,7 @@
-/** Distributions of message delays. They avoid `Math.log`, which may differ between machines. */
+/**
+ * Defines message delay distributions. They avoid `Math.log`, whose results may differ between
+ * machines.
+ */
 
 /** The distribution of one-way network delays. All values are in microseconds. */
 export type Latency =
@@ -14,23 +17,23 @@ export type Latency =
   /** Most messages take `usualUs`, but one in a thousand takes `rareUs`. */
   | { readonly kind: 'bimodal'; readonly usualUs: number; readonly rareUs: number };
 
-/** Networks by name. */
+/** Latency presets for typical networks. */
 export const latencies: Readonly<
   Record<'loopback' | 'local' | 'region' | 'world' | 'jittery', Latency>
 > = Object.freeze({
   /** One machine. */
   loopback: { kind: 'constant', us: 50 },
-  /** One data centre. */
+  /** One data center. */
   local: { kind: 'exponential', leastUs: 200, meanUs: 100 },
-  /** Data centres of one region. */
+  /** Data centers in one region. */
   region: { kind: 'log-normal', medianUs: 1_500 },
-  /** Continents apart. */
+  /** Data centers on different continents. */
   world: { kind: 'uniform', leastUs: 40_000, mostUs: 120_000 },
   /** A fast network with rare, very long delays. */
   jittery: { kind: 'bimodal', usualUs: 500, rareUs: 200_000 },
 });
 
-/** The delay that a draw of 32 bits gives, in whole microseconds. */
+/** Maps a random 32-bit value to a delay, in whole microseconds. */
 export function delayUs(latency: Latency, draw: number): number {
   switch (latency.kind) {
     case 'constant':
@@ -48,34 +51,37 @@ export function delayUs(latency: Latency, draw: number): number {
   }
 }
 
-/** A whole number below `bound`, from a draw. */
+/** Maps a random 32-bit value to an integer below `bound`. */
 function scaled(draw: number, bound: number): number {
   return Math.floor((draw / 0x1_0000_0000) * bound);
 }
 
-/** −log2 of the draw as a fraction of 2^32, in 65,536ths, linear between powers of two. */
+/** Returns −log2(draw / 2^32) in units of 1/65,536, linear between powers of two. */
 function halvings(draw: number): number {
   const zeros = Math.clz32(draw);
   const mantissa = zeros >= 31 ? 0 : ((draw << (zeros + 1)) >>> 16) & 0xffff;
   return (zeros + 1) * 65_536 - mantissa;
 }
 
-/** Nearly normal with deviation 65,536: four bytes of the draw added up (central limit). */
+/**
+ * Returns an approximately normal value with a standard deviation of 65,536, by summing the four
+ * bytes of `draw` (central limit theorem).
+ */
 function normal(draw: number): number {
   const sum = (draw & 0xff) + ((draw >>> 8) & 0xff) + ((draw >>> 16) & 0xff) + (draw >>> 24);
   return Math.floor(((sum - 510) * 65_536) / 148);
 }
 
-/** `us` times 2 to the `exponent` in 65,536ths, linear between powers of two. */
+/** Returns `us` × 2^(`exponent` / 65,536), interpolating linearly between powers of two. */
 function doubled(us: number, exponent: number): number {
   const whole = Math.floor(exponent / 65_536);
   const rest = exponent - whole * 65_536;
   return Math.max(1, Math.floor(us * 2 ** whole * (1 + rest / 65_536)));
 }
 
-/** The longest delay of a message. */
+/** Returns the longest possible message delay. */
 export function slowestMs(latency: Latency): number {
-  // A draw of nearly 0 is the slowest exponential one, and nearly 2^32 the slowest of the others.
+  // An exponential delay is longest for a draw near 0, and a uniform or log-normal one near 2^32.
   const draws = [0, 0x0010_0000, 0xffff_ffff];
   return Math.max(...draws.map((draw) => delayUs(latency, draw))) / 1_000;
 }

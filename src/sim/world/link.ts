@@ -1,28 +1,29 @@
 /**
- * One direction between two machines. It delays, holds or damages messages. The fate of a message
- * is drawn from its index, so it does not depend on the fate of other messages.
+ * Simulates one direction of the network between two machines. A link delays, holds or damages
+ * messages. Each message's delay and fault are derived from its index, so they do not depend on
+ * what happens to other messages.
  */
 
 import { parseFrame } from '../../peer/codec/frame-codec.ts';
 import { delayUs, type Latency } from './latency.ts';
 import { draw } from './random.ts';
 
-/** The connection that something belongs to. */
+/** The connection that a parcel belongs to. */
 export interface ParcelWire {
-  /** The machine that dialled. */
+  /** The machine that dialed. */
   readonly dialler: string;
-  /** Whether a program, rather than a peer, reads what arrives. */
+  /** Whether the connection is between programs rather than peers. */
   readonly isProgram: boolean;
 }
 
-/** An item that waits on a held link. */
+/** A unit of traffic that can wait on a held link. */
 export interface Parcel {
-  /** A message, the notice that an end has closed, a dial, or the answer to a dial. */
+  /** A message, a close notification, a dial, or the reply to a dial. */
   readonly kind: 'message' | 'end' | 'dial' | 'answer';
   readonly wire: ParcelWire;
   /** The bytes of a message; `null` for the other kinds. */
   readonly bytes: Uint8Array | null;
-  /** Whether the receiver is gone, so that delivery would have no effect. */
+  /** Returns whether the parcel is lost or its receiver is gone, so delivery has no effect. */
   isMoot(): boolean;
 }
 
@@ -43,10 +44,10 @@ export type Mishap =
   | 'oversized'
   | 'replayed';
 
-/** The probability of each mishap for a message, in millionths. */
+/** The probability of each message fault, in parts per million. */
 export type Hostility = Readonly<Partial<Record<Mishap, number>>>;
 
-/** Changes the bytes of each message, or loses it with `null`. Only scripted scenarios use it. */
+/** Rewrites a message, or returns `null` to drop it. Only scripted scenarios use a tap. */
 export type Tap = (bytes: Uint8Array) => Uint8Array | null;
 
 interface Waiting {
@@ -60,13 +61,13 @@ export class Link {
   latency: Latency;
   /** The factor by which each delay is multiplied. */
   slowness = 1;
-  /** Added to each delay, in microseconds. */
+  /** Extra delay for each message, in microseconds. */
   extraUs = 0;
   hostility: Hostility | null = null;
   tap: Tap | null = null;
   readonly #key: number;
   #waiting: Waiting[] = [];
-  /** With manual delivery: tests whether a parcel passes without a call of `take`. */
+  /** During manual delivery, a predicate for the parcels that pass without a call to `take`. */
   #passesBy: ((parcel: Parcel) => boolean) | null = null;
   #index = 0;
   #holds = 0;
@@ -97,23 +98,23 @@ export class Link {
     this.#flush();
   }
 
-  /** Begins manual delivery: holds each parcel that fails `passesBy`. Delivery takes no time. */
+  /** Starts manual delivery, which has no latency. Holds each parcel that `passesBy` rejects. */
   holdEach(passesBy: (parcel: Parcel) => boolean): void {
     this.#passesBy = passesBy;
   }
 
-  /** Ends manual delivery, if it began with this `passesBy`. Each `hold` stays. */
+  /** Ends manual delivery if it started with this `passesBy`. Calls to `hold` stay in effect. */
   releaseEach(passesBy: (parcel: Parcel) => boolean): void {
     if (this.#passesBy === passesBy) this.#passesBy = null;
     this.#flush();
   }
 
-  /** The held parcels, oldest first. Calls to outside services have no parcel. */
+  /** The held parcels, oldest first. Calls to external services have no parcel. */
   get parcels(): readonly Parcel[] {
     return this.#waiting.flatMap(({ parcel }) => parcel ?? []);
   }
 
-  /** Lets one of `parcels` through, or loses it. */
+  /** Delivers or drops one of the held `parcels`. */
   take(parcel: Parcel, how: 'pass' | 'lose'): void {
     const found = this.#waiting.find((each) => each.parcel === parcel);
     if (found === undefined) return;
@@ -138,7 +139,7 @@ export class Link {
     else this.#waiting.push({ parcel, pass });
   }
 
-  /** The index of the next message. */
+  /** Allocates the index for the next message. */
   next(): number {
     this.#index += 1;
     return this.#index;
@@ -150,7 +151,7 @@ export class Link {
     return Math.floor(usual * this.slowness) + this.extraUs;
   }
 
-  /** The mishap of the message with this index; `null` if it has none. */
+  /** Returns the fault that affects the message with this index, or `null` if there is none. */
   mishap(index: number): Mishap | null {
     if (this.hostility === null) return null;
     let rest = draw(this.#key ^ 0x5bd1e995, index) % 1_000_000;
@@ -161,12 +162,12 @@ export class Link {
     return null;
   }
 
-  /** A whole number below `bound` for this message, independent of its delay and mishap. */
+  /** Returns a random integer below `bound` for a message, independent of its delay and fault. */
   choice(index: number, bound: number): number {
     return draw(this.#key ^ 0x27d4eb2f, index) % bound;
   }
 
-  /** Ends all faults of this link. Its latency stays. */
+  /** Clears all faults on this link. The base latency is unchanged. */
   heal(): void {
     this.slowness = 1;
     this.extraUs = 0;
@@ -191,7 +192,7 @@ export class Link {
     }
   }
 
-  /** Whether a parcel passes `#passesBy`, and no parcel of its connection waits before it. */
+  /** Returns whether `#passesBy` accepts a parcel, and none is ahead of it on its connection. */
   #isFree(parcel: Parcel): boolean {
     if (this.#holds > 0) return false;
     if (this.#passesBy?.(parcel) !== true) return false;

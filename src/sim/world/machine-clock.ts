@@ -1,6 +1,6 @@
 /**
- * The two clocks of a machine, as functions of true time. The monotonic clock has its own rate, and
- * stops while the machine is suspended. The wall clock can jump.
+ * Simulates a machine's two clocks as functions of true time. The monotonic clock has its own rate,
+ * and stops while the machine is suspended. The wall clock can jump.
  */
 
 import type { Stream } from './random.ts';
@@ -13,15 +13,15 @@ export interface ClockSetting {
   readonly driftPpm: number;
 }
 
-/** Where true time 0 lies: 2026-01-01T00:00Z, in milliseconds since 1970. */
+/** The wall time at true time 0: 2026-01-01T00:00Z, in milliseconds since the Unix epoch. */
 export const wallAtZeroMs = 1_767_225_600_000;
 
 export class MachineClock {
-  /** What the monotonic clock showed, in microseconds, at `#sinceUs` of true time. */
+  /** The monotonic clock's value at true time `#sinceUs`, in microseconds. */
   #shownUs: number;
   #sinceUs = 0;
   #driftPpm: number;
-  /** The causes of the freezes that have not ended. */
+  /** The causes of the active freezes. */
   readonly #freezes = new Set<object>();
   #offsetUs: number;
 
@@ -31,14 +31,14 @@ export class MachineClock {
     this.#offsetUs = offsetMs * 1_000;
   }
 
-  /** The monotonic clock in microseconds. The value may have a fraction. */
+  /** Returns the monotonic time in microseconds. The value may be fractional. */
   monotonicUs(trueUs: number): number {
     if (this.isFrozen) return this.#shownUs;
     const elapsedUs = trueUs - this.#sinceUs;
     return this.#shownUs + elapsedUs + Math.floor((elapsedUs * this.#driftPpm) / 1_000_000);
   }
 
-  /** Milliseconds since 1970. */
+  /** Returns the wall time, in milliseconds since the Unix epoch. */
   wallMs(trueUs: number): number {
     return wallAtZeroMs + (trueUs + this.#offsetUs) / 1_000;
   }
@@ -48,7 +48,10 @@ export class MachineClock {
     return this.#freezes.size > 0;
   }
 
-  /** The true time at which the monotonic clock will show `monotonicUs`, if nothing changes. */
+  /**
+   * Returns the true time at which the monotonic clock will reach `monotonicUs`, if its rate does
+   * not change.
+   */
   trueUsOf(monotonicUs: number, trueUs: number): number {
     const leftUs = monotonicUs - this.monotonicUs(trueUs);
     const stretched = (leftUs * 1_000_000) / (1_000_000 + this.#driftPpm);
@@ -83,15 +86,15 @@ export class MachineClock {
   }
 }
 
-/** The greatest error of the clocks of a preset, in either direction. */
+/** The maximum clock errors of a preset, in either direction. */
 export interface ClockSpread {
-  /** The error of the wall clock, in milliseconds. */
+  /** Maximum wall clock offset, in milliseconds. */
   readonly offsetMs: number;
-  /** The error of the monotonic clock's rate, in millionths. */
+  /** Maximum monotonic clock drift, in parts per million. */
   readonly driftPpm: number;
 }
 
-/** The presets for the clocks at the start of a run. */
+/** Presets for the clocks at the start of a run. */
 export const clockPresets: Readonly<
   Record<'exact' | 'NTP ±50 ms' | 'drift ±500 ppm', ClockSpread>
 > = Object.freeze({
@@ -100,10 +103,10 @@ export const clockPresets: Readonly<
   'drift ±500 ppm': { offsetMs: 0, driftPpm: 500 },
 });
 
-/** Two clocks with this drift in opposite directions stay within the 1 % that peers assume. */
+/** Maximum drift at which two clocks that drift apart stay within the 1% that peers assume. */
 export const driftPpmMax = 4_900;
 
-/** Draws a clock setting within a spread. */
+/** Returns a random clock setting within the given spread. */
 export function drawClock({ offsetMs, driftPpm }: ClockSpread, chance: Stream): ClockSetting {
   return {
     offsetMs: chance.between(-offsetMs, offsetMs),

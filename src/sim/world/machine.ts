@@ -1,20 +1,20 @@
-/** One machine. While it is paused or busy, its tasks queue up, and then run in order. */
+/** Simulates one machine. While it is paused or busy, its tasks queue up to run in order later. */
 
 import type { Kernel } from './kernel.ts';
 import { type ClockSetting, MachineClock } from './machine-clock.ts';
 import type { Task } from './schedule.ts';
 
 export class Machine {
-  /** The name is unique, unlike the id of a peer. */
+  /** The machine's name. Unlike a peer id, it is unique. */
   readonly name: string;
   readonly clock: MachineClock;
-  /** How long each turn keeps the processor busy, in microseconds. */
+  /** CPU time that each turn takes, in microseconds. */
   turnCostUs = 0;
   readonly #kernel: Kernel;
   readonly #line: Task[] = [];
   /** The queued timers that have already moved to the end of the queue once. */
   readonly #passed = new Set<Task>();
-  /** The causes of the pauses that have not ended. */
+  /** The causes of the active pauses. */
   readonly #pauses = new Set<object>();
   readonly #unsent: (() => void)[] = [];
   #busyUntilUs = 0;
@@ -30,7 +30,7 @@ export class Machine {
     return this.#pauses.size > 0;
   }
 
-  /** Whether the machine runs tasks at once: it is not paused or slow, and has no queue. */
+  /** Whether the machine runs tasks immediately: it is not paused or slow, and has no queue. */
   get isPrompt(): boolean {
     return !this.isPaused && this.turnCostUs === 0 && this.#line.length === 0;
   }
@@ -43,7 +43,7 @@ export class Machine {
     return this.clock.wallMs(this.#kernel.nowUs);
   }
 
-  /** No task runs on this machine until each pause has ended. */
+  /** Pauses the machine. No task runs on it until every pause has ended. */
   pause(cause: object = this): void {
     this.#pauses.add(cause);
   }
@@ -56,7 +56,10 @@ export class Machine {
     this.#resumeLater();
   }
 
-  /** A scenario can call into a paused process, as `stop()` does. Its output waits here. */
+  /**
+   * Calls `send` now, or when the machine resumes. A scenario can call into a paused process, as
+   * `stop()` does, and the resulting output must wait.
+   */
   whenAwake(send: () => void): void {
     if (this.isPaused) this.#unsent.push(send);
     else send();
@@ -95,7 +98,7 @@ export class Machine {
     this.#kernel.add({ atUs, kind: 'resume', actor: null, detail, run });
   }
 
-  /** Takes the next task. As in Node's runtime, a timer fires after the input that had arrived. */
+  /** Dequeues the next task. As in the Node runtime, a timer fires after any pending input. */
   #takeNext(): Task | undefined {
     for (let next = this.#line.shift(); next !== undefined; next = this.#line.shift()) {
       const isDue = next.kind !== 'timer' || this.#line.length === 0;

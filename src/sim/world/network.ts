@@ -1,6 +1,6 @@
 /**
- * The links and connections between the machines. A dial and its answer both take time. So two
- * peers may dial each other at once, and one end may open before the other.
+ * Simulates the links and connections between machines. Both a dial and its reply take time, so two
+ * peers may dial each other concurrently, and one end may open before the other.
  */
 
 import type { Connection, Listener, Transport } from '../../peer/runtime/transport.ts';
@@ -12,7 +12,7 @@ import { Link, type Parcel } from './link.ts';
 import { keyOf } from './random.ts';
 import { type Actor, whenAwake } from './schedule.ts';
 
-/** How many messages of each direction are remembered to be replayed, on a hostile network. */
+/** Maximum number of messages per link that are kept for `replayed` faults. */
 const rememberedMax = 64;
 
 /** How a crash appears to other nodes. See the `network` option in `SimCrashOptions`. */
@@ -45,24 +45,25 @@ interface NetworkSetup {
 export class Network {
   /** Called with each new link. */
   readonly onLink: Set<(link: Link) => void> = new Set();
-  /** Called with each process that has ended. */
+  /** Called with each process that has exited or crashed. */
   onDied: (process: Actor, how: Death) => void = () => {};
   /**
-   * As over TLS, no call sends its frame at once. So a scenario can act before the frame leaves.
+   * Whether connections behave as with TLS, where a call does not send its frame immediately. This
+   * lets a scenario act before the frame is sent.
    */
   isTls = true;
   readonly #setup: NetworkSetup;
   readonly #links = new Map<string, Link>();
   readonly #listeners = new Map<string, Listening>();
   readonly #pairs = new Set<Pair>();
-  /** The dials that have neither reached a listener nor ended. */
+  /** The dials that have neither reached a listener nor closed. */
   readonly #dialling = new Set<End>();
   readonly #remembered = new Map<Link, Map<number, Uint8Array>>();
-  /** Machines that do not answer, not even to refuse a connection. */
+  /** Unresponsive machines, which do not even refuse connections. */
   readonly #dark = new Set<string>();
-  /** The machine behind each address of discovery. */
+  /** The machine at each address that discovery has assigned. */
   readonly #routes = new Map<string, string>();
-  /** The address from which the peer of such a machine dials. */
+  /** The source address of each routed machine's peer, for its outgoing connections. */
   readonly #origins = new Map<string, string>();
   #ports = 40_000;
 
@@ -70,7 +71,7 @@ export class Network {
     this.#setup = setup;
   }
 
-  /** The direction from one machine to another. */
+  /** Returns the link from one machine to another, creating it if necessary. */
   link(from: string, to: string): Link {
     const name = `${from}→${to}`;
     const known = this.#links.get(name);
@@ -82,7 +83,7 @@ export class Network {
     return link;
   }
 
-  /** From now on, a dial of this host name goes to this machine. */
+  /** Routes all later dials of this host name to this machine. */
   route(hostname: string, machine: string): void {
     this.#routes.set(hostname, machine);
     this.#origins.set(machine, hostname);
@@ -96,12 +97,12 @@ export class Network {
     return this.#dark.has(machine);
   }
 
-  /** All links that have been created so far. */
+  /** Returns all links that have been created so far. */
   links(): Iterable<Link> {
     return this.#links.values();
   }
 
-  /** The transport of a process. It listens at `url`, and dials from the process's machine. */
+  /** Returns a process's transport, which listens at `url` and dials from its machine. */
   transport(actor: Actor, url: string, isProgram = false): Transport {
     return {
       dial: (to) => this.#dial(actor, to, isProgram),
@@ -122,7 +123,7 @@ export class Network {
     return [...this.#pairs].filter(({ dialler }) => dialler.isOpen).length;
   }
 
-  /** The processes whose peers have a working connection with the peer of this process. */
+  /** Returns the processes whose peers have a healthy connection to this process's peer. */
   linkedTo(process: Actor): readonly Actor[] {
     return [...this.#pairs].flatMap(({ dialler, acceptor }) => {
       const [own, other] = dialler.actor === process ? [dialler, acceptor] : [acceptor, dialler];
@@ -130,7 +131,7 @@ export class Network {
     });
   }
 
-  /** How many dials of a process have neither reached a listener nor ended. */
+  /** Returns how many of a process's dials have neither reached a listener nor closed. */
   dialCountOf(process: Actor): number {
     return [...this.#dialling].filter(({ actor }) => actor === process).length;
   }
@@ -152,7 +153,10 @@ export class Network {
     }
   }
 
-  /** Makes the connections between two machines silent. Only the machine `notified` notices. */
+  /**
+   * Makes the connections between two machines half-open. Only the machine `notified` sees them
+   * close.
+   */
   halfOpen(one: string, other: string, notified: string | null): void {
     for (const pair of this.#between(one, other)) {
       for (const end of [pair.dialler, pair.acceptor]) {
@@ -165,7 +169,7 @@ export class Network {
     }
   }
 
-  /** Closes the sockets of an ended process. With `silent`, its machine is off until `relight`. */
+  /** Closes a dead process's sockets. With `silent`, its machine stays off until `relight`. */
   died(actor: Actor, how: Death): void {
     this.onDied(actor, how);
     for (const [url, listening] of [...this.#listeners]) {
@@ -185,7 +189,7 @@ export class Network {
 
   relight(machine: string): void {
     this.#dark.delete(machine);
-    // The machine answers its old connections with a reset.
+    // The restarted machine resets its old connections.
     for (const { dialler, acceptor } of [...this.#pairs]) {
       const [mine, theirs] =
         dialler.actor.name === machine ? [dialler, acceptor] : [acceptor, dialler];
@@ -217,7 +221,7 @@ export class Network {
     return end;
   }
 
-  /** The dial has reached the other machine. */
+  /** Handles a dial that has reached the target machine. */
   #arrive({ from, url, there, back }: Dial, end: End, wire: Wire): void {
     const { kernel, effects } = this.#setup;
     if (end.isGone) return;

@@ -1,6 +1,7 @@
 /**
- * The pods of a simulated Kubernetes. A status shows a container as it was at an event. It reaches
- * the API late, but after all earlier statuses of its pod (rule 13.19). No pod has a probe.
+ * Simulates a Kubernetes pod. Each status is a snapshot of the container when it started or
+ * stopped. It reaches the API after a delay, but always after the pod's earlier statuses
+ * (rule 13.19). Probes are not simulated.
  */
 
 import type { SourceAnswer } from '../../peer/runtime/discovery-source.ts';
@@ -11,14 +12,14 @@ import { wallAtZeroMs } from './machine-clock.ts';
 type Status = Pick<Pod, 'container' | 'startedAt'>;
 
 export class SimPod {
-  /** What the API shows, once it has the `podIP`. */
+  /** The pod as the API reports it, once the `podIP` is known. */
   shown: Pod;
-  /** How late the next status is, in milliseconds. */
+  /** Returns the delay of the next status, in milliseconds. */
   drawLag: () => number;
   readonly #kernel: Kernel;
-  /** The statuses on their way, oldest first. */
+  /** The statuses in transit to the API, oldest first. */
   readonly #sent: { status: Status; sentUs: number; dueUs: number }[] = [];
-  /** Of the latest container, by the wall clock of its node. */
+  /** Start time of the latest container, by its node's wall clock. */
   #startedAt = -Infinity;
   #state: 'new' | 'runs' | 'ended' = 'new';
 
@@ -28,7 +29,7 @@ export class SimPod {
     this.drawLag = drawLag;
   }
 
-  /** Starts a container, unless one runs. Its peer may listen much later. */
+  /** Starts a container, unless one is running. Its peer may start listening much later. */
   start(wall: number): void {
     if (this.#state === 'runs') return;
     this.#startedAt = wall;
@@ -39,18 +40,18 @@ export class SimPod {
     this.#state = 'runs';
   }
 
-  /** @param isReported false if the node has failed, and its kubelet with it */
+  /** Stops the container. `isReported` is false if the node has failed, including its kubelet. */
   stop(isReported: boolean): void {
     this.#state = 'ended';
     if (isReported) this.#send({ container: 'stopped', startedAt: undefined });
   }
 
-  /** The API itself marks a pod as Terminating, so that has no lag. */
+  /** Marks the pod as Terminating. There is no lag, because the API server sets this itself. */
   terminate(graceMs: number): void {
     this.shown = { deletedAt: wallAtZeroMs + this.#kernel.nowUs / 1_000 + graceMs, ...this.shown };
   }
 
-  /** What a list means to the peer in this pod. */
+  /** Converts a pod list into the discovery response for the peer in this pod. */
   read(pods: readonly Pod[], wall: number): SourceAnswer {
     const pod = pods.find(({ name }) => name === this.shown.name);
     return { ...judgePods(pods, { pod, startedAt: this.#startedAt, wall }), pods };
@@ -67,7 +68,8 @@ export class SimPod {
 
   #arrive(): void {
     const status = this.#sent.shift()?.status;
-    // No request lasts that long, and a kubelet repeats only its newest status.
+    // Drop a status that was superseded at least `requestMsMax` ago. No request lasts that long,
+    // and a kubelet retries only its newest status.
     const outdatedUs = this.#kernel.nowUs - (this.#sent[0]?.sentUs ?? Infinity);
     if (outdatedUs < requestMsMax * 1_000) this.shown = { ...this.shown, ...status };
   }

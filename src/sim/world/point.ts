@@ -1,7 +1,7 @@
 /**
- * Named points of the protocol: moments at which a fault is most likely to reveal a bug. A scenario
- * can wait for a host to pass a point. Listeners are called at the end of that host's turn, before
- * any other event.
+ * Detects named protocol points, the moments at which a fault is most likely to reveal a bug. A
+ * scenario can wait for a host to reach a point. Listeners are called at the end of that host's
+ * turn, before any other event.
  */
 
 import type { Frame, Message } from '../../protocol/model/message.ts';
@@ -31,7 +31,7 @@ export type Point =
   | 'link down'
   | 'mark asked';
 
-// A record, so that a message that is missing here does not compile.
+// A `Record` type, so that a missing message type is a compile error.
 export const messageTypes: Readonly<Record<Message['type'], true>> = Object.freeze({
   abort: true,
   chase: true,
@@ -78,8 +78,9 @@ export const pointNames: readonly Point[] = [
 ];
 
 /**
- * The types by which a scenario names the messages of a frame. A voter that has not voted learns of
- * a grant by a committed PREPARE (rule 5.2). After LIVE, that message only repeats a round (3.4).
+ * Returns a frame's message types as scenarios name them. A committed PREPARE also counts as
+ * `commit`, because it announces a grant to a voter that has not voted (rule 5.2). In a frame with
+ * LIVE, it does not count, because it only resends an existing round (rule 3.4).
  */
 export function typesIn({ messages }: Frame): readonly Message['type'][] {
   const isRepeated = messages.some(({ type }) => type === 'live');
@@ -89,7 +90,7 @@ export function typesIn({ messages }: Frame): readonly Message['type'][] {
   });
 }
 
-/** One passing of a point. */
+/** The event of a host reaching a point. */
 export interface Passing {
   readonly point: Point;
   readonly host: Host;
@@ -97,14 +98,14 @@ export interface Passing {
   readonly other: string | null;
 }
 
-/** Receives each passing. The listener is removed when it returns `true`. */
+/** Called whenever a host reaches a point. The listener is removed when it returns `true`. */
 type PointListener = (passing: Passing) => boolean;
 
 export class Points implements WorldListener {
   readonly #listeners = new Set<PointListener>();
   #passed: Passing[] = [];
 
-  /** Calls `listener` with each passing, until it returns `true`. */
+  /** Calls `listener` whenever a host reaches a point, until the listener returns `true`. */
   listen(listener: PointListener): void {
     this.#listeners.add(listener);
   }

@@ -1,4 +1,4 @@
-/** One process, the simulated `Runtime` of a peer. After its death, none of its tasks run. */
+/** Simulates a process, which is its peer's `Runtime`. After it exits, none of its tasks run. */
 
 import type { DiscoverySource } from '../../peer/runtime/discovery-source.ts';
 import type {
@@ -28,7 +28,7 @@ interface ProcessSetup {
 }
 
 interface PendingTimer {
-  /** When it is due, by the machine's monotonic clock. */
+  /** Due time, by the machine's monotonic clock. */
   readonly dueUs: number;
   readonly kind: 'timer' | 'sleep';
   readonly callback: () => void;
@@ -44,7 +44,7 @@ export class Process implements Runtime, Actor {
   readonly watcher: StepWatcher;
   readonly hasUniqueIds: boolean;
   readonly timeOrigin: number;
-  /** No collector, because garbage collection differs from run to run. */
+  /** Always `null`, because garbage collection is not deterministic. */
   readonly collector = null;
   readonly lonePeers = null;
   readonly #kernel: Kernel;
@@ -91,7 +91,7 @@ export class Process implements Runtime, Actor {
     return this.#isAlive;
   }
 
-  /** How many timers its peer has set. */
+  /** Number of the peer's pending timers. */
   get timerCount(): number {
     return [...this.#timers].filter(({ kind }) => kind === 'timer').length;
   }
@@ -140,7 +140,7 @@ export class Process implements Runtime, Actor {
     });
   }
 
-  /** Sets a timer of a program. Its callback may settle promises. */
+  /** Sets a timer for a program rather than the peer. Its callback may settle promises. */
   sleep(ms: number, callback: () => void): Timer {
     return this.#set(ms, 'sleep', () => {
       this.#kernel.noteMicrotasks();
@@ -155,7 +155,7 @@ export class Process implements Runtime, Actor {
     });
   }
 
-  /** Resolves at the end of this turn: late after a pause, and never after a crash. */
+  /** Resolves at the end of this turn. A pause delays it, and after a crash it never resolves. */
   turnEnded(): Promise<void> {
     return new Promise((resolve) => {
       this.endOfTurn(() => {
@@ -173,7 +173,10 @@ export class Process implements Runtime, Actor {
     }
   }
 
-  /** A peer with `discover` awaits its dials and lists, so any event may settle a promise. */
+  /**
+   * Requests a microtask drain if the peer uses `discover`. Such a peer awaits dials and lookups,
+   * so any event may settle a promise.
+   */
   #notePromises(): void {
     if (this.discovery !== undefined) this.#kernel.noteMicrotasks();
   }
@@ -201,7 +204,7 @@ export class Process implements Runtime, Actor {
       actor: this,
       detail: '',
       run: () => {
-        // The timer may have been cancelled, or its clock stopped, while this task was queued.
+        // The timer may have been canceled, or its clock stopped, while this task was queued.
         if (!this.#timers.has(timer)) return;
         if (this.machine.clock.monotonicUs(this.#kernel.nowUs) < timer.dueUs) {
           this.#schedule(timer);

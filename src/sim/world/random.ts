@@ -1,14 +1,14 @@
 /**
- * Random values from a seed, equal on every machine. Each purpose has its own named stream, so an
- * extra draw for one purpose does not change the others.
+ * Generates seeded random values that are identical on every machine. Each purpose has its own
+ * named stream, so an extra draw from one stream does not affect the others.
  */
 
 /** 2^32. */
 const range = 0x1_0000_0000;
 
 /**
- * A stateless draw: 0 to 2^32 − 1, from a key and an index (the finalizer of MurmurHash3, Appleby,
- * over both).
+ * Hashes a key and an index to a random integer from 0 to 2^32 − 1, without any state. Based on the
+ * MurmurHash3 finalizer (Appleby).
  */
 export function draw(key: number, index: number): number {
   let h = Math.imul(key ^ 0x9e3779b9, 0x85ebca6b) ^ index;
@@ -19,9 +19,9 @@ export function draw(key: number, index: number): number {
 }
 
 /**
- * The key of the stream that `label` names, under a seed.
+ * Derives a stream's key from a seed and a label.
  *
- * @throws `TypeError` when the seed is not a whole number from 0 to 2^53 − 1
+ * @throws `TypeError` if the seed is not an integer from 0 to 2^53 − 1
  */
 export function keyOf(seed: number, label: string): number {
   if (!Number.isSafeInteger(seed) || seed < 0) {
@@ -35,7 +35,7 @@ export function keyOf(seed: number, label: string): number {
   return key;
 }
 
-/** A sequence of draws (SplitMix with 32 bits: Steele, Lea and Flood 2014). */
+/** A pseudorandom number generator (32-bit SplitMix: Steele, Lea and Flood 2014). */
 export class Stream {
   #state: number;
 
@@ -43,12 +43,12 @@ export class Stream {
     this.#state = key | 0;
   }
 
-  /** The stream that `label` names, under a seed. */
+  /** Creates the stream for a seed and a label. */
   static of(seed: number, label: string): Stream {
     return new Stream(keyOf(seed, label));
   }
 
-  /** A whole number from 0 to 2^32 − 1. */
+  /** Returns an integer from 0 to 2^32 − 1. */
   next(): number {
     this.#state = (this.#state + 0x9e3779b9) | 0;
     let z = this.#state;
@@ -57,12 +57,12 @@ export class Stream {
     return (z ^ (z >>> 15)) >>> 0;
   }
 
-  /** A whole number from 0 to `bound` − 1. */
+  /** Returns an integer from 0 to `bound` − 1. */
   below(bound: number): number {
     return Math.floor((this.next() / range) * bound);
   }
 
-  /** A whole number from `least` to `most`. */
+  /** Returns an integer from `least` to `most`, inclusive. */
   between(least: number, most: number): number {
     return least + this.below(most - least + 1);
   }
@@ -72,14 +72,14 @@ export class Stream {
     return this.next() < probability * range;
   }
 
-  /** One of the items. */
+  /** Returns a random item. */
   pick<Item>(items: readonly Item[]): Item {
     const item = items[this.below(items.length)];
     if (item === undefined) throw new RangeError('Cannot pick a random item: the list is empty');
     return item;
   }
 
-  /** The items in another order. */
+  /** Returns a shuffled copy of the items. */
   shuffled<Item>(items: readonly Item[]): Item[] {
     const rest = [...items];
     const mixed: Item[] = [];
@@ -87,7 +87,7 @@ export class Stream {
     return mixed;
   }
 
-  /** Random bytes. The seed determines them. */
+  /** Returns random bytes, determined by the seed. */
   bytes(size: number): Uint8Array {
     const bytes = new Uint8Array(size);
     for (let at = 0; at < size; at += 1) bytes[at] = this.next() & 0xff;
@@ -95,10 +95,14 @@ export class Stream {
   }
 }
 
-/** An item with its weight: whole, at least 0. */
+/** An item with its weight, a non-negative integer. */
 export type Weighted<Item> = readonly [weight: number, item: Item];
 
-/** @throws `RangeError` when all weights are 0 */
+/**
+ * Picks an item with a probability proportional to its weight.
+ *
+ * @throws `RangeError` if all weights are 0
+ */
 export function weighted<Item>(chance: Stream, items: readonly Weighted<Item>[]): Item {
   let rest = chance.below(items.reduce((sum, [weight]) => sum + weight, 0));
   for (const [weight, item] of items) {

@@ -1,4 +1,4 @@
-/** A 64-bit hash to compare runs: two lanes of FNV-1a (Fowler, Noll and Vo) on 32-bit words. */
+/** A 64-bit hash for comparing runs: two lanes of FNV-1a (Fowler, Noll and Vo) on 32-bit words. */
 
 export class RollingHash {
   #left = 0x811c9dc5;
@@ -25,7 +25,7 @@ export class RollingHash {
     for (let at = 0; at < text.length; at += 1) this.word(text.charCodeAt(at));
   }
 
-  /** 16 hexadecimal digits. */
+  /** The hash as 16 hexadecimal digits. */
   get digest(): string {
     return hex(this.#left) + hex(this.#right);
   }

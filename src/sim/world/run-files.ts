@@ -1,5 +1,5 @@
 /**
- * The simulated directory of saved job runs (rule 15.20). Each call is a task, so a process can
+ * Simulates the directory of saved job runs (rule 15.20). Each call is a task, so a process can
  * crash or pause between any two calls, and between creating a file and writing it.
  */
 
@@ -13,9 +13,9 @@ const callUs = 20;
 const flushUs = 5_000;
 
 export class RunFiles {
-  /** The text of each file, by its subdirectory and its name. All processes share them. */
+  /** The contents of each file, by subdirectory and file name. All processes share them. */
   readonly contents: Map<string, Map<string, string>> = new Map();
-  /** Called when a process begins a call, which takes effect a moment later. */
+  /** Called when a process starts a file operation, which takes effect after a short delay. */
   onCall: (actor: Actor, call: FileCall, name: string) => void = () => {};
   readonly #kernel: Kernel;
 
@@ -23,7 +23,7 @@ export class RunFiles {
     this.#kernel = kernel;
   }
 
-  /** The directory as one process sees it. */
+  /** Returns the `Directory` through which one process accesses the files. */
   directoryOf(actor: Actor): Directory {
     const later = <T>(call: FileCall, name: string, act: (place: Place) => T): Promise<T> => {
       this.onCall(actor, call, name);
@@ -39,7 +39,7 @@ export class RunFiles {
       append: async (name, text) => {
         await later('create', name, (place) => this.#create(place));
         await later('write', name, ({ file, files }) => {
-          // A write to a deleted file succeeds, and is lost.
+          // A write to a deleted file succeeds, but its data is lost.
           if (files.has(file)) files.set(file, `${files.get(file)}${text}`);
         });
       },
