@@ -1,6 +1,6 @@
 /**
- * Two conflicting claims are never valid at the same true time (protocol.md, section 1). A claim is
- * valid if the clocks of its holder say so, even while the holder is paused.
+ * Checks that two conflicting claims are never valid at the same true time (protocol section 1). A
+ * claim's validity is measured on its holder's clocks, even while the holder is paused.
  */
 
 import type { Claim } from '../model/core-view.ts';

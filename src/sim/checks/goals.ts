@@ -1,4 +1,7 @@
-/** The built-in goals: situations that the protocol has a rule for. The campaign needs all. */
+/**
+ * Tracks which built-in coverage goals a run reaches. Each goal is a situation that a protocol rule
+ * handles, and the simulation campaign must reach all of them.
+ */
 
 import type { Hop, Message, Prepare } from '../../protocol/model/message.ts';
 import type { Failure, LeaderView, Looked, Lost } from '../../protocol/model/output.ts';
@@ -76,7 +79,7 @@ export type Goal = (typeof lockGoalNames)[number] | (typeof changeGoalNames)[num
 /** All goals, sorted. */
 export const goalNames: readonly Goal[] = [...lockGoalNames, ...changeGoalNames].sort();
 
-/** Goals that an effect shows. */
+/** The goals that count as reached once the given effect has occurred. */
 const byEffect: Readonly<Partial<Record<Goal, Effect>>> = {
   'a link was closed as silent': 'links closed as silent',
   'a misfit was refused': 'peers refused for their options',
@@ -94,7 +97,7 @@ const byFailure: Readonly<Partial<Record<Failure['reason'], Goal>>> = {
 export class Goals {
   readonly #model: MeshModel;
   readonly #reached = new Set<Goal>();
-  /** The claims that were blocked by a holder when they were made. */
+  /** The claims that conflicted with a held claim when they were requested. */
   readonly #behind = new WeakSet<Claim>();
   /** Cores that have lost a quorum. */
   readonly #bereft = new WeakSet<CoreView>();
@@ -150,7 +153,7 @@ export class Goals {
     });
   }
 
-  /** The goals that were reached, sorted. */
+  /** Returns the goals that this run has reached, sorted. */
   witnessed(): readonly Goal[] {
     return goalNames.filter((goal) => {
       const effect = byEffect[goal];
@@ -312,7 +315,7 @@ export class Goals {
   }
 }
 
-/** Whether any claim passes the test. Stops at the first match. */
+/** Returns whether any claim matches the predicate. Stops at the first match. */
 function isAny(
   claims: Iterable<Claim>,
   isOfThese: (claim: Claim) => boolean = () => true,

@@ -1,4 +1,7 @@
-/** Runs the checkers. A guarantee counts only if the faults leave its assumptions true. */
+/**
+ * Runs all checkers during a simulation. A violation is reported only if the assumptions of the
+ * violated guarantee still hold under the run's faults.
+ */
 
 import type { MeshOptions } from '../../protocol/model/configuration.ts';
 import type { Fault, FaultStep, PlanMesh } from '../faults/fault.ts';
@@ -11,7 +14,7 @@ import { type StartChecks, startCheckers } from './checkers.ts';
 import { watchDeadlockProgress } from './deadlock-progress.ts';
 import { Goals } from './goals.ts';
 
-/** The checks that assume bounded clock drift (protocol.md, section 1). */
+/** The checks that assume bounded clock drift (protocol section 1). */
 const timedChecks: ReadonlySet<string> = new Set([
   'circles',
   'exclusion',
@@ -21,10 +24,10 @@ const timedChecks: ReadonlySet<string> = new Set([
   'told-first',
 ]);
 
-/** The checks that assume state files, or wall clocks that agree. */
+/** The checks that assume either state files or bounded clock skew. */
 const fencedChecks: ReadonlySet<string> = new Set(['tokens']);
 
-/** The checks that need the assumption of `discover` (section 13). */
+/** The checks that rely on the discovery assumption (section 13). */
 const oneMeshChecks: readonly string[] = ['exclusion', 'one-mesh', 'tokens', 'told-first'];
 
 interface JudgeSetup {
@@ -34,7 +37,7 @@ interface JudgeSetup {
   readonly steps: readonly FaultStep[];
   readonly maxClockDrift: number;
   readonly moreChecks: StartChecks | undefined;
-  /** Whether a fault is active, or was a moment ago. */
+  /** Returns whether a fault is active or began recently. */
   isFaulty(): boolean;
   onViolation(violation: Violation): void;
 }
@@ -44,7 +47,7 @@ export class Judge {
   readonly model: MeshModel;
   readonly #goals: Goals;
   readonly #made: Fault[];
-  /** The weakest options that a peer has had, for the assumptions. */
+  /** The weakest options that any peer has used, which determine whether the assumptions hold. */
   #weakest: Pick<JudgeSetup, 'maxClockDrift' | 'mesh'>;
   #isTimeless = false;
   #twoMeshesUntilMs = 0;
@@ -70,12 +73,12 @@ export class Judge {
     return this.#goals.witnessed();
   }
 
-  /** Notes a fault that the scenario has caused. */
+  /** Records a fault that the scenario has injected. */
   note(act: Fault): void {
     this.#made.push(act);
   }
 
-  /** Notes that a host restarts with these options. */
+  /** Records the options with which a host restarts. */
   noteOptions({ disk, id }: Host, { leaseMs, maxClockDrift, voters }: MeshOptions): void {
     const { mesh } = this.#weakest;
     const hasDisk = mesh.hasDisk && (disk !== null || voters.every((voter) => voter !== id));
@@ -85,7 +88,7 @@ export class Judge {
     };
   }
 
-  /** Notes that a clock was frozen. The timed checks no longer apply. */
+  /** Records that a clock was frozen, which disables the checks in `timedChecks`. */
   noteFrozen(): void {
     this.#isTimeless = true;
   }
@@ -114,9 +117,9 @@ export class Judge {
 }
 
 interface Assumptions {
-  /** Clock rates are within the bound, and each id has one process. */
+  /** Whether clock drift is within its bound, and each id runs in only one process. */
   readonly isExclusive: boolean;
-  /** No voter forgets its tokens, or the wall clocks agree well enough. */
+  /** Whether tokens must increase: no voter forgets its tokens, or clock skew is bounded. */
   readonly isFenced: boolean;
 }
 
@@ -127,7 +130,7 @@ function assumptionsOf(
 ): Assumptions {
   const kinds = faults.map((fault) => fault.do);
   const isSingle = !kinds.includes('duplicate') || kinds.every((kind) => quietKinds.has(kind));
-  // Simulated clocks always drift a little, which must not switch the checks off.
+  // Simulated clocks always drift slightly, and that alone must not disable the checks.
   const bound = kinds.includes('drift') ? maxClockDrift : Math.max(maxClockDrift, 0.01);
   const isExclusive = isSingle && rateRatio(mesh, faults) >= 1 - bound && sleepIsSeen(faults);
   const keepsMarks = mesh.hasDisk && !faults.some(wipes);
@@ -139,8 +142,8 @@ function wipes(fault: Fault): boolean {
 }
 
 /**
- * Whether each suspension can be detected. A machine detects it by its wall clock (rule 6.7), which
- * fails if that clock is also set back.
+ * Returns whether every suspension can be detected. A peer detects a suspension from its wall clock
+ * (rule 6.7), which does not work if that clock is also set back.
  */
 function sleepIsSeen(faults: readonly Fault[]): boolean {
   const isSetBack = faults.some((fault) => {
@@ -149,7 +152,7 @@ function sleepIsSeen(faults: readonly Fault[]): boolean {
   return !isSetBack || !faults.some((fault) => fault.do === 'suspend');
 }
 
-/** The rate of the slowest clock, divided by that of the fastest. */
+/** Returns the rate of the slowest clock divided by the rate of the fastest. */
 function rateRatio(mesh: PlanMesh, faults: readonly Fault[]): number {
   const rates = mesh.clocks.map(({ driftPpm }) => driftPpm);
   for (const fault of faults) if (fault.do === 'drift') rates.push(fault.ppm);
@@ -158,7 +161,7 @@ function rateRatio(mesh: PlanMesh, faults: readonly Fault[]): number {
   return slowest / fastest;
 }
 
-/** Whether wall clocks stay within a lease of each other, and are never set back. */
+/** Returns whether wall clocks stay within a lease of each other and are never set back. */
 function wallsAgree(mesh: PlanMesh, faults: readonly Fault[]): boolean {
   const least = mesh.clocks.map(({ offsetMs }) => offsetMs);
   const most = [...least];

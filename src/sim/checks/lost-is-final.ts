@@ -1,4 +1,7 @@
-/** A claim that was invalid for a moment is reported as lost in the next step (rule 6.6). */
+/**
+ * Checks that a claim that was invalid even briefly is reported as lost in its core's next step
+ * (rule 6.6).
+ */
 
 import type { Claim, CoreView } from '../model/core-view.ts';
 import type { MeshModel } from '../model/mesh-model.ts';

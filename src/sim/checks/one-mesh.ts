@@ -1,7 +1,10 @@
 /**
- * With `discover`, two meshes can never hold locks at the same time (protocol.md, section 13). A
- * mesh can hold locks while one of its cores has a valid claim, or runs and reports a quorum.
- * No mesh opens beside a carried lock, unless its founder has received that lock (rule 13.17).
+ * Checks for split brain with `discover`: two meshes must never be able to hold locks at the same
+ * time (protocol section 13). A mesh can hold locks while one of its cores has a valid claim, or is
+ * running and reports a quorum.
+ *
+ * Also checks that a bootstrapping peer has received every valid carried-over lock before it opens
+ * its mesh (rule 13.17).
  */
 
 import type { CoreView } from '../model/core-view.ts';
@@ -12,11 +15,11 @@ import { describeClaim, describeCore } from './wording.ts';
 export class OneMesh extends Checker {
   /** The cores that belong to a mesh, and whether each reports a quorum. */
   readonly #cores = new Map<CoreView, boolean>();
-  /** The cores that were paused, and have taken no step since. Their report is out of date. */
+  /** The cores that have taken no step since a pause, so their quorum status is outdated. */
   readonly #stale = new WeakSet<CoreView>();
-  /** The cores that have carried locks, and have had no quorum since. */
+  /** The cores that have carried locks over, and have not had a quorum since. */
   readonly #carriers = new Set<CoreView>();
-  /** The committed rounds that each founder has received before it opens, as peer and token. */
+  /** Committed rounds (peer and token) that each bootstrapping peer received before opening. */
   readonly #gathered = new Map<CoreView, Set<string>>();
   #hasTwoOrigins = false;
 
@@ -97,7 +100,7 @@ export class OneMesh extends Checker {
   #canHold(core: CoreView): boolean {
     if (core.host.machine.isPaused) this.#stale.add(core);
     if (this.#cores.get(core) === true && !this.#stale.has(core)) return true;
-    // Its locks still belong to an earlier mesh. `#checkOpening` follows them.
+    // Carried-over locks still belong to an earlier mesh. `#checkOpening` covers them.
     if (this.#carriers.has(core)) return false;
     return [...core.held].some(({ asked }) => core.core.holds(asked.claim));
   }

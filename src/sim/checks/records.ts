@@ -1,7 +1,10 @@
 /**
- * The guarantee of records (protocol.md, section 14). A request ends with the last record that a
- * quorum has had, or with a later one, until that record's `keep` has passed. A voter keeps its
- * promises. No message about records goes to a peer of version 2, or leaves before the first call.
+ * Checks the guarantees for records (protocol section 14):
+ *
+ * - A request returns the last record that a quorum stored, or a later one, until that record's
+ *   `keep` period expires.
+ * - A voter keeps its promises.
+ * - No record message is sent to a version 2 peer, or before the first read or write call.
  */
 
 import type { ClaimId } from '../../protocol/model/ids.ts';
@@ -14,33 +17,33 @@ import { isBefore, RecordLosses, type SafeRecord } from '../model/record-losses.
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 
-/** A call of `write`, with any outcome. */
+/** A `write` call, regardless of its outcome. */
 interface Written {
   readonly token: number;
   readonly value: string;
-  /** In true time. */
+  /** Time until which the record must be kept, in microseconds of true time. */
   readonly keptUntilUs: number;
 }
 
 interface Register {
   safe: SafeRecord | null;
-  /** The write of `safe`, and all later ones. A later write may have a shorter `keep`. */
+  /** The write that produced `safe`, and all later writes, which may have a shorter `keep`. */
   writes: Written[];
 }
 
 interface Request {
   readonly name: string;
   readonly since: number;
-  /** The register when the request began. */
+  /** Snapshot of the register at the start of the request. */
   readonly before: Readonly<Register>;
 }
 
-/** A READ or WRITE at a voter. `at` is by the voter's monotonic clock. */
+/** A READ or WRITE that a voter received at the time `at` on its monotonic clock. */
 interface Question {
   readonly name: string;
   readonly token: number;
   readonly at: number;
-  /** The token that the voter had promised by then; 0 if it had promised none. */
+  /** The token that the voter had promised when the request arrived, or 0 if there was none. */
   readonly promised: number;
 }
 
@@ -48,9 +51,9 @@ export class Records extends Checker {
   readonly #losses = new RecordLosses(this.model);
   readonly #registers = new Map<string, Register>();
   readonly #requests = new WeakMap<Claim, Request>();
-  /** The unanswered questions on each link, by their numbers. */
+  /** The unanswered READs and WRITEs on each link, by request number. */
   readonly #questions = new WeakMap<LinkView, Map<number, Question>>();
-  /** By name: the question with the greatest token that each voter has acknowledged. */
+  /** For each voter and name, the acknowledged request with the greatest token. */
   readonly #promises = new WeakMap<CoreView, Map<string, Question>>();
 
   watch(model: MeshModel): void {
@@ -89,7 +92,7 @@ export class Records extends Checker {
     if (outcome !== 'ok') return;
     const { before, name, since } = request;
     if (record !== null) this.#losses.notice(core, name, record);
-    // A reader that writes an old value back gives it a new version, so the value counts too.
+    // A write-back gives an old value a new version, so match the write by its value too.
     const isOwn = (it: Written): boolean => it.value === record?.value && it.token <= record.token;
     const own = register.writes.findLast(isOwn) ?? before.writes.findLast(isOwn);
     if (before.safe !== null && (own === undefined || isBefore(record, before.safe))) {
@@ -118,14 +121,14 @@ export class Records extends Checker {
     else this.violate(`${what}, but a quorum had already stored a record with token ${safe.token}`);
   }
 
-  /** A voter keeps a promise for at least a lease (rule 14.8). */
+  /** Records a request and the promise in force. A promise lasts at least a lease (rule 14.8). */
   #onReceived(core: CoreView, link: LinkView, message: Message): void {
     if (message.type !== 'read' && message.type !== 'write') return;
     const { name, request } = message;
     const questions = this.#questions.get(link) ?? new Map<number, Question>();
     this.#questions.set(link, questions);
     const { token } = message.type === 'read' ? message : message.record;
-    // A write that is passed on gets no answer, and a shared reader gets no promise.
+    // A forwarded write gets no response, and a shared reader gets no promise.
     if (request === 0 || token === 0 || questions.has(request)) return;
     const last = this.#promises.get(core)?.get(name);
     const at = core.time.now;

@@ -1,9 +1,12 @@
 /**
- * A lock survives the failure of a minority: no holder loses it while N − q + 1 of its voters are
- * healthy (protocol.md, section 1). A voter is healthy if it votes, writes its state file in time,
- * and answers the holder promptly on one link. A pause of the holder makes all answers late. In a
- * change, this holds for each configuration. There is no guarantee after a change of the lease,
- * another founding (rule 16.2), or in a mesh that excludes the holder (rule 16.10).
+ * Checks fault tolerance: a holder must not lose its lock while N − q + 1 of its voters are healthy
+ * (protocol section 1). During a configuration change, this applies to each configuration.
+ *
+ * A voter is healthy if it is voting, writes its state file in time, and responds promptly to the
+ * holder without reconnecting. If the holder is paused, all responses count as late.
+ *
+ * The guarantee does not apply after the lease period changes, after the holder moves to a
+ * different bootstrap (rule 16.2), or in a mesh that excludes the holder (rule 16.10).
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
@@ -14,21 +17,21 @@ import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim } from './wording.ts';
 
-/** With a shorter lease, the margins of rule 6.4 leave too little time. */
+/** Shortest lease that is checked. Below it, the margins in rule 6.4 leave too little time. */
 const leaseMsMin = 1_000;
 
-/** These are fractions of a lease. `echoAgeMax` includes the keep-alive interval (rule 6.2). */
+/** Durations in lease periods. `echoAgeMax` includes the heartbeat interval (rule 6.2). */
 const healthyFor = 1.25;
 const echoAgeMax = 1 / 4;
 const writeMax = 1 / 12;
 
-/** A state that a core has had, with the voters that were healthy at its end. */
+/** A period in which a core had one mesh state, and the voters that were healthy at its end. */
 interface Period {
   readonly mesh: MeshFacts;
   readonly healthy: readonly PeerId[];
-  /** The peers that had a link then, or have had one since. */
+  /** The peers that were linked at the end of the period, or have linked since. */
   readonly linked: PeerId[];
-  /** In true time, and on the lease clock. */
+  /** End of the period, in true time and (`endedLeaseMs`) on the core's lease clock. */
   readonly endedAtMs: number;
   readonly endedLeaseMs: number;
 }
@@ -36,7 +39,7 @@ interface Period {
 export class Survival extends Checker {
   /** When a core or a link was last unhealthy, in true time. */
   readonly #troubledAt = new WeakMap<CoreView | LinkView, number>();
-  /** The newest stamp that came back on a link. */
+  /** The newest echo received on each link. */
   readonly #echoes = new WeakMap<LinkView, number>();
   readonly #writingSince = new WeakMap<CoreView, number>();
   readonly #periods = new WeakMap<CoreView, Period[]>();
@@ -59,7 +62,10 @@ export class Survival extends Checker {
     });
   }
 
-  /** The first link to an added voter is healthy if it answers promptly after the change. */
+  /**
+   * Marks a new link as unhealthy, unless it is the first link to an added voter. That link is
+   * healthy if the voter responds promptly after the configuration change.
+   */
   #onLinked(core: CoreView, link: LinkView): void {
     const last = this.#periods.get(core)?.at(-1);
     const isAdded = last !== undefined && !last.mesh.voters.includes(link.peer);

@@ -1,6 +1,7 @@
 /**
- * Each exit that a core is told of has really happened (rules 13.16, 13.21). The other checks rely
- * on this, because a recorded trace has those inputs, but not the exits.
+ * Checks that every peer that is reported to a core as exited has really exited
+ * (rules 13.16 and 13.21). The other checks trust these reports, because a recorded trace contains
+ * the core's inputs but not the exits themselves.
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';

@@ -1,6 +1,7 @@
 /**
- * On each name, an exclusive grant has a greater token than all earlier grants. A shared grant has
- * a greater token than all earlier exclusive grants (protocol.md, section 1).
+ * Checks that fencing tokens increase for each name (protocol section 1). An exclusive grant must
+ * have a greater token than all earlier grants, and a shared grant must have a greater token than
+ * all earlier exclusive grants.
  */
 
 import type { ClaimId, Stamp } from '../../protocol/model/ids.ts';
@@ -9,7 +10,10 @@ import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore, msOf } from './wording.ts';
 
-/** A grant. It has few fields, because up to two are kept for every name that was ever locked. */
+/**
+ * A name's grant with the greatest token. It has few fields, because up to two of these are kept
+ * for every name that was ever locked.
+ */
 interface Greatest {
   readonly token: Stamp;
   readonly core: CoreView;
@@ -30,7 +34,7 @@ export class Tokens extends Checker {
     model.carried.push((claim, token) => this.#check(claim, token, true));
   }
 
-  /** A carried lock repeats its own token, but must not follow a greater token. */
+  /** Checks a grant's token. A carried-over lock keeps its token, so it may equal the greatest. */
   #check(claim: Claim, token: Stamp, isCarried = false): void {
     const { core, asked, grant } = claim;
     const granted = { token, core, claim: asked.claim, atUs: grant?.atUs ?? 0 };

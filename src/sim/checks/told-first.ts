@@ -1,6 +1,7 @@
 /**
- * A holder learns of its loss before the next conflicting grant, unless its process could not run
- * (protocol.md, section 1). In the same turn, `lock.held` becomes false and the signal aborts.
+ * Checks loss detection: a holder must learn that it has lost a lock before the next conflicting
+ * grant, unless its process could not run (protocol section 1). `lock.held` must become false and
+ * the signal must abort in the event loop turn in which the claim is lost.
  */
 
 import type { Lock } from '../../peer/api/lock.ts';
@@ -18,20 +19,21 @@ import { describeClaim, describeClocks, msOf } from './wording.ts';
 export class ToldFirst extends Checker {
   readonly #listened = new WeakSet<Peer>();
   /**
-   * The losses of this turn that the application has not received yet. The key is the token,
-   * because the application sees no claim id.
+   * The claims lost in this turn for which the application has not been notified yet. They are
+   * keyed by token, because the application does not see claim ids.
    */
   readonly #pending = new Map<Host, Map<Stamp, Claim>>();
-  /** Losses of this turn that a resigning peer has reported before its core (rule 13.9). */
+  /** Tokens whose loss a resigning peer reported in this turn before its core did (rule 13.9). */
   readonly #notifiedEarly = new Set<Stamp>();
-  /** With discovery: the claims that were granted in this turn, and the locks of earlier ones. */
+  /** With discovery, the claims granted in this turn. `#onTurn` adds their locks to `#locks`. */
   readonly #granted: Claim[] = [];
   readonly #locks = new WeakMap<Claim, Grant>();
 
   watch(model: MeshModel): void {
     model.granted.push((claim) => this.#onGranted(claim));
     model.lost.push((claim) => this.#expect(claim));
-    // If the application still has a lock of an ended core, it must be carried (rule 13.17).
+    // If the application still holds a lock from a discarded core, that lock must be carried over
+    // (rule 13.17) or reported as lost.
     model.gone.push(({ held, host: { peer }, origin }) => {
       const locks =
         peer && origin !== null ? peerParts.get(peer)?.calls.grants.held.values() : null;
@@ -75,7 +77,7 @@ export class ToldFirst extends Checker {
     this.#listenAt(claim.core.host);
     if (claim.core.origin !== null) this.#granted.push(claim);
     for (const rival of this.model.claims.rivals(claim, 'held')) {
-      // The check `exclusion` reports two holders.
+      // A rival that is still valid is reported by the `exclusion` check.
       if (rival.core.core.holds(rival.asked.claim)) continue;
       const { host, hamperedUs, steppedUs } = rival.core;
       if (hamperedUs >= steppedUs || !host.machine.isPrompt) continue;
@@ -117,9 +119,10 @@ export class ToldFirst extends Checker {
     const { core, grant } = claim;
     const { peer } = core.host;
     if (peer === null || grant === null || this.#notifiedEarly.has(grant.token)) return;
-    // A peer that waits for its hand-over has taken all locks back already (rule 13.12).
+    // A closing peer takes back all locks before it waits for its handoff (rule 13.12).
     if (core.origin !== null && peerParts.get(peer)?.life.state === 'closing') return;
-    // After a long pause, a release ends the core before that core hears of it (rule 13.9).
+    // After a long pause, a call to release makes the peer resign first, so the core never receives
+    // that release (rule 13.9).
     if (this.#isReleased(claim)) return;
     const pending = this.#pending.get(core.host) ?? new Map();
     this.#pending.set(core.host, pending.set(grant.token, claim));

@@ -1,16 +1,16 @@
-/** Claims, times and clocks in words, for the messages of violations. */
+/** Formats claims, times and clocks for violation messages. */
 
 import type { Resource } from '../../protocol/model/message.ts';
 import type { Claim, CoreView } from '../model/core-view.ts';
 import type { Host } from '../world/host.ts';
 
-/** Names a peer, and also its host if the names differ. Two hosts may run the same id. */
+/** Returns a peer's id, plus its host name if that differs. Two hosts may run the same id. */
 export function describeCore({ host, core }: CoreView): string {
   const { peer } = core;
   return peer === host.name ? `peer ${peer}` : `peer ${peer} on ${host.name}`;
 }
 
-/** `peer a's claim 4 on x, y (shared)`, and since when it is held, with what token. */
+/** Returns a string like `peer a's claim 4 on x, y (shared)`, plus any grant time and token. */
 export function describeClaim({ core, asked, grant }: Claim): string {
   const what = `${describeCore(core)}'s claim ${asked.claim} on ${describeNames(asked.resources)}`;
   if (grant === null) return what;
@@ -23,13 +23,13 @@ export function describeNames(resources: readonly Resource[]): string {
     .join(', ');
 }
 
-/** What the clocks of a machine show, and whether it runs. */
+/** Describes a host's clock readings, and whether the host is paused. */
 export function describeClocks({ machine }: Host): string {
   const stands = machine.isPaused ? ', paused' : '';
   return `monotonic clock ${machine.monotonicMs()} ms, wall clock ${machine.wallMs()} ms${stands}`;
 }
 
-/** Milliseconds of true time. */
+/** Converts microseconds to milliseconds. */
 export function msOf(us: number): number {
   return us / 1_000;
 }
