@@ -1,6 +1,9 @@
-/** The check of the user's fast-check. package.json allows every version, to block no install. */
+/**
+ * Checks the installed fast-check version at run time. package.json accepts every version, so that
+ * a version conflict never blocks an install.
+ */
 
-/** @param version `__version` of fast-check, which its first versions lack */
+/** @param version fast-check's `__version` export, which its earliest releases do not have */
 export function requireFastCheck(version: string | undefined): void {
   if (Number.parseInt(version ?? '', 10) >= 3) return;
   throw new Error(

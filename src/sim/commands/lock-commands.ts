@@ -1,4 +1,4 @@
-/** Sequences of lock commands, for model-based tests of peers or of code that is built on them. */
+/** Generates lock command sequences for model-based tests of peers, or of code that uses them. */
 
 import type { Arbitrary } from 'fast-check';
 import * as fc from 'fast-check';

@@ -1,12 +1,12 @@
 /**
- * A simple model of locks, on nodes that are up, down or cut off. If the mesh has a choice, for
- * example before a lease has expired, the model allows both outcomes.
+ * A reference model that predicts the outcomes of lock commands on nodes that are up, down or
+ * isolated. Where a real mesh may behave either way, for example before a lease has expired, the
+ * model allows both outcomes.
  */
 
-/** The outcome of an attempt. */
 export type AttemptOutcome = 'granted' | 'taken' | 'failed';
 
-/** An attempt to take a lock. `node` is the index of a node. */
+/** An attempt to acquire a lock. `node` is a node index. */
 export interface Attempt {
   readonly node: number;
   readonly name: string;
@@ -15,16 +15,16 @@ export interface Attempt {
 
 interface Holder extends Attempt {
   isShared: boolean;
-  /** Until when it is unknown whether this holder has the lock; `null` if it surely has. */
+  /** Time until which this holder may or may not hold the lock, or `null` if it certainly does. */
   doubtUntilMs: number | null;
-  /** Whether no caller holds the lock any more, but the voters may still keep it. */
+  /** Whether no caller holds the lock anymore, although the voters may still have its claim. */
   isOrphan: boolean;
 }
 
 interface LockModelSetup {
   readonly nodeCount: number;
   readonly quorum: number;
-  /** How many of the nodes decide on a name. */
+  /** Number of voters for each name. */
   readonly replicas: number;
   readonly leaseMs: number;
 }
@@ -34,9 +34,9 @@ export class LockModel {
   readonly #down = new Set<number>();
   readonly #cutOff = new Set<number>();
   #holders: Holder[] = [];
-  /** Until when votes may be missing, because a voter has just left or returned. */
+  /** Time until which votes may be missing, because a voter has recently left or returned. */
   #unsettledUntilMs = 0;
-  /** By name: until when a failed steal may still end a held lock. */
+  /** For each name, the time until which a failed steal may still revoke a held lock. */
   readonly #wantedUntilMs = new Map<string, number>();
 
   constructor(setup: LockModelSetup) {
@@ -47,14 +47,14 @@ export class LockModel {
     return !this.#down.has(node);
   }
 
-  /** Whether a node holds a name; `maybe` while that is unknown. */
+  /** Returns whether a node holds a name, or `maybe` while the model cannot tell. */
   holds(node: number, name: string, nowMs: number): 'yes' | 'no' | 'maybe' {
     const holder = this.#find(node, name, nowMs);
     if (holder === undefined) return 'no';
     return holder.doubtUntilMs === null ? 'yes' : 'maybe';
   }
 
-  /** The possible outcomes of a non-blocking attempt. */
+  /** Returns the possible outcomes of a non-blocking attempt. */
   allowed(attempt: Attempt, nowMs: number): ReadonlySet<AttemptOutcome> {
     const rivals = this.#known(nowMs).filter((holder) => areRivals(holder, attempt));
     if (!this.#hasQuorum(attempt.node)) {
@@ -71,7 +71,7 @@ export class LockModel {
     return outcomes;
   }
 
-  /** The possible outcomes of `tryAcquireAny`. `free` lists the attempts that may be granted. */
+  /** Returns the possible outcomes of `tryAcquireAny`. `free` has the attempts that may succeed. */
   allowedOfAny(
     attempts: readonly Attempt[],
     nowMs: number,
@@ -82,7 +82,7 @@ export class LockModel {
     const outcomes = new Set<AttemptOutcome>();
     if (free.length > 0) outcomes.add('granted');
     if (isAll('taken')) outcomes.add('taken');
-    // The call may fail if some names are taken and the others get no answer.
+    // The call may fail if some names are taken and the attempts on the others fail.
     const mayFail = each.some(({ allowed }) => allowed.has('failed'));
     if (mayFail && each.every(({ allowed }) => allowed.has('taken') || allowed.has('failed'))) {
       outcomes.add('failed');
@@ -90,14 +90,14 @@ export class LockModel {
     return { outcomes, free: free.map(({ attempt }) => attempt) };
   }
 
-  /** The possible outcomes of a steal that waits for longer than a lease. */
+  /** Returns the possible outcomes of a steal that waits for longer than a lease. */
   allowedToSteal(node: number, nowMs: number): ReadonlySet<AttemptOutcome> {
     if (this.#hasQuorum(node) && nowMs >= this.#unsettledUntilMs) return new Set(['granted']);
     const isPossible = this.#reached(node) >= this.#setup.quorum;
     return new Set(['failed', 'taken', ...(isPossible ? ['granted' as const] : [])]);
   }
 
-  /** A steal has failed. The holder may still lose the lock. */
+  /** Records a failed steal, which may still cause the holder to lose the lock. */
   stoleInVain({ name }: Attempt, nowMs: number): void {
     this.#wantedUntilMs.set(name, nowMs + 3 * this.#setup.leaseMs);
     for (const holder of this.#known(nowMs)) {
@@ -106,14 +106,14 @@ export class LockModel {
   }
 
   grant(attempt: Attempt, nowMs: number): void {
-    // This grant shows that the holders in doubt have lost the lock.
+    // This grant proves that any conflicting holders in doubt have lost the lock.
     this.#holders = this.#holders.filter((holder) => !areRivals(holder, attempt));
     const holder = { ...attempt, doubtUntilMs: null, isOrphan: false };
     this.#holders.push(holder);
     this.#doubt(holder, nowMs);
   }
 
-  /** The holder shares the lock from now on. Nodes that it cannot reach see no change. */
+  /** Records a downgrade. Nodes that the holder cannot reach still see an exclusive lock. */
   downgrade(node: number, name: string, nowMs: number): void {
     const holder = this.#find(node, name, nowMs);
     if (holder === undefined || holder.isShared) return;
@@ -125,21 +125,21 @@ export class LockModel {
     holder.isShared = true;
   }
 
-  /** A node still holds its lock. Ends the doubt if its time has passed. */
+  /** Records that a node still holds its lock. Clears the doubt once `doubtUntilMs` has passed. */
   confirm(node: number, name: string, nowMs: number): void {
     const holder = this.#find(node, name, nowMs);
     if (holder === undefined || (holder.doubtUntilMs ?? 0) > nowMs) return;
     if (this.#hasQuorum(node)) holder.doubtUntilMs = null;
   }
 
-  /** The holder releases the lock. Nodes that it can reach know this at once. */
+  /** Records a release. The nodes that the holder can reach learn of it immediately. */
   release(node: number, name: string, nowMs: number): void {
     if (!this.#hasQuorum(node)) return this.lose(node, name, nowMs);
     const holder = this.#find(node, name, nowMs);
     this.#holders = this.#holders.filter((each) => each !== holder);
   }
 
-  /** The holder has lost the lock. Other nodes may learn this later. */
+  /** Records that a holder has lost its lock. Other nodes may not learn of this until later. */
   lose(node: number, name: string, nowMs: number): void {
     const holder = this.#find(node, name, nowMs);
     if (holder !== undefined) this.#orphan(holder, nowMs);
@@ -161,7 +161,7 @@ export class LockModel {
     this.#change(nowMs);
   }
 
-  /** All nodes are up and connected. */
+  /** Records that all nodes are up and connected. */
   heal(nowMs: number): void {
     this.#cutOff.clear();
     this.#down.clear();
@@ -174,7 +174,10 @@ export class LockModel {
     });
   }
 
-  /** The possible holders at this time. A holder is asked, if possible, before it is forgotten. */
+  /**
+   * Returns the possible holders. A holder whose doubt has expired is dropped, unless it is not an
+   * orphan and has a quorum. In that case, it stays until `confirm` or `lose` resolves the doubt.
+   */
   #known(nowMs: number): readonly Holder[] {
     this.#holders = this.#holders.filter(({ node, doubtUntilMs, isOrphan }) => {
       if (doubtUntilMs === null || doubtUntilMs >= nowMs) return true;
@@ -212,19 +215,22 @@ export class LockModel {
     }
   }
 
-  /** Whether a node reaches a quorum for every name. If not, it may still reach one for some. */
+  /** Returns whether a node reaches a quorum for every name, rather than for only some or none. */
   #hasQuorum(node: number): boolean {
     const { nodeCount, quorum, replicas } = this.#setup;
     return this.#reached(node) >= nodeCount - replicas + quorum;
   }
 
-  /** Whether a holder reaches so many voters that the rest are no quorum. It may keep its lock. */
+  /**
+   * Returns whether a holder may keep its lock, because the voters that it cannot reach do not form
+   * a quorum.
+   */
   #keepsOthersOut(node: number): boolean {
     const { quorum, replicas } = this.#setup;
     return this.#reached(node) > replicas - quorum;
   }
 
-  /** How many nodes a node reaches, including itself. */
+  /** Returns the number of nodes that a node can reach, including itself. */
   #reached(node: number): number {
     if (this.#down.has(node)) return 0;
     if (this.#cutOff.has(node)) return 1;
@@ -232,7 +238,7 @@ export class LockModel {
   }
 }
 
-/** Whether two attempts conflict. */
+/** Returns whether two attempts conflict. */
 function areRivals(one: Attempt, other: Attempt): boolean {
   return one.name === other.name && !(one.isShared && other.isShared);
 }

@@ -1,4 +1,4 @@
-/** Runs lock commands in order, and compares each outcome with the model. */
+/** Runs lock commands in order, and compares each outcome with the reference model. */
 
 import { LockLostError, LockTimeoutError, NoQuorumError } from '../../peer/api/errors.ts';
 import type { Lock, LockMode } from '../../peer/api/lock.ts';
@@ -82,18 +82,18 @@ export const peers: LockSubject<Lock> = {
   },
 };
 
-/** The pause after each command, in which the other nodes learn of it. */
+/** Delay after each command, so that the other nodes can learn of its effects. */
 const restMs = 1_000;
 
-/** After this many leases, every lease has expired and every voter has recovered. */
+/** Steal timeout, in lease periods: enough for all leases to expire and all voters to recover. */
 const leasesToSteal = 4;
 
-/** A lock that some node has. */
+/** A held lock and the index of the node that holds it. */
 interface InHand<Held> extends One<Held> {
   readonly node: number;
 }
 
-/** Runs commands, and updates the model. */
+/** Runs commands against a lock implementation, and keeps the model up to date. */
 export class Player<Held> {
   readonly #sim: Sim;
   readonly #subject: LockSubject<Held>;
@@ -224,7 +224,7 @@ export class Player<Held> {
       await this.#subject.downgrade(inHand.held);
       this.#model.downgrade(inHand.node, inHand.name, this.#sim.now);
     } catch (error) {
-      // `#look` checks the loss later.
+      // After this command, `#look` checks whether the model allows the loss.
       if (!(error instanceof LockLostError)) throw error;
     }
   }
@@ -237,7 +237,7 @@ export class Player<Held> {
     this.#model.release(inHand.node, inHand.name, this.#sim.now);
   }
 
-  /** Checks that each holder agrees with the model. */
+  /** Checks that each holder's view of its lock agrees with the model. */
   #look(line: string): void {
     const { now } = this.#sim;
     for (const inHand of this.#held) {
