@@ -1,4 +1,4 @@
-/** The plans of `simPlan`. */
+/** Generates the random plans that `simPlan` returns. */
 
 import { drawMesh, type MeshWishes } from '../faults/draw-mesh.ts';
 import type { FaultKind, PlanMesh } from '../faults/fault.ts';
@@ -58,7 +58,7 @@ export interface DrawOptions extends MeshWishes {
   readonly strategy?: StrategyName | undefined;
 }
 
-/** @throws `TypeError` naming the option, what it is and what it should be */
+/** @throws `TypeError` that names the invalid option, its value and the expected value */
 function requireDrawOptions(options: unknown): asserts options is DrawOptions {
   if (typeof options !== 'object' || options === null) refuse('the options', 'an object', options);
   for (const [name, value] of Object.entries(options)) {
@@ -79,7 +79,7 @@ type Check = readonly [name: string, wanted: string, isRight: (value: unknown) =
 
 const isFlag = (value: unknown): boolean => typeof value === 'boolean';
 
-/** So many fit in whatever the number of voters is. */
+/** Maximum number of members that fits within `hostsMax` for any number of voters. */
 const membersMax = hostsMax - votersMax;
 
 const checks: readonly Check[] = [
@@ -96,7 +96,7 @@ function isStrategy(value: unknown): boolean {
   return typeof value === 'string' && Object.hasOwn(strategies, value);
 }
 
-/** What no fault is. */
+/** The actions in a plan that are not faults. */
 const acts: ReadonlySet<string> = new Set<Act['do']>(['acquire', 'look']);
 
 function isKind(value: unknown): boolean {
@@ -115,7 +115,7 @@ function show(value: unknown): string {
   return JSON.stringify(value) ?? typeof value;
 }
 
-/** For how many leases the steps of a plan begin. */
+/** Length of the window in which a plan's steps begin, in lease periods. */
 const leases = 6;
 
 /** @throws `TypeError` for invalid options */

@@ -1,4 +1,4 @@
-/** Writes histories for other checkers: Knossos (of Jepsen) and Porcupine. */
+/** Exports histories for two other linearizability checkers: Jepsen's Knossos, and Porcupine. */
 
 import { HistoryError } from '../history/history-error.ts';
 import { numberOf } from '../history/maps.ts';
@@ -71,7 +71,10 @@ interface JepsenEvent {
   readonly type: 'invoke' | 'ok' | 'fail' | 'info';
 }
 
-/** Sorted by time. Within one moment, calls come first. Open operations return at the end. */
+/**
+ * Returns all events in time order, with calls before returns at the same time. Unfinished
+ * operations return at the end.
+ */
 function eventsOf(history: readonly HistoryOperation[]): readonly JepsenEvent[] {
   const last = history.reduce((most, each) => Math.max(most, each.return ?? each.call), 0);
   const calls: JepsenEvent[] = [];
@@ -86,7 +89,7 @@ function eventsOf(history: readonly HistoryOperation[]): readonly JepsenEvent[] 
   return [...calls, ...returns].sort((one, other) => one.time - other.time);
 }
 
-/** The function and the value of an event, as EDN. `null` if the model cannot express it. */
+/** Returns an event's `:f` and `:value` as EDN, or `null` if the model cannot express the event. */
 function callOf({ operation, type }: JepsenEvent, hold: number, model: JepsenModel) {
   const { op, result, token } = operation;
   if (op === 'look') {
@@ -146,7 +149,7 @@ export function toPorcupine(history: readonly HistoryOperation[]): string {
     .join('');
 }
 
-/** Maps times to whole numbers in the same order. `null` comes after all times. */
+/** Returns a function that maps times to integers in the same order, with `null` last. */
 function timesOf(history: readonly HistoryOperation[]): (time: number | null) => number {
   const known = new Set<number>();
   for (const { call, return: returned } of history) known.add(call).add(returned ?? call);
@@ -160,18 +163,18 @@ function timesOf(history: readonly HistoryOperation[]): (time: number | null) =>
   return (time) => (time === null ? times.length : (ranks.get(time) ?? 0));
 }
 
-/** A process, as the other checkers see it. */
+/** A logical process in the exported history. */
 interface Lane {
   readonly number: number;
-  /** When its hold ends. */
+  /** Time at which the process stops holding its lock. */
   freeAt: number;
-  /** When its latest operation returns. */
+  /** Time at which the process's latest operation returns. */
   idleAt: number;
 }
 
 /**
- * Assigns each operation to a process. A process does one thing at a time, releases the lock that
- * it acquired, and stops after an operation without an answer.
+ * Assigns each operation to a process. A process runs one operation at a time, releases the lock
+ * that it acquired, and is not reused after an operation that never returns.
  */
 function lanesOf(history: readonly HistoryOperation[]): readonly number[] {
   const ends = endsOf(history);
@@ -196,7 +199,7 @@ function lanesOf(history: readonly HistoryOperation[]): readonly number[] {
   return numbers;
 }
 
-/** When the last operation of each hold returns. `Infinity` if the hold does not end. */
+/** Returns when each hold's last operation returns, or `Infinity` if the hold never ends. */
 function endsOf(history: readonly HistoryOperation[]): ReadonlyMap<string, number> {
   const ends = new Map<string, number>();
   const held = new Map<string, number>();

@@ -1,4 +1,4 @@
-/** Validates a plan. An error names the field and its valid values. */
+/** Validates a plan. Each error names the invalid field and its valid values. */
 
 import type { PlanMesh } from '../faults/fault.ts';
 import {
@@ -16,10 +16,10 @@ import type { Latency } from '../world/latency.ts';
 import { pointNames } from '../world/point.ts';
 import { type Act, type Plan, type PlanStep, planVersion } from './plan.ts';
 
-/** The most hosts of a plan or a simulation. */
+/** Maximum number of hosts in a plan or a simulation. */
 export const hostsMax = 256;
 
-/** The most voters that a peer accepts. */
+/** Maximum number of voters that a peer accepts. */
 export const votersMax = 32;
 
 /** One day. */
@@ -214,7 +214,7 @@ const latencyFields: Tables<Latency, 'kind'> = {
   bimodal: { usualUs: us, rareUs: us },
 };
 
-/** Unlike a plan, the option `network` may have further fields. */
+/** Validates a latency for the `network` option. Unlike in a plan, extra fields are allowed. */
 export function isLatency(value: unknown): value is Latency {
   if (typeof value !== 'object' || value === null || !('kind' in value)) return false;
   const table = Object.entries(latencyFields).find(([kind]) => kind === value.kind)?.[1];
@@ -230,7 +230,7 @@ function word(words: readonly unknown[]): Reader<unknown> {
   return checked(words.map((each) => `'${each}'`).join(' or '), (value) => words.includes(value));
 }
 
-/** An object with these fields and no others. Fields that read as `undefined` are left out. */
+/** Returns a reader for an object that may have only these fields. Omits `undefined` values. */
 function exactly<Value>(fields: Fields): Reader<Value> {
   return (value, path) => {
     const given = objectOf(value, path, Object.keys(fields));
@@ -239,7 +239,7 @@ function exactly<Value>(fields: Fields): Reader<Value> {
   };
 }
 
-/** An object whose field `tag` selects its other fields. */
+/** Returns a reader for a tagged union, in which the field `tag` determines the other fields. */
 function tagged(tag: string, tables: Readonly<Record<string, Fields>>): Reader<unknown> {
   return (value, path) => {
     const kind = oneOf(...Object.keys(tables))(record(value, path)[tag], `${path}.${tag}`);
@@ -259,7 +259,7 @@ function isSet(list: unknown, isItem: (item: unknown) => boolean): list is reado
   return Array.isArray(list) && list.every(isItem) && new Set(list).size === list.length;
 }
 
-/** The own fields of an object that may have only these keys. */
+/** Returns a copy of an object's own fields. Throws if any of them is not in `keys`. */
 function objectOf<Key extends string>(
   value: unknown,
   path: string,

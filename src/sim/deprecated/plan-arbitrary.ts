@@ -1,4 +1,4 @@
-/** Plans as values of fast-check. */
+/** A fast-check arbitrary that generates and shrinks plans. */
 
 import type { Arbitrary, Random, Stream, Value } from 'fast-check';
 import * as fc from 'fast-check';
@@ -42,7 +42,7 @@ class PlanArbitrary extends fc.Arbitrary<Plan> {
   }
 
   override shrink(plan: Plan): Stream<Value<Plan>> {
-    // fast-check 5 has no Stream. It takes an iterator, which has `map` since Node 22.
+    // fast-check 5 replaces `Stream` with native iterators, which have `map` since Node 22.
     const places = plan.steps.keys();
     const stream = 'Stream' in fc ? new fc.Stream(places) : (places as unknown as Stream<number>);
     return stream.map((at) => {

@@ -1,4 +1,4 @@
-/** Plans: whole runs as plain data. They are deprecated. */
+/** Types for plans, a deprecated format that describes a whole simulation run as plain data. */
 
 import type { Fault, PlanMesh, When } from '../faults/fault.ts';
 

@@ -1,4 +1,4 @@
-/** Writes a trace for ShiViz (https://bestchai.bitbucket.io/shiviz). */
+/** Exports a trace for the ShiViz visualizer (https://bestchai.bitbucket.io/shiviz). */
 
 import { printable } from '../../peer/api/printable.ts';
 import { kindOf, titleOf } from '../trace/describe-event.ts';
@@ -14,8 +14,8 @@ const header = '(?<host>\\S*) (?<clock>{.*})\\n(?<event>.*)';
  */
 export function traceToShiviz(trace: Trace): string {
   const lines = [header, ''];
-  // ShiViz allows no gaps in a clock. For each process, this maps a count of all events to the
-  // count of the events that are shown.
+  // ShiViz allows no gaps in a vector clock, so hidden events must not be counted. For each
+  // process, this maps a count of all events to the count of shown events.
   const shown = new Map<string, number[]>();
   for (const event of trace.filter(isOfPeer)) {
     if (kindOf(event) === 'quiet') continue;
