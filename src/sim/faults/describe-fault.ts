@@ -1,4 +1,4 @@
-/** Faults in words, for the report of a failure. */
+/** Describes faults in English, for failure reports. */
 
 import type { Fault, FaultStep, When } from './fault.ts';
 
@@ -6,7 +6,7 @@ export function describeStep({ when, act }: FaultStep, name: Name): string {
   return `${describeWhen(when, name)}: ${describeFault(act, name)}`;
 }
 
-/** The indices of the hosts that a fault affects. */
+/** Returns the indices of the hosts that a fault affects. */
 export function hostsHurtBy(fault: Fault): readonly number[] {
   if ('host' in fault) return [fault.host];
   if ('order' in fault) return fault.order;
@@ -64,7 +64,7 @@ export function describeFault(fault: Fault, name: Name): string {
   }
 }
 
-/** A fault that the scenario ends has the duration 0, which is not shown. */
+/** Formats a fault's duration. Omits 0, which means that the scenario ends the fault. */
 function duration(fault: Fault, lead: string): string {
   return 'forMs' in fault && fault.forMs > 0 ? ` ${lead} ${fault.forMs} ms` : '';
 }

@@ -1,4 +1,4 @@
-/** Draws a mesh from a seed: its size, options, network and clocks. */
+/** Generates a random mesh from a seed: its size, options, network and clocks. */
 
 import { type Latency, latencies, slowestMs } from '../world/latency.ts';
 import {
@@ -11,7 +11,7 @@ import {
 import { Stream, weighted } from '../world/random.ts';
 import type { PlanLimits, PlanMesh } from './fault.ts';
 
-/** The values that the caller fixes. The others are drawn. */
+/** Mesh settings chosen by the caller. Omitted settings are chosen at random. */
 export interface MeshWishes {
   readonly voters?: number | undefined;
   readonly members?: number | undefined;
@@ -53,7 +53,7 @@ function given({ voters, members, leaseMs, hasDisk }: MeshWishes): Partial<PlanM
   };
 }
 
-/** From 2 to 7 voters, mostly 3 or 5 as in production. */
+/** Draws 2 to 7 voters, usually 3 or 5 as in production. */
 function drawVoters(chance: Stream): number {
   return weighted(chance, [
     [1, 2],
@@ -65,7 +65,7 @@ function drawVoters(chance: Stream): number {
   ] as const);
 }
 
-/** With four voters or more, each name often has only some of them (`replicas`). */
+/** Draws the quorum and `replicas`. With four or more voters, each name often uses a subset. */
 function drawDeciders(
   chance: Stream,
   groups: Stream,
@@ -86,7 +86,7 @@ function drawQuorum(chance: Stream, voters: number): number {
   ]);
 }
 
-/** From 0.1 s to 10 s. Most leases are about 1 s, so that a short run has many events. */
+/** Draws a lease of 0.1 s to 10 s. Most are about 1 s, so that a short run has many events. */
 function drawLeaseMs(chance: Stream): number {
   return weighted(chance, [
     [1, 100],
@@ -99,7 +99,7 @@ function drawLeaseMs(chance: Stream): number {
   ] as const);
 }
 
-/** Draws a network that is fast enough for several round trips in one lease. */
+/** Draws a latency that is low enough for several round trips per lease. */
 function drawLatency(chance: Stream, leaseMs: number): Latency {
   const some: readonly Latency[] = [
     latencies.loopback,
@@ -117,7 +117,7 @@ function drawLatency(chance: Stream, leaseMs: number): Latency {
   return chance.pick(some.filter((latency) => slowestMs(latency) * 8 <= leaseMs));
 }
 
-/** Less than half of the lease, and enough for a few round trips. */
+/** Draws a timeout that is less than half a lease, but long enough for a few round trips. */
 function drawPrepareTimeoutMs(chance: Stream, leaseMs: number, latency: Latency): number {
   const share = chance.pick([0.05, 0.1, 0.2, 0.2, 0.3, 0.45]);
   const least = Math.max(10, Math.ceil(3 * slowestMs(latency)));
@@ -125,8 +125,8 @@ function drawPrepareTimeoutMs(chance: Stream, leaseMs: number, latency: Latency)
 }
 
 /**
- * Without state files, wall clocks differ by less than a lease. With state files, they differ by
- * less than `maxClockAhead`. See wall-clocks.ts.
+ * Draws the clock settings for all hosts. Wall clocks differ by less than a lease without state
+ * files, and by less than `maxClockAhead` with them. See wall-clocks.ts.
  */
 function drawClocks(
   chance: Stream,
@@ -160,7 +160,7 @@ function drawLimits(chance: Stream, hosts: number): PlanLimits {
     endingsMax: chance.pick([1, 4, 1_000, 1_000]),
     idleResourcesMax: chance.pick([1, 2, 1_000, 1_000]),
     lookAhead: chance.pick([1, 2, 8, 8]),
-    // Each host has room for one claim, because a claim that is refused has no guarantee.
+    // Leave room for one claim per host, because no guarantee covers a rejected claim.
     waitersMax: chance.pick([hosts + 1, 1_000, 1_000, 1_000]),
   };
 }

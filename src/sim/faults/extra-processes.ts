@@ -1,4 +1,7 @@
-/** Faults that add a process: a duplicate of a peer, a passing member, or a foreign peer. */
+/**
+ * Implements the faults that start an extra process: a duplicate of a peer, a short-lived member,
+ * or a peer with different mesh-wide options.
+ */
 
 import type { Peer } from '../../peer/api/peer.ts';
 import type { Host } from '../world/host.ts';
@@ -7,21 +10,21 @@ import type { Fault, PlanMesh } from './fault.ts';
 
 export interface FaultsSetup {
   readonly world: World;
-  /** Faults name these hosts by index. */
+  /** The hosts that faults refer to by index. */
   readonly hosts: readonly Host[];
   readonly mesh: PlanMesh;
   /** Called if a host cannot be started. */
   onStartFailed(host: Host, error: unknown): void;
-  /** Called when a process has ended, for any reason. */
+  /** Called when a process has exited or crashed. */
   onDeath(host: Host): void;
 }
 
 type GuestFault = Fault & { do: 'duplicate' | 'join' | 'misfit' };
 
-/** How long a joined member holds a lock, and how long it waits before the next. */
+/** Time for which an added member holds each lock, and waits before its next attempt. */
 const stayMs = 20;
 
-/** Starts the process. Returns a function that ends it, if it still runs. */
+/** Starts the extra process. Returns a function that stops it if it is still running. */
 export function addGuest(fault: GuestFault, setup: FaultsSetup): () => void {
   const { world } = setup;
   const host = world.add({
@@ -56,7 +59,7 @@ function isOut({ state }: { readonly state: string }): boolean {
   return state === 'unreachable';
 }
 
-/** Takes a lock now and then, for as long as the process lives. */
+/** Repeatedly acquires and releases a lock for as long as the process runs. */
 async function takeLocks(host: Host, peer: Peer): Promise<void> {
   const rest = (): Promise<void> => {
     return new Promise((resolve) => {

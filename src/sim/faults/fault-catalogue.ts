@@ -1,4 +1,4 @@
-/** All faults that a swarm can draw. Their order decides the faults of each seed. */
+/** Lists all faults that a swarm can draw. Reordering them changes the faults of every seed. */
 
 import type { Mishap } from '../world/link.ts';
 import { driftPpmMax } from '../world/machine-clock.ts';
@@ -33,7 +33,7 @@ const hostFaults: readonly FaultVariant[] = [
     return { do: 'stop', host, drainMs: 1 + sampler.leases(0, 0.5), forMs: sampler.downTime() };
   }),
   variant('pause', (sampler, { host }) => ({ do: 'pause', host, forMs: sampler.spell() })),
-  // A suspension voids the guarantees if clocks are also set back. See checks/judge.ts.
+  // A suspension voids the guarantees if a wall clock is also set back (rule 6.7).
   variant('suspend', (sampler, { host }) => {
     if (sampler.wallClocks.mayGoBack) return null;
     const isLong = sampler.chance.chance(0.2);
@@ -98,7 +98,6 @@ const mishaps: readonly Mishap[] = [
   'replayed',
 ];
 
-/** All shapes of partitions. */
 export const shapes: readonly Shape[] = [
   'halves',
   'isolate',
@@ -193,14 +192,14 @@ const guestFaults: readonly FaultVariant[] = [
   variant('misfit', (sampler) => ({ do: 'misfit', forMs: sampler.leases(0.3, 2) })),
 ];
 
-/** In the order in which they are drawn. */
+/** All fault variants, in the order in which a menu draws their weights. */
 export const faultCatalogue: readonly FaultVariant[] = Object.freeze([
   ...hostFaults,
   ...linkFaults,
   ...guestFaults,
 ]);
 
-/** The kinds that never divide the mesh. With only these, a duplicate id is always detected. */
+/** The fault kinds that never partition the mesh, so that a duplicate id is always detected. */
 export const quietKinds: ReadonlySet<FaultKind> = new Set([
   'disk',
   'drift',

@@ -1,4 +1,4 @@
-/** Draws hosts, times and durations that fit a mesh, for the strategies. */
+/** Draws random hosts, times and durations that suit a mesh. The fault strategies use these. */
 
 import type { Stream } from '../world/random.ts';
 import type { PlanMesh } from './fault.ts';
@@ -6,7 +6,7 @@ import { WallClocks } from './wall-clocks.ts';
 
 interface FaultSamplerSetup {
   readonly mesh: PlanMesh;
-  /** When the faults are over. */
+  /** End of the window in which faults are injected. */
   readonly healAtMs: number;
   readonly chance: Stream;
 }
@@ -34,12 +34,12 @@ export class FaultSampler {
     return this.mesh.voters + this.mesh.members;
   }
 
-  /** All hosts, by index. */
+  /** Returns the indices of all hosts. */
   hosts(): number[] {
     return Array.from({ length: this.hostCount }, (_, host) => host);
   }
 
-  /** Draws a host, mostly a voter, because other peers depend on voters. */
+  /** Draws a host. Voters are more likely, because the other peers depend on them. */
   host(): number {
     return this.chance.chance(0.7) ? this.voter() : this.chance.below(this.hostCount);
   }
@@ -48,7 +48,7 @@ export class FaultSampler {
     return this.chance.below(this.mesh.voters);
   }
 
-  /** A host that `host` may have a link with, other than `host`. */
+  /** Draws a different host that `host` may link with. Returns `host` if there is none. */
   peerOf(host: number): number {
     const { voters } = this.mesh;
     const others = this.hosts().filter((other) => {
@@ -61,20 +61,20 @@ export class FaultSampler {
     return { host, other: this.peerOf(host) };
   }
 
-  /** Draws a time before the faults are healed. */
+  /** Draws a time before `healAtMs`. */
   moment(): number {
     return this.chance.below(Math.max(1, this.healAtMs));
   }
 
-  /** Draws a duration from `least` to `most` leases, in milliseconds. */
+  /** Draws a duration of `least` to `most` lease periods, in milliseconds. */
   leases(least: number, most: number): number {
     const { leaseMs } = this.mesh;
     return this.chance.between(Math.floor(least * leaseMs), Math.floor(most * leaseMs));
   }
 
   /**
-   * Draws the duration of a fault. Most are short, or near a timeout of the protocol. A handshake
-   * times out after half a lease. A silent link and a session end after one lease.
+   * Draws a fault duration. Most are short or close to a protocol timeout: half a lease for a
+   * handshake, and one lease for an unresponsive link or a session.
    */
   spell(): number {
     const { chance } = this;
@@ -84,7 +84,7 @@ export class FaultSampler {
     return this.leases(1.4, 3);
   }
 
-  /** Draws how long a process is down. Most processes restart at once. */
+  /** Draws how long a process stays down. Most processes restart almost immediately. */
   downTime(): number {
     return this.chance.chance(0.6) ? this.chance.between(0, 40) : this.spell();
   }

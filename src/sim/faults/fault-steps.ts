@@ -1,4 +1,4 @@
-/** Begins each drawn fault at its time, or at its point of the protocol. */
+/** Injects each scheduled fault when its time comes, or when its protocol event occurs. */
 
 import type { Host } from '../world/host.ts';
 import type { Kernel } from '../world/kernel.ts';
@@ -11,14 +11,14 @@ interface FaultStepsSetup {
   readonly hosts: readonly Host[];
   readonly faults: Faults;
   readonly points: Points;
-  /** Returns the step for the hosts that exist now, or `null` to leave it out. */
+  /** Maps a step to the hosts that currently exist, or returns `null` to skip it. */
   place(step: FaultStep): FaultStep | null;
 }
 
 export class FaultSteps {
-  /** A fault is left out if this returns `false` at its time. */
+  /** Filter that is called when a fault is due. The fault is skipped if it returns `false`. */
   admits: (fault: Fault) => boolean = () => true;
-  /** The steps that have begun, with the hosts that they hit. */
+  /** The steps that have begun, each mapped to a version that names the hosts it affected. */
   readonly placed: Map<FaultStep, FaultStep> = new Map();
   readonly #setup: FaultStepsSetup;
   #isOver = false;
@@ -27,12 +27,12 @@ export class FaultSteps {
     this.#setup = setup;
   }
 
-  /** Schedules the faults. Their times count from now. */
+  /** Schedules the faults. Their times are relative to this call. */
   arm(steps: readonly FaultStep[]): void {
     for (const [index, step] of steps.entries()) this.#armOne(step, index);
   }
 
-  /** No further fault begins. Active faults continue. */
+  /** Prevents further faults from starting. Active faults continue. */
   stop(): void {
     this.#isOver = true;
   }

@@ -1,4 +1,7 @@
-/** Faults and their mesh as plain data. Numbers are whole, and hosts are indices. */
+/**
+ * Plain data types for faults and the mesh that they apply to. All numbers are integers, and hosts
+ * are identified by index.
+ */
 
 import type { Kill } from '../world/host.ts';
 import type { Latency } from '../world/latency.ts';
@@ -143,7 +146,7 @@ export type When =
       readonly nth: number;
     };
 
-/** A fault and its moment. */
+/** A fault and its trigger. */
 export interface FaultStep {
   readonly when: When;
   readonly act: Fault;

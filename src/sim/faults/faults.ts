@@ -1,4 +1,7 @@
-/** Applies faults to a world. A fault ends after its time, or when the scenario heals it. */
+/**
+ * Injects faults into the simulated world, and ends each one when its duration has passed or the
+ * scenario heals it.
+ */
 
 import type { Host } from '../world/host.ts';
 import { describeFault, hostsHurtBy } from './describe-fault.ts';
@@ -6,10 +9,10 @@ import { addGuest, type FaultsSetup } from './extra-processes.ts';
 import type { Fault } from './fault.ts';
 import { NetworkFaults } from './network-faults.ts';
 
-/** How long each fault counts as active at least, even if it has no duration. */
+/** Minimum time for which a fault counts as active, even if it is instantaneous. */
 const aftermathMs = 500;
 
-/** How long the supervisor waits before it restarts a peer that has given up. */
+/** Delay before the simulated supervisor restarts a peer that failed to start. */
 const restartMs = 1_000;
 
 export class Faults {
@@ -31,21 +34,21 @@ export class Faults {
     });
   }
 
-  /** Whether a fault is active, or began a moment ago. */
+  /** Whether a fault is active, or began within the last `aftermathMs`. */
   get isActive(): boolean {
     return this.#active.size > 0 || this.#lastUntilUs > this.#setup.world.kernel.nowUs;
   }
 
-  /** Begins a fault, and undoes it after its time. */
+  /** Begins a fault, and ends it after its duration. */
   apply(fault: Fault): void {
     const undo = this.begin(fault);
     if ('forMs' in fault) this.#later(fault.forMs, undo);
   }
 
   /**
-   * Begins a fault. Returns a function that ends it; further calls do nothing.
+   * Begins a fault. Returns an idempotent function that ends it.
    *
-   * @param turn what a stop waits for before the peer closes
+   * @param turn for a `stop` fault, a function that is awaited before the peer closes
    */
   begin(fault: Fault, turn?: () => Promise<void>): () => void {
     if (this.#isFrozen) {
@@ -78,12 +81,12 @@ export class Faults {
     for (const link of this.#setup.world.network.links()) link.heal();
   }
 
-  /** From now on, active faults do not end, and no new fault begins. */
+  /** Prevents active faults from ending and new faults from starting, until `healAll` is called. */
   freeze(): void {
     this.#isFrozen = true;
   }
 
-  /** Ends the faults of these hosts, and of the links between them. */
+  /** Ends the faults on these hosts and on the links between them. */
   healWithin(hosts: readonly Host[]): void {
     const { network } = this.#setup.world;
     this.#setup.world.onHealed(hosts);
@@ -150,7 +153,7 @@ export class Faults {
       case 'partition':
         return this.#network.begin(fault);
       case 'join': {
-        // The count includes spare nodes, which do not give the mesh the option `members`.
+        // `mesh.members` also counts spare nodes, which do not enable the `members` option.
         const { hosts, mesh } = this.#setup;
         const hasMembers =
           mesh.members > 0 && hosts.every((host) => host.options.members !== false);
@@ -175,7 +178,7 @@ export class Faults {
         return () => this.start(host);
       case 'pause':
       case 'suspend': {
-        // A plan may use one fault object in several steps.
+        // The cause is a new object, because a plan may reuse one fault in several steps.
         const cause = {};
         machine.pause(cause);
         if (fault.do === 'suspend') {
@@ -219,7 +222,7 @@ export class Faults {
     };
   }
 
-  /** Ends the pause and the freeze with this cause, or all of them. */
+  /** Ends the pause and the clock freeze that have the given cause, or all if it is omitted. */
   #thaw({ machine, process }: Host, cause?: object): void {
     machine.clock.thaw(this.#setup.world.kernel.nowUs, cause);
     process.onClockChange();

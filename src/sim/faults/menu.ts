@@ -1,6 +1,6 @@
 /**
- * The weighted faults of one run. Each run leaves some kinds out, which finds more bugs than mixing
- * all kinds (swarm testing: Groce et al., 2012).
+ * The menu of a run: the fault variants that it may draw, with their weights. Each run omits some
+ * kinds, which finds more bugs than mixing all of them (swarm testing: Groce et al., 2012).
  */
 
 import { type Stream, type Weighted, weighted } from '../world/random.ts';
@@ -8,7 +8,7 @@ import type { Fault, FaultKind } from './fault.ts';
 import { type FaultVariant, faultCatalogue, quietKinds } from './fault-catalogue.ts';
 import type { FaultSampler, Target } from './fault-sampler.ts';
 
-/** The most draws to find a fault that applies to the mesh. */
+/** Maximum number of draws to find a fault that applies to the mesh. */
 const triesMax = 6;
 
 export class Menu {
@@ -19,12 +19,12 @@ export class Menu {
   }
 
   /**
-   * Draws a menu. Each variant is left out of about half of all runs.
+   * Draws a menu. Each variant is omitted from about half of all runs.
    *
-   * @param allowed the kinds that the menu may have; `null` for all
+   * @param allowed the kinds that the menu may contain, or `null` for all kinds
    */
   static drawn(chance: Stream, allowed: ReadonlySet<FaultKind> | null): Menu {
-    // A duplicate id is surely refused only if no fault divides the mesh (section 1).
+    // Peers reliably refuse a duplicate id only if no fault partitions the mesh (section 1).
     const isQuiet = chance.chance(0.06);
     const items = faultCatalogue.map((variant): Weighted<FaultVariant> => {
       const weight = chance.chance(isQuiet ? 0.8 : 0.5) ? chance.between(1, 100) : 0;
@@ -34,7 +34,7 @@ export class Menu {
     return new Menu(items.filter(([weight]) => weight > 0));
   }
 
-  /** A menu of all allowed variants, with equal weights. */
+  /** Returns a menu of all allowed variants, with equal weights. */
   static of(allowed: ReadonlySet<FaultKind>): Menu {
     const items = faultCatalogue.filter(({ kind }) => allowed.has(kind));
     return new Menu(items.map((variant) => [1, variant]));
@@ -44,7 +44,7 @@ export class Menu {
     return new Menu(this.#items.filter(([, { kind }]) => kinds.has(kind)));
   }
 
-  /** Draws a fault for `target`; `null` if none applies. */
+  /** Draws a fault for `target`, or returns `null` if no applicable fault was drawn. */
   fault(sampler: FaultSampler, target: Target = sampler.target()): Fault | null {
     if (this.#items.length === 0) return null;
     for (let tries = 0; tries < triesMax; tries += 1) {

@@ -1,4 +1,4 @@
-/** Applies faults of the network: blocked or damaging links, broken connections, partitions. */
+/** Injects network faults: blocked, slow or corrupting links, broken connections and partitions. */
 
 import type { Host } from '../world/host.ts';
 import type { World } from '../world/world.ts';
@@ -13,7 +13,7 @@ interface NetworkFaultsSetup {
   readonly world: World;
   host(index: number): Host;
   later(delayMs: number, run: () => void): void;
-  /** Whether faults are frozen: none begins, and none ends. */
+  /** Returns whether faults are frozen, which means that none may begin or end. */
   isFrozen(): boolean;
 }
 

@@ -1,14 +1,14 @@
-/** The shapes of partitions, as the directions that are cut. */
+/** Computes which link directions each partition shape blocks. */
 
 import type { Shape } from './fault.ts';
 
-/** A blocked direction, by the indices of its hosts. */
+/** A blocked link direction, as a pair of host indices. */
 export type Cut = readonly [from: number, to: number];
 
 /**
- * The directions that a partition cuts.
+ * Returns the link directions that a partition blocks.
  *
- * @param order the hosts, in the order that the shape uses
+ * @param order the host indices, in the order in which the shape is applied to them
  */
 export function cutsOf(shape: Shape, order: readonly number[]): readonly Cut[] {
   const count = order.length;
@@ -33,7 +33,7 @@ export function cutsOf(shape: Shape, order: readonly number[]): readonly Cut[] {
   }
 }
 
-/** The cuts of each stage of `swizzle`. A stage begins while the earlier stages still last. */
+/** Returns the cuts for each stage of `swizzle`. Each stage begins before the earlier ones end. */
 export function stagesOf(order: readonly number[]): readonly (readonly Cut[])[] {
   return order.map((each) =>
     between(
@@ -51,7 +51,7 @@ function oneWay(left: readonly number[], right: readonly number[]): readonly Cut
   return left.flatMap((from) => right.map((to): Cut => [from, to]));
 }
 
-/** Each host reaches just enough neighbours on both sides to form a majority with them. */
+/** Returns the cuts that leave each host just enough neighbors on both sides for a majority. */
 function ring(order: readonly number[]): readonly Cut[] {
   const count = order.length;
   const reach = Math.ceil((count >> 1) / 2);

@@ -1,4 +1,4 @@
-/** The strategies of a swarm. Each one decides which faults happen, and when. */
+/** The strategies that a swarm chooses from. Each one decides which faults occur, and when. */
 
 import { delayUs } from '../world/latency.ts';
 import type { Point } from '../world/point.ts';
@@ -10,10 +10,10 @@ import type { Menu } from './menu.ts';
 
 export type Strategy = (sampler: FaultSampler, menu: Menu) => readonly FaultStep[];
 
-/** Any fault at any time. */
+/** Schedules random faults at uniformly distributed times. */
 export const uniform: Strategy = (sampler, menu) => {
   const { chance } = sampler;
-  // Some runs have too many faults for progress. Their grants must still be correct.
+  // Some runs get too many faults to make progress. Their grants must still be correct.
   const count = weighted(chance, [
     [4, chance.between(1, 4)],
     [4, chance.between(5, 12)],
@@ -27,7 +27,7 @@ export const uniform: Strategy = (sampler, menu) => {
   return steps;
 };
 
-/** Holders are paused or cut off for longer than their lease, and then continue. */
+/** Pauses or isolates holders for longer than their lease, and then lets them continue. */
 export const stalls: Strategy = (sampler) => {
   const { chance } = sampler;
   return Array.from({ length: chance.between(2, 8) }, (): FaultStep => {
@@ -36,7 +36,7 @@ export const stalls: Strategy = (sampler) => {
   });
 };
 
-/** Draws any time, or the moment of one of the host's grants. */
+/** Draws a trigger: either a random time, or one of the host's grants. */
 function momentOf(sampler: FaultSampler, host: number): When {
   const { chance } = sampler;
   if (chance.chance(0.6)) return { atMs: sampler.moment() };
@@ -54,7 +54,7 @@ function stallOf(sampler: FaultSampler, host: number): Fault {
   return { do: 'partition', shape: 'isolate', order, breaks, periodMs: 0, forMs };
 }
 
-/** The points at which faults are aimed, with their weights. */
+/** The protocol events that can trigger a fault, with their weights. */
 const stakes: readonly Weighted<Point>[] = [
   [6, 'commit sent'],
   [4, 'commit delivered'],
@@ -87,7 +87,7 @@ const stakes: readonly Weighted<Point>[] = [
   [3, 'mark asked'],
 ];
 
-/** The kinds of faults that are aimed at points. */
+/** The fault kinds that the `aimed` strategy uses. */
 const aimable: ReadonlySet<FaultKind> = new Set([
   'crash',
   'disk',
@@ -102,7 +102,7 @@ const aimable: ReadonlySet<FaultKind> = new Set([
   'suspend',
 ]);
 
-/** Draws a point of the protocol, at `host` or at any host. */
+/** Draws a protocol event as a trigger, either on `host` or on any host. */
 function aim(sampler: FaultSampler, host: number): When {
   const { chance } = sampler;
   const point = weighted(chance, stakes);
@@ -110,7 +110,7 @@ function aim(sampler: FaultSampler, host: number): When {
   return { point, host: chance.chance(0.8) ? host : null, nth };
 }
 
-/** Faults at points of the protocol, for example just after a COMMIT was sent. */
+/** Triggers faults on protocol events, for example just after a COMMIT is sent. */
 export const aimed: Strategy = (sampler, menu) => {
   const { chance } = sampler;
   const choice = menu.only(aimable);
@@ -119,7 +119,7 @@ export const aimed: Strategy = (sampler, menu) => {
   for (let at = 0; at < count; at += 1) {
     const target = sampler.target();
     const when = aim(sampler, target.host);
-    // The fault often hits the other end of the link, not the host that passed the point.
+    // The fault often affects the other end of the link instead of the host with the event.
     const affected = chance.chance(0.6) ? target : { host: target.other, other: target.host };
     const act = choice.fault(sampler, affected);
     if (act !== null) steps.push({ when, act });
@@ -127,7 +127,7 @@ export const aimed: Strategy = (sampler, menu) => {
   return steps;
 };
 
-/** Partitions of all shapes that follow or overlap each other, and a few other faults. */
+/** Schedules consecutive or overlapping partitions of random shapes, and a few other faults. */
 export const partitions: Strategy = (sampler, menu) => {
   const { chance, healAtMs } = sampler;
   const steps: FaultStep[] = [];
@@ -155,12 +155,14 @@ export const partitions: Strategy = (sampler, menu) => {
   return steps;
 };
 
-/** The factor by which a direction of each class is slower than the network. */
+/** The latency multiplier for each priority class. */
 const classes = [1, 1, 3, 10, 30, 100, 300, 1_000];
 
 /**
- * After probabilistic concurrency testing (Burckhardt et al., 2010). Each direction of a link has a
- * priority, which sets its speed. At a few moments, one direction or host becomes the slowest.
+ * Gives each link direction a random priority, which determines its speed. At a few random points,
+ * one direction or host becomes the slowest.
+ *
+ * Based on probabilistic concurrency testing (Burckhardt et al., 2010).
  */
 export const priorities: Strategy = (sampler) => {
   const { chance } = sampler;
@@ -194,7 +196,7 @@ function demotion(sampler: FaultSampler, host: number): Fault {
   return { do: 'lag', from, to, factor: 1, extraMs: 1 + sampler.leases(0.1, 0.45), forMs };
 }
 
-/** The directions of all pairs that may have a link. */
+/** Returns both directions of every pair of hosts that may link. */
 function directionsOf({ voters, members }: PlanMesh): readonly (readonly [number, number])[] {
   const hosts = Array.from({ length: voters + members }, (_, host) => host);
   return hosts.flatMap((from) =>
@@ -204,7 +206,7 @@ function directionsOf({ voters, members }: PlanMesh): readonly (readonly [number
   );
 }
 
-/** Slow or one-way links around restarts, so that some peers learn of a restart late. */
+/** Crashes voters while links are slow or one-way, so that some peers learn of a restart late. */
 export const slowLinks: Strategy = (sampler, menu) => {
   const { chance } = sampler;
   const steps: FaultStep[] = [];

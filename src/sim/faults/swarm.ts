@@ -1,4 +1,4 @@
-/** Random faults for scenarios, generated from the seed. The scenario supplies the operations. */
+/** Generates random faults for a scenario from its seed. The scenario supplies the workload. */
 
 import { describeValue } from '../../peer/api/words.ts';
 import { booleanOf, knownOptions, msOf, refuse } from '../refusals.ts';
@@ -72,7 +72,7 @@ export interface Swarm {
   readonly guests?: true;
 }
 
-// A record, so that a kind that is missing here does not compile.
+// This is a `Record` so that a missing kind causes a compile error.
 const allKinds: Readonly<Record<SimFaultKind, true>> = Object.freeze({
   crash: true,
   disk: true,
@@ -137,15 +137,15 @@ export function swarm(options: SwarmOptions = {}): Swarm {
   return made;
 }
 
-/** Whether a value is a result of `swarm`. */
+/** Returns whether a value was created by `swarm`. */
 export function isSwarm(value: unknown): value is Swarm {
   return typeof value === 'object' && value !== null && swarms.has(value);
 }
 
-/** The kinds that need state files: a failing disk, and a wall clock that goes back. */
+/** The kinds that require state files: disk faults, and `strobe`, which sets a clock back. */
 const ofDisks: readonly SimFaultKind[] = ['disk', 'strobe'];
 
-/** Whether all kinds of a swarm need voters with a disk. */
+/** Returns whether every kind in a swarm requires voters with a disk. */
 export function needsDisks({ kinds }: Swarm): boolean {
   return kinds.length > 0 && kinds.every((kind) => ofDisks.includes(kind));
 }
@@ -159,7 +159,7 @@ const strategies: readonly Weighted<Strategy>[] = [
   [10, slowLinks],
 ];
 
-/** The most further draws if a strategy yields no fault. */
+/** Maximum number of redraws if a strategy yields no faults. */
 const triesMax = 16;
 
 const guestKinds: readonly FaultKind[] = ['duplicate', 'join', 'misfit'];
@@ -169,7 +169,7 @@ interface FaultWishes extends Omit<Swarm, 'kinds'> {
   readonly strategy?: Strategy | undefined;
 }
 
-/** The faults of a seed, for a mesh. */
+/** Draws the fault steps for a seed and a mesh. */
 export function drawFaultSteps(
   { forMs, guests, kinds, strategy }: FaultWishes,
   seed: number,

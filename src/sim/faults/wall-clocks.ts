@@ -1,24 +1,24 @@
 /**
- * Limits drawn jumps of wall clocks, so that any subset of them meets the assumptions of the
- * protocol (protocol.md, section 1).
+ * Limits random wall clock jumps, so that any subset of them satisfies the protocol's assumptions
+ * (protocol section 1).
  *
- * Without state files, clocks stay within a lease of each other and never go back. With state
+ * Without state files, clocks stay within a lease of each other and are never set back. With state
  * files, they stay within `maxClockAhead` (1 h), because peers refuse a greater difference.
  */
 
 import type { Stream } from '../world/random.ts';
 import type { PlanMesh } from './fault.ts';
 
-/** `maxClockAhead`, less a margin for other clock errors. */
+/** Maximum clock skew with state files: `maxClockAhead`, minus a margin for other clock errors. */
 const apartMaxMs = 3_570_000;
 
-/** An hour, less a margin for other clock errors. */
+/** Size of the one-hour jump, minus a margin for other clock errors. */
 const hourMs = 3_480_000;
 
 export class WallClocks {
   readonly #mesh: PlanMesh;
   readonly #mayGoBack: boolean;
-  /** By host: the least and the greatest offset from true time, with any subset of its jumps. */
+  /** Each host's minimum and maximum offset from true time, over all subsets of its jumps. */
   readonly #least: number[];
   readonly #most: number[];
 
@@ -34,7 +34,7 @@ export class WallClocks {
     return this.#mayGoBack;
   }
 
-  /** Draws a jump for a host that keeps the assumptions; `null` if there is none. */
+  /** Draws and records a jump that satisfies the assumptions, or returns `null` if none does. */
   jump(host: number, chance: Stream, isSuch: (ms: number) => boolean = () => true): number | null {
     const { leaseMs, hasDisk } = this.#mesh;
     const sizes = hasDisk
@@ -44,7 +44,7 @@ export class WallClocks {
     return jumps.find((ms) => isSuch(ms) && this.set(host, ms)) ?? null;
   }
 
-  /** Records a jump of a host's clock if it keeps the assumptions. Returns whether it does. */
+  /** Records a jump of a host's clock and returns `true`, unless it violates the assumptions. */
   set(host: number, ms: number): boolean {
     if (ms < 0 && !this.#mayGoBack) return false;
     const least = (this.#least[host] ?? 0) + Math.min(ms, 0);
