@@ -1,9 +1,9 @@
 /**
- * The functions that a simulated run must not call, and their replacements. They read real time,
- * draw real random values, reach other processes, or complete at a real moment.
+ * Lists the functions that a simulated run must not call, and what to use instead. They read the
+ * real time, use real randomness, reach other processes, or complete in real time.
  *
- * So `readFileSync` is allowed, and `readFile` is refused: its result would arrive between
- * different events in each run.
+ * For example, `readFileSync` is allowed but `readFile` is not, because its result would arrive at
+ * a different point in each run.
  */
 
 import childProcess from 'node:child_process';
@@ -22,16 +22,16 @@ import workerThreads from 'node:worker_threads';
 import zlib from 'node:zlib';
 import type { RefusedCall } from './real-world-error.ts';
 
-/** A guarded function, and the property through which programs reach it. */
+/** A guarded function, and the property through which programs access it. */
 export interface GuardedName extends RefusedCall {
-  /** The object that has the function, as an own or inherited property. */
+  /** The object on which the function is an own or inherited property. */
   readonly owner: object;
   readonly property: string;
 }
 
 /**
- * Lists all functions that a run refuses. The list is built at each call, because tests may have
- * installed fakes. It may name functions that this version of Node lacks.
+ * Lists all functions that are blocked during a run. The list is rebuilt on each call, because
+ * tests may have installed fakes. It may include functions that this Node version does not have.
  */
 export function guardedNames(): readonly GuardedName[] {
   return [
@@ -70,7 +70,7 @@ function chance(): readonly GuardedName[] {
   const instead = 'use sim.random, or the random() function passed to your program';
   return [
     ...named(Math, { prefix: 'Math.', instead }, ['random']),
-    // `getRandomValues` of node:crypto forwards each call to this function.
+    // This also covers `getRandomValues` in node:crypto, which forwards to the Web Crypto one.
     ...named(crypto.webcrypto, { prefix: 'crypto.', instead }, ['randomUUID', 'getRandomValues']),
     ...named(crypto, { prefix: 'crypto.', instead }, [
       'randomUUID',
@@ -95,7 +95,7 @@ function network(): readonly GuardedName[] {
     ...named(globalThis, { prefix: '', instead }, ['fetch']),
     ...named(globalThis, { prefix: 'new ', instead }, ['WebSocket', 'EventSource']),
     ...named(net, { prefix: 'net.', instead }, ['connect', 'createConnection', 'createServer']),
-    // Every connection and server of Node begins with one of these two, for any protocol.
+    // Node's connections and servers use one of these two methods, whatever their protocol.
     ...named(net.Socket.prototype, { prefix: 'net.Socket#', instead }, ['connect']),
     ...named(net.Server.prototype, { prefix: 'net.Server#', instead }, ['listen']),
     ...named(http, { prefix: 'http.', instead }, ['request', 'get']),
@@ -141,7 +141,7 @@ function files(): readonly GuardedName[] {
   ];
 }
 
-/** The other functions that Node runs in its thread pool. */
+/** Lists the remaining functions that Node runs in its thread pool. */
 function pool(): readonly GuardedName[] {
   const instead = 'use the synchronous version, or make this call before the simulation starts';
   const { subtle } = crypto.webcrypto;
@@ -157,7 +157,7 @@ function pool(): readonly GuardedName[] {
   ];
 }
 
-/** Lists `properties` of `owner`, all with the same prefix and advice. */
+/** Lists the given properties of `owner`, all with the same label prefix and suggested fix. */
 function named(
   owner: object,
   how: { readonly prefix: string; readonly instead: string },
@@ -172,7 +172,7 @@ function withSyncForm(module: object): readonly string[] {
   return functionsOf(module, /^/).filter((name) => Object.hasOwn(module, `${name}Sync`));
 }
 
-/** The names of the own functions of `owner` that match `pattern`. */
+/** Returns the names of `owner`'s own functions that match `pattern`. */
 function functionsOf(owner: object, pattern: RegExp): readonly string[] {
   return Object.entries(Object.getOwnPropertyDescriptors(owner))
     .filter(([name, { value }]) => pattern.test(name) && typeof value === 'function')

@@ -1,10 +1,11 @@
 /**
- * Keeps the real world out of a run. Inside `runGuarded`, a call that would make two runs of a seed
- * differ throws, and names its caller. `Date`, `performance.now` and `AbortSignal.timeout` follow
- * the clock of `runOn` instead.
+ * Keeps simulation runs deterministic by intercepting real time, randomness and I/O. Inside
+ * `runGuarded`, a call that could make two runs with the same seed differ throws an error that
+ * names the call site. `Date`, `performance.now` and `AbortSignal.timeout` do not throw, but use
+ * the clock passed to `runOn`.
  *
- * The guards replace the real functions, and forward all calls from outside a run. They miss
- * `Intl`, and references that were taken earlier, such as `const { now } = Date`.
+ * Each guard replaces a real function, and forwards all calls made outside a run. The guards do not
+ * cover `Intl`, or references taken before they were installed, such as `const { now } = Date`.
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
@@ -13,12 +14,12 @@ import { syncBuiltinESMExports } from 'node:module';
 import { guardedNames } from './guarded-names.ts';
 import { RealWorldError, type RefusedCall } from './real-world-error.ts';
 
-/** Receives every refused call, because the caller may swallow the error. */
+/** Receives the error for every blocked call, because the caller may swallow that error. */
 export type ViolationListener = (error: RealWorldError) => void;
 
 type Callable = (...args: never[]) => unknown;
 
-/** One property that has been replaced. */
+/** A property that has been replaced with a guard. */
 interface Patch {
   readonly owner: object;
   readonly property: string;
@@ -26,11 +27,11 @@ interface Patch {
   readonly guard: Callable;
 }
 
-/** The time as simulated code sees it, in milliseconds. */
+/** The clock that simulated code sees. All times are in milliseconds. */
 export interface Clock {
-  /** The node that reads this clock. The scenario has no name. */
+  /** Name of the node that reads this clock. Undefined for the scenario's own clock. */
   readonly name?: string;
-  /** `wall() - monotonic()` at the start. As in Node, it ignores later jumps. */
+  /** The initial value of `wall() - monotonic()`. As in Node, later jumps do not change it. */
   readonly timeOrigin: number;
   wall(): number;
   monotonic(): number;
@@ -43,22 +44,22 @@ interface Run {
   readonly onUncaught: ((error: unknown, node: string | undefined) => void) | undefined;
 }
 
-/** The run that the running code belongs to; `undefined` outside of a run. */
+/** The run that the current code belongs to, or `undefined` outside a run. */
 const runs = new AsyncLocalStorage<Run>();
 
-/** The guard of each function. A function that has two names gets one guard. */
+/** The guard for each function. A function with two names has only one guard. */
 const guards = new WeakMap<Callable, Callable>();
 
-/** The original function of each guard. */
+/** The original function behind each guard. */
 const originals = new WeakMap<Callable, Callable>();
 
 const installations = new Set<symbol>();
 let patches: readonly Patch[] = [];
 
 /**
- * Installs the guards, unless they are installed.
+ * Installs the guards, unless they are already installed.
  *
- * @returns a function that ends this installation; the last such call removes the guards
+ * @returns a function that undoes this call. The guards are removed once all calls are undone.
  */
 export function installGuards(): () => void {
   const installation = Symbol('installation');
@@ -70,10 +71,10 @@ export function installGuards(): () => void {
 }
 
 /**
- * Runs `body` with the guards on, also for the promises, microtasks and timers that it starts.
+ * Runs `body` with the guards active, including in any promises, microtasks and timers it starts.
  *
  * @param onViolation defaults to the listener of the enclosing run
- * @param onUncaught receives the errors that would end a real process
+ * @param onUncaught receives the errors that would crash a real process
  * @throws {Error} if the guards are not installed
  */
 export function runGuarded<T>(
@@ -88,7 +89,7 @@ export function runGuarded<T>(
   return runs.run({ onViolation: onViolation ?? runs.getStore()?.onViolation, onUncaught }, body);
 }
 
-/** Runs `body`, and all that it starts, on `clock`. Outside of a run, it only calls `body`. */
+/** Runs `body`, and everything that it starts, on `clock`. Outside a run, just calls `body`. */
 export function runOn<T>(clock: Clock, body: () => T): T {
   const run = runs.getStore();
   return run === undefined ? body() : runs.run({ ...run, clock }, body);
@@ -106,14 +107,14 @@ function patchAll(): readonly Patch[] {
   made.push(patch(performance, 'now', now), patch(AbortSignal, 'timeout', timeout));
   made.push(...patchTimeOrigin(), patchNextTick());
   made.push(patch(globalThis, 'queueMicrotask', catching(queueMicrotask)));
-  // Named imports of Node's modules are copies. This call updates them.
+  // Named imports from Node's built-in modules are copies, so they must be updated too.
   syncBuiltinESMExports();
   return made;
 }
 
 function unpatchAll(): void {
   for (const { owner, property, before, guard } of patches.toReversed()) {
-    // Keep a function that has replaced the guard since, such as the fake of a test.
+    // If something else has replaced the guard, such as a test's fake, leave it in place.
     const found = Object.getOwnPropertyDescriptor(owner, property);
     if ((found?.get ?? found?.value) === guard) Object.defineProperty(owner, property, before);
   }
@@ -137,7 +138,10 @@ function patch(object: object, property: string, guard: Callable): Patch {
   return { owner, property, before, guard };
 }
 
-/** vitest swaps `nextTick` for each of its reports, so this guard outlives an assignment. */
+/**
+ * Guards `process.nextTick` with an accessor that survives assignments, because Vitest swaps that
+ * function for each of its reports.
+ */
 function patchNextTick(): Patch {
   const made = patch(process, 'nextTick', catching(process.nextTick));
   const get = (): Callable => catching(made.before.value);
@@ -148,7 +152,7 @@ function patchNextTick(): Patch {
   return { ...made, guard: get };
 }
 
-/** A fake `performance` may lack the getter. */
+/** Guards `performance.timeOrigin`, unless `performance` is a fake without that getter. */
 function patchTimeOrigin(): readonly Patch[] {
   const property = 'timeOrigin';
   if (!Reflect.has(performance, property)) return [];
@@ -171,7 +175,7 @@ function ownPropertyOf(object: object, property: string): readonly [object, Prop
   );
 }
 
-/** Creates a guard that throws in a run, and calls `original` elsewhere. */
+/** Creates a guard that throws inside a run, and calls `original` otherwise. */
 function guardOf(original: Callable, call: RefusedCall): Callable {
   return guardWith(original, {
     apply: function apply(target, self, args): unknown {
@@ -188,8 +192,8 @@ function guardOf(original: Callable, call: RefusedCall): Callable {
 }
 
 /**
- * Creates a guard that reports the error of its callback to the run. Node throws the error of an
- * `EventTarget`'s listener, such as one for `abort`, in a callback of `process.nextTick`.
+ * Creates a guard that reports errors thrown by its callback to the run. This covers `EventTarget`
+ * listeners, such as `abort` listeners, because Node rethrows their errors in `process.nextTick`.
  */
 function catching(original: Callable): Callable {
   return guardWith(original, {
@@ -208,7 +212,10 @@ function catching(original: Callable): Callable {
   });
 }
 
-/** pino logs with `fs.write`. This one calls back in the same turn, and not at a real moment. */
+/**
+ * Replaces `fs.write`, which pino logs with. Writes synchronously and calls back in the same event
+ * loop turn, so that the callback does not depend on real time.
+ */
 function writeAtOnce(args: readonly unknown[]): void {
   const callback = args.at(-1) as Callable;
   for (;;) {
@@ -218,13 +225,16 @@ function writeAtOnce(args: readonly unknown[]): void {
     } catch (error) {
       const isFull = (error as NodeJS.ErrnoException).code === 'EAGAIN';
       if (!isFull) return process.nextTick(callback, error);
-      // Wait for the reader of the pipe. pino would retry with a real timer.
+      // Block until the pipe's reader catches up. Otherwise, pino would retry with a real timer.
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
     }
   }
 }
 
-/** Creates a guard that calls `read` in a run. Without a result, it calls `original`. */
+/**
+ * Creates a guard that returns the result of `read` on the current simulated clock. It calls
+ * `original` instead if there is no such clock, or if `read` returns `undefined`.
+ */
 function simulated(original: Callable, read: (clock: Clock, arg: unknown) => unknown): Callable {
   return guardWith(original, {
     apply: (target, self, args) => {
@@ -234,11 +244,11 @@ function simulated(original: Callable, read: (clock: Clock, arg: unknown) => unk
   });
 }
 
-/** Leaves an invalid time to Node, which throws its own error. */
+/** Simulates `AbortSignal.timeout`. Returns `undefined` for an invalid delay, so Node throws. */
 function timeoutOn(clock: Clock, ms: unknown): AbortSignal | undefined {
   if (typeof ms !== 'number' || ms !== ms >>> 0) return undefined;
   const controller = new AbortController();
-  // A timer of Node takes at least 1 ms.
+  // Node's timers take at least 1 ms.
   clock.sleep(Math.max(1, ms), () => {
     controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'));
   });
@@ -270,17 +280,17 @@ function guardWith(original: Callable, handler: ProxyHandler<Callable>): Callabl
   const guard = new Proxy(original, handler);
   guards.set(original, guard);
   originals.set(guard, original);
-  // A fake may restore a guard after its removal. That guard needs no second guard.
+  // A fake may restore a guard after the guards were removed. Do not wrap that guard again.
   guards.set(guard, guard);
   return guard;
 }
 
-/** `new` on a guard constructs the original class. A subclass stays unchanged. */
+/** Returns the `new.target` to use: the original class for a guard, or a subclass unchanged. */
 function unguarded<T>(newTarget: T, target: Callable): T | Callable {
   return newTarget === guards.get(target) ? target : newTarget;
 }
 
-/** @param below the function that the caller has called; the stack begins at its caller */
+/** @param below the function that was called. The stack trace starts at its caller. */
 function refuseInRun(call: RefusedCall, below: Callable): void {
   const run = runs.getStore();
   if (run === undefined) return;

@@ -2,11 +2,11 @@
 
 import { firstPlace } from '../call-site.ts';
 
-/** A refused call, and its replacement. */
+/** A blocked call, and what to use instead. */
 export interface RefusedCall {
-  /** The name as it is written in code: `Math.random`, `fs.promises.readFile`. */
+  /** The function's name as written in code, such as `Math.random` or `fs.promises.readFile`. */
   readonly label: string;
-  /** What to do, beginning with a verb: `use sim.sleep`. */
+  /** The suggested fix, starting with a verb, such as `use sim.sleep`. */
   readonly instead: string;
 }
 
@@ -30,7 +30,7 @@ export class RealWorldError extends Error {
 
   /**
    * @internal
-   * @param below the function that was called: the stack begins with its caller
+   * @param below the function that was called. The stack trace starts at its caller.
    */
   constructor({ label, instead }: RefusedCall, below: (...args: never[]) => unknown) {
     const callSite = placeAbove(below);
@@ -42,7 +42,7 @@ export class RealWorldError extends Error {
   }
 }
 
-/** For a stack without user code: Node loads a module, or calls a callback directly. */
+/** Shown if the stack has no user code, as when Node loads a module or invokes a callback. */
 const byNode = 'the call came from Node itself, possibly while loading a dynamic import';
 
 /** Enough stack frames to get past Node and libraries to the user's code. */
