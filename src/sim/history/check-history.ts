@@ -1,4 +1,4 @@
-/** Judges whether the operations of a history could have happened one at a time. */
+/** Checks whether a history of lock operations is linearizable. */
 
 import { booleanOf, knownOptions, numberOf } from '../refusals.ts';
 import { fittingModel, type HistoryModel, rulesOf } from './lock-rules.ts';
@@ -64,7 +64,8 @@ export function checkHistory(
   for (const part of partsOf(history, rules)) {
     let moves = searchesAll ? part : sweep(part, rules);
     if (moves.length === 0) continue;
-    // Only a search declares a history illegal. If it clears a clash, it checks the whole part.
+    // Only a search may declare a history illegal. If the conflicting moves from the sweep turn out
+    // to have a legal order, search the whole partition.
     let result = new Search(rules, budget).run(moves);
     if (result.found === 'order' && moves !== part) {
       moves = part;
