@@ -1,4 +1,4 @@
-/** The error for a history that cannot be read, judged or exported. */
+/** Defines the error for a history that cannot be read, checked or exported. */
 
 import { printable } from '../../peer/api/printable.ts';
 

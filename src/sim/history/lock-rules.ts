@@ -41,16 +41,16 @@ export interface HistoryModel {
 
 export interface LockRules {
   readonly name: HistoryModelName;
-  /** The total weight that the holders of one name may have. */
+  /** Maximum total weight of the holders of one name. */
   readonly capacity: number;
   readonly shares: boolean;
   readonly isFenced: boolean;
-  /** Whether holders exclude each other. If not, only tokens count. */
+  /** Whether holders exclude each other. If not, only their tokens are checked. */
   readonly excludes: boolean;
   readonly isStrict: boolean;
 }
 
-/** The capacity of a name that can be shared. An exclusive holder takes all of it. */
+/** Capacity of a name that supports shared locks. An exclusive holder takes all of it. */
 const sharersMax = 2 ** 40;
 
 /** @throws {HistoryError} for an unknown model */
@@ -68,7 +68,7 @@ export function rulesOf(name: HistoryModelName, isStrict: boolean): LockRules {
   return { name, capacity, shares, isFenced, excludes: name !== 'tokens', isStrict };
 }
 
-/** The default model: fenced if every grant has a token, and shared if any lock is shared. */
+/** Picks the default model: fenced if all grants have tokens, and shared if any lock is shared. */
 export function fittingModel(history: readonly HistoryOperation[]): HistoryModelName {
   const granted = history.filter(isGranted);
   const isFenced = granted.length > 0 && granted.every(({ token }) => token !== undefined);

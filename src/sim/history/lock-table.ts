@@ -1,9 +1,12 @@
-/** The sequential lock table that a history is compared with. It decides which moves are legal. */
+/**
+ * Implements the sequential lock table that a history is checked against. It decides whether a move
+ * (an operation's effect, see moves.ts) is legal in a given state.
+ */
 
 import type { LockRules } from './lock-rules.ts';
 import type { Move, Want } from './moves.ts';
 
-/** Why a move is illegal, and the grants that make it so. */
+/** The reason why a move is illegal, and the grants that are responsible. */
 export interface Obstacle {
   readonly reason: 'taken' | 'token' | 'held already' | 'not held' | 'still held' | 'free';
   readonly grants: readonly Move[];
@@ -15,7 +18,7 @@ export interface Ranked<Item> {
   readonly rank: number;
 }
 
-/** Remembers the highest grant of each name, and the highest exclusive grant. */
+/** Tracks the highest-ranked grant and the highest-ranked exclusive grant of each name. */
 export class Highest<Item> {
   readonly #any: Ranked<Item>[] = [];
   readonly #exclusive: Ranked<Item>[] = [];
@@ -26,7 +29,7 @@ export class Highest<Item> {
     if (ranked.rank > (this.#exclusive[name]?.rank ?? -Infinity)) this.#exclusive[name] = ranked;
   }
 
-  /** The highest grant that conflicts with this want. */
+  /** Returns the highest-ranked grant that conflicts with a request for this name and mode. */
   rivalOf({ name, isExclusive }: Want): Ranked<Item> | undefined {
     return isExclusive ? this.#any[name] : this.#exclusive[name];
   }
@@ -40,16 +43,16 @@ export class LockTable {
     this.#rules = rules;
   }
 
-  /** Remembers the token of a move that is part of every possible order. */
+  /** Records the token of a settled move: one that has happened in every possible order. */
   settle(move: Move): void {
     if (move.token === null) return;
     for (const want of move.wants) this.#tokens.add(want, { item: move, rank: move.token });
   }
 
   /**
-   * Returns the grants that are held after `move`, or `null` if the move is illegal now.
+   * Returns the grants that are held after `move`, or `null` if the move is illegal in this state.
    *
-   * @param done the moves that have happened and are not settled
+   * @param done the moves that have happened but are not settled yet
    */
   after(move: Move, held: readonly Move[], done: readonly Move[]): readonly Move[] | null {
     const at = held.findIndex(({ hold }) => hold === move.hold);
@@ -86,7 +89,7 @@ export class LockTable {
       : { reason: 'token', grants: this.#tokensInWay(move, done) };
   }
 
-  /** Whether any name has less room than the move wants. */
+  /** Whether the move would exceed the capacity of any of its names. */
   #isTaken(move: Move, held: readonly Move[]): boolean {
     for (const want of move.wants) {
       let { weight } = want;
@@ -98,7 +101,7 @@ export class LockTable {
     return false;
   }
 
-  /** The earlier conflicting grants whose token is at least that of `grant`. */
+  /** Returns the earlier conflicting grants whose tokens are not smaller than that of `grant`. */
   #tokensInWay(grant: Move, done: readonly Move[]): readonly Move[] {
     const { token } = grant;
     if (token === null) return [];
@@ -113,7 +116,10 @@ export class LockTable {
   }
 }
 
-/** Whether `move` may have to precede `later`. Otherwise it can follow, with the same outcome. */
+/**
+ * Whether `move` may have to happen before `later`. If not, the search can postpone `move` without
+ * changing the outcome.
+ */
 export function isNeededBefore(move: Move, later: Move, rules: LockRules): boolean {
   if (move.hold === later.hold) return true;
   const matters =
@@ -124,7 +130,7 @@ export function isNeededBefore(move: Move, later: Move, rules: LockRules): boole
   return matters && conflict(move, later);
 }
 
-/** Adds a move in the order of the history, so that equal sets are equal lists. */
+/** Inserts a move, sorted by its index in the history, so that equal sets are equal lists. */
 export function insert(moves: readonly Move[], move: Move): readonly Move[] {
   if (moves.length === 0) return [move];
   const at = moves.findIndex(({ index }) => index > move.index);
@@ -135,7 +141,7 @@ function makesRoom({ kind }: Move): boolean {
   return kind === 'end' || kind === 'share';
 }
 
-/** Whether two moves want the same name, and at least one wants it exclusively. */
+/** Whether two moves share a name that at least one of them needs exclusively. */
 function conflict(one: Move, other: Move): boolean {
   for (const want of one.wants) {
     for (const { name, isExclusive } of other.wants) {

@@ -1,4 +1,4 @@
-/** Operations on maps that Node 20 lacks. */
+/** Map helpers that are not built into Node 20. */
 
 /** Returns the value of `key`. Creates the value first if it is missing. */
 export function getOrCreate<Key, Value>(
@@ -26,7 +26,7 @@ export function groupBy<Item>(items: readonly Item[], keyOf: (item: Item) => unk
   return [...groups.values()];
 }
 
-/** Numbers keys from 0, in the order of their first use. */
+/** Returns the number of `key`. Keys are numbered from 0, in order of first use. */
 export function numberOf(numbers: Map<string, number>, key: string): number {
   return numbers.get(key) ?? numbers.set(key, numbers.size).size - 1;
 }

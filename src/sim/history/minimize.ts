@@ -1,6 +1,6 @@
 /**
- * Shrinks an illegal history to the few holds that show the problem. A legal history stays legal
- * without one of its holds, unless that hold is the reason for a refusal.
+ * Shrinks an illegal history to the few holds (held locks) that demonstrate the problem. Removing a
+ * hold never makes a legal history illegal, unless that hold is the reason for a denied request.
  */
 
 import type { LockRules } from './lock-rules.ts';
@@ -8,7 +8,7 @@ import type { Move } from './moves.ts';
 import { Search, type Stuck } from './search.ts';
 
 export class Minimizer {
-  /** The smallest illegal set so far. */
+  /** The smallest illegal set of moves found so far. */
   moves: readonly Move[];
   stuck: Stuck;
   readonly #rules: LockRules;
@@ -47,7 +47,7 @@ export class Minimizer {
     }
   }
 
-  /** Keeps the illegal refusal, and every hold that could have been its reason. */
+  /** Keeps the illegal denial, and every hold that could have caused it. */
   #isolateRefusal(refusals: readonly Move[]): void {
     for (const refusal of refusals) this.#tryDrop((move) => move === refusal);
     const refusal = this.moves.find(isRefusal);
@@ -61,11 +61,11 @@ export class Minimizer {
     this.moves = this.moves.filter(({ call }) => call <= this.stuck.move.until);
   }
 
-  /** Drops moves if the rest is still illegal, and the budget suffices to show that. */
+  /** Drops the matching moves if a search within the budget shows that the rest is illegal. */
   #tryDrop(isDropped: (move: Move) => boolean): boolean {
     if (this.#budget.left < 0) return false;
     const rest = this.moves.filter((move) => !isDropped(move));
-    // A search takes time even if it makes no configurations.
+    // A search takes time even if it creates no configurations.
     this.#budget.left -= rest.length;
     if (this.#budget.left < 0) return false;
     const result = new Search(this.#rules, this.#budget).run(rest);

@@ -1,4 +1,8 @@
-/** Turns the operations of a history into moves on a lock table, with numbered names and holds. */
+/**
+ * Converts the operations of a history into moves, which the checker tries to put in a legal order.
+ * A move is an operation's effect on the lock table. A hold is one held lock, from its grant until
+ * it is released or lost. Names and holds are replaced by numbers.
+ */
 
 import { HistoryError } from './history-error.ts';
 import type { LockRules } from './lock-rules.ts';
@@ -13,15 +17,17 @@ import {
 } from './operation.ts';
 
 /**
- * - `grant`: the hold begins. Its names must have room.
- * - `end`: the hold ends. It must exist.
- * - `share`: the hold is downgraded. It must exist.
- * - `held`, `gone`: the hold must exist, or must not exist.
- * - `refuse`: one of the names must lack room.
+ * The effect of a move, and the condition under which it is legal.
+ *
+ * - `grant`: begins the hold. Its names must have enough free capacity.
+ * - `end`: ends the hold, which must exist.
+ * - `share`: downgrades the hold, which must exist.
+ * - `held`, `gone`: no effect. The hold must exist (`held`) or must not exist (`gone`).
+ * - `refuse`: denies a request. One of its names must have too little free capacity.
  */
 export type MoveKind = 'grant' | 'end' | 'share' | 'held' | 'gone' | 'refuse';
 
-/** The share of one name that a move takes. */
+/** One name of a move, and how much of that name's capacity the move needs. */
 export interface Want {
   readonly name: number;
   readonly weight: number;
@@ -35,30 +41,30 @@ export interface Move {
   hold: number;
   wants: readonly Want[];
   readonly call: number;
-  /** The time of the return. `Infinity` if the result is unknown. */
+  /** The time at which the operation returned, or `Infinity` if its result is unknown. */
   readonly until: number;
   /** `null` if the move has no token, or the model ignores tokens. */
   readonly token: number | null;
-  /** Marks a held grant after its downgrade. */
+  /** Whether this held grant has been downgraded. */
   readonly isShared?: true;
 }
 
-/** Whether the move must be placed. A move that never returned may be left out. */
+/** Whether every order must include the move. A move with an unknown result may be omitted. */
 export function isCertain(move: Move): boolean {
   return move.until !== Infinity;
 }
 
 /**
- * Returns the moves of a history, in parts that have no name in common. Each part can be judged
- * alone, because linearizability is local (Herlihy and Wing, 1990).
+ * Returns the moves of a history, in partitions that have no name in common. Each partition can be
+ * checked separately, because linearizability is local (Herlihy and Wing, 1990).
  *
- * @throws {HistoryError} if an operation does not fit the model
+ * @throws {HistoryError} if the model does not support an operation
  */
 export function partsOf(history: readonly HistoryOperation[], rules: LockRules): Move[][] {
   const moves = withoutIdleGuesses(movesOf(history, rules), rules);
   const holdCount = splitHolds(moves, rules);
   takeModesOfGrants(moves);
-  // A union-find of the holds. Each hold joins the first hold of each of its names.
+  // Union-find over the holds: each hold is merged with the first hold on each of its names.
   const parents = Array.from({ length: holdCount }, (_, hold) => hold);
   const rootOf = (hold: number): number => {
     let root = hold;
@@ -108,7 +114,10 @@ function movesOf(history: readonly HistoryOperation[], rules: LockRules): readon
   return moves;
 }
 
-/** The name, if the operation locks one name exclusively. Such operations reuse their wants. */
+/**
+ * Returns the name if the operation locks a single name exclusively, and `null` otherwise. All such
+ * operations on a name share one `wants` array.
+ */
 function plainNameOf({ names, mode, permits }: HistoryOperation): string | null {
   const isPlain = names.length === 1 && mode !== 'shared' && permits === undefined;
   return isPlain && typeof names[0] === 'string' ? names[0] : null;
@@ -140,8 +149,8 @@ function misfitOf(operation: HistoryOperation, rules: LockRules): string | null 
 }
 
 /**
- * Drops each grant with an unknown result, if nothing else is known of its hold. Such a grant is
- * only useful as the reason for a refusal.
+ * Drops each grant with an unknown result if its hold has no other kind of move. Such a grant
+ * matters only in strict mode, where it can be the reason for a denied request.
  */
 function withoutIdleGuesses(moves: readonly Move[], { isStrict }: LockRules): readonly Move[] {
   if (isStrict || moves.every(isCertain)) return moves;
@@ -151,10 +160,12 @@ function withoutIdleGuesses(moves: readonly Move[], { isStrict }: LockRules): re
 }
 
 /**
- * Renumbers the holds and returns their count. A client may reuse a hold: a grant begins a new hold
- * if one grant and one end have returned before it. The end may return at the moment of the new
- * call, except if a refusal could need both holds as its reason, or if a look or a downgrade at
- * that moment could belong to either hold.
+ * Renumbers the holds, and returns their count. Clients may reuse a hold id, so a grant begins a
+ * new hold if exactly one grant and one end have returned before it.
+ *
+ * The end may also return at the very moment of the new call, with two exceptions: in strict mode,
+ * where a denied request could need both holds as its reason, and if a `look` or downgrade at that
+ * moment could belong to either hold.
  */
 function splitHolds(moves: readonly Move[], { isStrict }: LockRules): number {
   let count = 0;
@@ -186,8 +197,9 @@ function splitHolds(moves: readonly Move[], { isStrict }: LockRules): number {
 }
 
 /**
- * An end frees what its grant took, whatever mode the end names. If the hold has several grants,
- * the end counts as exclusive.
+ * Copies the names and modes of each grant to the other moves of its hold, because a release frees
+ * what was granted, whichever mode it specifies. If a hold has several grants, those moves count as
+ * exclusive.
  */
 function takeModesOfGrants(moves: readonly Move[]): void {
   const grants = new Map<number, Move | null>();

@@ -1,4 +1,4 @@
-/** The text format of histories: one operation to a line, as JSON, with its validation. */
+/** Parses, validates and formats histories as newline-delimited JSON, one operation per line. */
 
 import { printableJson } from '../../peer/api/printable.ts';
 import { isRecord } from '../../peer/options/checks.ts';
@@ -6,7 +6,7 @@ import { type JsonLine, linesOf, parseLine, showValue } from '../json-lines.ts';
 import { HistoryError } from './history-error.ts';
 import type { HistoryAct, HistoryOperation, HistoryResult } from './operation.ts';
 
-/** Which results an operation may have. */
+/** The valid results for each kind of operation. */
 const resultsOf: Readonly<Record<HistoryAct, readonly HistoryResult[]>> = {
   acquire: ['ok', 'busy', 'timeout', 'failed', 'unknown'],
   try: ['ok', 'busy', 'timeout', 'failed', 'unknown'],
@@ -75,7 +75,7 @@ export function requireOperations(
   }
 }
 
-/** Says why `value` is not a valid operation. Returns `null` if it is valid. */
+/** Returns the reason why `value` is not a valid operation, or `null` if it is valid. */
 function faultOf(value: unknown): string | null {
   if (!isRecord(value)) return `must be an object, received ${showValue(value)}`;
   const { client, hold, op, permits, token } = value;

@@ -1,4 +1,4 @@
-/** The operations that a history consists of. */
+/** Defines the operations that a history consists of, and helpers for reading their fields. */
 
 import type { LockMode } from '../../peer/api/lock.ts';
 
@@ -79,14 +79,14 @@ export interface HistoryOperation {
   readonly token?: number;
 }
 
-/** The names of an operation, each with its mode. */
+/** Returns the names of an operation, each with its mode. */
 export function namesOf({ names, mode = 'exclusive' }: HistoryOperation): Required<HistoryName>[] {
   return names.map((each) =>
     typeof each === 'string' ? { name: each, mode } : { name: each.name, mode: each.mode ?? mode },
   );
 }
 
-/** A key that all operations on one held lock share. */
+/** Returns a key that is the same for all operations on one held lock. */
 export function holdOf({ client, hold, names }: HistoryOperation): string {
   if (hold !== undefined) return `hold ${hold}`;
   const plain = names.map((each) => (typeof each === 'string' ? each : each.name));
@@ -97,12 +97,12 @@ export function isGranted({ op, result }: HistoryOperation): boolean {
   return (op === 'acquire' || op === 'try') && result === 'ok';
 }
 
-/** The time of the return. `Infinity` if the result is unknown. */
+/** Returns the time at which the operation returned, or `Infinity` if its result is unknown. */
 export function returnOf(operation: HistoryOperation): number {
   return operation.result === 'unknown' ? Infinity : (operation.return ?? Infinity);
 }
 
-/** Whether the operation shares any of its names. */
+/** Whether the operation is a downgrade, or uses shared mode for any of its names. */
 export function isShared({ op, names, mode }: HistoryOperation): boolean {
   if (op === 'downgrade') return true;
   return names.some((each) => (typeof each === 'string' ? mode : (each.mode ?? mode)) === 'shared');

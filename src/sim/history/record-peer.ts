@@ -1,4 +1,4 @@
-/** A wrapper for a real or simulated peer that records each call in a history. */
+/** Wraps a real or simulated peer, and records its lock calls in a history. */
 
 import type { Election, ElectOptions } from '../../peer/api/election.ts';
 import type {
@@ -85,7 +85,7 @@ class RecordedPeer extends CheckedEmitter implements Peer {
     this.#peer = peer;
     this.#recorder = recorder;
     this.#client = client;
-    // The getters below bind their methods themselves.
+    // `singleton` and `runOnce` are getters that already return bound functions.
     const methods = peerMethods.filter((name) => name !== 'singleton' && name !== 'runOnce');
     bindMethods<Peer>(this, methods);
     this.locks = {
@@ -94,9 +94,7 @@ class RecordedPeer extends CheckedEmitter implements Peer {
     };
   }
 
-  /**
-   * Forwards an event only once it has a listener, because a test's stand-in may have no events.
-   */
+  /** Forwards an event only once it has a listener, because a mock peer may not support events. */
   protected override onListen(event: string | symbol): void {
     const name = peerEvents.find((known) => known === event);
     if (name === undefined || !this.#unforwarded.delete(name)) return;
@@ -224,7 +222,7 @@ class RecordedPeer extends CheckedEmitter implements Peer {
     const { locks } = this.#peer;
     const options = (second === undefined ? {} : (first ?? {})) as LockRequestOptions;
     const callback = (second === undefined ? first : second) as (lock: Lock | null) => T;
-    // The peer rejects this call.
+    // Let the wrapped peer reject the invalid call.
     if (typeof callback !== 'function') return await locks.request(name, options, callback);
     const isTry = options.ifAvailable || options.timeout === 0;
     const { granted, failed } = this.#begin(isTry, [[named(name, options.mode)]]);
@@ -232,7 +230,7 @@ class RecordedPeer extends CheckedEmitter implements Peer {
       await using recorded = granted(lock);
       return await callback(recorded);
     };
-    // An error of the callback is not recorded, because the call has its answer by then.
+    // An error from the callback is not recorded, because the call already has a result by then.
     return await locks.request(name, withOwnLocks(options), run).catch(failed);
   }
 
@@ -276,7 +274,7 @@ class RecordedPeer extends CheckedEmitter implements Peer {
   }
 }
 
-/** Unwraps the locks in `holding`, because the peer knows only its own locks. */
+/** Unwraps the locks in `holding`, because the wrapped peer recognizes only its own locks. */
 function withOwnLocks<Options extends AcquireOptions | undefined>(options: Options): Options {
   if (!Array.isArray(options?.holding)) return options;
   const holding = options.holding.map((lock: unknown) => {
@@ -285,7 +283,7 @@ function withOwnLocks<Options extends AcquireOptions | undefined>(options: Optio
   return { ...options, holding };
 }
 
-/** The names of a request. Skips malformed names, because the peer rejects them. */
+/** Returns the names of a request. Skips malformed names, because the peer rejects them. */
 function namesIn(request: LockRequest, options?: TryAcquireOptions): Names {
   return [request].flat().flatMap((each: unknown) => {
     if (typeof each === 'string') return named(each, options?.mode);

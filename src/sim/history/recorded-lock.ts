@@ -1,4 +1,4 @@
-/** A wrapper for a lock that records its looks, its downgrade and its end. */
+/** Wraps a lock, and records its downgrade, release or loss, and each read of `held`. */
 
 import type { Lock, LockMode } from '../../peer/api/lock.ts';
 import { bindMethods } from '../../peer/runtime/bind-methods.ts';
@@ -13,7 +13,7 @@ export interface HeldOf {
 }
 
 interface Asked extends HeldOf {
-  /** When the lock was requested. */
+  /** The time at which the lock was requested. */
   readonly calledAt: number;
 }
 
@@ -22,7 +22,7 @@ export class RecordedLock implements Lock, RecordedHold {
   readonly #lock: Lock;
   readonly #of: HeldOf;
   readonly #recorder: HistoryRecorder;
-  /** The latest moment at which the lock was certainly held, or else the time of its call. */
+  /** The last time at which the lock was certainly held or, failing that, the request time. */
   #heldAt: number;
   #isOver = false;
 
@@ -108,7 +108,7 @@ export class RecordedLock implements Lock, RecordedHold {
     if (this.#isOver) return await this.#lock.release();
     // Record the call first: the lock must be held at that time, even if the process pauses here.
     const called = this.#recorder.call({ ...this.#of, op: 'release' });
-    // The lease may have expired before the signal aborts.
+    // The lease may have expired even though the signal has not aborted yet.
     if (!this.#lock.held) {
       called.cancel();
       this.#end();
@@ -133,7 +133,7 @@ export class RecordedLock implements Lock, RecordedHold {
     void this.held;
   }
 
-  /** Records that the process of the holder has ended. */
+  /** Records that the holder's process has exited. */
   die(): void {
     this.#end(false);
   }

@@ -63,7 +63,8 @@ export class HistoryRecorder {
       const mend = 'Pass { now: () => Number(process.hrtime.bigint()) }';
       throw new HistoryError(`Cannot record history: ${what}. ${mend}`);
     }
-    // A clock with a method `now`, such as `performance` or a `SimProcess`, may have other members.
+    // Skip the unknown-option check for clocks such as `performance` or a `SimProcess`, which have
+    // other members.
     const isPlain = Object.hasOwn(options, 'now') && !('wall' in options);
     if (isPlain) knownOptions('record history', options, ['error', 'now', 'onOperation']);
     const { error = 0 } = options;
@@ -132,7 +133,7 @@ export class HistoryRecorder {
     for (const hold of [...this.#holds]) if (hold.client === client) hold.die();
   }
 
-  /** A name for a hold that is given to no other. @internal */
+  /** Returns a new, unique hold id. @internal */
   nextHold(client: string): string {
     this.#numbers += 1;
     return `${client}.${this.#numbers}`;
@@ -146,7 +147,7 @@ export class HistoryRecorder {
     this.#holds.add(hold);
   }
 
-  /** It is over. @internal */
+  /** Unregisters a lock that was released or lost. @internal */
   end(hold: RecordedHold): void {
     this.#holds.delete(hold);
   }

@@ -1,21 +1,21 @@
 /**
- * Searches for a legal order of a history, exactly, by just-in-time linearization. See Wing and
- * Gong, "Testing and verifying concurrent objects" (1993), and Lowe, "Testing for linearizability"
- * (2017).
+ * Searches exhaustively for a legal order of a history, using just-in-time linearization. See Wing
+ * and Gong, "Testing and verifying concurrent objects" (1993), and Lowe, "Testing for
+ * linearizability" (2017).
  *
- * The search reads the history in the order of time, and keeps every possible configuration. When a
- * move returns, the search continues each configuration in all ways that end with this move. If no
- * configuration is left, the move cannot be placed.
+ * The search reads the history in time order, and tracks every possible configuration (a state of
+ * the lock table). When a move returns, the search extends each configuration with every sequence
+ * that ends in this move. If no configuration remains, the history is illegal.
  *
- * Two rules save work and lose no order. A move waits if it can just as well happen later. A read
- * (a refusal or a look) happens as soon as it is legal.
+ * Two rules reduce the work without missing any legal order. A move is postponed if it could
+ * equally happen later. A read (a denied request or a `look`) happens as soon as it is legal.
  */
 
 import type { LockRules } from './lock-rules.ts';
 import { insert, isNeededBefore, LockTable, type Obstacle } from './lock-table.ts';
 import { isCertain, type Move } from './moves.ts';
 
-/** A move that cannot be placed, with the state of one order that leads to it. */
+/** A move that fits no legal order, and the state of one configuration in which it failed. */
 export interface Stuck {
   readonly found: 'none';
   readonly move: Move;
@@ -28,24 +28,24 @@ export type SearchResult =
   | { readonly found: 'budget'; readonly move: Move }
   | Stuck;
 
-/** How many more configurations may be made. Several searches can share one budget. */
+/** The number of configurations that may still be created. Several searches can share a budget. */
 export interface Budget {
   left: number;
 }
 
-/** One way in which the history may have gone so far. */
+/** One possible state after the part of the history that has been read so far. */
 interface Configuration {
-  /** The open moves that have happened. */
+  /** The open moves that have already happened in this configuration. */
   readonly done: readonly Move[];
   readonly held: readonly Move[];
 }
 
-/** One search. It can run once. */
+/** A search for a legal order. Each instance can run only once. */
 export class Search {
   readonly #rules: LockRules;
   readonly #budget: Budget;
   readonly #table: LockTable;
-  /** A move is open from its call until it is part of every order. */
+  /** A move is open from its call until it is settled: it has happened in every configuration. */
   readonly #openWrites = new Set<Move>();
   readonly #openReads = new Set<Move>();
   #configurations: readonly Configuration[] = [{ done: [], held: [] }];
@@ -85,7 +85,7 @@ export class Search {
     const [only, another] = this.#configurations;
     if (only === undefined || another !== undefined || ways.length > 0)
       return this.#branch(move, ways);
-    // Usually there is no choice. This case costs no budget.
+    // Fast path for the usual case, in which there is only one possibility. It uses no budget.
     const after = this.#make(move, this.#read(only));
     return after === null ? [] : [after];
   }
@@ -115,7 +115,7 @@ export class Search {
     return placed;
   }
 
-  /** The open writes that may have to precede `move`, directly or through other open moves. */
+  /** Returns the open writes that may have to precede `move`, directly or transitively. */
   #waysTo(move: Move): readonly Move[] {
     const rest = new Set(this.#openWrites);
     for (const read of this.#openReads) rest.add(read);
@@ -133,14 +133,14 @@ export class Search {
     return ways;
   }
 
-  /** Makes a move. Returns `from` if the move has happened already, and `null` if it is illegal. */
+  /** Applies a move. Returns `from` if the move has already happened, or `null` if illegal. */
   #make(move: Move, from: Configuration): Configuration | null {
     if (from.done.includes(move)) return from;
     const held = this.#table.after(move, from.held, from.done);
     return held === null ? null : { done: insert(from.done, move), held };
   }
 
-  /** Makes all legal reads. */
+  /** Applies all open reads that are legal. */
   #read(from: Configuration): Configuration {
     let at = from;
     for (const move of this.#openReads) at = this.#make(move, at) ?? at;
@@ -152,7 +152,7 @@ export class Search {
     return this.#budget.left >= 0;
   }
 
-  /** Closes a move that is part of every order. */
+  /** Removes a move that has happened in every configuration from the open moves. */
   #settle(move: Move): void {
     (isRead(move) ? this.#openReads : this.#openWrites).delete(move);
     this.#table.settle(move);
@@ -161,7 +161,7 @@ export class Search {
     });
   }
 
-  /** Describes the configuration that came furthest, because it explains the most. */
+  /** Reports the configuration that got furthest, because it best explains the failure. */
   #stuckAt(move: Move): Stuck {
     const { done, held } = this.#configurations.reduce((best, each) => {
       return each.done.length > best.done.length ? each : best;

@@ -1,11 +1,13 @@
 /**
- * Judges a history in one pass, if that is exact: each hold has one grant, no downgrade, and an end
- * that is called after the grant has returned, and refusals need no reason.
+ * Checks a history in a single pass, without a search. The pass is exact if `strict` is off, and
+ * each hold (held lock) has one grant, no downgrade, and an end that is called after the grant has
+ * returned.
  *
- * Such a hold must last from the return of its grant to the first moment at which it may end. Every
- * legal order covers this stretch. If the stretches of each name fit together, they are a legal
- * order. Otherwise there is none. Conflicting stretches also fix the order of their tokens. See
- * Gibbons and Korach, "Testing shared memories" (1997), on why such histories are easy to judge.
+ * In every legal order, such a hold covers the interval from the return of its grant to the
+ * earliest moment at which it may end. A legal order therefore exists exactly if these intervals
+ * fit together on each name. Conflicting intervals also determine the order of their tokens.
+ * Gibbons and Korach, "Testing shared memories" (1997), explain why such histories are easy to
+ * check.
  */
 
 import type { LockRules } from './lock-rules.ts';
@@ -13,7 +15,7 @@ import { Highest } from './lock-table.ts';
 import { groupBy } from './maps.ts';
 import { isCertain, type Move } from './moves.ts';
 
-/** The time that a hold must cover. */
+/** The interval that a hold covers in every legal order. */
 interface Stretch {
   readonly grant: Move;
   readonly moves: readonly Move[];
@@ -22,8 +24,8 @@ interface Stretch {
 }
 
 /**
- * Returns the moves that need a search: none if there is a legal order, a few if they clash, and
- * `moves` itself if a sweep cannot decide.
+ * Returns the moves that need a search: none if there is a legal order, a few if they conflict, and
+ * `moves` itself if a single pass cannot decide.
  */
 export function sweep(moves: readonly Move[], rules: LockRules): readonly Move[] {
   if (!rules.excludes) return sweepTokens(moves);
@@ -43,7 +45,7 @@ function stretchOf(moves: readonly Move[]): Stretch | 'unclear' | 'impossible' {
   const end = moves.find(({ kind }) => kind === 'end');
   if (grant === undefined || !isCertain(grant)) return 'unclear';
   const from = grant.until;
-  // The hold ends between these two moments. Looks narrow them down.
+  // The hold ends between these two moments. Each `look` operation can narrow the range.
   let earliest = end?.call ?? Infinity;
   let latest = end?.until ?? Infinity;
   if (earliest < from) return 'unclear';
@@ -57,7 +59,7 @@ function stretchOf(moves: readonly Move[]): Stretch | 'unclear' | 'impossible' {
   return earliest > latest ? 'impossible' : { grant, moves, from, to: earliest };
 }
 
-/** Returns the first stretches that exceed a name's capacity, or whose tokens do not increase. */
+/** Returns the first intervals that exceed a name's capacity, or whose tokens do not increase. */
 function findClash(stretches: readonly Stretch[], { capacity }: LockRules): readonly Stretch[] {
   const names: { readonly held: Set<Stretch>; weight: number }[] = [];
   const tokens = new Highest<Stretch>();
@@ -91,7 +93,7 @@ function findClash(stretches: readonly Stretch[], { capacity }: LockRules): read
   return [];
 }
 
-/** Sorts by time. Within one moment, stretches without length come first, then smaller tokens. */
+/** Orders intervals by start time. In a tie, zero-length ones go first, then smaller tokens. */
 function compareBegins(one: Stretch, other: Stretch): number {
   if (one.from !== other.from) return one.from - other.from;
   const isBrief = one.from === one.to;
@@ -100,8 +102,8 @@ function compareBegins(one: Stretch, other: Stretch): number {
 }
 
 /**
- * Judges the model `tokens`. Places the grants in the order of their tokens, each as early as
- * possible. Returns two grants that clash, or none.
+ * Checks the `tokens` model by placing the grants in token order, each as early as possible.
+ * Returns two grants that cannot be placed in that order, or none.
  */
 function sweepTokens(grants: readonly Move[]): readonly Move[] {
   const byToken = grants.toSorted((one, other) => (one.token ?? 0) - (other.token ?? 0));

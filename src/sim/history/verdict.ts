@@ -1,4 +1,4 @@
-/** The result of checking a history. */
+/** Defines the result of a history check, and builds the explanation for an illegal history. */
 
 import { printable } from '../../peer/api/printable.ts';
 import type { HistoryModelName } from './lock-rules.ts';
@@ -58,7 +58,7 @@ export interface HistoryUnknown {
 /** The result of `checkHistory`. */
 export type HistoryVerdict = HistoryOk | HistoryIllegal | HistoryUnknown;
 
-/** How many operations a message lists. */
+/** Maximum number of operations that a message lists. */
 const shownMax = 20;
 
 /** Turns the smallest illegal set of moves into a verdict. */
@@ -88,7 +88,7 @@ export function explain(
 }
 
 function reasonFor(history: readonly HistoryOperation[], { move, obstacle }: Stuck): string {
-  // The grant with the higher token may have been released since.
+  // Use the past tense, because the grant with the higher token may have been released since.
   const verb = obstacle.reason === 'token' ? 'had already acquired' : undefined;
   const who = obstacle.grants.map((grant) => describeHolder(history, grant, verb)).join(' and ');
   switch (obstacle.reason) {
@@ -129,7 +129,7 @@ function holderOf(history: readonly HistoryOperation[], { index }: Move): Histor
   return { client: operation?.client ?? '', names, operation: index };
 }
 
-/** In one line: `4: b acquire "x" (12 to 17): ok, token 9`. */
+/** Describes an operation in one line, such as `4: b acquire "x" (12 to 17): ok, token 9`. */
 function describeOperation(history: readonly HistoryOperation[], index: number): string {
   const operation = history[index];
   if (operation === undefined) return `${index + 1}`;
