@@ -1,21 +1,21 @@
-/** All waiting and held claims by name and mode, to find conflicts quickly. */
+/** Indexes all waiting and held claims by name and mode, so that conflicts can be found quickly. */
 
 import type { Mode, Resource } from '../../protocol/model/message.ts';
 import { sharedOnly } from '../../protocol/model/resources.ts';
 import type { Claim } from './core-view.ts';
 
-/** Each set is in the order in which its claims were made, or granted. */
+/** Claims by state. Waiting claims are in request order, and held claims in grant order. */
 type ByState = { readonly [State in Claim['state']]: Set<Claim> };
 
 interface OnName {
   readonly exclusive: ByState;
   readonly shared: ByState;
-  /** How many claims were made since the name last had none. */
+  /** Number of claims made on this name since it last had none. */
   asked: number;
 }
 
 export class ClaimIndex {
-  /** Only the names that have claims. */
+  /** The claims by name. A name is removed when it has no claims left. */
   readonly #names = new Map<string, OnName>();
 
   add(claim: Claim): void {
@@ -30,7 +30,7 @@ export class ClaimIndex {
     }
   }
 
-  /** Counts the ended claims on these names, since each name last had no claim. */
+  /** Counts the claims that have ended on these names since each name last had no claims. */
   endedOn(resources: readonly Resource[]): number {
     let ended = 0;
     for (const { name } of resources) {
@@ -71,14 +71,14 @@ export class ClaimIndex {
     }
   }
 
-  /** Counts the claims made on the names of an open claim, since each name last had no claim. */
+  /** Counts the claims made on the names of an open claim since each name last had no claims. */
   askedOnNamesOf({ asked }: Claim): number {
     let count = 0;
     for (const { name } of asked.resources) count += this.#names.get(name)?.asked ?? 0;
     return count;
   }
 
-  /** Yields each claim in `state` that conflicts with `claim`, once. Skips ended processes. */
+  /** Yields each claim in `state` that conflicts with `claim`, once. Skips exited processes. */
   *rivals(claim: Claim, state: Claim['state']): IterableIterator<Claim> {
     const { resources } = claim.asked;
     const known = resources.length > 1 ? new Set<Claim>() : null;
@@ -99,7 +99,7 @@ export class ClaimIndex {
       for (const { waiting } of this.#against(name, mode)) {
         for (const other of waiting) {
           if (other === claim || other.core !== claim.core) continue;
-          // The claims of one core are in order, so all further ones are younger.
+          // A core's claims are in request order, so its remaining claims are younger.
           if (other.askedIn > claim.askedIn) break;
           yield other;
         }
@@ -107,7 +107,7 @@ export class ClaimIndex {
     }
   }
 
-  /** Whether another claim of a running process shares one of the names. */
+  /** Whether a running process holds another shared claim on one of this claim's shared names. */
   isShared(claim: Claim): boolean {
     for (const { name, mode } of claim.asked.resources) {
       if (mode !== 'shared') continue;
@@ -118,7 +118,7 @@ export class ClaimIndex {
     return false;
   }
 
-  /** The claims on `name` that conflict with `mode`. */
+  /** Returns the claims on `name` that conflict with `mode`. */
   #against(name: string, mode: Mode): readonly ByState[] {
     const on = this.#names.get(name);
     if (on === undefined) return none;
@@ -138,7 +138,7 @@ function openOn({ exclusive, shared }: OnName): number {
   return waiting.size + held.size + shared.waiting.size + shared.held.size;
 }
 
-/** Yields the waiting alternatives of a claim. They end when the claim is granted. */
+/** Yields the other waiting alternatives of a claim. They end when the claim is granted. */
 export function* othersThan({ asked, core }: Claim): IterableIterator<Claim> {
   for (const id of asked.alternatives ?? []) {
     const other = core.claims.get(id);

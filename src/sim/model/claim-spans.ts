@@ -1,6 +1,7 @@
 /**
- * When each claim waited, and when it was held. Time is counted in steps of all cores. An ended
- * claim is forgotten, unless a caller that holds another lock has been waiting since then.
+ * Records when each claim waited and when it was held, for the deadlock checks. Time is the total
+ * number of steps that all cores have taken. An ended claim is remembered only while some caller is
+ * waiting for one lock and holding another.
  */
 
 import type { PeerId, Stamp } from '../../protocol/model/ids.ts';
@@ -9,17 +10,17 @@ import { conflicts, isBefore, isExclusive, sharedOnly } from '../../protocol/mod
 import type { Claim } from './core-view.ts';
 import type { MeshModel } from './mesh-model.ts';
 
-/** The times of one claim. A time is Infinity until the event happens. */
+/** The times in the life of one claim. Each time is `Infinity` until its event happens. */
 export interface ClaimSpan {
   readonly claim: Claim;
   readonly peer: PeerId;
   /** The resources as requested, before any downgrade. */
   readonly resources: readonly Resource[];
-  /** `null` until the first PREPARE is sent. */
+  /** The round's ticket, or `null` until the first PREPARE is sent. */
   ticket: Stamp | null;
   readonly askedAt: number;
   grantedAt: number;
-  /** When the claim was downgraded (rule 8.9). */
+  /** The time at which the claim was downgraded (rule 8.9). */
   sharedAt: number;
   endedAt: number;
 }
@@ -30,7 +31,7 @@ export interface Span {
   readonly to: number;
 }
 
-/** The most ended claims that are remembered. */
+/** Maximum number of ended claims that are remembered. */
 const endedMax = 100_000;
 
 export class ClaimSpans {
@@ -119,12 +120,12 @@ export class ClaimSpans {
   }
 }
 
-/** The interval in which a claim waited. */
+/** Returns the interval in which a claim waited. */
 export function waitOf({ askedAt, grantedAt, endedAt }: ClaimSpan): Span {
   return { from: askedAt, to: Math.min(grantedAt, endedAt) };
 }
 
-/** The interval in which `held` blocked `resources`. It is empty if they do not conflict. */
+/** Returns the interval in which `held` blocked `resources`, which is empty without a conflict. */
 export function keptOut(resources: readonly Resource[], held: ClaimSpan): Span {
   const { grantedAt: from, sharedAt, endedAt } = held;
   if (conflicts(resources, sharedOnly(held.resources))) return { from, to: endedAt };
@@ -136,12 +137,12 @@ export function both(one: Span, other: Span): Span {
   return { from: Math.max(one.from, other.from), to: Math.min(one.to, other.to) };
 }
 
-/** Both ends are included, so a span with equal ends lasts one step. */
+/** Whether a span has no steps. Both ends are inclusive, so equal ends mean one step. */
 export function isEmpty({ from, to }: Span): boolean {
   return from > to;
 }
 
-/** The fields that give the age of a claim. Stealing does not change the age (rule 9.3). */
+/** The fields that determine a claim's age. Stealing does not affect the age (rule 9.3). */
 export interface Aged {
   readonly peer: PeerId;
   readonly ticket: Stamp | null;
@@ -153,7 +154,7 @@ export function agedOf({ peer, ticket, claim: { number } }: ClaimSpan): Aged {
   return { peer, ticket, number };
 }
 
-/** Whether `one` is older than `than`; `null` if a ticket is unknown. */
+/** Whether `one` is older than `than`, or `null` if either ticket is unknown. */
 export function isOlder(one: Aged, than: Aged): boolean | null {
   if (one.ticket === null || than.ticket === null) return null;
   if (one.ticket === than.ticket && one.peer === than.peer) return one.number < than.number;

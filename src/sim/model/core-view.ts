@@ -1,4 +1,7 @@
-/** What the steps of one core show: its claims, links and entries. */
+/**
+ * Models the claims, links and entries of one core (a peer's protocol state machine), as far as
+ * they can be inferred from the inputs and outputs of its steps.
+ */
 
 import type { CoreStart, WatchedCore } from '../../peer/runtime/runtime.ts';
 import {
@@ -24,53 +27,53 @@ export interface Claim {
   readonly core: CoreView;
   /** The request. After a downgrade, all its resources are shared (rule 8.9). */
   asked: Acquire;
-  /** The number of its round: a new number (see `RoundNumber`), or that of a reused round. */
+  /** The number of the claim's round, which is either new or reused from an earlier claim. */
   number: RoundNumber;
-  /** The step of its core in which the claim was made. */
+  /** The core's step in which the claim was made. */
   readonly askedIn: number;
   state: 'waiting' | 'held';
   grant: Grant | null;
-  /** The remaining validity of the claim at its last check after a step. */
+  /** The claim's remaining validity when it was last checked, at the end of a step. */
   validForMs: number;
-  /** How long the claim had been invalid when the present step began; negative if it was valid. */
+  /** Time since the claim became invalid, at the start of this step. Negative if still valid. */
   overdueMs: number;
-  /** The step that sent the first PREPARE of its own round; Infinity until then. */
+  /** The step that sent the first PREPARE of the claim's own round, or `Infinity` until then. */
   preparedIn: number;
-  /** The previous claim whose round this claim reused; `null` if it has its own round. */
+  /** The earlier claim whose round this claim reused, or `null` if it has its own round. */
   before: Claim | null;
-  /** The state of the mesh when the round was decided; until then, when the claim was made. */
+  /** The mesh state when the round was granted. Until then, the state when the claim was made. */
   mesh: MeshFacts;
 }
 
 interface Grant {
   readonly token: Stamp;
-  /** In true time. */
+  /** The time of the grant, in the simulation's true time. */
   readonly atUs: number;
-  /** By the clocks of its machine. */
+  /** The time of the grant, on the clocks of the core's machine. */
   readonly time: Time;
 }
 
-/** A link as one end sees it. */
+/** A link, as seen by the core at one end. */
 export interface LinkView {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
   readonly version: number;
-  /** The latest STATE of the other end. */
+  /** The latest STATE received from the remote peer. */
   report: State | null;
-  /** What this end keeps for the other; `null` if this end is no voter. */
+  /** The session that this core keeps for the remote peer, or `null` if it is not a voter. */
   session: KeptSession | null;
-  /** The last session number from the other end; 0 from a member. See also rule 16.10. */
+  /** The last session number that the remote peer sent, or 0 from a member (see rule 16.10). */
   named: SessionNumber;
-  /** The newest stamp of this end that the other end has echoed. */
+  /** The newest local stamp that the remote peer has echoed. */
   echo: number;
-  /** Whether the other end has reported that it is a voter in recovery. */
+  /** Whether the remote peer has reported that it is a voter in recovery. */
   recovers: boolean;
-  /** When a frame was last sent, or the link was made. */
+  /** The time at which the last frame was sent or, before that, at which the link opened. */
   sentAt: number;
-  /** The stamp that the last sent frame echoed, and the newest stamp received. */
+  /** The stamp that was echoed in the last frame sent. */
   echoed: number;
   receivedStamp: number;
-  /** The step that received the HELLO of the other end; Infinity until then. */
+  /** The step that received the remote peer's HELLO, or `Infinity` until then. */
   greetedIn: number;
 }
 
@@ -82,7 +85,7 @@ interface CoreBeginning {
   readonly origin: number | null;
 }
 
-/** How far the wall clock may fall behind before it is noticed, in ms (lease-clock.ts). */
+/** Maximum gain of the wall clock that the lease clock may miss, in ms (see lease-clock.ts). */
 const unnoticedMs = 20;
 
 export class CoreView {
@@ -90,55 +93,61 @@ export class CoreView {
   readonly core: WatchedCore;
   readonly process: Host['process'];
   readonly start: CoreStart;
-  /** The present state. With fixed ids, only STATE shows the stamp of the core's own founding. */
+  /**
+   * The current mesh state. With fixed voters, the stamp of the core's own bootstrap is unknown
+   * until the core sends it in STATE.
+   */
   mesh: MeshFacts;
-  /** Its earlier states, each with the step and the time at which it ended. */
+  /** The earlier mesh states, each with the step and the time at which it was replaced. */
   readonly past: {
     readonly mesh: MeshFacts;
     readonly endedIn: number;
     readonly endedAt: number;
   }[] = [];
   isVoter: boolean;
-  /** Whether a change added or removed this voter. A new id needs no recovery (rule 12.14). */
+  /**
+   * Whether a configuration change has added or removed this voter. An added voter with a new id
+   * needs no recovery (rule 12.14).
+   */
   hasChangedRole = false;
-  /** The latest step after which no message waited in its outboxes. */
+  /** The latest step after which all of the core's outboxes were empty. */
   sentAllIn = 0;
-  /** Like `sentAllIn`, but the core also had a link. Its STATE has shown all earlier steps. */
+  /** Like `sentAllIn`, but the core also had a link, so its STATE reflected all earlier steps. */
   shownAllIn = 0;
-  /** Whether there was another core on its host before. */
+  /** Whether an earlier core ran on the same host. */
   readonly isRestarted: boolean;
-  /** The id of the founding of its mesh; `null` with fixed voters, or without a mesh. */
+  /** The id of the mesh's bootstrap. `null` with fixed voters, or if the core has no mesh. */
   readonly origin: number | null;
   readonly links: Map<PeerId, LinkView> = new Map();
   readonly claims: Map<ClaimId, Claim> = new Map();
   readonly byNumber: Map<RoundNumber, Claim> = new Map();
   readonly held: Set<Claim> = new Set();
-  /** Chooses the held claims that are checked after each step. */
+  /** The sampler that selects which held claims are checked after each step. */
   readonly looks: HeldLooks<Claim>;
-  /** The last released claim of each round that may be cached, until RELEASE (rule 8.2). */
+  /** The last released claim of each round that may be cached, until RELEASE is sent (rule 8.2). */
   readonly lingering: Map<RoundNumber, Claim> = new Map();
   readonly entries: EntriesKept;
   /** The other voters that have sent SETTLED to this incarnation. */
   readonly settled: Set<PeerId> = new Set();
-  /** Whether the core has reported that it votes. */
+  /** Whether the core has reported that it is voting. */
   isVoting = false;
-  /** Whether the core votes, or reports in the present step that it votes. */
+  /** Whether the core is voting, or reports in the current step that it is. */
   mayVote = false;
   /** Whether `mayVote` has ever been true. */
   hasRecovered = false;
-  /** How many steps the core has begun. */
+  /** Number of steps that the core has begun. */
   steps = 0;
-  /** The most claims and cached locks that it has had at once. */
+  /** Peak number of concurrent claims and cached locks. */
   claimsMost = 0;
   /** The greatest hybrid clock stamp that the core has sent or received. */
   clock = 0;
-  /** The true time of the last step. */
+  /** The time of the last step, in the simulation's true time. */
   steppedUs = 0;
-  /** The last time at which the core held a lock while its machine was not prompt. */
+  /** The last time at which the core held a lock on a paused, slow or backlogged machine. */
   hamperedUs: number = Number.NEGATIVE_INFINITY;
   /** A lower bound for the lease clock of the core (rule 6.7). */
   leaseMs: number;
-  /** The clocks at the last step. */
+  /** The clock readings at the last step. */
   time: Time;
   #numbers = 0;
 
@@ -168,18 +177,18 @@ export class CoreView {
     return passedMs;
   }
 
-  /** The states that the core has had since `step` began. */
+  /** Returns the mesh states that the core has been in since `step` began. */
   meshesSince(step: number): readonly MeshFacts[] {
     const past = this.past.filter(({ endedIn }) => endedIn >= step);
     return [...past.map(({ mesh }) => mesh), this.mesh];
   }
 
-  /** The states in which the core may have created the messages that it sends now. */
+  /** The mesh states in which the core may have created the messages that it is sending now. */
   get recentMeshes(): readonly MeshFacts[] {
     return this.meshesSince(this.sentAllIn + 1);
   }
 
-  /** Notes what the outputs of a step imply, before the model applies its input. */
+  /** Looks ahead at a step's outputs and records what they imply, before the input is applied. */
   foresee(outputs: readonly Output[]): void {
     this.mayVote = this.isVoting;
     let { mesh } = this;
@@ -194,7 +203,7 @@ export class CoreView {
     this.hasRecovered ||= this.mayVote;
   }
 
-  /** Moves to a newer state of the mesh (rules 12.8, 12.14, 16.2). */
+  /** Adopts a newer mesh state (rules 12.8, 12.14 and 16.2). */
   adopt(state: KnownState): void {
     const { entries, time } = this;
     this.past.push({ mesh: this.mesh, endedIn: this.steps, endedAt: time.now });
@@ -231,14 +240,14 @@ export class CoreView {
     this.open(claim);
   }
 
-  /** Detaches an ended claim from its round. The round stays if `lingers` is true. */
+  /** Detaches an ended claim from its round. The round is kept if `lingers` is true. */
   close(claim: Claim, lingers: boolean): void {
     const { number } = claim;
     this.byNumber.delete(number);
     if (lingers) this.lingering.set(number, claim);
   }
 
-  /** Updates the rounds with a message that the core sends as their coordinator. */
+  /** Updates the core's rounds from a message that it sends as their coordinator. */
   noteSent(to: PeerId, message: Message): void {
     if (message.type === 'release') this.lingering.delete(message.round);
     if (message.type === 'live') this.#onLiveSent(to, message);
@@ -247,7 +256,7 @@ export class CoreView {
     if (claim !== undefined) claim.preparedIn = Math.min(claim.preparedIn, this.steps);
   }
 
-  /** A cached round ends if a LIVE to one of its voters omits it, even if the LIVE is lost. */
+  /** Ends each cached round that a LIVE to one of its voters omits, even if the LIVE is lost. */
   #onLiveSent(voter: PeerId, { first, last, rounds }: Live): void {
     for (const [number, { asked }] of [...this.lingering]) {
       if (number < first || number > last || rounds.includes(number)) continue;
@@ -271,7 +280,7 @@ export class CoreView {
     return roundNumber(this.#numbers);
   }
 
-  /** Returns the last round number, because a claim that is refused at once has no round. */
+  /** Frees the last round number, because a claim that is rejected immediately has no round. */
   takeBackNumber(): void {
     this.#numbers -= 1;
   }

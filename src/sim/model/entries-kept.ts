@@ -1,9 +1,9 @@
 /**
- * A simple model of a voter's entries (protocol.md, sections 4 and 6), built from its messages. The
- * rounds of its own peer need no messages, so the model lacks them.
+ * Models a voter's entries and sessions (protocol sections 4 and 6), based on the messages that it
+ * sends and receives. The model omits the rounds of the voter's own peer, which need no messages.
  *
- * An entry with a greater generation stands further back (rules 4.2 and 4.4). Entries that were
- * committed in recovery stand ahead of all others (rule 7.2).
+ * An entry with a greater generation is further back in the queue (rules 4.2 and 4.4). Entries that
+ * were committed during recovery are ahead of all others (rule 7.2).
  */
 
 import { type PeerId, roundId, type TimeMs } from '../../protocol/model/ids.ts';
@@ -30,9 +30,9 @@ const exclusiveOnly: readonly Mode[] = Object.freeze(['exclusive']);
 const anyMode: readonly Mode[] = Object.freeze(['exclusive', 'shared']);
 
 export class EntriesKept {
-  /** How many entries ended because a LIVE omitted them. */
+  /** Number of entries that ended because a LIVE omitted them. */
   endedByLive = 0;
-  /** The most entries that one name has had at once. */
+  /** Peak number of concurrent entries for a single name. */
   mostOnName = 0;
   #leaseMs: number;
   readonly #sessions = new Set<KeptSession>();
@@ -43,14 +43,17 @@ export class EntriesKept {
   };
   /** All entries, by name. */
   readonly #byName = new Map<string, Set<KeptEntry>>();
-  /** No session expires before this time. `expire` updates this value; a renewal does not. */
+  /** A lower bound for the next session expiry. Renewals do not update it, but `expire` does. */
   #expiryAt = Number.POSITIVE_INFINITY;
 
   constructor(leaseMs: number) {
     this.#leaseMs = leaseMs;
   }
 
-  /** A longer lease extends each session at once, and no lease shortens one (rule 12.8). */
+  /**
+   * Sets the lease. A longer lease extends all sessions immediately, but a shorter one does not
+   * shorten them (rule 12.8).
+   */
   setLease(leaseMs: number): void {
     this.#leaseMs = leaseMs;
     for (const session of this.#sessions) this.renew(session, session.receivedAt);
@@ -64,7 +67,7 @@ export class EntriesKept {
     this.#sessions.clear();
   }
 
-  /** Opens a session, or restarts the existing session with the present lease. */
+  /** Opens a session for a new link, or restarts the existing one with the current lease. */
   link({ peer, incarnation }: Omit<LinkUp, 'type'>, now: TimeMs): KeptSession {
     const expiresAt = now + this.#leaseMs;
     if (expiresAt < this.#expiryAt) this.#expiryAt = expiresAt;
@@ -79,19 +82,19 @@ export class EntriesKept {
     return session;
   }
 
-  /** Extends a session, because a frame has arrived. */
+  /** Extends a session when a frame arrives. */
   renew(session: KeptSession, now: number): void {
     session.receivedAt = now;
     session.expiresAt = Math.max(session.expiresAt, now + this.#leaseMs);
   }
 
-  /** Lets the sessions of an ended process expire now (rule 13.16). */
+  /** Makes the sessions of an exited process expire now (rule 13.16). */
   cutShort(peer: PeerId, now: TimeMs): void {
     for (const session of this.#sessions) if (session.peer === peer) session.expiresAt = now;
     this.#expiryAt = now;
   }
 
-  /** Ends the expired sessions. Returns them with their entries. */
+  /** Removes the expired sessions, and returns them with their entries. */
   expire(now: TimeMs): readonly KeptSession[] {
     if (now < this.#expiryAt) return none;
     const expired: KeptSession[] = [];
@@ -144,7 +147,10 @@ export class EntriesKept {
     if (isPlaced) this.#place(entry);
   }
 
-  /** Ends recovery. An entry committed in this millisecond may be later than the recovery. */
+  /**
+   * Moves the entries that were committed during recovery to the front. Skips those committed in
+   * this millisecond, because they may have arrived after the recovery ended.
+   */
   recovered(now: TimeMs): void {
     for (const { entries } of this.#sessions) {
       for (const entry of entries.values()) {
@@ -185,17 +191,18 @@ export class EntriesKept {
     entry.returned = given;
   }
 
-  /** QUEUED proves that the voter has the entry. */
+  /** Marks an entry as confirmed, because QUEUED proves that the voter has it. */
   queue(session: KeptSession, { round }: Queued): void {
     const entry = session.entries.get(round);
     if (entry !== undefined) entry.isSure = true;
   }
 
-  /** After REFUSE, the voter keeps the entry only if it has voted for it. */
+  /** Handles a REFUSE that the voter sends. The voter keeps the entry only if it voted for it. */
   refuse(session: KeptSession, { round }: Refuse): void {
     const entry = session.entries.get(round);
     if (entry?.generation !== unvoted) return;
-    // A committed PREPARE or a YIELD may have arrived before the refusal left. The entry may stay.
+    // The voter may still have the entry if a committed PREPARE or a YIELD arrived before the
+    // REFUSE was sent.
     if (entry.patience === 'try' && (entry.committedAt !== null || entry.returned !== unvoted)) {
       entry.isSure = false;
       return;
@@ -219,8 +226,8 @@ export class EntriesKept {
   }
 
   /**
-   * The conflicting entries that are certainly ahead of a voted entry. They were placed earlier,
-   * and they have not yielded or ended.
+   * Returns the conflicting entries that are certainly ahead of an entry with a vote: those that
+   * were placed earlier, and have neither yielded nor ended.
    */
   aheadOf(entry: KeptEntry, now: TimeMs): readonly KeptEntry[] {
     const ahead: KeptEntry[] = [];
@@ -252,7 +259,7 @@ export class EntriesKept {
     for (const { entries } of this.#sessions) yield* entries.values();
   }
 
-  /** How many entries were voted for. */
+  /** Counts the entries that have a vote. */
   votedCount(): number {
     let count = 0;
     for (const { generation: of } of this.all()) if (of !== unvoted) count += 1;

@@ -1,7 +1,7 @@
 /**
- * Chooses the held claims whose validity is checked after a step. If a core holds few, all are
- * checked. If it holds many, the new claims and a rotating sample are checked. All are checked four
- * times per lease, and whenever the lease of one expires.
+ * Selects the held claims whose validity is checked after each step. If a core holds few claims,
+ * all are checked. Otherwise, only new claims and a rotating sample are checked, with a full check
+ * four times per lease and whenever a claim's lease expires.
  */
 
 import type { WatchedCore } from '../../peer/runtime/runtime.ts';
@@ -22,21 +22,21 @@ interface Holder<Claim> {
   readonly mesh: { readonly leaseMs: number };
 }
 
-/** Up to this number of held claims, all are checked after each step. */
+/** Maximum number of held claims for a full check after each step. Also the sample size. */
 const fewMax = 64;
 
 const nothing: readonly never[] = Object.freeze([]);
 
 export class HeldLooks<Claim extends Looked> {
   readonly #core: Holder<Claim>;
-  /** The claims that were checked after the previous step. Their `overdueMs` is current. */
+  /** The claims that were checked after the previous step. Their `overdueMs` is up to date. */
   before: Iterable<Claim> = nothing;
-  /** The claims that were checked after the present step. Their `validForMs` is current. */
+  /** The claims that were checked after the current step. Their `validForMs` is up to date. */
   after: Iterable<Claim> = nothing;
   #granted: Claim[] = [];
   /** The position of the rotating sample. */
   #turn: Iterator<Claim> | null = null;
-  /** When all claims are checked next, on the lease clock. */
+  /** The time of the next full check, on the lease clock. */
   #allDueMs = Number.NEGATIVE_INFINITY;
 
   constructor(core: Holder<Claim>) {
@@ -49,17 +49,17 @@ export class HeldLooks<Claim extends Looked> {
     for (const claim of this.before) claim.overdueMs = ms - claim.validForMs;
   }
 
-  /** Adds a claim that the present step grants. */
+  /** Adds a claim that the current step has granted. */
   add(claim: Claim): void {
     if (this.#core.held.size > fewMax) this.#granted.push(claim);
   }
 
-  /** Makes the next `look` check all claims. */
+  /** Makes the next check include all claims. */
   lookAtAll(): void {
     this.#allDueMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Reads the validity of the chosen claims at the end of a step. */
+  /** Reads the remaining validity of the selected claims at the end of a step. */
   look(): void {
     const { core, held } = this.#core;
     this.after = held.size === 0 ? nothing : this.#next();
@@ -70,7 +70,8 @@ export class HeldLooks<Claim extends Looked> {
     const { held, leaseMs, mesh } = this.#core;
     const granted = this.#granted;
     if (granted.length > 0) this.#granted = [];
-    // This set is live. Claims that the next step adds to it have no earlier check.
+    // This set is not a copy, so it will include claims that the next step grants, although they
+    // have not been checked yet.
     if (held.size <= fewMax) return held;
     if (leaseMs >= this.#allDueMs) {
       this.#allDueMs = leaseMs + mesh.leaseMs / 4;

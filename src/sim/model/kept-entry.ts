@@ -1,4 +1,4 @@
-/** An entry of a voter and its place in the queue, as far as messages show them. */
+/** Models a voter's sessions and queue entries, as far as they can be inferred from messages. */
 
 import {
   type Generation,
@@ -12,11 +12,11 @@ import {
 } from '../../protocol/model/ids.ts';
 import type { Patience, Resource } from '../../protocol/model/message.ts';
 
-/** What a voter keeps for one incarnation of a coordinator (rule 6.1). */
+/** The state that a voter keeps for one incarnation of a coordinator (rule 6.1). */
 export interface KeptSession {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
-  /** By the voter's monotonic clock (rule 6.3). */
+  /** The expiry time, on the voter's monotonic clock (rule 6.3). */
   expiresAt: number;
   receivedAt: number;
   readonly entries: Map<RoundNumber, KeptEntry>;
@@ -24,17 +24,17 @@ export interface KeptSession {
 
 export interface KeptEntry {
   readonly id: RoundId;
-  /** After a downgrade, all resources are shared (rule 8.9). */
+  /** The round's resources. After a downgrade, all of them are shared (rule 8.9). */
   resources: readonly Resource[];
   readonly patience: Patience;
   readonly ticket: Stamp;
   readonly maxHoldMs: number;
-  /** Whether a message of the voter has proved that it has this entry. */
+  /** Whether a message from the voter has confirmed that it has this entry. */
   isSure: boolean;
   committedAt: TimeMs | null;
   /** The generation of the latest vote; 0 before the first vote and after a YIELD. */
   generation: Generation;
-  /** The coordinator has yielded the votes up to this generation. */
+  /** The latest generation that the coordinator has yielded. */
   returned: Generation;
   /** The rounds that the latest vote waits for. */
   after: readonly RoundId[];

@@ -1,4 +1,4 @@
-/** Recognizes rounds that outlive their claims (rules 5.9, 8.2). */
+/** Detects rounds that outlive their claims, through batching or caching (rules 5.9 and 8.2). */
 
 import type { Acquire } from '../../protocol/model/input.ts';
 import type { Output } from '../../protocol/model/output.ts';
@@ -9,13 +9,13 @@ export function mayLinger({ state, asked }: Claim): boolean {
   return state === 'held' && asked.lingerMs > 0 && asked.maxHoldMs === Number.POSITIVE_INFINITY;
 }
 
-/** Whether the step that releases a held claim grants another claim on its round (rule 5.9). */
+/** Whether the step that releases a held claim hands off its round to another claim (rule 5.9). */
 export function isPassedOn({ number, state }: Claim, outputs: readonly Output[]): boolean {
   if (state !== 'held') return false;
   return outputs.some((output) => output.type === 'granted' && output.round === number);
 }
 
-/** The claim whose cached round a new claim reuses at once; `null` if there is none. */
+/** Returns the claim whose cached round a new claim reuses immediately, or `null` if none. */
 export function roundAgainOf(
   core: CoreView,
   { claim }: Acquire,

@@ -1,4 +1,7 @@
-/** The state of a mesh as one core knows it, and the values that protocol.md derives from it. */
+/**
+ * Models the mesh state that one core knows, and computes the voter groups and lease times that the
+ * specification derives from it.
+ */
 
 import type { PeerOptions } from '../../peer/api/options.ts';
 import { resolveOptions } from '../../peer/options/resolve-options.ts';
@@ -6,7 +9,7 @@ import { hashOf, isSameOptions, type MeshOptions } from '../../protocol/model/co
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { Limits } from '../../protocol/model/options.ts';
 
-/** The options of a peer that no change of the mesh touches. */
+/** The peer options that a configuration change does not affect. */
 interface OwnFacts {
   readonly prepareTimeoutMs: number;
   readonly deadlockProbeMs: number;
@@ -19,9 +22,10 @@ export interface KnownState {
   readonly ballot: number;
   readonly configuration: MeshOptions;
   readonly target: MeshOptions | null;
-  /** Only with fixed ids (rule 16.2). The output `configuration` lacks the origin. */
+  /** The bootstrap stamp, with fixed voters only (rule 16.2). */
   readonly foundedAt?: number | undefined;
   readonly decidedAt?: number | undefined;
+  /** Absent in the `configuration` output. */
   readonly origin?: number | undefined;
 }
 
@@ -31,30 +35,33 @@ export interface Deciders {
   readonly quorum: number;
 }
 
-/** In joint, these facts cover both configurations (rules 12.4, 12.8). */
+/**
+ * A mesh state and its derived values. In joint consensus, they cover both configurations
+ * (rules 12.4 and 12.8).
+ */
 export interface MeshFacts extends OwnFacts, KnownState {
   readonly voters: readonly PeerId[];
-  /** One group for each configuration. */
+  /** Returns the name's group in each configuration. */
   readonly groupsOf: (name: string) => readonly Deciders[];
-  /** The voters of those groups. */
+  /** Returns all voters in the name's groups. */
   readonly votersOf: (name: string) => readonly PeerId[];
-  /** Whether each name has only some of the voters (`replicas`). */
+  /** Whether each name uses only a subset of the voters (`replicas`). */
   readonly isDivided: boolean;
   readonly allowSteal: boolean;
-  /** The lease of a coordinator and its links. */
+  /** The lease that a coordinator and its links use. */
   readonly leaseMs: number;
   /** How long a vote counts after the stamp that its voter echoed (rule 6.4). */
   readonly countMs: number;
-  /** How long after that stamp the vote may grant a round (rule 5.10). */
+  /** How long after the echoed stamp a vote can be used to grant a round (rule 5.10). */
   readonly freshMs: number;
-  /** The lease of a voter, and how long the voter must treat a vote as fresh (rule 4.11). */
+  /** The lease that a voter uses, and how long it must treat a vote as fresh (rule 4.11). */
   readonly ofVoter: { readonly leaseMs: number; readonly freshMs: number };
 }
 
-/** A cache, because it is slow to resolve the options for each core. */
+/** A cache for `firstFactsOf`, because resolving the options for every core is slow. */
 const known = new WeakMap<PeerOptions, MeshFacts>();
 
-/** The facts of a peer before any change of the mesh. */
+/** Returns a peer's initial mesh state, before any configuration change. */
 export function firstFactsOf(options: PeerOptions): MeshFacts {
   let facts = known.get(options);
   if (facts === undefined) {
@@ -95,14 +102,14 @@ export function factsOf(own: OwnFacts & Partial<KnownState>, state: KnownState):
   };
 }
 
-/** Positive if `one` is newer, and 0 for the same state (rules 12.2, 16.2). */
+/** Returns a positive number if `one` is newer, and 0 for equal states (rules 12.2 and 16.2). */
 export function compareKnown(one: KnownState, other: KnownState): number {
   const byFounding = compareFoundings(one, other);
   if (byFounding === 0) return one.epoch - other.epoch || one.ballot - other.ballot;
   return changedAt(one) - changedAt(other) || byFounding;
 }
 
-/** Orders two states by their foundings. Returns 0 if the founding is the same or unknown. */
+/** Orders two states by their bootstraps. Returns 0 if the bootstrap is the same or unknown. */
 export function compareFoundings(one: KnownState, other: KnownState): number {
   if (one.foundedAt === undefined || other.foundedAt === undefined) return 0;
   if (one.foundedAt !== other.foundedAt) return one.foundedAt - other.foundedAt;
@@ -117,7 +124,10 @@ export function isFirst({ epoch, ballot }: KnownState): boolean {
   return epoch === 0 && ballot === 0;
 }
 
-/** Whether two states differ at most in the stamp of a founding with equal options (rule 16.2). */
+/**
+ * Whether two states are equal, or are both initial states with equal options that differ only in
+ * their bootstrap stamps (rule 16.2).
+ */
 export function isAlike(one: KnownState, other: KnownState): boolean {
   if (compareKnown(one, other) === 0) return true;
   return isFirst(one) && isFirst(other) && isSameOptions(one.configuration, other.configuration);
@@ -135,13 +145,13 @@ export function admits({ configuration, target, foundedAt }: KnownState, peer: P
   return foundedAt === undefined || (takes(configuration) && takes(target ?? configuration));
 }
 
-/** Whether the voters that pass `test` are a quorum of a configuration (section 12). */
+/** Whether the voters that pass `test` are a quorum of a configuration (protocol section 12). */
 export function isQuorumOf(options: MeshOptions, test: (voter: PeerId) => boolean): boolean {
   const { voters, replicas, quorum } = options;
   return voters.filter(test).length >= voters.length - replicas + quorum;
 }
 
-/** Whether a voter decides on one of these names. */
+/** Whether a voter is in the group of any of these resources. */
 export function decidesOn(
   mesh: MeshFacts,
   resources: readonly { readonly name: string }[],
@@ -169,10 +179,10 @@ function decidersOf({ voters, quorum, replicas }: MeshOptions): (name: string) =
   return (name) => ({ voters: votersOf(name), quorum });
 }
 
-/** The most names whose voters are cached. */
+/** Maximum number of names whose voters are cached. */
 const chosenMax = 1_000;
 
-/** Chooses the voters of a name, exactly as rule 10.1 states it. */
+/** Returns a function that selects the voters for a name, exactly as rule 10.1 specifies. */
 function chosenOf(voters: readonly PeerId[], replicas: number): MeshFacts['votersOf'] {
   const chosen = new Map<string, readonly PeerId[]>();
   return (name) => {
@@ -207,5 +217,5 @@ function fnv1a(text: string): number {
 /** The longest suspension that a core may fail to detect (rule 6.4). */
 const suspensionMs = 20;
 
-/** How late a timer may report a loss, if the lease is long (rule 6.4). */
+/** Maximum allowance for a timer that reports a lost lock late (rule 6.4). */
 const timerMs = 50;

@@ -1,6 +1,7 @@
 /**
- * Reads each step of each core once, keeps account of what follows from it, and notifies checkers
- * and counters. It sees inputs and outputs, and nothing of the inside of a core.
+ * Maintains a model of every core (a peer's protocol state machine), and notifies the checkers and
+ * counters of each event. The model reads the input and outputs of each step once, and does not
+ * depend on a core's internal state.
  *
  *     step ─▶ time passes ─▶ input ─▶ outputs, in order
  *                 └────────────┴─────────┴──▶ sent to the listeners
@@ -57,7 +58,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
     const { input, time, outputs } = seen.step;
     const passedMs = core.pass(time);
     core.looks.pass(passedMs);
-    // Sessions expire only at a wake. A frame before it renews the lease, even late (rule 5.7).
+    // Sessions expire only on `wake`, so even a late frame can still renew the lease (rule 5.7).
     if (core.isVoter && input.type === 'wake') this.#expire(core, time.now);
     core.foresee(outputs);
     for (const notify of this.stepping) notify(core, outputs);
@@ -79,7 +80,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
     if (core.links.size > 0) core.shownAllIn = core.steps;
   }
 
-  /** Marks the holders whose machines are not prompt. */
+  /** Records which holders are on a paused, slow or backlogged machine. */
   onTurn(): void {
     for (const core of this.holders) {
       if (!core.host.machine.isPrompt) core.hamperedUs = this.world.kernel.nowUs;
@@ -87,13 +88,13 @@ export class MeshModel extends ModelEvents implements WorldListener {
     for (const notify of this.turned) notify();
   }
 
-  /** A core has ended. Its process may live on, and its unreleased locks expire. */
+  /** Removes a core that has stopped. Its process may keep running. Unreleased locks expire. */
   onEnd(_host: Host, core: WatchedCore): void {
     const view = this.#cores.get(core);
     if (view !== undefined) this.#close(view);
   }
 
-  /** A process on a host has ended. */
+  /** Removes a host's core after its process has exited. */
   onDeath(host: Host): void {
     const core = this.present.get(host);
     if (core?.process.isAlive === false) this.#close(core);
@@ -199,7 +200,11 @@ export class MeshModel extends ModelEvents implements WorldListener {
     }
   }
 
-  /** @param before the claim whose cached round this claim reuses at once, if any (rule 8.2) */
+  /**
+   * Adds a new claim.
+   *
+   * @param before the claim whose cached round this claim reuses immediately, if any (rule 8.2)
+   */
   #ask(core: CoreView, asked: Acquire, before: Claim | null): Claim {
     const claim: Claim = {
       core,
@@ -347,7 +352,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
   #send(core: CoreView, { to, frame }: SendFrame): void {
     const link = core.links.get(to);
     core.seeClock(frame.clock);
-    // The stamp of a frame is the sender's lease clock.
+    // A frame's stamp is a reading of the sender's lease clock.
     if (frame.stamp > core.leaseMs) core.leaseMs = frame.stamp;
     if (link === undefined) return;
     if (frame.messages.length === 0) for (const notify of this.keptAlive) notify(core, link);
@@ -372,12 +377,15 @@ export class MeshModel extends ModelEvents implements WorldListener {
   }
 }
 
-/** Whether a step sends all queued messages. A flush with full links does not (rule 3.6). */
+/** Whether a step sends all queued messages: a flush in which no link is full (rule 3.6). */
 export function hasSentAll(input: Input): boolean {
   return input.type === 'flush' && input.full === undefined;
 }
 
-/** Before a founder sends its stamp, only its outputs show which state is newer (rule 16.2). */
+/**
+ * Whether a received state may be older than the one that the core has bootstrapped. Until the core
+ * sends its bootstrap stamp, only its outputs show which state is newer (rule 16.2).
+ */
 function mayBeOlder(state: State, core: CoreView, outputs: readonly Output[]): boolean {
   if (core.mesh.foundedAt !== 0 || !core.hasRecovered || isAlike(state, core.mesh)) return false;
   return !outputs.some((it) => it.type === 'configuration' && compareKnown(it, state) === 0);

@@ -1,4 +1,4 @@
-/** Updates the view of a core with a message that the core received. */
+/** Updates the model of a core from a message that the core has received. */
 
 import type { Message } from '../../protocol/model/message.ts';
 import type { Output } from '../../protocol/model/output.ts';
@@ -21,7 +21,7 @@ export function receive(core: CoreView, link: LinkView, message: Message): void 
   }
 }
 
-/** Updates a voter's entries with a message from a coordinator. */
+/** Updates a voter's entries from a coordinator's message. */
 function keep({ entries, time: { now } }: CoreView, session: KeptSession, message: Message): void {
   switch (message.type) {
     case 'prepare':
@@ -39,7 +39,10 @@ function keep({ entries, time: { now } }: CoreView, session: KeptSession, messag
   }
 }
 
-/** Whether `output` closes the link to `peer` unread. Two members read the frame first. */
+/**
+ * Whether `output` closes the link to `peer` without reading the frame. With the reason `members`,
+ * the core reads the frame first.
+ */
 export function isUnlinkOf(output: Output, peer: string): boolean {
   return output.type === 'unlink' && output.peer === peer && output.reason !== 'members';
 }

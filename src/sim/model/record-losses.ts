@@ -1,6 +1,7 @@
 /**
- * Knows when the guarantee of section 14 does not hold: a quorum of a name's voters has failed at
- * one time, or a mesh was founded and no peer that reached its founder had the record.
+ * Determines when a record may legitimately be lost (protocol section 14): a quorum of its name's
+ * voters failed at the same time, or a new mesh was bootstrapped and no peer that reached the
+ * bootstrapping peer had the record.
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
@@ -10,15 +11,18 @@ import type { CoreView } from './core-view.ts';
 import { compareKnown, isAlike, type MeshFacts } from './mesh-facts.ts';
 import type { MeshModel } from './mesh-model.ts';
 
-/** A record that a quorum has had. */
+/** A record version that has reached a quorum. */
 export interface SafeRecord extends RecordVersion {
   readonly name: string;
   readonly origin: number | null;
-  /** How many periods had ended when its request began. */
+  /** Number of periods that had ended when the request for this record began. */
   readonly since: number;
 }
 
-/** A period in which voters only fail. It ends when a voter is complete, or the mesh changes. */
+/**
+ * A period in which the set of failed voters can only grow. It ends when a voter becomes complete,
+ * or when the mesh state changes.
+ */
 interface Period {
   readonly origin: number | null;
   readonly mesh: MeshFacts;
@@ -31,14 +35,17 @@ type Versions = Map<string, RecordVersion>;
 export class RecordLosses {
   readonly #model: MeshModel;
   readonly #periods: Period[] = [];
-  /** The running cores that have all their records. A core that begins as a member needs none. */
+  /** The running cores that have all their records. A core that starts as a member needs none. */
   readonly #complete = new Set<CoreView>();
-  /** By origin: the newest state of each mesh. */
+  /** The newest state of each mesh, by origin. */
   readonly #meshes = new Map<number | null, MeshFacts>();
-  /** By origin: what the founder and its linked peers had when it became complete. */
+  /**
+   * The records that the bootstrapping peer and its linked peers had when it became complete, by
+   * origin.
+   */
   readonly #foundings = new Map<number | null, { had: Versions[]; since: number }>();
   readonly #had = new WeakMap<CoreView['process'], Versions>();
-  /** When each link of a core last ended, by its monotonic clock. */
+  /** The time at which each of a core's links last closed, on that core's monotonic clock. */
   readonly #unlinkedAt = new WeakMap<CoreView, Map<PeerId, number>>();
 
   constructor(model: MeshModel) {
@@ -73,14 +80,14 @@ export class RecordLosses {
     return this.#periods.length;
   }
 
-  /** Notes that the process of a core has this record from now on (rule 14.7). */
+  /** Notes that a core's process has this record version from now on (rule 14.7). */
   notice({ process }: CoreView, name: string, { token, serial }: RecordVersion): void {
     const had = this.#had.get(process) ?? new Map();
     this.#had.set(process, had);
     if (isBefore(had.get(name), { token, serial })) had.set(name, { token, serial });
   }
 
-  /** Why the mesh of `reader` need not have a record; `null` if it must have it. */
+  /** Returns why the reader's mesh may have lost a record, or `null` if it must still have it. */
   excuseFor(record: SafeRecord, reader: CoreView): Effect | null {
     const { origin } = reader;
     let { since } = record;
@@ -108,7 +115,10 @@ export class RecordLosses {
     this.#meshes.set(core.origin, core.mesh);
   }
 
-  /** A voter counts as failed if it had no link to this core for a lease (rule 14.5). */
+  /**
+   * Ends the current period when a core becomes complete. A missing voter counts as failed if it
+   * has had no link to this core for a lease (rule 14.5).
+   */
   #onComplete(core: CoreView, missing: readonly PeerId[]): void {
     const { leaseMs } = core.mesh;
     const isSilent = (peer: PeerId): boolean =>

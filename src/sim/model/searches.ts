@@ -1,4 +1,4 @@
-/** The messages of each deadlock probe between peers, and what the voters knew at the time. */
+/** Records the messages of each deadlock probe, and the entries that the voters had at the time. */
 
 import { Table } from '../../protocol/collections/table.ts';
 import { type PeerId, partsOf, type RoundId, roundId } from '../../protocol/model/ids.ts';
@@ -7,18 +7,18 @@ import type { CoreView } from './core-view.ts';
 import type { KeptEntry } from './kept-entry.ts';
 import type { MeshModel } from './mesh-model.ts';
 
-/** One deadlock search: one attempt of one claim (rule 9.1). */
+/** One deadlock search: a single probe attempt by one claim (rule 9.1). */
 export interface Search {
   readonly origin: RoundId;
-  /** The messages of the first pass, each with its receiver and the time of arrival. */
+  /** The messages of the first lap, each with its receiver and arrival time. */
   readonly first: { readonly message: Probe | Chase; readonly by: PeerId; readonly at: number }[];
-  /** By voter: its undecided entries when the second pass reached it (rule 9.4). */
+  /** Each voter's undecided entries when the second lap reached it (rule 9.4). */
   readonly kept: Map<PeerId, readonly KeptEntry[]>;
   /** The pairs of round and voter for which the probe was forwarded. */
   readonly passedOn: Set<string>;
 }
 
-/** The most searches that are remembered. */
+/** Maximum number of searches that are remembered. */
 const searchesMax = 1_000;
 
 export class Searches {
@@ -27,8 +27,8 @@ export class Searches {
   readonly #back = new Set<Search>();
 
   /**
-   * @param now returns the time, in the steps of `ClaimSpans`
-   * @param onAgain is called if a claim forwards the same probe to a voter twice (rule 9.3)
+   * @param now returns the current time, in steps as counted by `ClaimSpans`
+   * @param onAgain called if a claim forwards the same probe to a voter twice (rule 9.3)
    */
   constructor(
     model: MeshModel,
@@ -52,7 +52,7 @@ export class Searches {
     });
   }
 
-  /** The searches that may explain why the claim `origin` fails now. */
+  /** Returns the searches that may explain why the claim `origin` fails in this step. */
   of(origin: RoundId): readonly Search[] {
     const back = [...this.#back].filter((search) => search.origin === origin);
     if (back.length > 0) return back;
@@ -66,7 +66,7 @@ export class Searches {
     const isFirst = passed === path.length;
     const isHome = type === 'chase' && partsOf(of.origin).peer === core.core.peer;
     if (isFirst) search.first.push({ message, by: core.core.peer, at: now });
-    // A peer that the search has returned to may ask itself next.
+    // After the probe returns, the origin's peer may query its own voter, which needs no message.
     if (core.isVoter && (!isFirst || isHome)) {
       search.kept.set(core.core.peer, undecidedAt(core));
     }
@@ -85,12 +85,12 @@ export class Searches {
   }
 }
 
-/** The uncommitted entries of a voter. */
+/** Returns a voter's uncommitted entries. */
 export function undecidedAt({ entries }: CoreView): readonly KeptEntry[] {
   return [...entries.all()].filter(({ committedAt }) => committedAt === null);
 }
 
-/** An upper bound for the end of a search's first pass, from the messages seen. */
+/** Returns an upper bound for the end of a search's first lap, based on the messages seen. */
 export function aroundAt({ first }: Search, cycle: readonly Hop[]): number {
   // A probe also branches to voters and claims outside of this cycle, where it may arrive later.
   const onWay = first.filter(({ by, message: { path, round, type } }) => {
