@@ -1,4 +1,7 @@
-/** Conditions that a scenario waits for. Each is tested at once, and after every turn. */
+/**
+ * Tracks the conditions that a scenario waits for. Each condition is tested immediately, and again
+ * after every simulated event-loop turn.
+ */
 
 import { types } from 'node:util';
 import type { Kernel } from '../world/kernel.ts';

@@ -5,7 +5,7 @@ import type { Task } from '../world/schedule.ts';
 
 /** The difference between two runs of one seed. */
 interface Difference {
-  /** The first event that differs, counted from 1. */
+  /** The number of the first event that differs, starting at 1. */
   readonly event: number;
   readonly first: string;
   readonly second: string;
@@ -28,7 +28,7 @@ export async function differenceOf(recorded: Recorded, rerun: Rerun): Promise<Di
   return await firstDifference(firstBlock(recorded, again), rerun);
 }
 
-/** The first checkpoint at which the hashes differ. */
+/** Returns the index of the first checkpoint at which the hashes differ. */
 function firstBlock(one: Recorded, other: Recorded): number {
   const block = one.checkpoints.findIndex((hash, index) => other.checkpoints[index] !== hash);
   return block === -1 ? Math.min(one.checkpoints.length, other.checkpoints.length) : block;
@@ -49,7 +49,7 @@ async function firstDifference(block: number, rerun: Rerun): Promise<Difference>
   return { event: block * checkpointTasks, first: same, second: same };
 }
 
-/** Describes the tasks of the two blocks that follow the first `from` tasks. */
+/** Repeats the run, and describes two checkpoint intervals of tasks after the first `from`. */
 async function tasksFrom(from: number, rerun: Rerun): Promise<readonly string[]> {
   const lines: string[] = [];
   const until = from + 2 * checkpointTasks;

@@ -1,4 +1,4 @@
-/** The last events of a run and the notes of its scenario, as lines of text. */
+/** Formats the last events of a run and the scenario's notes as text, for a failure report. */
 
 import { printable } from '../../peer/api/printable.ts';
 import { parseFrame } from '../../peer/codec/frame-codec.ts';
@@ -7,7 +7,7 @@ import type { Kernel } from '../world/kernel.ts';
 import type { Task } from '../world/schedule.ts';
 import { formatMs } from './waits.ts';
 
-/** How many notes are kept. */
+/** Number of recent notes to keep. */
 const notesMax = 1_000;
 
 interface Line {
@@ -28,7 +28,7 @@ export class EventTrail {
     if (this.#notes.length > 2 * notesMax) this.#notes = this.#notes.slice(-notesMax);
   }
 
-  /** The last lines, in order. */
+  /** Returns the last `count` lines, oldest first. */
   last(count: number): readonly string[] {
     const events = this.#kernel.recent().flatMap((task): Line[] => {
       const text = describeTask(task);
@@ -41,7 +41,7 @@ export class EventTrail {
   }
 }
 
-/** Describes a task; `null` for routine tasks. */
+/** Describes a task, or returns `null` for a routine task. */
 function describeTask({ kind, actor, detail }: Task): string | null {
   const who = actor?.name ?? 'the network';
   if (typeof detail !== 'string') return describeBytes(who, detail);

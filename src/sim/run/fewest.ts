@@ -1,9 +1,9 @@
-/** Shrinks a list by leaving out ever smaller parts (Zeller and Hildebrandt, 2002). */
+/** Shrinks a list by removing ever smaller chunks (Zeller and Hildebrandt, 2002). */
 
 /**
  * Returns a small subset of `items` for which `happens` is still true.
  *
- * @param happens must be true for all of `items`; is called at most `triesMax` times
+ * @param happens must be true for the full list. It is called at most `triesMax` times.
  */
 export async function fewest<Item>(
   items: readonly Item[],
@@ -12,7 +12,7 @@ export async function fewest<Item>(
 ): Promise<readonly Item[]> {
   let left = items;
   let tries = 0;
-  // Often the result needs no item at all.
+  // Try the empty list first, because often no item is needed.
   if (left.length > 1) {
     tries += 1;
     if (await happens([])) return [];

@@ -1,4 +1,4 @@
-/** Validates the option `discovery` of a simulation, and adds its defaults. */
+/** Validates a simulation's `discovery` option, and applies its defaults. */
 
 import { hostsMax } from '../deprecated/parse-plan.ts';
 import { knownOptions, msOf, numberOf, refuse, wordOf } from '../refusals.ts';

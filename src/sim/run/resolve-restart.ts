@@ -10,11 +10,11 @@ import type { SimChangedOptions } from './sim-options.ts';
 interface Restart {
   readonly host: Host;
   readonly hosts: readonly Host[];
-  /** The option `members` that the scenario has last chosen for this host. */
+  /** The `members` option that the scenario last set for this host. */
   readonly members: boolean;
 }
 
-/** @throws `TypeError` for an unknown voter, or an option that the simulation sets by itself */
+/** @throws `TypeError` for an unknown voter, or an option that the simulator manages */
 export function restartOptionsOf(
   { host, hosts, members }: Restart,
   changed: SimChangedOptions = {},

@@ -1,4 +1,4 @@
-/** Validates the options of a simulation, and adds the defaults. */
+/** Validates the options of a simulation, and applies the defaults. */
 
 import { resolve } from 'node:path';
 import type { PeerOptions } from '../../peer/api/options.ts';
@@ -19,7 +19,7 @@ import { RollingHash } from '../world/rolling-hash.ts';
 import { discoveryOf } from './resolve-discovery.ts';
 import type { SimNodeOptions, SimOptions, SimPeerOptions } from './sim-options.ts';
 
-/** On Windows, `discover` needs this path with a drive. */
+/** The discovery directory. It is resolved before use, because Windows needs a drive letter. */
 const folder = '/run/service/locks';
 
 /** The validated options with their defaults, under internal names. */
@@ -32,10 +32,10 @@ export interface ResolvedSim {
   readonly isCold: boolean;
   readonly isTls: boolean;
   readonly latency: Latency;
-  /** Two runs of a scenario are equal if their fingerprints and seeds are equal. */
+  /** A hash of the options. Runs of a scenario with equal fingerprints and seeds are identical. */
   readonly fingerprint: string;
   readonly nodes: readonly ResolvedNode[];
-  /** The option `peer`, for the instances that are added later. */
+  /** The `peer` option, for instances that are added later. */
   readonly peer: NonNullable<SimOptions['peer']>;
   readonly seeds: readonly number[];
   readonly shrinks: boolean;
@@ -44,7 +44,7 @@ export interface ResolvedSim {
   readonly onTrace: ((trace: Trace) => void) | null;
 }
 
-/** One node, without the values that the seed draws. */
+/** The options of one node, without the random values that depend on the seed. */
 export interface ResolvedNode {
   readonly id: string;
   readonly votes: boolean;
@@ -52,28 +52,28 @@ export interface ResolvedNode {
   readonly isSpare?: true;
   readonly hasUniqueIds?: true;
   readonly clock: Partial<ClockSetting>;
-  /** The options of its peer. */
+  /** The peer options that the node starts with. */
   readonly peer: PeerOptions;
-  /** The options of its peer, with their defaults. */
+  /** The same options, with defaults applied. */
   readonly resolved: ResolvedOptions;
 }
 
-/** The name of the services outside the mesh. No node may have this name. */
+/** The name under which services outside the mesh run. It is not allowed as a node id. */
 export const outside = 'outside';
 
 /**
- * A node with this key changes its mesh only by `propose` (section 12), and never restarts. It
- * listens even as a member, so a change can make it a voter. The key is no public option.
+ * An internal node option. Such a node changes the configuration only through `propose` (protocol
+ * section 12), and never restarts. It listens even as a member, so that it can become a voter.
  */
 export const proposes: unique symbol = Symbol('proposes');
 
-/** With this key in the options, peers send early frames (early-frames.ts). It is not public. */
+/** An internal option that lets peers send early frames (early-frames.ts), as without TLS. */
 export const withoutTls: unique symbol = Symbol('withoutTls');
 
 const act = 'simulate';
 const seedsMax = 10_000_000;
 
-// Records, so that an option that is missing here does not compile.
+// These are typed as `Record`s, so that a missing option is a compile error.
 const optionNames: Readonly<Record<keyof SimOptions, true>> = Object.freeze({
   checks: true,
   cold: true,
@@ -100,9 +100,9 @@ const nodeNames: Readonly<Record<keyof SimNodeOptions, true>> = Object.freeze({
 });
 
 /**
- * Validates the options, and adds the defaults.
+ * Validates the options, and applies the defaults.
  *
- * @throws `TypeError` for an invalid option of the simulation
+ * @throws `TypeError` for an invalid simulation option
  * @throws {ConfigError} for an invalid peer option, as `createPeer` does
  */
 export function resolveSim(options: SimOptions): ResolvedSim {
@@ -135,14 +135,14 @@ export function resolveSim(options: SimOptions): ResolvedSim {
   };
 }
 
-/** The host of a node. The seed draws the clock settings that the options omit. */
+/** Returns a node's host setup. Omitted clock settings are chosen randomly from the seed. */
 export function hostOf(node: ResolvedNode, seed: number): HostSetup {
   const { id, hasDisk, hasUniqueIds = false, clock, peer } = node;
   const drawn = drawClock(clockPresets['NTP ±50 ms'], Stream.of(seed, `clock/${id}`));
   return { name: id, hasDisk, hasUniqueIds, peer, clock: { ...drawn, ...clock } };
 }
 
-/** The mesh as plain data, for the faults and the judge. */
+/** Returns the mesh as plain data, for the fault generator and the checkers. */
 export function meshOf(sim: ResolvedSim, seed: number): PlanMesh {
   const voters = sim.nodes.filter(({ votes }) => votes);
   const first = sim.nodes[0]?.resolved;
@@ -180,7 +180,7 @@ function nodesOf({ nodes = 3, peer = {} }: SimOptions): readonly ResolvedNode[] 
   return all.map((node) => {
     const { id, spare, votes = !spare, disk = false, clock = {} } = node;
     const own = peerOptionsOf(act, typeof peer === 'function' ? peer({ id }) : peer);
-    // A single voter that listens would first wait for other peers (rule 16.6).
+    // A lone voter does not listen, because it would then wait for other peers (rule 16.6).
     const isDialled = (votes && all.length > 1) || proposes in node;
     const listen = isDialled ? { listen: { port: 7400 } } : {};
     const logger = own.logger ?? false;
@@ -203,7 +203,7 @@ type InstanceSim = Pick<ResolvedSim, 'discovery' | 'peer'>;
 
 function instancesOf({ nodes = 3 }: SimOptions, sim: InstanceSim): readonly ResolvedNode[] {
   if (nodes === 0) {
-    // Invalid peer options are reported now, and not at the first instance.
+    // Report invalid peer options now, rather than when the first instance is added.
     instanceOf(sim, { id: nameAt(0), index: 0 });
     return [];
   }
@@ -226,7 +226,7 @@ function instancesOf({ nodes = 3 }: SimOptions, sim: InstanceSim): readonly Reso
 }
 
 /**
- * A node with `discover`. Any instance may vote.
+ * Resolves the options of a node that uses `discover`. Any such instance may become a voter.
  *
  * @throws {ConfigError} for invalid peer options
  */
@@ -262,7 +262,7 @@ function requireFaultsOfInstances(faults: Swarm | Plan | null, nodes: readonly u
   refuse(act, 'with swarm(), the "nodes" option must be at least 1', 0);
 }
 
-/** @throws `TypeError` for an option that the simulation sets by itself */
+/** @throws `TypeError` for an option that the simulator manages */
 export function peerOptionsOf(act: string, own: SimPeerOptions = {}): SimPeerOptions {
   if (typeof own !== 'object' || own === null) {
     refuse(act, 'the "peer" option must be an object', own);
@@ -293,7 +293,7 @@ export function peerOptionsOf(act: string, own: SimPeerOptions = {}): SimPeerOpt
   return own;
 }
 
-/** `a`, `b`, `c` … */
+/** Returns the default id of a node: `a` to `z`, then `n27`, `n28` and so on. */
 export function nameAt(index: number): string {
   return index < 26 ? String.fromCharCode(97 + index) : `n${index + 1}`;
 }
@@ -352,7 +352,7 @@ function clockOf(what: string, clock: unknown): Partial<ClockSetting> {
   };
 }
 
-/** Validates a drift in millionths. A clock runs at 0.5 to 1.5 times the true rate. */
+/** Validates a drift in parts per million. A clock runs at 0.5 to 1.5 times the true rate. */
 export function driftOf(of: string, value: unknown, what: string): number {
   return numberOf(of, value, { what, least: -500_000, most: 500_000, whole: true });
 }
@@ -423,15 +423,15 @@ function flagOf(name: string, value: unknown, usual: boolean): boolean {
   return value === undefined ? usual : booleanOf(act, value, name);
 }
 
-/** A node without the fields that are not plain data. */
+/** Returns a node without the fields that are not plain data. */
 function plainOf({ resolved, peer: { logger: _, ...peer }, ...node }: ResolvedNode): unknown {
-  // A replay token must fit on every system.
+  // Use the unresolved path, so that a replay token works on every operating system.
   if (resolved.discovery?.source.kind === 'folder')
     return { ...node, peer: { ...peer, discover: folder } };
   return { ...node, peer };
 }
 
-/** A hash of 8 hexadecimal digits. */
+/** Returns a hash of 8 hexadecimal digits. */
 function fingerprintOf(parts: readonly unknown[]): string {
   const hash = new RollingHash();
   hash.text(JSON.stringify(parts));

@@ -1,9 +1,9 @@
 /**
  * Runs a scenario once, with one seed:
  *
- *     nodes start ──▶ all are ready ──▶ faults and scenario begin ──▶ it returns, or a failure
+ *     nodes start ──▶ all are ready ──▶ faults and scenario begin ──▶ return or failure
  *
- * Clocks are simulated, and real timers and sockets are refused: see guards.ts.
+ * Clocks are simulated, and using a real timer or socket fails the run (see guards.ts).
  */
 
 import { describeStep } from '../faults/describe-fault.ts';
@@ -28,13 +28,13 @@ export interface RunSetup extends RunStateSetup {
   readonly onTask?: (task: Task, count: number) => void;
 }
 
-/** The result of a run. Two equal runs have equal results. */
+/** The result of a run. Identical runs have equal results. */
 export interface OneRun {
   readonly seed: number;
   readonly failure: RunStateFailure | null;
-  /** The last events before the failure; empty if the run has passed. */
+  /** The last events before the failure. Empty if the run passed. */
   readonly events: readonly string[];
-  /** The scheduled faults in words; empty if the run has passed. */
+  /** Descriptions of the scheduled faults. Empty if the run passed. */
   readonly faults: readonly string[];
   readonly simulatedMs: number;
   readonly grants: number;
@@ -44,16 +44,16 @@ export interface OneRun {
   readonly tasks: number;
   readonly effects: Readonly<Record<string, number>>;
   readonly witness: Witness;
-  /** Goals that were reached, the built-in goals included. */
+  /** The goals that were reached, including the built-in goals. */
   readonly witnessed: readonly string[];
   readonly hash: string;
   readonly checkpoints: readonly string[];
 }
 
-/** How many events a failure reports. */
+/** Maximum number of events in a failure report. */
 const eventsMax = 40;
 
-/** Runs a scenario once. If the scenario throws, the result has a failure. */
+/** Runs a scenario once. An error from the scenario is returned in `failure`, not thrown. */
 export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneRun> {
   const { sim, onTask } = setup;
   const runState = new RunState(sim, setup);

@@ -1,6 +1,6 @@
 /**
- * Runs a scenario for each seed until one fails. Then finds the faults that the failure needs, and
- * reports how to repeat it.
+ * Implements `runSim`, which runs a scenario with each seed until one fails. It then shrinks the
+ * faults to those that the failure needs, and reports how to reproduce it.
  */
 
 import { describeValue } from '../../peer/api/words.ts';
@@ -51,10 +51,10 @@ export interface SimReport {
   readonly witnessed: readonly string[];
 }
 
-/** Describes in one line how to repeat a failure. */
+/** Describes in one line how to reproduce a failure. */
 type DescribeRepeat = (token: string) => string;
 
-/** The most reruns of a failing seed, to find the faults that it needs. */
+/** Maximum number of reruns for shrinking the faults of a failing seed. */
 const shrinkRunsMax = 120;
 
 /**
@@ -97,7 +97,7 @@ export async function runSim(options: SimOptions, scenario: Scenario): Promise<S
   return await runSeeds(options, scenario, (token) => `runSim({ …, replay: '${token}' }, …)`);
 }
 
-/** Like `runSim`, but the caller describes how to repeat a failure. */
+/** Like `runSim`, but the caller supplies the instructions for reproducing a failure. */
 export async function runSeeds(
   options: SimOptions,
   scenario: Scenario,
@@ -117,7 +117,7 @@ export async function runSeeds(
   }
 }
 
-/** @throws `TypeError` when the token names a run with different options */
+/** @throws `TypeError` if the replay token comes from a run with different options */
 function nameOf(token: string, { fingerprint }: ResolvedSim): SimRunName {
   const name = parseToken(token);
   if (name.fingerprint === fingerprint) return name;
@@ -128,7 +128,7 @@ function nameOf(token: string, { fingerprint }: ResolvedSim): SimRunName {
   );
 }
 
-/** The runs of one simulation. */
+/** Runs the seeds of one simulation, and sums up their results. */
 class Seeds {
   readonly #sim: ResolvedSim;
   readonly #scenario: Scenario;
@@ -160,7 +160,7 @@ class Seeds {
     const recorder = isLast ? this.#createRecorder() : undefined;
     const run = await this.#play(seed, pick(all, indices), recorder);
     if (run.failure !== null) {
-      // The faults of a token are already shrunk.
+      // The faults in a replay token have already been shrunk.
       const needed = kept ?? (await this.#needed(run, all));
       const isSmaller = needed.length < indices.length;
       const isTraced = this.#sim.onTrace !== null;
@@ -188,12 +188,12 @@ class Seeds {
     };
   }
 
-  /** Passes the last recorded trace to the option `trace`. */
+  /** Passes the last recorded trace to the `trace` callback. */
   emitTrace(): void {
     if (this.#recorder !== undefined) this.#sim.onTrace?.(this.#recorder.trace());
   }
 
-  /** A recorder for the reported run, if the option `trace` is set. */
+  /** Creates a recorder for the run that will be reported, if the `trace` option is set. */
   #createRecorder(): TraceRecorder | undefined {
     this.#recorder = this.#sim.onTrace === null ? undefined : new TraceRecorder();
     return this.#recorder;
@@ -212,7 +212,7 @@ class Seeds {
     return last.failure?.source === run.failure?.source ? last : run;
   }
 
-  /** The indices of the faults that the run needs to fail with the same source. */
+  /** Returns the indices of the faults that are needed for a failure from the same source. */
   async #needed({ seed, failure }: OneRun, all: readonly FaultStep[]): Promise<readonly number[]> {
     const indices = all.map((_, index) => index);
     if (!this.#sim.shrinks) return indices;
