@@ -6,14 +6,14 @@
  */
 
 // run/        runSim: options, seeds, one run, shrinking. Start reading at run-sim.ts.
-// scenario/   what a scenario can call: Sim, its nodes, links and programs
+// scenario/   the API for scenarios: Sim and its nodes, links and programs
 // world/      simulated time, machines, disks and network
-// guards/     simulate Date, and refuse real timers and sockets during a run
-// faults/     how faults are drawn and applied
+// guards/     simulates Date, and rejects real timers and sockets during a run
+// faults/     generates and applies faults
 // model/      a model of each peer, built from its inputs and outputs
-// checks/     one file for each guarantee; they listen to the model
-// history/    records and judges the calls of an application
-// trace/      records, replays and shows the steps of peers
+// checks/     one checker per guarantee, driven by the model's events
+// history/    records and checks the lock calls of an application
+// trace/      records, replays and displays the steps of peers
 // commands/   model-based tests with fast-check
 // deprecated/ runs as plain data (plans), and old export formats
 
@@ -21,7 +21,7 @@ export type { NodeSizes } from '../protocol/node.ts';
 export { Violation } from './checks/checker.ts';
 export { parsePlan } from './deprecated/parse-plan.ts';
 export type * from './deprecated/plan.ts';
-// By name: a bundler of types takes the constant for a value otherwise.
+// Exported by name, because the declaration bundler would otherwise treat it as a value export.
 export type { planVersion } from './deprecated/plan.ts';
 export { traceToShiviz } from './deprecated/to-shiviz.ts';
 export type { Fault, FaultKind, PlanLimits, PlanMesh, Shape, When } from './faults/fault.ts';

@@ -1,12 +1,15 @@
-/** Lines of JSON, the text format of traces and histories, in the forms that editors save. */
+/**
+ * Parses newline-delimited JSON, the format of traces and histories. Accepts any line endings and
+ * byte order marks, because editors may add them.
+ */
 
 import { printable } from '../peer/api/printable.ts';
 
-/** The text after the last line end is a line, too. */
+/** One line of a file. The text after the last line break also counts as a line. */
 export interface JsonLine {
-  /** From 1. */
+  /** The line number, starting at 1. */
   readonly number: number;
-  /** Without spaces or a byte order mark around it. */
+  /** The text, without surrounding whitespace or a byte order mark. */
   readonly text: string;
 }
 
@@ -20,7 +23,7 @@ export function linesOf(text: string): readonly JsonLine[] {
   return text.split(lineEnd).map((line, index) => ({ number: index + 1, text: line.trim() }));
 }
 
-/** `problem` continues a sentence about the line. */
+/** Parses a line. On failure, `problem` completes a sentence whose subject is the line. */
 export function parseLine(text: string): ParsedLine {
   let reason = 'The line contains too many arrays or objects to parse';
   try {
@@ -28,7 +31,7 @@ export function parseLine(text: string): ParsedLine {
   } catch (error) {
     reason = printable((error as SyntaxError).message);
   }
-  // Other text may be a secret file that a pattern of the shell has matched.
+  // Never quote text that is not JSON, because a shell glob may have matched a file with secrets.
   const isJson = /^\uFFFD*\0?[[{]/.test(text);
   const received = isJson
     ? `${shorten(text)}. ${hintFor(text) ?? reason}`
@@ -36,7 +39,7 @@ export function parseLine(text: string): ParsedLine {
   return { ok: false, problem: `must be a JSON object, received ${received}` };
 }
 
-/** A value for a message: short, and safe to print. */
+/** Formats a value for an error message, truncated and safe to print. */
 export function showValue(value: unknown): string {
   try {
     return shorten(
@@ -51,7 +54,10 @@ function shorten(text: string): string {
   return printable(text.length <= 60 ? text : `${text.slice(0, 60)}…`);
 }
 
-/** Parsed brackets take fifty times their size. No record has that many, so none is parsed. */
+/**
+ * Whether a line has too many brackets to parse. A parsed bracket takes fifty times its size in
+ * memory, and no valid line has that many.
+ */
 function isDense(text: string): boolean {
   if (text.length < 100_000) return false;
   const brackets = /[[{]/g;

@@ -1,15 +1,18 @@
-/** Checks of arguments. Each returns the value, or throws a `TypeError` with the valid values. */
+/**
+ * Validates the arguments of the simulator's API. An invalid value causes a `TypeError` that
+ * describes the valid values.
+ */
 
 import { describeValue } from '../peer/api/words.ts';
 
-/** A number within bounds. */
+/** The valid range of a number, including both limits. */
 interface Bounds {
   readonly least: number;
   readonly most: number;
   readonly whole?: boolean;
 }
 
-/** The longest time that one may ask for, in milliseconds: a year. */
+/** Maximum duration that the API accepts, in milliseconds: one year. */
 const msMax: number = 366 * 86_400_000;
 
 /** @throws `TypeError` always */
@@ -17,12 +20,12 @@ export function refuse(act: string, wanted: string, received: unknown): never {
   throw new TypeError(`Cannot ${act}: ${wanted}, received ${describeValue(received)}`);
 }
 
-/** Quotes a bare option name, which could be read as an ordinary word. A phrase is unchanged. */
+/** Quotes a bare option name, which could be misread as an ordinary word. Leaves phrases alone. */
 function subjectOf(what: string): string {
   return /^\w+$/.test(what) ? `the "${what}" option` : what;
 }
 
-/** A length of time, in milliseconds. */
+/** Validates a duration in milliseconds. */
 export function msOf(act: string, value: unknown, what = 'the duration'): number {
   if (typeof value === 'number' && value >= 0 && value <= msMax) return value;
   const wanted = `${subjectOf(what)} must be a number of milliseconds from 0 to ${msMax}`;
@@ -56,7 +59,7 @@ export function functionOf<F extends (...args: never[]) => unknown>(
     : refuse(act, `${subjectOf(what)} must be a function`, value);
 }
 
-/** One of the words. */
+/** Validates that `value` is one of the strings in `of`. */
 export function wordOf<Word extends string>(
   act: string,
   value: Word,
@@ -68,7 +71,7 @@ export function wordOf<Word extends string>(
   throw new TypeError(`Cannot ${act}: invalid value ${describeValue(value)}; ${wanted}`);
 }
 
-/** An object that has none but the `known` members. */
+/** Validates that `value` is `undefined`, or an object whose keys are all in `known`. */
 export function knownOptions(act: string, value: unknown, known: readonly string[]): void {
   if (value === undefined) return;
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
