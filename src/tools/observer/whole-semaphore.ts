@@ -1,5 +1,6 @@
 /**
- * Adds up the parts of a semaphore. The commands use this too, for the answers of older peers.
+ * Merges partial reports on a semaphore into one lock report. The CLI also uses this for responses
+ * from older peers, which list each permit separately.
  */
 
 import type { OwnPermits } from './own-permits.ts';
@@ -8,10 +9,13 @@ import type { HolderReport, LockReport } from './report.ts';
 
 type Part = Omit<OwnPermits, 'name'>;
 
-/** As for other locks. */
+/** Maximum number of listed holders, and of listed waiters. Other locks have the same limit. */
 const listedMax = 100;
 
-/** A call waits on many permits at once, so only the longest queue counts. */
+/**
+ * Combines the reports on individual permits into one part. A call waits on many permits
+ * concurrently, so only the longest queue counts.
+ */
 export function partOfPermits(locks: readonly LockReport[]): Part {
   const holders = locks.flatMap(({ name, holders: all }) => {
     const slot = permitNamed(name)?.slot ?? 0;
@@ -29,7 +33,10 @@ export function partOfPermits(locks: readonly LockReport[]): Part {
   };
 }
 
-/** The peers answer at different moments, so two parts may have the same slot. It counts once. */
+/**
+ * Merges the parts into one report. Peers respond at different times, so two parts may contain the
+ * same slot, which is counted once.
+ */
 export function joinParts(name: string, parts: readonly Part[]): LockReport {
   const byToken = parts.flatMap(({ holders }) => holders).sort((a, b) => a.token - b.token);
   const holders = [...new Map(byToken.map((holder) => [holder.slot, holder])).values()];
@@ -44,7 +51,7 @@ export function joinParts(name: string, parts: readonly Part[]): LockReport {
   };
 }
 
-/** Each peer keeps its oldest permit in the list, so that a row can name all peers. */
+/** Truncates the holder list, but keeps each peer's oldest permit so a row can name all peers. */
 function oldestOfAllPeers(sorted: readonly HolderReport[]): HolderReport[] {
   const firsts = new Map(sorted.toReversed().map((holder) => [holder.peer, holder]));
   return [...new Set([...[...firsts.values()].sort(byAge), ...sorted])]
