@@ -1,4 +1,4 @@
-/** Decides which requests may see the page. */
+/** Decides which HTTP requests may access the dashboard. */
 
 import { createHash, randomUUID, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -6,7 +6,7 @@ import type { PageOptions } from '../../peer/api/page.ts';
 import { Guesses } from './guesses.ts';
 
 export interface Access extends PageOptions {
-  /** The secrets of the mesh. Without these or a password, only loopback is served. */
+  /** The mesh secrets. Without a secret or a password, only loopback requests are served. */
   readonly secrets?: readonly string[] | undefined;
 }
 
@@ -29,19 +29,22 @@ export class Guard {
   readonly #trustsLoopback: boolean;
   readonly #signIn: Refusal;
   readonly #guesses = new Guesses();
-  /** Lets a browser that has signed in pass the guessers of its proxy. It is no password. */
+  /**
+   * Cookie that lets a signed-in browser skip the delay caused by wrong passwords from clients
+   * behind the same proxy. It does not replace the password.
+   */
   readonly #cookie = `lockmesh-page=${randomUUID()}`;
 
   constructor({ password, secrets = [], trustLoopback }: Access) {
     const passwords = password === undefined ? secrets : [password];
-    // A text from a file ends with a line break, which no browser can send.
+    // A password read from a file may end with a line break, which a browser cannot send.
     this.#passwords = passwords.flatMap((each) => [each, each.replace(/\r?\n$/, '')]);
     this.#trustsLoopback = trustLoopback ?? this.#passwords.length === 0;
     const what = password === undefined ? 'mesh secret' : 'dashboard password';
     this.#signIn = { status: 401, body: `Sign in with any username and the ${what}.` };
   }
 
-  /** Resolves to `null` if the request may see the page. A refusal says nothing about the mesh. */
+  /** Resolves to `null` if the request is allowed. A refusal reveals nothing about the mesh. */
   async refusalOf(request: IncomingMessage, response: ServerResponse): Promise<Refusal | null> {
     if (this.#trustsLoopback && isLocal(request)) return null;
     if (this.#passwords.length === 0) return { status: 403, body: localOnly };
@@ -61,10 +64,11 @@ export class Guard {
 }
 
 function isLocal({ headers, httpVersion, socket }: IncomingMessage): boolean {
-  // By default, nginx adds no header and replaces Host. Before 1.29.7, its HTTP version shows it.
+  // By default, nginx adds no proxy header and replaces Host. Before version 1.29.7, it can be
+  // recognized by its use of HTTP/1.0.
   if (httpVersion === '1.0') return false;
   if (Object.keys(headers).some((name) => proxyHeader.test(name))) return false;
-  // A foreign site can point its own name to 127.0.0.1 (DNS rebinding). Host then has that name.
+  // A malicious site can point its hostname at 127.0.0.1 (DNS rebinding), so check Host too.
   const host = String(headers[':authority'] ?? headers.host);
   return loopbackHost.test(host) && loopbackAddress.test(socket.remoteAddress ?? '');
 }
@@ -74,7 +78,7 @@ function passwordOf({ headers }: IncomingMessage): string | undefined {
   return /:(.+)/s.exec(Buffer.from(encoded, 'base64').toString())?.[1];
 }
 
-/** Digests have one length, so the time of a comparison does not show a password's length. */
+/** Compares fixed-length digests, so that the timing does not reveal a password's length. */
 function isSame(one: string, other: string): boolean {
   return timingSafeEqual(digest(one), digest(other));
 }

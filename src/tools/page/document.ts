@@ -1,8 +1,8 @@
-/** The page as one HTML document. It holds no data, and refers to no other file. */
+/** Builds the dashboard as one self-contained HTML document, which contains no mesh data. */
 
 import { createHash } from 'node:crypto';
 
-/** scripts/bundle.js builds these from the folder `browser`. They exist only in the package. */
+/** Injected by scripts/bundle.js from the `browser` directory. Defined only in the package. */
 declare const PAGE_SCRIPT: string;
 declare const PAGE_STYLE: string;
 

@@ -1,4 +1,4 @@
-/** Answers the questions of all tabs. It asks the mesh only while a tab asks. */
+/** Builds the dashboard snapshots for all browser tabs. It queries the mesh only on request. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocksOptions, MeshView } from '../observer/observer.ts';
@@ -12,9 +12,9 @@ import { describeMesh } from './overview.ts';
 import { SharedAnswers } from './shared-answers.ts';
 import type { ChosenLock, Overview, Question, Snapshot } from './snapshot.ts';
 
-/** Hand-overs are found among this many names. */
+/** Maximum number of locks per query. Handoffs are detected only among these locks. */
 const limit = 200;
-/** The report goes first. Otherwise, its round trips include the time for listing the locks. */
+/** Head start for the mesh report, so the lock query does not inflate its round-trip times. */
 const headStartMs = 200;
 
 interface Look {
@@ -93,7 +93,7 @@ export class Feed {
   }
 }
 
-/** The name of any permit finds its semaphore. */
+/** Finds a lock's row. The name of any permit matches the row of its semaphore. */
 function findRow(key: string, locks: LocksReport): LockRow | undefined {
   const rows = lockRows(locks);
   const semaphore = permitNamed(key)?.semaphore ?? key;

@@ -1,12 +1,13 @@
 /**
- * Slows down wrong passwords. After a wrong one, the next answer to that address waits a second.
- * A right password waits in the same line. Otherwise, a missing answer would already mean "wrong".
+ * Throttles password guessing on the dashboard. After a wrong password, the next response to that
+ * address is delayed by a second. Correct passwords wait in the same queue, because a delay would
+ * otherwise reveal that a password is wrong.
  */
 
 export const pauseMs = 1_000;
-/** How many requests of one address may wait. */
+/** Maximum number of queued requests per address. */
 export const lineMax = 32;
-/** All further addresses share one line. */
+/** Maximum number of addresses with their own queue. All further addresses share one queue. */
 export const addressesMax = 256;
 
 interface Attempt {
@@ -15,10 +16,10 @@ interface Attempt {
 }
 
 export class Guesses {
-  /** An address has a line only during its pause. */
+  /** Queued attempts by address. An address has a queue only while it is being delayed. */
   readonly #lines = new Map<string, Attempt[]>();
 
-  /** Resolves to `true` when the attempt may be answered, or at once to `false` for a full line. */
+  /** Resolves to `true` on the attempt's turn, or immediately to `false` if the queue is full. */
   async turn(address: string, isRight: boolean): Promise<boolean> {
     const key = this.#lines.has(address) || this.#lines.size < addressesMax ? address : 'others';
     const line = this.#lines.get(key);
@@ -29,13 +30,13 @@ export class Guesses {
     });
   }
 
-  /** Answers the attempts up to the first wrong one. */
+  /** Resolves the queued attempts up to and including the first wrong one, and then pauses. */
   #advance(key: string, line: Attempt[]): void {
     for (let next = line.shift(); next !== undefined; next = line.shift()) {
       next.resolve(true);
       if (next.isRight) continue;
       this.#lines.set(key, line);
-      // A timer of jsdom is a number.
+      // In jsdom, a timer is a number and has no `unref`.
       setTimeout(() => this.#advance(key, line), pauseMs).unref?.();
       return;
     }

@@ -1,6 +1,6 @@
 /**
- * Answers the requests of the page. The data is at the path of the document, with `?data`. So the
- * page needs one route, and works under any prefix.
+ * Handles the dashboard's HTTP requests. The data is served at the same path as the HTML, with
+ * `?data`, so the dashboard needs only one route and works under any prefix.
  */
 
 import type { IncomingMessage, OutgoingHttpHeaders, RequestListener } from 'node:http';
@@ -26,7 +26,7 @@ const commonHeaders = {
   'X-Content-Type-Options': 'nosniff',
 };
 
-/** Serves the page of an observer or a peer. The handler needs no closing. */
+/** Returns a handler that serves the dashboard for an observer or a peer. It needs no cleanup. */
 export function pageHandler(view: MeshView, access: Access = {}): RequestListener {
   const feed = new Feed(view);
   const guard = new Guard(access);
@@ -34,7 +34,7 @@ export function pageHandler(view: MeshView, access: Access = {}): RequestListene
     const { status, body, headers }: Answer =
       (await guard.refusalOf(request, response)) ??
       (await answer(request, feed).catch(describeFailure));
-    // A timeout of the application may have answered meanwhile.
+    // The application may already have responded, because of its own request timeout.
     if (response.headersSent) return;
     response.writeHead(status, {
       ...commonHeaders,
@@ -62,7 +62,7 @@ async function answer(request: IncomingMessage, feed: Feed): Promise<Answer> {
     };
     return { status: 200, body: html, headers };
   }
-  // The application may allow other origins on all its routes (CORS).
+  // Reject cross-origin requests here, because the application may enable CORS on all its routes.
   if (
     request.headers.origin !== undefined ||
     /-site$/.test(`${request.headers['sec-fetch-site']}`)

@@ -1,4 +1,4 @@
-/** Compares each look at the mesh with the look before, to find hand-overs and the grant rate. */
+/** Compares consecutive samples of the mesh to detect lock handoffs and compute the grant rate. */
 
 import { printableName } from '../../peer/api/printable.ts';
 import type { LocksReport, MeshReport } from '../observer/report.ts';
@@ -8,7 +8,7 @@ import type { HandOver } from './snapshot.ts';
 
 const handOversMax = 6;
 const ratesMax = 40;
-/** After a longer gap, no tab was open, and the look before is too old to compare. */
+/** Maximum gap between two samples that are compared. A longer gap means that no tab was open. */
 const gapMsMax = 30_000;
 
 export class History {
@@ -18,7 +18,7 @@ export class History {
   #locks: LocksReport['locks'] = [];
 
   add(report: MeshReport, listed: LocksReport): void {
-    // A semaphore has many holders, so a new one takes over from no certain peer.
+    // Skip semaphores with several permits, because a new holder has no definite predecessor.
     const locks = joinPermits(listed.locks).filter(({ permits = [1] }) => permits.at(-1) === 1);
     const before = this.#report;
     this.#report = report;
@@ -44,14 +44,14 @@ export class History {
     this.handOvers = [...found, ...this.handOvers]
       .sort((one, other) => other.at - one.at)
       .slice(0, handOversMax);
-    // A lock has no holder during its hand-over.
+    // A lock has no holder during a handoff, so remember its previous holder.
     this.#locks = locks.map((lock) =>
       lock.holderCount > 0 ? lock : (earlier.get(lock.name) ?? lock),
     );
   }
 }
 
-/** Counts only the peers that reported both times, and did not restart in between. */
+/** Returns the grants per second, counting only peers that reported twice and did not restart. */
 function rateOf(before: MeshReport, after: MeshReport): number {
   const earlier = new Map(before.peers.map(({ id, report }) => [id, report]));
   let grants = 0;

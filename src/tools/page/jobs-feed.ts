@@ -1,4 +1,4 @@
-/** Makes the card of jobs. A failure here does not take the rest of the page with it. */
+/** Builds the data for the dashboard's jobs card. A failure here does not affect other cards. */
 
 import { printable } from '../../peer/api/printable.ts';
 import { messageOf } from '../../peer/api/words.ts';
@@ -22,7 +22,10 @@ import type { Health, JobRow, Jobs } from './snapshot.ts';
 const limit = 200;
 const rowsMax = 20;
 
-/** Each voter reads all its jobs for an answer. So each job delays the next question by 1 ms. */
+/**
+ * Maximum cooldown between job queries. A query makes each voter read all of its jobs, so the
+ * cooldown is 1 ms per job.
+ */
 const restMsMax = 10_000;
 
 export class JobsFeed {
@@ -30,14 +33,14 @@ export class JobsFeed {
   readonly #searches = new SharedAnswers<JobsReport>();
   #all: JobsReport | null = null;
   #restsUntil = 0;
-  /** Why `#all` is out of date. */
+  /** Reason why `#all` is out of date. */
   #failure: string | null = null;
 
   constructor(view: MeshView) {
     this.#view = view;
   }
 
-  /** Never rejects. */
+  /** Reloads the job list, unless the cooldown is still running. Never rejects. */
   async refresh(): Promise<void> {
     if (performance.now() < this.#restsUntil) return;
     try {
@@ -49,7 +52,7 @@ export class JobsFeed {
     }
   }
 
-  /** `null` if no job is known. */
+  /** Returns the jobs card for a search, or `null` if there are no known jobs. */
   async card(search: string): Promise<Jobs | null> {
     const all = this.#all;
     if (all === null || countJobs(all) === 0) return null;

@@ -1,4 +1,4 @@
-/** Describes locks for the page, in the words of the commands. */
+/** Formats locks for the dashboard, with the same wording as the CLI. */
 
 import { printable, printableName } from '../../peer/api/printable.ts';
 import type { LocksReport, MeshReport } from '../observer/report.ts';
@@ -22,7 +22,7 @@ export function describeRow(row: LockRow, { mesh }: MeshReport, { at }: LocksRep
   const [name, heldBy, age, waiting] = lockCells(row, at);
   const [, holder = heldBy, kind = ''] = /^(.*) \((.*)\)$/.exec(heldBy) ?? [];
   const isStuck = isBlocking(row) && waitingCalls(row).some(({ since }) => at - since > mesh.lease);
-  // The key of a semaphore must not change when its oldest permit does.
+  // A semaphore's key must stay the same when its oldest permit changes.
   const key = row.permits ? `${row.name}#0` : row.name;
   return { key, name, holder, kind, age, waiting, isStuck };
 }
@@ -32,7 +32,11 @@ export function describeQueue(row: LockRow, { at }: LocksReport): string {
   return `has ${formatCount(row.waiterCount, 'waiter')}. The longest wait is ${wait}.`;
 }
 
-/** @param count how many rows the report has, shown or not */
+/**
+ * Returns the note below the lock table.
+ *
+ * @param count the total number of rows, including those that are not shown
+ */
 export function describeList(found: LocksReport, count: number, search: string): string {
   const unanswered = describeUnanswered(found);
   const note = (text: string): string => (unanswered ? `${text} ${unanswered}` : text);
@@ -62,7 +66,11 @@ export function describeChosen(row: LockRow, report: MeshReport, locks: LocksRep
   };
 }
 
-/** @param locks a report that would list the lock, if a voter that answered knew it */
+/**
+ * Describes a selected lock that is missing from the report.
+ *
+ * @param locks a report that would list the lock if any responding voter had it
+ */
 export function describeAbsent(key: string, locks: LocksReport): ChosenLock {
   const unanswered = describeUnanswered(locks);
   const why = unanswered ? `This lock may be free. ${unanswered}` : 'This lock is free.';

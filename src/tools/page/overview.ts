@@ -1,4 +1,4 @@
-/** Describes the mesh for the page, in the words of the commands. */
+/** Builds the dashboard's overview of the mesh, with the same wording as the CLI. */
 
 import { printable, printableName } from '../../peer/api/printable.ts';
 import { hasQuorum } from '../observer/has-quorum.ts';
@@ -91,7 +91,7 @@ function describeVoter(voter: VoterRow): Voter {
 
 function findIncidents({ from, peers }: MeshReport): Incident[] {
   const all = peers.flatMap(({ id, report }) => {
-    // Every peer sees the voters change, so the view of one peer is enough.
+    // Every peer records voter state changes, so use only those of the queried peer.
     const events = report?.events.filter(({ type }) => type !== 'voter' || id === from);
     const isSettling = report?.status.state === 'starting' && hasQuorum(report.status);
     return describeEvents(id, events ?? [], isSettling);
@@ -111,7 +111,7 @@ function describeEvents(
   const lastReady = isSettling ? Infinity : events.findLastIndex(({ type }) => type === 'ready');
   return events.flatMap((event, index): Incident | [] => {
     const { at, type } = event;
-    // These warnings speak of the present, so they would contradict the headline.
+    // Hide outage warnings after recovery, because they would contradict the headline.
     if (type === 'warning' && ofOutage.includes(event.warning) && index < lastReady) return [];
     if (type === 'warning') return { at, health: 'warning', text: `${peer}: ${event.message}` };
     if (type === 'lost') {

@@ -1,4 +1,4 @@
-/** What `peer.page()` loads at its first request. */
+/** Creates the dashboard handler for `peer.page()`, which loads this file on its first request. */
 
 import type { RequestListener } from 'node:http';
 import type { Peer } from '../../peer/api/peer.ts';

@@ -1,14 +1,17 @@
-/** Shares each answer of the mesh among all tabs that ask the same question. */
+/** Briefly caches mesh responses, so that browser tabs with the same query share one response. */
 
 import { refreshMs } from './snapshot.ts';
 
-/** Bounds the cost of tabs that ask different questions. */
+/** Maximum number of cached queries, which limits the load from tabs with different queries. */
 const questionsMax = 8;
 
 export class SharedAnswers<T> {
   readonly #entries = new Map<string, { readonly answer: Promise<T>; expiresAt: number }>();
 
-  /** A failure is shared, too. An answer ages from its arrival, so a slow mesh is asked less. */
+  /**
+   * Returns the cached response, or calls `ask`. Failures are cached too. The cache period starts
+   * when the response arrives, so a slow mesh is queried less often.
+   */
   get(question: string, ask: () => Promise<T>): Promise<T> {
     for (const [key, { expiresAt }] of this.#entries) {
       if (expiresAt <= performance.now()) this.#entries.delete(key);

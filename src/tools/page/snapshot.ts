@@ -1,6 +1,7 @@
 /**
- * What the browser asks and gets. The size of an answer does not grow with the number of locks
- * or jobs. All texts are printable, except a `key`: the exact name of a lock, to ask for it.
+ * Defines the dashboard's JSON requests and responses. The response size does not grow with the
+ * number of locks or jobs. All strings are escaped for display, except for `key`, which is the
+ * exact lock name to use in a request.
  */
 
 import type { AddressRow } from '../report/discovery.ts';
@@ -13,38 +14,38 @@ export type Health = 'good' | 'warning' | 'bad';
 
 export interface Question {
   readonly search: string;
-  /** The key of the chosen lock. If it is empty, the first row is chosen. */
+  /** Key of the selected lock. If it is empty, the first row is selected. */
   readonly lock: string;
-  /** The search among the jobs. */
+  /** Search string for the job table. */
   readonly job?: string;
 }
 
 export interface Snapshot extends Overview {
   readonly rows: readonly Row[];
-  /** Says what the rows leave out. */
+  /** Note on what the rows omit. */
   readonly note: string;
   readonly chosen: ChosenLock | null;
-  /** `null` if no job is known. */
+  /** `null` if there are no known jobs. */
   readonly jobs: Jobs | null;
 }
 
 export interface Jobs {
-  /** Counts all jobs, whatever the search is, like `alarm`. */
+  /** Summary of all jobs. Like `alarm`, it ignores the search. */
   readonly summary: string;
-  /** Says how many jobs are overdue or have failed; `null` if there are none. */
+  /** Sentence on how many jobs are overdue or have failed; `null` if there are none. */
   readonly alarm: string | null;
   readonly rows: readonly JobRow[];
-  /** Says what the rows leave out. It may be empty. */
+  /** Note on what the rows omit. May be empty. */
   readonly note: string;
 }
 
 export interface JobRow extends JobCells {
-  /** Of the last run; `null` while it works, and before the first run. */
+  /** Health of the last run; `null` while it is running, and before the first run. */
   readonly health: Health | null;
   readonly isOverdue: boolean;
 }
 
-/** The part that is equal for all tabs. */
+/** The part of a snapshot that is the same for all tabs. */
 export interface Overview {
   readonly at: number;
   readonly mesh: string;
@@ -52,33 +53,33 @@ export interface Overview {
   readonly health: Health;
   readonly headline: string;
   readonly votes: string;
-  /** A sentence on the epoch and its change; `null` for the first configuration. */
+  /** Sentence on the epoch and any configuration change; `null` for the first configuration. */
   readonly epoch: string | null;
-  /** What the asked peer waits for; `null` unless it has `discover`, and waits. */
+  /** What the queried peer is waiting for; `null` unless it uses `discover` and is waiting. */
   readonly wait: string | null;
   /** `null` for fixed voters. */
   readonly discovery: Discovery | null;
-  /** The lock with the longest wait; `null` if no call waits. */
+  /** The lock with the longest wait; `null` if no call is waiting. */
   readonly worst: Row | null;
-  /** Whether the counts leave out a peer that did not report. */
+  /** Whether the counts omit a peer that did not report. */
   readonly isPartial: boolean;
   readonly held: number;
   readonly waiting: number;
-  /** Grants per second, the oldest figure first. */
+  /** Grants per second, oldest sample first. */
   readonly rates: readonly number[];
   readonly voters: readonly Voter[];
   readonly members: readonly MapPeer[];
   readonly faults: readonly Finding[];
-  /** The newest first, like `incidents`. */
+  /** Recent handoffs, newest first. `incidents` has the same order. */
   readonly handOvers: readonly HandOver[];
   readonly incidents: readonly Incident[];
 }
 
 export interface Discovery {
-  /** Sentences on the source and the founding. */
+  /** Description of the discovery source and the bootstrap time. */
   readonly text: string;
   readonly addresses: readonly AddressRow[];
-  /** How many addresses are not listed. */
+  /** Number of addresses omitted from `addresses`. */
   readonly unlisted: number;
 }
 
@@ -106,7 +107,7 @@ export interface Row {
   readonly kind: string;
   readonly age: string;
   readonly waiting: string;
-  /** Whether a call has waited for more than one lease. */
+  /** Whether a call has waited for more than one lease period. */
   readonly isStuck: boolean;
 }
 
@@ -114,10 +115,10 @@ export interface ChosenLock extends Pick<Row, 'key' | 'name' | 'isStuck'> {
   readonly why: string;
   readonly holders: readonly (Claim & { readonly token: number })[];
   readonly waiters: readonly Claim[];
-  /** How many holders and waiters are not listed. */
+  /** Number of holders and waiters omitted from the lists. */
   readonly unlisted: number;
   readonly steps: readonly string[];
-  /** Belongs to the last step; `null` if the lock cannot be stolen. */
+  /** Shell command for the last step; `null` if the lock cannot be stolen. */
   readonly command: string | null;
 }
 
