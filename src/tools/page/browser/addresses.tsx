@@ -1,4 +1,4 @@
-/** The source of discovery, and what is at its addresses. */
+/** Renders the discovery card: the discovery source and the state of each address. */
 
 import type { Discovery } from '../snapshot.ts';
 import { Sign } from './sign.tsx';

@@ -1,4 +1,4 @@
-/** The lists of what happened lately. */
+/** Renders the dashboard's lists of recent lock handoffs and incidents. */
 
 import { formatTime } from '../../report/text.ts';
 import type { Overview } from '../snapshot.ts';

@@ -1,4 +1,4 @@
-/** Says which mesh the page shows, and how fresh the figures are. */
+/** Renders the dashboard's header, tab title and connection error notice. */
 
 import { describeList } from '../../../peer/api/words.ts';
 import { formatTime } from '../../report/text.ts';

@@ -1,4 +1,4 @@
-/** The last run of each job, with a search field. */
+/** Renders the jobs card: a searchable table with the last run of each job. */
 
 import type { JobRow, Jobs } from '../snapshot.ts';
 import { Search } from './search.tsx';

@@ -1,4 +1,4 @@
-/** The chosen lock: its holders, its queue, and how to free it. */
+/** Renders the selected lock: its holders, its waiters, and the steps to free it. */
 
 import { useRef, useState } from 'preact/hooks';
 import { formatCount, formatDuration } from '../../report/text.ts';
@@ -56,7 +56,7 @@ function Command({ text }: { text: string }) {
       await navigator.clipboard.writeText(text);
       setLabel('Copied');
     } catch {
-      // Beyond loopback, browsers offer the clipboard only with HTTPS.
+      // Except on loopback, browsers provide the clipboard API only over HTTPS.
       if (code.current) getSelection()?.selectAllChildren(code.current);
       setLabel('Selected');
     }

@@ -1,4 +1,4 @@
-/** The list of locks, with its search field and its keys. */
+/** Renders the lock table and its search field, and handles the keyboard shortcuts. */
 
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Question, Row, Snapshot } from '../snapshot.ts';
@@ -22,7 +22,7 @@ export function LockList({ snapshot: { rows, note, chosen }, question, onAsk }: 
   function onKey(event: KeyboardEvent): void {
     if (event.ctrlKey || event.metaKey || event.altKey || event.isComposing) return;
     const isTyping = event.target === field.current;
-    // The other field searches the jobs. There, Escape clears only that search.
+    // Ignore keys in the job search field, where Escape must clear only that search.
     if (!isTyping && event.target instanceof HTMLInputElement) return;
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     const next = isTyping ? 0 : place + (step ?? 0);
@@ -34,7 +34,7 @@ export function LockList({ snapshot: { rows, note, chosen }, question, onAsk }: 
     } else return;
     event.preventDefault();
   }
-  // A row loses the focus when it moves, or when its lock is released.
+  // A row loses focus when it moves or its lock is released, so restore the focus after rendering.
   const hadFocus = body.current?.contains(document.activeElement);
   useLayoutEffect(() => {
     document.onkeydown = onKey;
@@ -84,7 +84,7 @@ function LockRow(props: { row: Row; isChosen: boolean; isTabStop: boolean; onCho
   const { row, isChosen, isTabStop, onChoose } = props;
   function onClick(): void {
     onChoose();
-    // On a phone, the chosen lock is above the list.
+    // On a phone, the lock's details are above the list, so scroll them into view.
     document.querySelector('.detail h2')?.scrollIntoView({ block: 'nearest' });
   }
   return (

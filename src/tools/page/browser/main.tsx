@@ -1,4 +1,4 @@
-/** Starts the page, and lays out its parts. */
+/** The dashboard's entry point in the browser. It lays out and renders all components. */
 
 import { render } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -77,7 +77,7 @@ function Page() {
   );
 }
 
-/** The address keeps the question, so that an operator can share a link to a lock. */
+/** Reads the searches and the selected lock from the URL, so that links can be shared. */
 function questionInAddress(): Question {
   const fields = new URLSearchParams(location.hash.slice(1));
   const textOf = (field: string): string => fields.get(field) ?? '';

@@ -1,4 +1,4 @@
-/** The mesh as a picture: voters on the inner ring, members on the outer ring. */
+/** Draws the mesh in SVG, with voters on the inner ring and members on the outer ring. */
 
 import { describeList } from '../../../peer/api/words.ts';
 import { formatCount } from '../../report/text.ts';
@@ -6,7 +6,7 @@ import type { MapPeer, Snapshot } from '../snapshot.ts';
 import { Shape } from './sign.tsx';
 import { formatRoundTrip } from './voters.tsx';
 
-/** In a fuller ring, names and lines would cover each other. */
+/** Maximum number of peers in a labeled ring. With more, labels and lines would overlap. */
 const namedMax = 12;
 const roundTripsMax = 5;
 const dotsMax = 100;
@@ -50,7 +50,7 @@ export function MeshMap(snapshot: Snapshot) {
           </g>
         ))}
         {spotsOf(holders).map((spot, index) => (
-          // The key stays during a hand-over, so the padlock moves to the next holder.
+          // The key does not change during a handoff, so the padlock slides to the next holder.
           <g key={`${chosen?.key} ${index}`} class="moving" style={badgeAt(spot)}>
             <Padlock />
           </g>
@@ -80,11 +80,15 @@ function Legend() {
   );
 }
 
-/** @param involved the members that are drawn even in a full ring */
+/**
+ * Computes the position of each peer.
+ *
+ * @param involved the members to draw even if the ring is full
+ */
 function layOut({ voters, members }: Snapshot, involved: readonly string[]) {
   const drawn = members.filter(({ id }, index) => index < dotsMax || involved.includes(id));
   const size = voters.length === 1 ? 0 : members.length > 0 ? 1 : 1.5;
-  // A triangle looks centred if it stands a little lower.
+  // Three voters form a triangle, which looks centered when it is drawn slightly lower.
   const drop = voters.length === 3 ? 10 : 0;
   return {
     voters: voters.map((voter, index): Spot => {
@@ -106,7 +110,7 @@ function describe({ voters, members, votes, chosen }: Snapshot, holders: string[
   return `The mesh has ${describeList(peers)}. ${votes}${held}`;
 }
 
-/** A voter keeps its own sign, so its badge stands beside it. */
+/** Positions a holder or waiter badge. On a voter, it is offset to keep the health icon visible. */
 function badgeAt({ x, y, isVoter }: Spot) {
   const aside = isVoter ? (x < -1 ? -23 : 23) : 0;
   return { transform: `translate(${x + aside}px, ${y}px)` };
@@ -125,7 +129,10 @@ function Link({ one, other }: Pair) {
   return <path class={isUp ? kind : 'link down'} d={`M${one.x} ${one.y} ${other.x} ${other.y}`} />;
 }
 
-/** The curve avoids the links between voters: inwards between two voters, otherwise outwards. */
+/**
+ * Draws a curve from a waiter to the holder. To avoid the links between voters, it bends inward if
+ * both peers are voters, and outward otherwise.
+ */
 function Wait({ one, other }: Pair) {
   const pull = one.isVoter && other.isVoter ? 0.1 : 0.7;
   const bend = `${(one.x + other.x) * pull} ${(one.y + other.y) * pull}`;

@@ -1,4 +1,4 @@
-/** The search field of a card. */
+/** Renders the search field for the lock and job tables. */
 
 import type { Ref } from 'preact';
 

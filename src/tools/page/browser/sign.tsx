@@ -1,4 +1,4 @@
-/** A shape for each state, so that no state depends on colour alone. */
+/** Renders the health icons. Each has a different shape, so that color is never the only cue. */
 
 import type { Health } from '../snapshot.ts';
 

@@ -1,4 +1,4 @@
-/** The top of the page: whether the mesh works, and what hurts. */
+/** Renders the top of the dashboard: the mesh's health, key figures and current problems. */
 
 import { formatCount } from '../../report/text.ts';
 import type { Overview, Snapshot } from '../snapshot.ts';
@@ -78,7 +78,7 @@ export function JobAlarm({ jobs }: Snapshot) {
 }
 
 export function Findings({ faults, wait }: Overview) {
-  // The headline already says that the quorum is missing, so its causes are enough.
+  // The headline already reports the missing quorum, so show only its causes.
   const causes =
     faults.length > 1 || wait ? faults.filter(({ code }) => code !== 'no-quorum') : faults;
   if (causes.length === 0) return null;

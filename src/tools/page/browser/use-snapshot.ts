@@ -1,6 +1,6 @@
 /**
- * Asks the server again and again. A stream for each tab would use up the browser's six connections
- * to one host, and would keep the application's server from closing.
+ * A hook that polls the server for dashboard snapshots. A stream per tab would exhaust the
+ * browser's six connections per host, and would prevent the application's server from closing.
  */
 
 import { useEffect, useRef, useState } from 'preact/hooks';
@@ -9,12 +9,12 @@ import { type Question, refreshMs, type Snapshot } from '../snapshot.ts';
 
 const timeoutMs = 10_000;
 const typingMs = 200;
-/** A hidden tab only keeps its title up to date. */
+/** Polling interval of a hidden tab, which only needs to keep its title up to date. */
 const hiddenRefreshMs = 10_000;
 
 export interface Latest {
   readonly snapshot: Snapshot | null;
-  /** Why the snapshot is out of date; `null` if the latest request was answered. */
+  /** Reason why the snapshot is out of date; `null` if the latest request succeeded. */
   readonly failure: string | null;
 }
 
@@ -26,7 +26,7 @@ export function useSnapshot(question: Question, isPaused: boolean): Latest {
     document.onvisibilitychange = () => setHidden(document.hidden);
   }, []);
   useEffect(() => {
-    // A paused page still answers a new question.
+    // While paused, fetch only if the user changes a search or selects a different lock.
     if (isPaused && question === asked.current) return;
     let isCurrent = true;
     const isTyping = question.search !== asked.current.search || question.job !== asked.current.job;

@@ -1,4 +1,4 @@
-/** The table of voters. */
+/** Renders the voter table and the list of members. */
 
 import { describeList } from '../../../peer/api/words.ts';
 import { formatCount, formatDuration, formatVoterState } from '../../report/text.ts';
