@@ -1,6 +1,6 @@
 /**
- * Finds the listed instances that a running mesh lacks. Only the voters know them, because a member
- * with a quorum asks no address.
+ * Finds instances that discovery lists but that are missing from a running mesh. Only voters can
+ * report them, because a member with a quorum does not query any addresses.
  */
 
 import type { AddressStatus, PeerStatus } from '../../peer/api/status.ts';
@@ -8,7 +8,7 @@ import { hasQuorum } from '../observer/has-quorum.ts';
 import type { MeshReport } from '../observer/report.ts';
 import { isSilent, reportingPeers } from './findings-model.ts';
 
-/** The addresses that are silent to a voter, and belong to no peer of the report. */
+/** Returns the addresses that a voter finds unresponsive and that belong to no reported peer. */
 export function silentAddresses(report: MeshReport): readonly AddressStatus[] {
   const known = addressesOfPeers(report);
   const silent = votersOf(report)
@@ -17,7 +17,10 @@ export function silentAddresses(report: MeshReport): readonly AddressStatus[] {
   return [...new Map(silent.map((each) => [each.address, each])).values()];
 }
 
-/** Also counts an address without a result, because a dial takes seconds to find it silent. */
+/**
+ * Counts the listed instances that are missing from the mesh. An address without a result counts
+ * too, because a dial takes seconds to show that an address is unresponsive.
+ */
 export function countAbsent(report: MeshReport): number {
   const [voter] = votersOf(report);
   if (voter === undefined) return 0;
@@ -27,7 +30,7 @@ export function countAbsent(report: MeshReport): number {
   }).length;
 }
 
-/** Where the peers of the report are listed, whether they have answered or not. */
+/** Returns the addresses of all peers in the report, including peers that did not respond. */
 export function addressesOfPeers(report: MeshReport): ReadonlySet<string> {
   const ids = new Set(report.peers.map(({ id }) => id));
   const ofLinks = votersOf(report)

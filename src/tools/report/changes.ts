@@ -1,5 +1,6 @@
 /**
- * Finds what has changed between reports. A lock that came and went between two reports is missed.
+ * Finds the changes between consecutive mesh reports. It misses a lock that is acquired and
+ * released between two reports.
  */
 
 import type { EventReport, LockReport, LocksReport, MeshReport } from '../observer/report.ts';
@@ -9,7 +10,7 @@ import { countPermits, holderIds, isInUse, nameHolders } from './lock-rows.ts';
 import { describeEpoch, epochLines, verdictOf, voterRows } from './summary.ts';
 import { formatTime } from './text.ts';
 
-/** `name` and `text` are not escaped. */
+/** One detected change. `name` and `text` are not escaped for display. */
 export interface Change {
   readonly at: number;
   readonly type: 'mesh' | 'voter' | 'granted' | 'released' | 'lost' | 'warning';
@@ -23,10 +24,10 @@ export interface Change {
 export class ChangeFinder {
   #report: MeshReport | undefined;
   #locks: LocksReport | undefined;
-  /** By peer. A peer keeps its entry while it does not answer. */
+  /** Keys of the events already seen, by peer. A peer's entry is kept while it does not respond. */
   #knownEvents = new Map<string, ReadonlySet<string> | undefined>();
 
-  /** The first call returns only the state of the mesh. */
+  /** Returns the changes since the previous call. The first call returns only the mesh's state. */
   next(report: MeshReport, locks: LocksReport): Change[] {
     const changes = [
       ...meshChanges(this.#report, report),
@@ -42,7 +43,7 @@ export class ChangeFinder {
     this.#knownEvents = new Map(peers.map(({ id }) => [id, this.#knownEvents.get(id)]));
     return peers.flatMap(({ id, report }) => {
       if (report === null) return [];
-      // Each report converts times with a new estimate of the clock, but differences stay.
+      // Each report converts times with a new clock offset estimate, so use the time since startup.
       const keyOf = (event: EventReport): string => {
         return JSON.stringify({ ...event, at: Math.round(event.at - report.startedAt) });
       };
@@ -97,7 +98,10 @@ function rolloutTexts(report: MeshReport): string[] {
   return rolloutFindingsOf(report).map(({ what, why, mend }) => `${what} ${why} ${mend}`);
 }
 
-/** The message of a wait counts down, so only a new code is a change. */
+/**
+ * Describes a new bootstrap or a new reason for waiting. A wait's message contains a countdown, so
+ * only a different code counts as a change.
+ */
 function discoveryTexts(before: MeshReport | undefined, after: MeshReport): string[] {
   const old = before && askedStatus(before)?.discovery;
   const { foundedAt = null, waiting = null } = askedStatus(after)?.discovery ?? {};
@@ -120,11 +124,11 @@ export function lockChanges(before: LocksReport, after: LocksReport): Change[] {
       continue;
     }
     for (const { peer, token, since, mode, kind } of holders) {
-      // The voters may know another token than the holder does.
+      // The voters may have a different token for a claim than its holder has.
       const isKnown = old?.holders.some((one) => {
         return one.peer === peer && (one.token === token || [one.kind, kind].includes('unknown'));
       });
-      // An old lock may only have moved into the listed part.
+      // If the previous list was partial, a lock that was already held may just be newly listed.
       if (isKnown ?? (isPartial(before) && since < before.at)) continue;
       const previous =
         old && mode === 'exclusive' ? `, previously held by ${nameHolders(old)}` : '';
@@ -140,7 +144,10 @@ export function lockChanges(before: LocksReport, after: LocksReport): Change[] {
   return changes;
 }
 
-/** Permits change hands all the time, so only another count or other peers are a change. */
+/**
+ * Describes a change in a semaphore. Permits change hands constantly, so only a different count or
+ * a different set of peers is reported.
+ */
 function semaphoreChanges(old: LockReport | undefined, lock: LockReport, at: number): Change[] {
   const textOf = (each: LockReport): string => {
     const verb = holderIds(each).length === 1 ? 'holds' : 'hold';
@@ -151,7 +158,7 @@ function semaphoreChanges(old: LockReport | undefined, lock: LockReport, at: num
   return [{ at, type, name: lock.name, text: textOf(lock) }];
 }
 
-/** A lock and a semaphore may have the same name. */
+/** Indexes the held locks by type and name, because a lock and a semaphore may share a name. */
 function heldByName({ locks }: LocksReport): Map<string, LockReport> {
   const held = locks.filter(({ holders }) => holders.some(isInUse));
   return new Map(held.map((lock) => [`${lock.permits ? 'semaphore' : 'lock'} ${lock.name}`, lock]));

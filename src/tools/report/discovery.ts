@@ -1,4 +1,4 @@
-/** Says how a peer with `discover` has found its mesh, for `status` and the page. */
+/** Describes a peer's discovery source and addresses, for `lockmesh status` and the dashboard. */
 
 import { printable } from '../../peer/api/printable.ts';
 import type { AddressStatus } from '../../peer/api/status.ts';
@@ -7,15 +7,15 @@ import { silentAddresses } from './absences.ts';
 import { askedStatus } from './findings-model.ts';
 import { formatCount, formatDuration, formatTime } from './text.ts';
 
-/** All texts are printable. */
+/** One row of the address table. All strings are escaped for display. */
 export interface AddressRow {
   readonly address: string;
   readonly result: AddressStatus['result'];
-  /** The id of the peer, or why the address is silent. */
+  /** The peer's ID, or the reason why the address is unresponsive. */
   readonly detail: string;
 }
 
-/** The source, and the founding of the mesh; `null` for fixed voters. */
+/** Describes the discovery source and the bootstrap time. Returns `null` for fixed voters. */
 export function describeDiscovery(report: MeshReport): string | null {
   const discovery = askedStatus(report)?.discovery;
   if (!discovery) return null;
@@ -29,7 +29,10 @@ export function describeDiscovery(report: MeshReport): string | null {
 
 const order = ['silent', 'refuses', 'unasked', 'answers'];
 
-/** The addresses that the asked peer knows, or that are silent to a voter. Trouble comes first. */
+/**
+ * Returns the addresses known to the queried peer, plus those that a voter finds unresponsive.
+ * Addresses with problems come first.
+ */
 export function addressRows(report: MeshReport): AddressRow[] {
   const ids = new Map(
     report.peers.map((peer) => [peer.report?.status.discovery?.address, peer.id]),

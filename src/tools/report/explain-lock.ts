@@ -1,4 +1,4 @@
-/** Says who holds one lock, why its waiters do not get it, and how to free it. */
+/** Explains who holds a lock, why its waiters have not acquired it, and how to free it. */
 
 import { printable, printableName } from '../../peer/api/printable.ts';
 import { describeList } from '../../peer/api/words.ts';
@@ -17,15 +17,15 @@ import { purposeOf } from './own-locks.ts';
 import { countWaiters, verdictOf } from './summary.ts';
 import { commandFor, formatCount, formatDuration, formatTime } from './text.ts';
 
-/** All sentences are printable. */
+/** All strings are escaped for display. */
 export interface LockExplanation {
   readonly who: string;
   readonly why: string;
-  /** How to free the lock, the mildest step first. Empty if an operator has nothing to do. */
+  /** Steps to free the lock, least disruptive first. Empty if the operator does not need to act. */
   readonly steps: readonly string[];
 }
 
-/** @param others the locks among which a deadlock is searched */
+/** @param others the locks to search for a deadlock */
 export function explainLock(
   row: LockRow,
   report: MeshReport,
@@ -59,7 +59,10 @@ export function describeHolders(lock: LockReport, at: number): string {
   return `${held} for ${age}, since ${formatTime(holder.since)}.`;
 }
 
-/** `null` if the lock stays until its holder acts. */
+/**
+ * Explains a state that needs no action on the holder. Returns `null` if the lock will stay held
+ * until its holder acts.
+ */
 function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
   const holder = holders.find(isInUse) ?? holders[0];
   if (holder === undefined) {
@@ -104,7 +107,10 @@ function whyItStays(row: LockRow): string {
   return `${nameHolders(row)} ${renews} the lock, so its lease does not expire.`;
 }
 
-/** Peers often wait for each other briefly, so only a wait of more than one lease counts. */
+/**
+ * Describes a possible deadlock. Peers often wait for each other briefly, so only waits longer than
+ * one lease period count.
+ */
 function findDeadlock(row: LockRow, { locks, at }: LocksReport, lease: number): string | null {
   const holderThatWaits = (held: LockReport, wanted: LockReport): string | undefined => {
     const waiters = waitingCalls(wanted).filter(({ since }) => at - since > lease);

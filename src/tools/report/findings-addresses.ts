@@ -1,4 +1,4 @@
-/** The findings that show when `doctor` or a voter dials each listed address. */
+/** Derives findings from the results of dialing each listed address, by `doctor` or by a voter. */
 
 import type { PeerStatus } from '../../peer/api/status.ts';
 import {
@@ -18,7 +18,7 @@ import { silentAddresses } from './absences.ts';
 import { harms, isFolder } from './findings-discovery.ts';
 import { askedStatus, type Finding, formatPeers } from './findings-model.ts';
 
-/** What a listed address is to the peers of the service. */
+/** The result of dialing a listed address, classified from the viewpoint of the service's peers. */
 export type AddressResult =
   | { readonly kind: 'answers'; readonly address: string; readonly report: PeerReport }
   | {
@@ -26,32 +26,35 @@ export type AddressResult =
       readonly address: string;
       readonly id: string | null;
       readonly detail: string;
-      /** The code of the fault, as a peer would see it. */
+      /** The fault code that a peer would get for this address. */
       readonly cause: string;
     };
 
 /**
- * - `linked`: the command gets no answer, but the peer at this address is in the mesh.
- * - `foreign`: a peer with another mesh name and another source. The peers count it as a refusal.
+ * The reason why an address provided no usable report.
+ *
+ * - `linked`: the CLI gets no response, but the peer at this address is in the mesh.
+ * - `foreign`: a peer with a different mesh name and a different discovery source. The service's
+ *   peers treat it as a refused connection.
  */
 type Trouble = 'linked' | 'foreign' | 'refuses' | 'silent' | Stranger;
 
-/** A peer that the service refuses. */
+/** A mismatch that makes the service refuse a peer. */
 type Stranger = 'secret' | 'certificate' | 'version' | 'fixed-voters' | 'other-mesh';
 
 export interface Listing {
   readonly source: string;
   readonly results: readonly AddressResult[];
-  /** Why a peer in the place of the command would found no mesh. */
+  /** Bootstrap blocker: why a peer with the CLI's discovery results would not bootstrap a mesh. */
   readonly obstacle?: string | undefined;
-  /** The addresses whose container does not run. They block no founding. */
+  /** Addresses whose containers are stopped. They do not block a bootstrap. */
   readonly stopped?: readonly string[] | undefined;
   readonly pods?: readonly Pod[] | undefined;
-  /** The process behind a socket file, if the system shows it. */
+  /** Returns the ID of the process that listens on a socket file, if the OS exposes it. */
   pidAt?(address: string): number | undefined;
 }
 
-/** @param source that of the command */
+/** @param source the CLI's discovery source */
 export function addressResultsOf(
   sightings: readonly Sighting[],
   source: string,
@@ -74,7 +77,10 @@ export function addressResultsOf(
   });
 }
 
-/** Prefers the source of the command, then a running mesh, then the most peers. */
+/**
+ * Picks a peer that represents the service being examined. It prefers the CLI's discovery source,
+ * then a mesh with a quorum, then the service with the most peers.
+ */
 function chooseService(all: readonly PeerStatus[], source: string): PeerStatus | undefined {
   const ranked = all.map((status) => {
     const rank = 2 * Number(hasSource(status, source)) + Number(hasQuorum(status));
@@ -90,7 +96,10 @@ function relationOf(status: PeerStatus, ours: PeerStatus): AddressResult['kind']
   return isSameMesh ? 'answers' : 'foreign';
 }
 
-/** Containers may mount one folder at different paths. */
+/**
+ * Returns whether the peer uses `source`. Any two directories match, because containers may mount
+ * the same directory at different paths.
+ */
 function hasSource({ discovery }: PeerStatus, source: string): boolean {
   const own = discovery?.source ?? '';
   return isFolder(own) ? isFolder(source) : isSameSource(own, source);
@@ -103,7 +112,10 @@ function troubleOf({ code, fault }: ObserverError): Trouble {
   return fault === 'connection-refused' ? 'refuses' : 'silent';
 }
 
-/** The command may be behind a firewall that the peers do not have. */
+/**
+ * Marks failed addresses as `linked` if their peers are in the mesh. A firewall may block the CLI
+ * but not the peers.
+ */
 export function withLinked(
   results: readonly AddressResult[],
   mesh: readonly PeerReport[],
@@ -126,7 +138,7 @@ export function reportsOf({ results }: Listing): readonly PeerReport[] {
   return results.flatMap((result) => (result.kind === 'answers' ? result.report : []));
 }
 
-/** The code of the finding, and what is wrong. */
+/** The finding code and the problem description for each kind of mismatch. */
 const strangers = {
   secret: ['secret', 'does not use the same secret as this command'],
   certificate: ['certificate', 'failed the TLS handshake'],
@@ -163,7 +175,7 @@ export function addressFindingsOf(listing: Listing): Finding[] {
       : silentCure(cause, isFolder(source), listing.pidAt?.(address));
     add('silent-address', what, cure);
   }
-  // A socket file that refuses is left from an ended process, and the peers delete it.
+  // A socket file that refuses connections was left by an exited process, and the peers delete it.
   const closed = isFolder(source) ? [] : addressesOf(listing, 'refuses', 'foreign');
   const refusing = closed.filter((address) => !listing.stopped?.includes(address));
   if (refusing.length >= Math.max(1, results.length - closed.length - silent.length)) {
@@ -174,7 +186,7 @@ export function addressFindingsOf(listing: Listing): Finding[] {
   return findings;
 }
 
-/** What the voters have found at the addresses that the command has not dialled itself. */
+/** Reports the addresses that voters find unresponsive, except those that the CLI has dialed. */
 export function findSilentAddresses(report: MeshReport, { results }: Listing): Finding[] {
   const silent = silentAddresses(report).filter(({ address }) => {
     return !results.some((result) => result.address === address);
@@ -188,7 +200,7 @@ export function findSilentAddresses(report: MeshReport, { results }: Listing): F
   return [{ code, peer: null, urgent: false, what, why: harms[code], mend }];
 }
 
-/** @param isDown whether no peer on the side of the command has a quorum */
+/** @param isDown whether none of the peers that accept the CLI has a quorum */
 function findStrangers(listing: Listing, kind: Stranger, isDown: boolean): Finding[] {
   const [first, ...others] = listing.results.flatMap((each) => (each.kind === kind ? each : []));
   if (first === undefined) return [];
@@ -205,7 +217,10 @@ function findStrangers(listing: Listing, kind: Stranger, isDown: boolean): Findi
   return [{ code, peer, urgent: true, what, why, mend }];
 }
 
-/** The command may run in the shell of the one wrong instance. */
+/**
+ * Describes the peers that accept the CLI's connections. They are not necessarily the correct ones,
+ * because the CLI may be running in the shell of the one misconfigured instance.
+ */
 function describeAccepting(listing: Listing, isDown: boolean): string {
   const ids = new Set(reportsOf(listing).map(({ status }) => status.id));
   if (ids.size === 0)

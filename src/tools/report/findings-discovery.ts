@@ -1,4 +1,4 @@
-/** The findings that peers with `discover` know of, or that their reports show together. */
+/** Derives discovery findings from the reports of peers that use `discover`. */
 
 import type { DiscoveryStatus } from '../../peer/api/status.ts';
 import { describeList } from '../../peer/api/words.ts';
@@ -8,7 +8,7 @@ import type { PeerReport } from '../observer/report.ts';
 import { type Finding, formatPeers } from './findings-model.ts';
 import { formatDuration } from './text.ts';
 
-/** The report of a peer with `discover`. */
+/** A peer that uses `discover`, with its discovery status and its report. */
 export interface Seeker extends DiscoveryStatus {
   readonly id: string;
   readonly isQuorate: boolean;
@@ -16,16 +16,19 @@ export interface Seeker extends DiscoveryStatus {
   readonly report: PeerReport;
 }
 
-/** A lock with two holders is worth a look on the next day, too. */
+/** How long a past split brain is reported. It is still worth investigating the next day. */
 const twoMeshesAgeMsMax = 24 * 3_600_000;
 
-/** A cache may hide a new instance for this long. */
+/** Grace period before a new instance is reported as unlisted, because a cache may hide it. */
 const unlistedMsMax = 120_000;
 
-/** Route 53 and the resolver of musl answer with this many addresses at most. */
+/** Maximum numbers of addresses that Route 53 and musl's DNS resolver return, respectively. */
 const cutListLengths = [8, 48];
 
-/** Returns the oldest peer first, because it asks all addresses while a mesh forms. */
+/**
+ * Returns the peers that use `discover`. The oldest comes first, because it queries all addresses
+ * during a bootstrap.
+ */
 export function seekersOf(reports: readonly PeerReport[]): readonly Seeker[] {
   const byId = new Map(reports.map((report) => [report.status.id, report]));
   return [...byId.values()]
@@ -43,7 +46,7 @@ export function isFolder(source: string): boolean {
   return kindOfSource(source) === 'folder';
 }
 
-/** @param explained the silent addresses that have a finding of their own */
+/** @param explained the unresponsive addresses that already have their own finding */
 export function discoveryFindingsOf(
   seekers: readonly Seeker[],
   explained: readonly string[],
@@ -100,7 +103,7 @@ function warningAges({ at, events }: PeerReport, warning: string): readonly numb
 
 type ListFault = 'no-list' | 'not-listed' | 'silent-address' | 'refusing-addresses';
 
-/** Why each fault of the list does harm. */
+/** The consequence of each problem with the address list. */
 export const harms: Readonly<Record<ListFault, string>> = {
   'no-list':
     'Until discovery returns an address list, a new mesh cannot form, ' +
@@ -114,7 +117,10 @@ export const harms: Readonly<Record<ListFault, string>> = {
     'refuse connections.',
 };
 
-/** Repeats the words of the oldest peer with this wait, which its log has too. */
+/**
+ * Reports the peers that are waiting because of `code`. The fix is the oldest such peer's own
+ * message, which also appears in its log.
+ */
 function findWait(code: ListFault, seekers: readonly Seeker[]): Finding[] {
   const all = seekers.filter(({ waiting }) => waiting?.code === code);
   const [first] = all;
@@ -125,7 +131,10 @@ function findWait(code: ListFault, seekers: readonly Seeker[]): Finding[] {
   return [{ code, peer, urgent, what, why: harms[code], mend: first.waiting.message }];
 }
 
-/** A mesh runs on without the list, so no peer complains. Only voters have a fresh list. */
+/**
+ * Reports running peers that discovery does not list. No peer warns about this, because a running
+ * mesh does not need the address list. Only voters have an up-to-date list.
+ */
 function findUnlisted(seekers: readonly Seeker[]): Finding[] {
   const voters = seekers.filter(
     ({ isQuorate, isVoter, waiting }) => isQuorate && isVoter && !waiting,
@@ -147,7 +156,7 @@ function findUnlisted(seekers: readonly Seeker[]): Finding[] {
 }
 
 function kindOfSource(source: string): keyof typeof listingCures {
-  // The key of a label may have a slash.
+  // Check for Kubernetes first, because a label key may contain a slash.
   if (/^kubernetes:.+:/.test(source)) return 'kubernetes';
   if (/[/\\]/.test(source)) return 'folder';
   return source.includes(':') ? 'name' : 'function';

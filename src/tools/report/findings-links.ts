@@ -1,4 +1,4 @@
-/** Describes why peers cannot link. */
+/** Turns failed connections between peers into findings, each with a description and a fix. */
 
 import { cureOfRefusal } from '../../peer/api/rollout-text.ts';
 import { describeList } from '../../peer/api/words.ts';
@@ -21,12 +21,12 @@ import {
 } from './findings-symptoms.ts';
 import { formatDuration } from './text.ts';
 
-/** The symptoms of one cause. */
+/** A group of symptoms that have the same cause. */
 interface Case {
   readonly report: MeshReport;
   readonly symptoms: Symptoms;
   readonly first: Symptom;
-  /** Lists of ids, for a sentence. */
+  /** Peer IDs, formatted as a list for use in a sentence. `targets` has the same format. */
   readonly witnesses: string;
   readonly targets: string;
 }
@@ -47,7 +47,10 @@ const describers: Record<LinkFindingKind, (found: Case) => Description> = {
   'wrong-address': describeWrongAddress,
 };
 
-/** Peers with `discover` have no ids and urls to correct, and replace a lost voter. */
+/**
+ * Alternative fixes for a mesh that uses `discover`. Its peers have no configured IDs or URLs to
+ * correct, and they replace a lost voter automatically.
+ */
 const mendsWithDiscover: Partial<Record<LinkFindingKind, (found: Case) => string>> = {
   options: ({ targets }) =>
     `Set the "mesh" and "discover" options on ${targets} to match the other peers.`,
@@ -213,7 +216,7 @@ function describeRefused({ first, witnesses }: Case): Description {
   };
 }
 
-/** The two sides of a disagreement. The odd side should change. */
+/** The two sides of a configuration mismatch. `odd` is the side that should change. */
 interface Sides {
   readonly peer: string;
   readonly odd: string;
@@ -221,7 +224,10 @@ interface Sides {
   readonly isTargetOdd: boolean;
 }
 
-/** If most voters disagree with the asked peer, the asked peer is the odd one. */
+/**
+ * Decides which side should change: the reporting peers if most voters disagree with them, and
+ * otherwise the targets.
+ */
 function sidesOf({ report, symptoms, first, witnesses, targets }: Case): Sides {
   const { voters } = report.mesh;
   const against = voters.filter((id) => symptoms.some(({ target }) => target === id));
@@ -247,7 +253,7 @@ function describeSecret(found: Case): Description {
   return {
     peer,
     what: `${odd} ${odd === peer ? 'has' : 'have'} ${secret} ${others}.`,
-    // Without the secret, a client can claim any id.
+    // A client without the secret can claim any ID, so advise caution unless it is a voter.
     mend: isKnown
       ? mend
       : `${found.first.target} may belong to a different environment, such as staging. ` +
@@ -319,7 +325,7 @@ function authorityOf(url: string): string {
   return URL.canParse(url) ? new URL(url).host : url;
 }
 
-/** The detail without a full stop. */
+/** Returns the symptom's detail without its final period. */
 function clauseOf({ facts }: Symptom): string {
   return facts.detail.trim().replace(/\.$/, '');
 }

@@ -1,4 +1,7 @@
-/** What a finding is. `npm run docs` makes docs/api/findings.md from `findingKinds`. */
+/**
+ * Defines findings, the problems that `doctor` reports, and helpers for building them.
+ * `npm run docs` generates docs/api/findings.md from `findingKinds`.
+ */
 
 import type { PeerStatus } from '../../peer/api/status.ts';
 import { describeList } from '../../peer/api/words.ts';
@@ -186,12 +189,12 @@ export const findingKinds = [
 
 export type FindingKind = (typeof findingKinds)[number];
 
-/** One cause of trouble. The texts are whole sentences. */
+/** One diagnosed problem. `what`, `why` and `mend` (the fix) are complete sentences. */
 export interface Finding {
   readonly code: FindingKind;
-  /** The peer to look at first; `null` for the whole mesh. */
+  /** The peer to check first; `null` if the finding concerns the whole mesh. */
   readonly peer: string | null;
-  /** Whether the fault does harm now (`✕`). Otherwise, it will do harm later (`!`). */
+  /** Whether the problem is causing harm now (`✕`), rather than later (`!`). */
   readonly urgent: boolean;
   readonly what: string;
   readonly why: string;
@@ -208,18 +211,24 @@ export function askedStatus({ peers, from }: MeshReport): PeerStatus | undefined
   return peers.find(({ id }) => id === from)?.report?.status;
 }
 
-/** Whether the peers choose their voters. Then advice on ids, urls and state files is wrong. */
+/**
+ * Returns whether the mesh uses `discover`. If so, fixes that involve IDs, URLs or state files do
+ * not apply.
+ */
 export function isDiscovered(report: MeshReport): boolean {
   return Boolean(askedStatus(report)?.discovery);
 }
 
-/** Whether a peer is a voter in force, or a voter of the change that is under way. */
+/** Returns whether a peer is a voter in the current configuration or in a pending change. */
 export function isVoter(peer: string, report: MeshReport): boolean {
   const change = askedStatus(report)?.change;
   return report.mesh.voters.includes(peer) || change?.voters.includes(peer) === true;
 }
 
-/** Whether a linked peer did not answer. The link may have ended while the asked peer waited. */
+/**
+ * Returns whether a linked peer failed to respond. This includes a peer whose link closed while the
+ * queried peer was waiting for the response.
+ */
 export function isSilent(peer: string, { from, peers }: MeshReport): boolean {
   const missing = peers.find(({ id }) => id === peer)?.missing;
   if (missing !== 'unreachable') return missing === 'silent';
@@ -227,7 +236,7 @@ export function isSilent(peer: string, { from, peers }: MeshReport): boolean {
   return links.some((link) => link.peer === peer && link.state === 'up');
 }
 
-/** Names each peer once. Of a long list, it names the first three. */
+/** Lists peer IDs without duplicates. If there are more than five, it names only three. */
 export function formatPeers(ids: readonly string[]): string {
   const all = [...new Set(ids)];
   return describeList(all.length > 5 ? [...all.slice(0, 3), `${all.length - 3} more peers`] : all);
@@ -235,7 +244,7 @@ export function formatPeers(ids: readonly string[]): string {
 
 const processesShown = 10;
 
-/** Adds the process ids to advice on these peers, because `ps` and PM2 know no ids of peers. */
+/** Appends the peers' process IDs to a message, because `ps` and PM2 do not show peer IDs. */
 export function withProcesses(advice: string, ids: readonly string[], report: MeshReport): string {
   const known = report.peers.flatMap(({ id, report: own }) => {
     return own?.pid && ids.includes(id) ? `${id} is process ${own.pid}` : [];

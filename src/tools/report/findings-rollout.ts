@@ -1,4 +1,4 @@
-/** Finds the peers whose mesh options are not in force. That may be a rollout, or a typo. */
+/** Reports peers whose mesh options are not in effect, as in a rolling update or after a typo. */
 
 import { describeRollout, type RolloutCase } from '../../peer/api/rollout-text.ts';
 import type { MeshReport } from '../observer/report.ts';
@@ -12,7 +12,7 @@ export function rolloutFindingsOf(report: MeshReport): Finding[] {
     const peers = isOfOthers ? rollout.waitingFor : [id];
     return [{ ...rollout, peers, inForce: voters.map((voter) => voter.id) }];
   });
-  // The voters know less about a peer outside than that peer does.
+  // Prefer a peer's own report of its differences, because the voters have less detail about it.
   const explained = all.flatMap(({ differences, peers }) => (differences.length > 0 ? peers : []));
   const cases = new Map<string, RolloutCase>();
   for (const each of all) {
@@ -33,7 +33,7 @@ export function rolloutFindingsOf(report: MeshReport): Finding[] {
   });
 }
 
-/** Peers with the same key share one finding. */
+/** Returns a grouping key. Peers with the same key share one finding. */
 function keyOf({ blocking, code, differences }: RolloutCase): string {
   const isOne = code === 'mixed-start' || code === 'removed';
   return isOne ? code : JSON.stringify([code, blocking, differences]);

@@ -1,4 +1,4 @@
-/** Collects the failed connections that peers report, and groups them by their cause. */
+/** Collects the failed connections that peers report, and groups them by cause. */
 
 import { readFacts } from '../../peer/runtime/foreign-text.ts';
 import type { FaultCode, FaultFacts, LinkReport, MeshReport } from '../observer/report.ts';
@@ -10,15 +10,15 @@ import {
   reportingPeers,
 } from './findings-model.ts';
 
-/** `witness` reports that a connection with `target` fails. */
+/** A failed connection between `witness`, the peer that reports it, and `target`. */
 export interface Symptom {
   readonly witness: string;
   readonly target: string;
   readonly code: FaultCode;
   readonly facts: FaultFacts;
-  /** The url of a voter, or the `host:port` that a refused peer connects from. */
+  /** The voter's URL, or the `host:port` that a refused peer connects from. */
   readonly address: string;
-  /** Whether the two peers have a link all the same. */
+  /** Whether the two peers have a link despite the failure. */
   readonly isLinked: boolean;
   readonly ageMs: number;
   readonly answeredAs: string | null;
@@ -26,7 +26,10 @@ export interface Symptom {
 
 export type Symptoms = readonly [Symptom, ...Symptom[]];
 
-/** A lasting refusal is recorded again after a minute, at the next dial: within 10 more seconds. */
+/**
+ * Maximum age of a refusal that counts as current. A recurring refusal is recorded again at the
+ * first dial after a minute, which takes up to 10 s more.
+ */
 const refusalAgeMsMax = 75_000;
 
 const kinds = {
@@ -54,7 +57,7 @@ export type LinkFindingKind = (typeof kinds)[FaultCode] | 'one-way';
 export function kindOf({ code, isLinked }: Symptom): LinkFindingKind {
   const kind = kinds[code];
   if (!isLinked) return kind;
-  // The linked voter has the right secret and version, so another process answers at its url.
+  // A linked voter has the right secret and version, so a different process is serving its URL.
   if (kind === 'secret' || kind === 'version') return 'wrong-address';
   return kind === 'unreachable' ? 'one-way' : kind;
 }
@@ -76,7 +79,7 @@ export function groupSymptoms(report: MeshReport): readonly Symptoms[] {
 }
 
 function symptomsOfLink(link: LinkReport, witness: ReportingPeer, report: MeshReport): Symptom[] {
-  // The witness may not know yet that a change has removed this voter.
+  // The witness may not have learned yet that a configuration change removed this voter.
   if (!isVoter(link.peer, report)) return [];
   const isLinked = link.state === 'up';
   const probe = witness.report.probes?.find(({ voter }) => voter === link.peer);
@@ -97,14 +100,18 @@ function symptomsOfLink(link: LinkReport, witness: ReportingPeer, report: MeshRe
   ];
 }
 
-/** A refused member and the second process of an id have no link. Only refusals show them. */
+/**
+ * Returns symptoms for refused members and for processes with a duplicate ID. These have no link,
+ * so they appear only in the list of refusals.
+ */
 function symptomsOfRefusals(witness: ReportingPeer, report: MeshReport): Symptom[] {
   const { links, refusals } = witness.report;
   return [...refusals].reverse().flatMap(({ at, code, peer, address, byUs, reason, ...rest }) => {
     const ageMs = report.at - at;
     if (peer === null || ageMs > refusalAgeMsMax) return [];
     const link = links.find((each) => each.peer === peer && each.state === 'up');
-    // After a crash, the new process counts as a duplicate until the silent link is replaced.
+    // After a crash, the new process is refused as a duplicate until its unresponsive old link is
+    // replaced. Do not report that case.
     const isOpen =
       code === 'duplicate'
         ? byUs && link !== undefined && link.since <= at && !isSilent(peer, report)
@@ -115,16 +122,19 @@ function symptomsOfRefusals(witness: ReportingPeer, report: MeshReport): Symptom
   });
 }
 
-/** Port scanners and slow clients cause refusals of the other kinds. */
+/** Kinds of refusal that are reported. Port scanners and slow clients cause the other kinds. */
 const keepsOut: readonly FindingKind[] = ['clock', 'options', 'refused', 'secret', 'version'];
 
-/** A failed probe of such a voter says nothing about its port. */
+/**
+ * Returns whether the voter may have stopped. If so, a failed probe does not mean that its port is
+ * blocked.
+ */
 function mayHaveStopped(voter: string, report: MeshReport): boolean {
   const probes = report.peers.find(({ id }) => id === voter)?.report?.probes;
   return probes === null || isSilent(voter, report);
 }
 
-/** Drops the vague symptoms of one target, if another symptom explains the missing link. */
+/** Drops a target's vague symptoms if a more specific symptom explains the missing link. */
 function withoutEffects(symptoms: Symptoms): readonly Symptom[] {
   const down = symptoms.filter(({ code, isLinked }) => !isLinked && code !== 'duplicate');
   if (down.length === 0) return symptoms;
@@ -133,7 +143,7 @@ function withoutEffects(symptoms: Symptoms): readonly Symptom[] {
   return symptoms.filter((each) => kindOf(each) !== 'one-way' && !(isExplained && isVague(each)));
 }
 
-/** Targets with the same key share one finding. */
+/** Returns a grouping key. Targets with the same key share one finding. */
 function causeOf(symptoms: Symptoms, report: MeshReport): string {
   const [first] = symptoms;
   const kind = kindOf(first);
@@ -150,7 +160,10 @@ function causeOf(symptoms: Symptoms, report: MeshReport): string {
   return isLocal ? `${kind} from ${first.witness}` : `${kind} to ${first.target}`;
 }
 
-/** Older witnesses cannot tell a missing secret from another secret. */
+/**
+ * Returns the side that has no secret, if any witness reports it. Older peers cannot distinguish a
+ * missing secret from a different one.
+ */
 export function withoutSecretOf(symptoms: Symptoms): FaultFacts['withoutSecret'] {
   return symptoms.find(({ facts }) => facts.withoutSecret)?.facts.withoutSecret;
 }

@@ -1,4 +1,4 @@
-/** The findings of a mesh in its report, for `doctor`, `status` and the page. */
+/** Diagnoses problems from a mesh report, for `doctor`, `status` and the dashboard. */
 
 import { printable } from '../../peer/api/printable.ts';
 import { readWriteError } from '../../peer/runtime/foreign-text.ts';
@@ -28,18 +28,19 @@ import { formatCount, formatDuration } from './text.ts';
 
 export type { Finding } from './findings-model.ts';
 
-/** A pause of an event loop counts as mended after this time. */
+/** Time after which an event loop stall is no longer reported. */
 export const stallAgeMsMax: number = 15 * 60_000;
 
 const noListing: Listing = { source: '', results: [] };
 
-/** A time service keeps clocks much closer than this. */
+/** Maximum tolerated clock offset. Time synchronization keeps clocks much closer than this. */
 const clockOffsetMsMax = 1_000;
 
 /**
- * Returns the worst finding first. A port that is closed one way shows only with `probe`.
+ * Returns all findings, most severe first. A port that is blocked in one direction is detected only
+ * if the report was requested with `probe`.
  *
- * @param listing the answers of all listed addresses, if they were asked
+ * @param listing the results for all listed addresses, if they were queried
  */
 export function findingsOf(report: MeshReport, listing: Listing = noListing): readonly Finding[] {
   const peers = reportingPeers(report);
@@ -58,7 +59,7 @@ export function findingsOf(report: MeshReport, listing: Listing = noListing): re
     ...findWrongClocks(report),
     ...findTwoVoters(report),
   ].sort((one, other) => rankOf(one) - rankOf(other));
-  // A cause can show in two ways, such as a wrong clock that also closes links.
+  // Remove duplicates. For example, a wrong clock is detected twice if it also closes links.
   const isFirst = (finding: Finding): boolean => {
     return finding === all.find(({ code, peer }) => code === finding.code && peer === finding.peer);
   };
@@ -74,11 +75,11 @@ function rankOf({ code, urgent }: Finding): number {
   return findingKinds.indexOf(code) + (urgent ? 0 : findingKinds.length);
 }
 
-/** The voters whose votes the asked peer can get now. */
+/** Returns the voters that can currently vote for the queried peer. */
 export function votingVoters(report: MeshReport): readonly string[] {
   const { from, peers } = report;
   const voters = peers.find(({ id }) => id === from)?.report?.status.voters ?? [];
-  // These voters still seem to vote.
+  // These voters cannot vote, although their state may still be `voting`.
   const mute = peers.filter((peer) => isSilent(peer.id, report) || peer.report?.stateFile?.fault);
   return voters
     .filter(({ id, state }) => state === 'voting' && !mute.some((peer) => peer.id === id))
@@ -88,7 +89,7 @@ export function votingVoters(report: MeshReport): readonly string[] {
 function findNoQuorum(report: MeshReport): Finding[] {
   const { lease, quorum, replicas, voters } = report.mesh;
   const voting = votingVoters(report).length;
-  // With so many voters, each group has a quorum (rule 10.3).
+  // This many voters guarantee a quorum in every group (rule 10.3).
   const needed = voters.length - replicas + quorum;
   if (voting >= needed) return [];
   const sound = report.peers.filter(({ role, missing, report: own }) => {
@@ -126,7 +127,10 @@ function findSilence(id: string, report: MeshReport): Finding[] {
   return [{ code: 'unreachable', peer: id, urgent: true, what, why, mend }];
 }
 
-/** A peer gives these warnings once, and their cause lasts until it restarts. */
+/**
+ * Reports `isolated` and `no-voters` warnings of any age. A peer emits them only once, and their
+ * cause lasts until it restarts.
+ */
 function findIsolation({ id, report: own }: ReportingPeer, report: MeshReport): Finding[] {
   return own.events.flatMap((event) => {
     if (event.type !== 'warning' || !['isolated', 'no-voters'].includes(event.warning)) return [];
@@ -170,7 +174,7 @@ function findStall({ id, report: own }: ReportingPeer, { at, mesh }: MeshReport)
   return [{ code: 'stall', peer: id, urgent: false, what, why, mend }];
 }
 
-/** Compares each clock with the median clock, because the asked peer may have the wrong one. */
+/** Compares each clock with the median, because the queried peer's own clock may be wrong. */
 function findWrongClocks(report: MeshReport): Finding[] {
   const clocks = report.peers
     .flatMap(({ id, clockOffsetMs: offsetMs, roundTripMs }) => {

@@ -1,4 +1,4 @@
-/** Describes the last runs of jobs, for the command and the page. All texts are printable. */
+/** Formats the last runs of jobs for the CLI and the dashboard. Strings are escaped for display. */
 
 import { printable, printableName } from '../../peer/api/printable.ts';
 import { describeList } from '../../peer/api/words.ts';
@@ -10,12 +10,12 @@ export interface JobCells {
   readonly fire: string;
   readonly started: string;
   readonly peer: string;
-  /** For a running job, the time so far. */
+  /** The run's duration, or the elapsed time if it is still running. */
   readonly took: string;
   readonly outcome: string;
   readonly interval: string;
   readonly next: string;
-  /** Empty without an error. */
+  /** Error message; empty if there is none. */
   readonly error: string;
 }
 
@@ -27,7 +27,10 @@ export function hasRun(job: ListedJob): job is JobReport {
   return 'outcome' in job;
 }
 
-/** New jobs come before healthy ones, so that a short list shows what was just deployed. */
+/**
+ * Lists jobs with problems first. Jobs that have not run yet come before healthy ones, so that a
+ * short list shows what was just deployed.
+ */
 export function listedJobs({ jobs, planned = [] }: JobsReport): ListedJob[] {
   return [...jobs.filter(isTroubled), ...planned, ...jobs.filter((job) => !isTroubled(job))];
 }
@@ -69,7 +72,7 @@ function noteOnAttempt({ attempt = 1, retrying }: JobReport): string {
   return attempt > 1 ? ` (attempt ${attempt})` : '';
 }
 
-/** A measured hour may be a few milliseconds short, and must not read as 59 minutes. */
+/** Rounds a measured interval, so that an hour minus a few milliseconds is not shown as 59 min. */
 function roundInterval(ms: number): number {
   return ms < 900 ? ms : Math.round(ms / 100) * 100;
 }
@@ -78,12 +81,15 @@ export function isTroubled({ outcome, overdue }: JobReport): boolean {
   return overdue || outcome === 'failed' || outcome === 'unreported';
 }
 
-/** Whether the last run went wrong, and no retry is expected to mend it. */
+/** Returns whether the last run failed or has no result, and no retry is expected. */
 export function hasFailed({ outcome, retrying }: JobReport): boolean {
   return !retrying && (outcome === 'failed' || outcome === 'unreported');
 }
 
-/** `1 job is overdue and 2 jobs have failed.`; `null` if no job is in trouble. */
+/**
+ * Returns a sentence such as `1 job is overdue and 2 jobs have failed.`, or `null` if no job has a
+ * problem.
+ */
 export function describeTrouble({ jobs, truncated }: JobsReport): string | null {
   const troubled = jobs.filter(isTroubled);
   if (troubled.length === 0) return null;
@@ -97,7 +103,7 @@ export function describeTrouble({ jobs, truncated }: JobsReport): string | null 
   return `${least}${counts.filter(Boolean).join(' and ')}.`;
 }
 
-/** `12 jobs: 1 overdue and 2 failed.` */
+/** Returns a summary such as `12 jobs: 1 overdue and 2 failed.` */
 export function describeJobs(report: JobsReport): string {
   const { jobs, truncated } = report;
   const total = countJobs(report);
@@ -106,7 +112,7 @@ export function describeJobs(report: JobsReport): string {
     failed: jobs.filter(({ outcome }) => outcome === 'failed'),
     'with no result': jobs.filter(({ outcome }) => outcome === 'unreported'),
   };
-  // Jobs in trouble come first, so a cut list has all of them unless it has nothing else.
+  // Jobs with problems come first, so a truncated list has all of them if it has any healthy job.
   const least = truncated && jobs.every(isTroubled) ? 'at least ' : '';
   const troubles = Object.entries(counts)
     .filter(([, { length }]) => length > 0)

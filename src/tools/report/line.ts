@@ -1,4 +1,4 @@
-/** A sentence with its weight. The words alone must say everything, because colour may be off. */
+/** Defines a styled line of output. Color may be disabled, so the text must be clear without it. */
 
 export type Tone = 'bad' | 'dim' | 'good' | 'plain' | 'strong' | 'warning';
 

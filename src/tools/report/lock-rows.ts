@@ -1,4 +1,4 @@
-/** Turns a report of locks into the rows of a list. */
+/** Turns a lock report into table rows for the CLI and the dashboard. */
 
 import { printable, printableName } from '../../peer/api/printable.ts';
 import { describeList } from '../../peer/api/words.ts';
@@ -9,11 +9,11 @@ import { formatCount, formatDuration } from './text.ts';
 
 /** One lock, or a whole semaphore. */
 export interface LockRow extends LockReport {
-  /** The name for a command. For a semaphore, the name of its oldest permit. */
+  /** The name to pass to a CLI command. For a semaphore, it is the name of the oldest permit. */
   readonly lockName: string;
 }
 
-/** Blocking locks come first, by their longest wait. The others keep the order of the report. */
+/** Returns the rows: blocking locks first, by longest wait, and then the rest in report order. */
 export function lockRows({ locks }: LocksReport): LockRow[] {
   const rows = joinPermits(locks).map((lock) => {
     const { name, holders, permits } = lock;
@@ -23,19 +23,22 @@ export function lockRows({ locks }: LocksReport): LockRow[] {
   return rows.sort((one, other) => rankOf(one) - rankOf(other));
 }
 
-/** For example `2 of 5 permits`. */
+/** Returns a string such as `2 of 5 permits`. */
 export function countPermits({ holderCount, permits = [] }: LockReport): string {
   const all = formatCount(permits.at(-1) ?? holderCount, 'permit');
   return `${holderCount.toLocaleString('en-US')} of ${all}`;
 }
 
-/** Whether calls wait. Candidates of elections and schedules do not count: their wait is normal. */
+/**
+ * Returns whether calls are waiting for the lock. Election and schedule candidates do not count,
+ * because they are expected to wait.
+ */
 export function isBlocking({ holders, waiterCount, waiters }: LockReport): boolean {
   if (waiters.length > 0 && waiters.every(({ candidate }) => candidate)) return false;
   return waiterCount > 0 && holders[0]?.kind !== 'leader';
 }
 
-/** The listed waiters, except candidates. */
+/** Returns the listed waiters, except for candidates. */
 export function waitingCalls({ waiters }: LockReport): WaiterReport[] {
   return waiters.filter(({ candidate }) => !candidate);
 }
@@ -44,12 +47,15 @@ export function isInUse({ kind }: HolderReport): boolean {
   return kind !== 'cached' && kind !== 'remembered';
 }
 
-/** Whether a caller uses the lock or waits for it. */
+/** Returns whether a caller is using the lock or waiting for it. */
 export function isActive({ holders, waiterCount }: LockReport): boolean {
   return waiterCount > 0 || holders.some(isInUse);
 }
 
-/** The first waiter need not be the oldest: it may steal, or have passed a follower (rule 8.5). */
+/**
+ * Returns when the oldest waiting call was made. The first waiter may not be the oldest, because it
+ * may be stealing or may have passed a follower (rule 8.5).
+ */
 function firstCallAt(lock: LockReport): number {
   return Math.min(Number.MAX_SAFE_INTEGER, ...waitingCalls(lock).map(({ since }) => since));
 }
@@ -58,7 +64,7 @@ export function formatLongestWait(lock: LockReport, at: number): string {
   return formatDuration(at - Math.min(at, firstCallAt(lock)));
 }
 
-/** The columns LOCK, HELD BY, FOR and WAITING. */
+/** Returns the cells for the columns LOCK, HELD BY, FOR and WAITING. */
 export function lockCells(lock: LockReport, at: number): [string, string, string, string] {
   const [holder] = lock.holders;
   const [waiter] = lock.waiters;
@@ -77,7 +83,7 @@ export function holderIds({ holders }: LockReport): string[] {
   return [...new Set(holders.map(({ peer }) => peer))].sort();
 }
 
-/** `a`, `a and b`, or `5 peers`. */
+/** Formats the holders as `a`, `a and b`, or `5 peers`. */
 export function nameHolders(lock: LockReport): string {
   const ids = holderIds(lock);
   return ids.length > 3 ? formatCount(ids.length, 'peer') : printable(describeList(ids));

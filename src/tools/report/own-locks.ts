@@ -1,9 +1,9 @@
-/** Explains the locks that lockmesh takes for jobs and for `runOnce`. */
+/** Describes the internal locks that lockmesh acquires for jobs and for `runOnce`. */
 
 import type { RecordKind } from '../../peer/jobs/record-names.ts';
 
 export interface Purpose {
-  /** What the holder does, for a table. */
+  /** Short description of what the holder is doing, for a table cell. */
   readonly note: string;
   readonly sentence: string;
 }
@@ -13,7 +13,7 @@ const deciding: Purpose = {
   sentence: 'A job holds this lock briefly to check whether an occurrence has already run.',
 };
 
-/** The record of the last run has no lock of its own. */
+/** The purpose of each kind of lock. `last` is omitted, because the last-run record has no lock. */
 const purposes: Readonly<Record<Exclude<RecordKind, 'last'>, Purpose>> = {
   job: deciding,
   fire: deciding,
@@ -33,7 +33,7 @@ const purposes: Readonly<Record<Exclude<RecordKind, 'last'>, Purpose>> = {
   },
 };
 
-/** `undefined` for a lock of the application. */
+/** Returns the purpose of an internal lock, or `undefined` for an application's lock. */
 export function purposeOf(name: string): Purpose | undefined {
   return Object.entries(purposes).find(([kind]) => name.startsWith(`lockmesh:${kind}:`))?.[1];
 }

@@ -1,10 +1,13 @@
-/** Converts between the two forms of a semaphore: one entry, or one entry for each permit. */
+/** Converts between the two forms of a semaphore in a report: one entry, or one per permit. */
 
 import { permitNamed } from '../observer/permit-names.ts';
 import type { LockReport, LocksReport } from '../observer/report.ts';
 import { joinParts, partOfPermits } from '../observer/whole-semaphore.ts';
 
-/** Older peers list each permit. Their semaphore takes the place of its first permit. */
+/**
+ * Merges the permits that older peers list separately. Each semaphore takes the position of its
+ * first permit.
+ */
 export function joinPermits(locks: readonly LockReport[]): LockReport[] {
   const sizes = new Map<string, number>();
   for (const { name, holders, permits } of locks) {
@@ -26,7 +29,7 @@ export function joinPermits(locks: readonly LockReport[]): LockReport[] {
   });
 }
 
-/** Lists the permit of each listed holder, with the waiters of its semaphore. */
+/** Splits each semaphore into one entry per listed holder. Each entry repeats the waiters. */
 export function splitPermits(report: LocksReport): LocksReport {
   let unlisted = report.total - report.locks.length;
   const locks = report.locks.flatMap(({ permits, ...lock }): LockReport[] => {

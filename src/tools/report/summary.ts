@@ -1,4 +1,4 @@
-/** Says whether the mesh grants locks, and how busy it is. */
+/** Summarizes a mesh report: whether locks are being granted, and how busy the mesh is. */
 
 import { describeConfiguration } from '../../peer/api/configuration-text.ts';
 import { printable, printableName } from '../../peer/api/printable.ts';
@@ -12,21 +12,21 @@ import { commandFor, formatCount, formatDuration } from './text.ts';
 
 export interface VoterRow extends PeerEntry {
   readonly state: 'votes' | 'recovers' | 'cannot write' | 'silent' | 'unreachable' | 'refused';
-  /** Since when the voter is linked or unreachable; `null` if that is not the age of `state`. */
+  /** When the voter became linked or unreachable; `null` if `state` did not begin at that time. */
   readonly since: number | null;
   readonly reason: string | null;
 }
 
 export interface Verdict extends Line {
-  /** Which names can be locked. `some` needs the option `replicas`. */
+  /** Which locks can be granted. `some` occurs only with the `replicas` option. */
   readonly grants: 'all' | 'some' | 'none';
-  /** How many more voters may fail. */
+  /** Number of additional voter failures that the mesh can tolerate. */
   readonly spare: number;
 }
 
 const refusals = ['secret', 'version', 'mesh', 'duplicate', 'stale-incarnation', 'clock-ahead'];
 
-/** The voters, as the asked peer sees them. */
+/** Returns the voters and their states, as seen by the queried peer. */
 export function voterRows({ peers, from }: MeshReport): VoterRow[] {
   const asked = peers.find(({ id }) => id === from)?.report;
   const voters = peers.filter(({ role }) => role === 'voter');
@@ -52,7 +52,7 @@ export function verdictOf(report: MeshReport): Verdict {
     return { grants: 'none', spare: 0, tone: 'bad', text };
   }
   const voting = voterRows(report).filter(({ state }) => state === 'votes').length;
-  // In the worst case, all missing voters decide on the same name.
+  // Assume the worst case, in which all missing voters are in the same group.
   const spare = replicas - quorum - (voters.length - voting);
   const needed =
     replicas < voters.length
@@ -92,7 +92,7 @@ export function verdictOf(report: MeshReport): Verdict {
   };
 }
 
-/** Has no countdown, because `watch` prints each new text. */
+/** Describes the recovering voters, without a countdown, because `watch` prints every change. */
 function describeRecovery(report: MeshReport): string {
   const ids = voterRows(report).flatMap(({ id, state }) => (state === 'recovers' ? id : []));
   if (ids.length === 0) return '';
@@ -101,19 +101,22 @@ function describeRecovery(report: MeshReport): string {
   return ` ${who} recovering after startup, which normally takes up to ${lease}.`;
 }
 
-/** The epoch, with its voters or with the change that is under way. */
+/** Describes the epoch, with its voters or the configuration change in progress. */
 export function describeEpoch(report: MeshReport): string {
   const { epoch = 0, change = null } = askedStatus(report) ?? {};
   return printable(describeConfiguration({ epoch, voters: report.mesh.voters, change }));
 }
 
-/** Has no line for the first configuration of fixed voters, and none without a mesh. */
+/**
+ * Returns the epoch line. There is none without a mesh, or for the first configuration of fixed
+ * voters.
+ */
 export function epochLines(report: MeshReport): string[] {
   const { epoch, change } = askedStatus(report) ?? {};
   return epoch || change ? [describeEpoch(report)] : [];
 }
 
-/** What the asked peer waits for, if it has `discover`. The text may count down. */
+/** Returns what the queried peer is waiting for, if it uses `discover`. May contain a countdown. */
 export function waitLines(report: MeshReport): string[] {
   const waiting = askedStatus(report)?.discovery?.waiting;
   return waiting ? [printable(waiting.message)] : [];
@@ -134,7 +137,7 @@ export function countWaiters(count: number): string {
   return formatCount(count, 'call is waiting', 'calls are waiting');
 }
 
-/** `null` if no call waits. */
+/** Describes the longest wait, or returns `null` if no call is waiting. */
 export function describeLongestWait(locks: LocksReport): string | null {
   const lock = lockRows(locks).find(isBlocking);
   if (lock?.waiters[0] === undefined) return null;
@@ -143,13 +146,13 @@ export function describeLongestWait(locks: LocksReport): string | null {
   return `The longest wait is ${wait} (lock ${printableName(lock.name)}). See: ${command}`;
 }
 
-/** `null` if all voters have answered. */
+/** Returns a note that the list may be incomplete, or `null` if all voters responded. */
 export function describeUnanswered(
   { from, unanswered }: Pick<LocksReport, 'from' | 'unanswered'>,
   what: 'locks' | 'jobs' = 'locks',
 ): string | null {
   if (unanswered.length === 0) return null;
-  // The asked peer has no mesh, or still recovers.
+  // The queried peer lists itself as unanswered if it has no mesh or is still recovering.
   if (unanswered.join() === from)
     return `${printable(from)} may not have a complete list of ${what} yet.`;
   return `${printable(describeList(unanswered))} did not respond, so some ${what} may be missing.`;

@@ -1,11 +1,11 @@
 /**
- * Writes names, numbers and times for people. Like all of src/tools/report, it also runs in a
- * browser.
+ * Formats names, numbers and times for display. Like everything in src/tools/report, this file also
+ * runs in the browser.
  */
 
 import { printable } from '../../peer/api/printable.ts';
 
-/** A command that is safe to paste into a shell, whatever the name of the lock is. */
+/** Returns a CLI command that is safe to paste into a shell, whatever the lock name contains. */
 export function commandFor(command: 'locks' | 'steal', name: string): string {
   const isWindows = Reflect.get(globalThis, 'process')?.platform === 'win32';
   if (isWindows) return `npx lockmesh ${command} ${windowsWords(name)}`;
@@ -13,20 +13,22 @@ export function commandFor(command: 'locks' | 'steal', name: string): string {
 }
 
 /**
- * cmd and PowerShell share only double quotes, and no escape. Both expand variables within quotes,
- * and PowerShell may drop the quotes before npx.cmd reads the line. So some names are left out.
+ * Quotes a name for both cmd and PowerShell, or returns the placeholder `NAME` if that is unsafe.
+ * The two shells share only double quotes, and no escape character. Both expand variables inside
+ * quotes, and PowerShell may remove the quotes before npx.cmd parses the line.
  */
 function windowsWords(name: string): string {
   if (/^[a-z][\w./:@+-]*$/i.test(name)) return name;
   if (printable(name) !== name || /["“”„$`%!&|<>^]|\\$/.test(name)) return 'NAME';
-  // PowerShell takes a bare -- for itself.
+  // PowerShell consumes an unquoted `--`.
   return `${name.startsWith('-') ? '"--" ' : ''}"${name}"`;
 }
 
 function shellWord(text: string): string {
   if (/^[\w./:@+-]+$/.test(text)) return text;
   if (printable(text) === text) return `'${text.replaceAll("'", "'\\''")}'`;
-  // Bytes mean the same in every locale. Without a quote inside, an old shell runs nothing either.
+  // Byte escapes work in every locale. Quotes are escaped too, so even an old shell without $'…'
+  // support executes no part of the name.
   const bytes = utf8Of(text).map((byte) => {
     const character = String.fromCharCode(byte);
     return /[\w./:@+-]/.test(character) ? character : `\\x${byte.toString(16).padStart(2, '0')}`;
@@ -34,7 +36,10 @@ function shellWord(text: string): string {
   return `$'${bytes.join('')}'`;
 }
 
-/** A browser has no `Buffer`, and Jest with jsdom has no `TextEncoder`. */
+/**
+ * Encodes a string as UTF-8 without `Buffer` (missing in browsers) or `TextEncoder` (missing in
+ * Jest with jsdom).
+ */
 function utf8Of(text: string): number[] {
   const escaped = encodeURIComponent(text.replace(/\p{Surrogate}/gu, '\ufffd'));
   return [...escaped.matchAll(/%(..)|./g)].map(([character, hex]) => {
@@ -42,7 +47,7 @@ function utf8Of(text: string): number[] {
   });
 }
 
-/** `4 ms`, `2.0 s`, `34 s`, `47 min`, `2 h 51 min` or `6 d 4 h`. */
+/** Formats a duration as `4 ms`, `2.0 s`, `34 s`, `47 min`, `2 h 51 min` or `6 d 4 h`. */
 export function formatDuration(ms: number): string {
   const seconds = Math.floor(ms / 1_000);
   const minutes = Math.floor(seconds / 60);
@@ -55,12 +60,15 @@ export function formatDuration(ms: number): string {
   return `${Math.floor(hours / 24)} d ${hours % 24} h`;
 }
 
-/** `03:12:46`, in the reader's time zone. */
+/** Formats a time as `03:12:46`, in the local time zone. */
 export function formatTime(at: number): string {
   return new Date(at).toTimeString().slice(0, 8);
 }
 
-/** `03:12:46` on the day of `now`, `Dec 24 03:12:46` in its year, or else with the year too. */
+/**
+ * Formats a time as `03:12:46` if it is on the same day as `now`, and otherwise as
+ * `Dec 24 03:12:46`. The year is added if it differs.
+ */
 export function formatMoment(at: number, now: number): string {
   const date = new Date(at);
   const today = new Date(now);
@@ -69,7 +77,7 @@ export function formatMoment(at: number, now: number): string {
   return `${day} ${formatTime(at)}`;
 }
 
-/** `1 lock` or `10,000 locks`. */
+/** Formats a count as `1 lock` or `10,000 locks`. */
 export function formatCount(count: number, one: string, many: string = `${one}s`): string {
   return `${count.toLocaleString('en-US')} ${count === 1 ? one : many}`;
 }
@@ -80,7 +88,7 @@ const voterLabels: Readonly<Record<string, string>> = {
   silent: 'unresponsive',
 };
 
-/** The label for a voter's state. The state itself is a value in JSON output. */
+/** Returns the display label for a voter's state. JSON output uses the raw state instead. */
 export function formatVoterState(state: string): string {
   return voterLabels[state] ?? state;
 }
