@@ -7,31 +7,41 @@
  */
 
 import { once } from 'node:events';
-import { join, relative } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import { build } from 'rolldown';
 import { projectRoot } from '../../support/project-root.ts';
+import { compileModules } from './modules.ts';
 import type { Changes } from './plant.ts';
 
-/** The inside of the thread. It loads the bundle as CommonJS, and answers each call. */
+/** The code of the worker. It loads the compiled modules, and answers each call. */
 const program = `
-  const { parentPort, workerData: { code, filename } } = require('node:worker_threads');
-  const loaded = {};
-  const load = require('node:vm').compileFunction(code, ['exports', 'require']);
-  load(loaded, require('node:module').createRequire(filename));
+  const { parentPort, workerData: { modules, entry } } = require('node:worker_threads');
+  const { dirname, join } = require('node:path');
+  const requirePackage = require('node:module').createRequire(entry);
+  const loaded = new Map();
+  function load(file) {
+    const path = file.replace(/\\.[jt]s$/, '');
+    if (loaded.has(path)) return loaded.get(path);
+    if (!modules.has(path)) throw new Error(\`\${entry} does not import \${file}\`);
+    const exports = {};
+    loaded.set(path, exports);
+    const run = require('node:vm').compileFunction(modules.get(path), ['exports', 'require']);
+    run(exports, (id) => (id.startsWith('.') ? load(join(dirname(path), id)) : requirePackage(id)));
+    return exports;
+  }
+  const functions = load(entry);
   parentPort.on('message', async ({ name, args }) => {
-    parentPort.postMessage(await loaded[name](...args));
+    parentPort.postMessage(await functions[name](...args));
   });`;
 
 export class Thread {
-  readonly #path: string;
+  readonly #file: string;
   readonly #changes: Changes;
   readonly #callMsMax: number;
   #worker: Worker | undefined;
 
   constructor(file: string, changes: Changes = new Map(), callMsMax = 120_000) {
-    this.#path = join(projectRoot(), file);
+    this.#file = file;
     this.#changes = changes;
     this.#callMsMax = callMsMax;
   }
@@ -43,7 +53,10 @@ export class Thread {
   async call<Result>(name: string, args: readonly unknown[]): Promise<Result> {
     this.#worker ??= new Worker(program, {
       eval: true,
-      workerData: { code: await this.#bundle(), filename: this.#path },
+      workerData: {
+        modules: await compileModules(this.#file, this.#changes),
+        entry: join(projectRoot(), this.#file),
+      },
     });
     this.#worker.postMessage({ name, args });
     const signal = AbortSignal.timeout(this.#callMsMax);
@@ -59,31 +72,5 @@ export class Thread {
   async close(): Promise<void> {
     await this.#worker?.terminate();
     this.#worker = undefined;
-  }
-
-  /** Making and loading one file is faster than loading hundreds of modules. */
-  async #bundle(): Promise<string> {
-    const fileOf = (id: string): string => relative(projectRoot(), id).replaceAll('\\', '/');
-    const withOwnUrl = (code: string, id: string): string => {
-      return code.replaceAll('import.meta.url', JSON.stringify(pathToFileURL(id)));
-    };
-    const { output } = await build({
-      input: this.#path,
-      platform: 'node',
-      external: ['pino', 'ws'],
-      plugins: [
-        {
-          name: 'plant',
-          load: (id) => this.#changes.get(fileOf(id)),
-          transform: { filter: { code: 'import.meta.url' }, handler: withOwnUrl },
-        },
-      ],
-      logLevel: 'silent',
-      transform: { target: 'node20.19' },
-      treeshake: false,
-      write: false,
-      output: { format: 'cjs', strict: true, codeSplitting: false, comments: false, minify: false },
-    });
-    return output[0].code;
   }
 }
