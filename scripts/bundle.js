@@ -38,16 +38,16 @@ const entries = {
 const adapters = { 'fast-check': 'src/sim/fast-check.ts', vitest: 'src/sim/vitest.ts' };
 
 /** Source files of the ES modules, which import everything else from adapter-core. */
-const ofAdapters = /^src\/sim\/(\w+\/)?(fast-check|lock-commands|plan-arbitrary|vitest)\./;
-const ofMesh = /^(src\/(peer|protocol)|node_modules\/msgpackr)\//;
+const adapterFiles = /^src\/sim\/(\w+\/)?(fast-check|lock-commands|plan-arbitrary|vitest)\./;
+const meshFiles = /^(src\/(peer|protocol)|node_modules\/msgpackr)\//;
 /** Files that only Kubernetes discovery needs. They are loaded on demand. */
-const ofKubernetes =
+const kubernetesFiles =
   /^src\/peer\/sources\/(container-start|kubernetes|kubernetes-api|pod-objects)\./;
 /**
  * Files that only the adapters need. They get their own chunk, which `lockmesh/sim` does not load.
  */
-const ofGenerators = /^src\/sim\/(commands\/|faults\/draw-mesh|deprecated\/draw-plan)/;
-const ofSimulator = /^src\/sim\/(?!(adapter-core|index)\.)/;
+const generatorFiles = /^src\/sim\/(commands\/|faults\/draw-mesh|deprecated\/draw-plan)/;
+const simulatorFiles = /^src\/sim\/(?!(adapter-core|index)\.)/;
 
 const common = {
   platform: 'node',
@@ -69,18 +69,24 @@ const common = {
  * Returns output options that split the code shared by the entry points into three chunks. For type
  * declarations, the chunk names must end in `.d`.
  */
-function parts(end = '') {
+function parts(suffix = '') {
   return {
     codeSplitting: {
       groups: [
-        { name: `parts/mesh${end}`, test: (id) => isOf(ofMesh, id) && !isOf(ofKubernetes, id) },
         {
-          name: `parts/simulator${end}`,
-          test: (id) => isOf(ofSimulator, id) && !isOf(ofAdapters, id) && !isOf(ofGenerators, id),
+          name: `parts/mesh${suffix}`,
+          test: (id) => matchesPath(meshFiles, id) && !matchesPath(kubernetesFiles, id),
         },
         {
-          name: `parts/generators${end}`,
-          test: (id) => isOf(ofGenerators, id) && !isOf(ofAdapters, id),
+          name: `parts/simulator${suffix}`,
+          test: (id) =>
+            matchesPath(simulatorFiles, id) &&
+            !matchesPath(adapterFiles, id) &&
+            !matchesPath(generatorFiles, id),
+        },
+        {
+          name: `parts/generators${suffix}`,
+          test: (id) => matchesPath(generatorFiles, id) && !matchesPath(adapterFiles, id),
         },
       ],
     },
@@ -89,8 +95,8 @@ function parts(end = '') {
 }
 
 /** Returns whether the module with the absolute path `id` matches a root-relative pattern. */
-function isOf(place, id) {
-  return place.test(relative('', id).replaceAll('\\', '/'));
+function matchesPath(pattern, id) {
+  return pattern.test(relative('', id).replaceAll('\\', '/'));
 }
 
 const adapterCore = {
@@ -98,7 +104,7 @@ const adapterCore = {
   async resolveId(specifier, importer, options) {
     if (importer === undefined || !specifier.startsWith('.')) return null;
     const module = await this.resolve(specifier, importer, { ...options, skipSelf: true });
-    if (module === null || isOf(ofAdapters, module.id)) return module;
+    if (module === null || matchesPath(adapterFiles, module.id)) return module;
     return { id: './adapter-core.cjs', external: true };
   },
 };
@@ -127,31 +133,31 @@ async function buildPage() {
     write: false,
     output: { minify: true },
   });
-  const licence = `/* Includes Preact. ${readFileSync('node_modules/preact/LICENSE', 'utf8')}*/`;
+  const license = `/* Includes Preact. ${readFileSync('node_modules/preact/LICENSE', 'utf8')}*/`;
   const styles = ['base', 'layout', 'cards', 'pictures'].map((name) => {
     return readFileSync(`src/tools/page/browser/styles/${name}.css`, 'utf8');
   });
   // Browsers remove carriage returns before they check the Content Security Policy hashes.
   const literal = (text) => JSON.stringify(text.replaceAll('\r', ''));
-  return { PAGE_SCRIPT: literal(licence + output[0].code), PAGE_STYLE: literal(styles.join('')) };
+  return { PAGE_SCRIPT: literal(license + output[0].code), PAGE_STYLE: literal(styles.join('')) };
 }
 
 /** Generates the module that src/sim/trace/page/built.d.ts declares. */
 async function writeTracePage() {
-  const folder = 'src/sim/trace/page';
+  const directory = 'src/sim/trace/page';
   const { output } = await build({
-    input: `${folder}/browser/main.ts`,
-    tsconfig: `${folder}/browser/tsconfig.json`,
+    input: `${directory}/browser/main.ts`,
+    tsconfig: `${directory}/browser/tsconfig.json`,
     write: false,
     output: { format: 'iife', strict: true, minify: true },
   });
-  const style = readFileSync(`${folder}/browser/style.css`, 'utf8');
+  const style = readFileSync(`${directory}/browser/style.css`, 'utf8');
   const lines = [
     '// scripts/bundle.js writes this file. Edit the folder `browser`.',
     `export const script = ${JSON.stringify(output[0].code)};`,
     `export const style = ${JSON.stringify(style)};`,
   ];
-  writeFileSync(`${folder}/built.js`, lines.join('\n'));
+  writeFileSync(`${directory}/built.js`, lines.join('\n'));
 }
 
 /** Builds the guard script, as the constant in src/tools/cli/run/guarded-command.ts. */

@@ -9,9 +9,9 @@ import { build } from 'rolldown';
 /** Paths that are not compiled. The browser code of the two web pages is built by bundle.js. */
 const skipped = /^src\/.*\/page\/browser$|\/node_modules$|\.(d|test)\.ts$/;
 
-function sourcesIn(folder) {
-  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
-    const path = `${folder}/${entry.name}`;
+function sourcesIn(directory) {
+  return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
+    const path = `${directory}/${entry.name}`;
     if (skipped.test(path)) return [];
     if (entry.isDirectory()) return sourcesIn(path);
     return path.endsWith('.ts') ? [path] : [];

@@ -16,7 +16,7 @@ export async function lists() {
   const pages = Object.entries({
     'errors.md': ['# Errors', ...errors()],
     'warnings.md': ['# Warnings', ...warnings()],
-    'findings.md': ['# `doctor` findings', ...results()],
+    'findings.md': ['# `doctor` findings', ...findings()],
     'metrics.md': ['# Metrics', ...(await metrics())],
   });
   return new Map(pages.map(([file, blocks]) => [file, `${withLinks(blocks.join('\n\n'))}\n`]));
@@ -52,7 +52,7 @@ function warnings() {
   return [commentOf(PeerWarning), ...entries];
 }
 
-function results() {
+function findings() {
   const { findingKinds } = declarationsIn('src/tools/report/findings-model.ts');
   const entries = initializerOf(findingKinds).expression.elements.flatMap((it) =>
     entry(it.text, it),
@@ -65,12 +65,15 @@ function results() {
  * string, followed by its doc comment.
  */
 async function metrics() {
-  const [counted, read] = ['src/tools/metrics/instruments.ts', 'src/tools/metrics/gauges.ts'];
+  const [instrumentsPath, gaugesPath] = [
+    'src/tools/metrics/instruments.ts',
+    'src/tools/metrics/gauges.ts',
+  ];
   const registry = new client.Registry();
-  const instruments = (await load(counted)).createInstruments(registry, client);
-  (await load(read)).registerGauges(registry, client, new Map());
-  const { Instruments, PeerLabels } = declarationsIn(counted);
-  const gauges = initializerOf(declarationsIn(read).readings).properties;
+  const instruments = (await load(instrumentsPath)).createInstruments(registry, client);
+  (await load(gaugesPath)).registerGauges(registry, client, new Map());
+  const { Instruments, PeerLabels } = declarationsIn(instrumentsPath);
+  const gauges = initializerOf(declarationsIn(gaugesPath).readings).properties;
   const notes = new Map([
     ...Instruments.members.map((it) => [instruments[it.name.text].name, commentOf(it)]),
     ...gauges.map((it) => [`lockmesh_${it.name.text}`, commentOf(it)]),

@@ -18,11 +18,19 @@ import { Application, Converter, ReflectionKind as Kind, makeRecursiveVisitor } 
 import { MarkdownTheme, MarkdownThemeContext } from 'typedoc-plugin-markdown';
 import { lists, withLinks } from './docs-lists.js';
 
-const folder = 'docs/api';
+const outputDirectory = 'docs/api';
 const methodKinds = Kind.Method | Kind.Constructor;
 
 /** The only documented exports of `lockmesh/protocol`: the basics for using `Node`. */
-const ofProtocol = ['Node', 'NodeOptions', 'NodeSizes', 'Time', 'Input', 'Call', 'Output'];
+const documentedProtocolExports = [
+  'Node',
+  'NodeOptions',
+  'NodeSizes',
+  'Time',
+  'Input',
+  'Call',
+  'Output',
+];
 
 const introduction = `# API reference
 
@@ -130,12 +138,12 @@ class CompactContext extends MarkdownThemeContext {
       const { comment, type } = field.getSignature ?? field;
       const name = `\`${field.name}${field.flags.isOptional ? '?' : ''}\``;
       const inner = (type.types ?? [type]).find((each) => each.declaration)?.declaration;
-      const said = comment ?? inner?.signatures?.[0].comment;
+      const fieldComment = comment ?? inner?.signatures?.[0].comment;
       const lines = [
         `**${name}**: ${this.type(type, typeTextOf(field))}.`,
-        this.text(said?.summary),
-        ...this.tags(said, '@throws', 'Throws '),
-        ...this.tags(said, '@default', 'Default: '),
+        this.text(fieldComment?.summary),
+        ...this.tags(fieldComment, '@throws', 'Throws '),
+        ...this.tags(fieldComment, '@default', 'Default: '),
         inner?.children?.some((each) => each.comment) && this.fields(inner),
       ];
       // Without a blank line, the text after a list would become part of its last item.
@@ -247,8 +255,10 @@ function listItem(text) {
 
 function staleFiles(fresh) {
   const read = (path) => existsSync(path) && readFileSync(path, 'utf8').replaceAll('\r', '');
-  const names = new Set([fresh, folder].flatMap((at) => (existsSync(at) ? readdirSync(at) : [])));
-  return [...names].filter((name) => read(join(fresh, name)) !== read(join(folder, name)));
+  const names = new Set(
+    [fresh, outputDirectory].flatMap((at) => (existsSync(at) ? readdirSync(at) : [])),
+  );
+  return [...names].filter((name) => read(join(fresh, name)) !== read(join(outputDirectory, name)));
 }
 
 /**
@@ -267,7 +277,7 @@ async function write(fresh) {
     if (each.name === '__namedParameters') each.name = 'options';
   }
   for (const each of [...project.getChildByName(['lockmesh/protocol']).children]) {
-    if (!ofProtocol.includes(each.name)) project.removeReflection(each);
+    if (!documentedProtocolExports.includes(each.name)) project.removeReflection(each);
   }
   await app.generateOutputs(project);
   if (app.logger.hasErrors() || app.logger.hasWarnings())
@@ -275,10 +285,12 @@ async function write(fresh) {
   for (const [file, text] of await lists()) writeFileSync(join(fresh, file), text);
   if (process.argv.includes('--check')) {
     const stale = staleFiles(fresh).join(', ');
-    return stale && `${folder} is stale: ${stale}. Run \`npm run docs\`, and commit the result`;
+    return (
+      stale && `${outputDirectory} is stale: ${stale}. Run \`npm run docs\`, and commit the result`
+    );
   }
-  rmSync(folder, { recursive: true, force: true });
-  cpSync(fresh, folder, { recursive: true });
+  rmSync(outputDirectory, { recursive: true, force: true });
+  cpSync(fresh, outputDirectory, { recursive: true });
 }
 
 const fresh = mkdtempSync(join(tmpdir(), 'lockmesh-api-'));

@@ -95,7 +95,7 @@ export interface NodeSizes {
   readonly observed: number;
 }
 
-const nothing: readonly Output[] = Object.freeze([]);
+const noOutputs: readonly Output[] = Object.freeze([]);
 
 /** Minimum timer delay that indicates a busy or paused process, rather than normal jitter. */
 const lateMsMin = 20;
@@ -184,8 +184,12 @@ export class Node {
     const receiveOwn = (): void => this.#receiveOwn();
     const records = new Records({ ...parts, roles: this.#roles });
     this.#records = records;
-    const wish = first.configuration;
-    this.#changes = new Changes({ ...parts, roles: this.#roles, records, receiveOwn }, kept, wish);
+    const desired = first.configuration;
+    this.#changes = new Changes(
+      { ...parts, roles: this.#roles, records, receiveOwn },
+      kept,
+      desired,
+    );
     this.#roles.openOwnSession();
   }
 
@@ -205,7 +209,7 @@ export class Node {
     this.#changes.reviewRecovery();
 
     // 2. Handle the input. It may satisfy the last condition for ending the recovery.
-    this.#take(input);
+    this.#handleInput(input);
     this.#changes.reviewRecovery();
 
     // 3. Deliver this peer's messages to itself. They are queued so that the sender can finish its
@@ -228,7 +232,7 @@ export class Node {
     this.#links.endStep();
     // Reply timeouts start once the requests are sent, or are waiting on a full link (rule 5.7).
     if (!this.#links.isSending && !this.#changes.ids.waitsAlone) this.#coordinator.onSent();
-    if (this.#outputs.length === 0) return nothing;
+    if (this.#outputs.length === 0) return noOutputs;
     const outputs = this.#outputs;
     this.#outputs = [];
     if (input.type !== 'release') return outputs;
@@ -389,7 +393,7 @@ export class Node {
 
   #setTime(time: Time): void {
     this.#leaseClock = stepLeaseClock(this.#leaseClock, time);
-    if (this.#wasBusyUntil(time.now)) this.#listening.passBusy(time.now - this.#at.now);
+    if (this.#wasBusyUntil(time.now)) this.#listening.addBusyTime(time.now - this.#at.now);
     this.#at.listened = this.#listening.at(time.now);
     this.#at.now = time.now;
     this.#at.wall = time.wall;
@@ -406,7 +410,7 @@ export class Node {
     return now - (this.nextWake() ?? now) >= lateMsMin;
   }
 
-  #take(input: Input): void {
+  #handleInput(input: Input): void {
     switch (input.type) {
       case 'frame':
         return this.#onFrame(input);
@@ -415,7 +419,7 @@ export class Node {
         return this.#links.flush(input.full);
       case 'wake':
         this.#listening.endTurn();
-        return this.#judgeSilence();
+        return this.#checkTimeouts();
       case 'link-up':
         return this.#changes.onLinkUp(this.#roles.onLinkUp(input));
       case 'propose':
@@ -470,7 +474,7 @@ export class Node {
    * Expires sessions, unresponsive links and waits. This runs only on `wake`, which the driver
    * sends after all frames that have already arrived (rule 5.7).
    */
-  #judgeSilence(): void {
+  #checkTimeouts(): void {
     for (const expired of this.#voter.expire(this.#at.now)) {
       if (this.#isLinked(expired)) this.#links.close(expired.peer, 'silent');
     }
@@ -522,7 +526,7 @@ export class Node {
    * Returns whether a round that the sender's LIVE omits has certainly ended, rather than moved to
    * different voters.
    */
-  #isLiveSure({ peer }: Sender): boolean {
+  #isLiveConclusive({ peer }: Sender): boolean {
     const link = this.#links.byPeer.get(peer);
     if (link === undefined || isFirstState(this.mesh)) return true;
     return this.#changes.agrees(link) && this.#voters.whole !== null;
@@ -552,7 +556,7 @@ export class Node {
       case 'yield':
         return voter?.onYield(from, message, now);
       case 'live':
-        if (!this.#isLiveSure(from)) voter?.forgetLeaders(from, message);
+        if (!this.#isLiveConclusive(from)) voter?.forgetLeaders(from, message);
         return voter?.onLive(from, message, now);
       case 'look':
         return voter?.onLook(from, message, now);

@@ -7,7 +7,7 @@ import { isAbsolute, normalize, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /** The library's root directory. This file is one level below it, in `src` and in the package. */
-const own = fileURLToPath(new URL('../', import.meta.url));
+const libraryRoot = fileURLToPath(new URL('../', import.meta.url));
 
 /** A lazily parsed location in the calling code. */
 export interface CallSite {
@@ -27,8 +27,8 @@ export function callSite(framesMax: number): CallSite {
   Error.captureStackTrace(trace, callSite);
   Error.stackTraceLimit = before;
   // On Windows, vitest writes stack paths with forward slashes.
-  const isOwn = (path: string): boolean => normalize(path).startsWith(own);
-  return { toString: () => firstPlace(trace.stack, isOwn) ?? 'an unknown location' };
+  const isOwn = (path: string): boolean => normalize(path).startsWith(libraryRoot);
+  return { toString: () => firstLocation(trace.stack, isOwn) ?? 'an unknown location' };
 }
 
 /** Matches `at f (file:1:2)` and `at async file:1:2`, but no frame without a line number. */
@@ -38,11 +38,11 @@ const frame = /^\s*at (?:async )?(?:.+? \()?(.+:\d+:\d+)\)?$/;
  * Returns the first location in `stack` that is neither in Node nor skipped, such as
  * `src/a.ts:1:2`, relative to the working directory.
  *
- * @param isPassedOver receives a frame's full path, and returns whether to skip the frame
+ * @param isSkipped receives a frame's full path, and returns whether to skip the frame
  */
-export function firstPlace(
+export function firstLocation(
   stack: unknown,
-  isPassedOver: (path: string) => boolean = () => false,
+  isSkipped: (path: string) => boolean = () => false,
 ): string | null {
   // With a custom `Error.prepareStackTrace`, the stack may not be a string.
   const lines = typeof stack === 'string' ? stack.split('\n') : [];
@@ -50,12 +50,12 @@ export function firstPlace(
     const place = frame.exec(line)?.[1];
     if (place === undefined || place.startsWith('node:')) continue;
     const path = place.startsWith('file:') ? fileURLToPath(place) : place;
-    if (!isPassedOver(path)) return fromHere(path);
+    if (!isSkipped(path)) return relativeToCwd(path);
   }
   return null;
 }
 
-function fromHere(path: string): string {
+function relativeToCwd(path: string): string {
   if (!isAbsolute(path)) return path;
   const short = relative('', path);
   return short.startsWith('..') ? path : short;

@@ -27,7 +27,7 @@ export function linesOf(text: string): readonly JsonLine[] {
 export function parseLine(text: string): ParsedLine {
   let reason = 'The line contains too many arrays or objects to parse';
   try {
-    if (!isDense(text)) return { ok: true, value: JSON.parse(text) };
+    if (!hasTooManyBrackets(text)) return { ok: true, value: JSON.parse(text) };
   } catch (error) {
     reason = printable((error as SyntaxError).message);
   }
@@ -58,7 +58,7 @@ function shorten(text: string): string {
  * Whether a line has too many brackets to parse. A parsed bracket takes fifty times its size in
  * memory, and no valid line has that many.
  */
-function isDense(text: string): boolean {
+function hasTooManyBrackets(text: string): boolean {
   if (text.length < 100_000) return false;
   const brackets = /[[{]/g;
   let left = text.length / 12;

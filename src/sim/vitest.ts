@@ -92,7 +92,7 @@ function declaring(declare: Declare): DeclareSimTest {
       const isOther = replay && parseToken(replay).fingerprint !== resolveSim(options).fingerprint;
       if (isOther && !options.replay)
         context.skip(`${replayVariable} is set to replay a run with different options`);
-      const describeRepeat = (token: string): string => lineFor(token, context);
+      const describeRepeat = (token: string): string => replayCommandFor(token, context);
       await runSeeds({ ...options, replay }, scenario, describeRepeat);
     };
     declare(name, body, wallTimeout);
@@ -100,7 +100,7 @@ function declaring(declare: Declare): DeclareSimTest {
 }
 
 /** Returns the shell command that replays one run of one test. */
-function lineFor(token: string, { task }: TestContext): string {
+function replayCommandFor(token: string, { task }: TestContext): string {
   if (process.platform === 'win32') {
     // Replace spaces, and anything that cmd or PowerShell might interpret, with a regex dot.
     const run = `npx vitest run "${task.file.name}" -t "${task.name.replace(/\W/g, '.')}"`;

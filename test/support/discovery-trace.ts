@@ -33,8 +33,8 @@ import type {
   DiscoveryOutput,
   OwnState,
 } from '../../src/protocol/discovery/own-state.ts';
-import { folder, kubernetes, network } from '../../src/protocol/discovery/platform.ts';
-import type { FoundedMesh, Report, Result } from '../../src/protocol/discovery/report.ts';
+import { kubernetes, network, singleHost } from '../../src/protocol/discovery/platform.ts';
+import type { BootstrappedMesh, Report, Result } from '../../src/protocol/discovery/report.ts';
 import { peerId, stamp } from '../../src/protocol/model/ids.ts';
 
 interface Peer {
@@ -48,7 +48,7 @@ interface Peer {
   fails?: boolean;
   isLeaving?: boolean;
   refuses?: boolean;
-  mesh: FoundedMesh | null;
+  mesh: BootstrappedMesh | null;
   clock: number;
   list: readonly string[] | null;
   obstacle?: string | undefined;
@@ -109,7 +109,7 @@ class Player {
       Object.assign(this.#peers.get(of) ?? {}, fields);
     this.#lines = [];
     if (command === 'source') {
-      const platform = { folder, kubernetes }[id] ?? network;
+      const platform = { folder: singleHost, kubernetes }[id] ?? network;
       this.#source = { platform, delayMs: option('delay', 30_000) };
     } else if (command === 'start') this.#start(id, option('clock', 0), words);
     else if (command === 'fail') set({ fails: more !== 'no' });
@@ -246,7 +246,7 @@ class Player {
     }
   }
 
-  #newMesh({ id }: Peer): FoundedMesh {
+  #newMesh({ id }: Peer): BootstrappedMesh {
     const voters = { voters: [peerId(id)], addresses: [id], quorum: 1, replicas: 1 };
     const configuration = {
       ...voters,

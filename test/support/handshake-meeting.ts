@@ -3,7 +3,7 @@
  */
 
 import {
-  DiallerHandshake,
+  DialerHandshake,
   type Handshake,
   type HandshakeOptions,
   type HandshakeStep,
@@ -61,7 +61,7 @@ export function meet(
   ours: Partial<HandshakeOptions> = {},
   theirs: Partial<HandshakeOptions> = {},
 ): Meeting {
-  const near = new DiallerHandshake(options('a', ours), b);
+  const near = new DialerHandshake(options('a', ours), b);
   const far = new ListenerHandshake(options('b', theirs));
   const fromDialler: Uint8Array[] = [];
   const fromListener: Uint8Array[] = [];

@@ -6,7 +6,7 @@ import type {
   DiscoveryOutput,
   OwnState,
 } from '../../src/protocol/discovery/own-state.ts';
-import { folder } from '../../src/protocol/discovery/platform.ts';
+import { singleHost } from '../../src/protocol/discovery/platform.ts';
 import { noStamp } from '../../src/protocol/model/clock.ts';
 import { peerId } from '../../src/protocol/model/ids.ts';
 
@@ -38,7 +38,7 @@ function stateAt(now: number): OwnState {
 /** The wait of `a` starts at 500 ms, when the only other address refuses. */
 function bootstrap() {
   const options = { id: peerId('a'), startedAt: 0, leaseMs: 10_000, delayMs: 250 };
-  const discovery = new Discovery({ ...options, platform: folder }, 0);
+  const discovery = new Discovery({ ...options, platform: singleHost }, 0);
   const step = (now: number, input: DiscoveryInput) => discovery.step(input, stateAt(now));
   step(0, wake);
   step(1, listed('voter'));

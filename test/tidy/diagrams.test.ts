@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { runSim } from '../../src/sim/run/run-sim.ts';
 import type { Sim } from '../../src/sim/scenario/sim.ts';
 import { traceToMermaid } from '../../src/sim/trace/to-mermaid.ts';
-import { isOfPeer, type Trace } from '../../src/sim/trace/trace-event.ts';
+import { isPeerEvent, type Trace } from '../../src/sim/trace/trace-event.ts';
 import { textOf } from '../support/sources.ts';
 
 /** Plays a grant, a hand-over and a crash. Returns the times before, between and after them. */
@@ -32,7 +32,7 @@ test('how-it-works.md shows a grant, a hand-over and a crash as they happen', as
   let trace: Trace = [];
   let times: readonly number[] = [];
   const keep = (recorded: Trace): void => {
-    trace = recorded.filter(isOfPeer);
+    trace = recorded.filter(isPeerEvent);
   };
   await runSim({ nodes: 3, network: 1, trace: keep }, async (sim) => {
     times = await play(sim);

@@ -21,14 +21,14 @@ export interface RolloutText {
 }
 
 /** A `RolloutCase` with its peer lists formatted for use in a sentence. */
-interface Words extends RolloutCase {
+interface FormattedCase extends RolloutCase {
   readonly who: string;
   readonly awaited: string;
   /** Instructions for canceling the change, without a final period. */
   readonly undo: string;
 }
 
-type Describer = (words: Words) => Omit<RolloutText, 'what'> & Partial<RolloutText>;
+type Describer = (words: FormattedCase) => Omit<RolloutText, 'what'> & Partial<RolloutText>;
 
 const inTwoSteps =
   'Each change must keep at least one of the current voters, so replace the voters in two ' +
@@ -115,7 +115,7 @@ const describers: Record<RolloutCode, Describer> = {
     const canChange =
       !waitingFor.some((voter) => voters.includes(voter)) && 2 * running.length > inForce.length;
     const other = canChange
-      ? ` Alternatively, ${describeRoll(running, 'the new voter list', words)}`
+      ? ` Alternatively, ${describeRollingRestart(running, 'the new voter list', words)}`
       : '';
     return {
       why:
@@ -157,11 +157,11 @@ const describers: Record<RolloutCode, Describer> = {
   },
 };
 
-export function describeRollout(found: RolloutCase): RolloutText {
-  const { differences, peers, waitingFor } = found;
+export function describeRollout(rollout: RolloutCase): RolloutText {
+  const { differences, peers, waitingFor } = rollout;
   const who = listOf(peers);
-  const undo = describeUndo(found);
-  const text = describers[found.code]({ ...found, who, awaited: listOf(waitingFor), undo });
+  const undo = describeUndo(rollout);
+  const text = describers[rollout.code]({ ...rollout, who, awaited: listOf(waitingFor), undo });
   return { what: describeDifferences(differences, who, 'in the active configuration'), ...text };
 }
 
@@ -169,7 +169,7 @@ export function describeRollout(found: RolloutCase): RolloutText {
  * Returns the fix for two peers that refuse each other because of this option, or `null` if the
  * option is the mesh name.
  */
-export function cureOfRefusal({ name, here, there }: OptionDifference): string | null {
+export function fixForRefusal({ name, here, there }: OptionDifference): string | null {
   if (name === 'mesh') return null;
   const theirs = there.split(' ');
   const areDisjoint = name === 'voters' && !here.split(' ').some((id) => theirs.includes(id));
@@ -195,8 +195,8 @@ function describeUndo({ inForce, peers, voters }: RolloutCase): string {
 }
 
 /** Describes the steps that give a majority of the voters in force the new options (rule 16.3). */
-function describeSteps(found: RolloutCase): string {
-  const { inForce, peers, voters, waitingFor } = found;
+function describeSteps(rollout: RolloutCase): string {
+  const { inForce, peers, voters, waitingFor } = rollout;
   const added = voters.filter((voter) => !inForce.includes(voter) && !peers.includes(voter));
   const [staying, leaving] = split(waitingFor, voters);
   const restarted = 2 * leaving.length < inForce.length ? staying : waitingFor;
@@ -207,7 +207,7 @@ function describeSteps(found: RolloutCase): string {
     `make sure that ${listOf(added)} ${verb(added, 'is', 'are')} running with the new options. ` +
     'Then ';
   const last = removed.length > 0 ? ` Stop ${listOf(removed)} after the change.` : '';
-  const roll = describeRoll(restarted, 'the new options', found);
+  const roll = describeRollingRestart(restarted, 'the new options', rollout);
   return `${added.length > 0 ? first : ''}${roll}${last}`;
 }
 
@@ -215,7 +215,11 @@ function describeSteps(found: RolloutCase): string {
  * Describes a rolling restart. Voters that are being removed come last, because the new voter list
  * lets them start only as members.
  */
-function describeRoll(ids: readonly string[], options: string, { voters }: RolloutCase): string {
+function describeRollingRestart(
+  ids: readonly string[],
+  options: string,
+  { voters }: RolloutCase,
+): string {
   const [staying, leaving] = split(ids, voters);
   const role = leaving.length > 0 ? ` Set members: true on ${listOf(leaving)}.` : '';
   return `${describeRestarts([...staying, ...leaving], options)}.${role}`;
@@ -254,9 +258,9 @@ function verb(subjects: readonly string[], one: string, many: string): string {
 }
 
 /** Maximum number of peers to list in full. A mesh can have hundreds of members. */
-const namedMax = 7;
+const listedPeersMax = 7;
 
 function listOf(ids: readonly string[]): string {
-  if (ids.length <= namedMax) return describeList(ids);
+  if (ids.length <= listedPeersMax) return describeList(ids);
   return describeList([...ids.slice(0, 5), `${ids.length - 5} more peers`]);
 }

@@ -3,9 +3,9 @@
 import { printable } from './printable.ts';
 
 /** Formats a list as `a`, `a and b` or `a, b and c`. */
-export function describeList(items: readonly string[], joint: 'and' | 'or' = 'and'): string {
+export function describeList(items: readonly string[], conjunction: 'and' | 'or' = 'and'): string {
   const last = items.at(-1) ?? '';
-  return items.length > 1 ? `${items.slice(0, -1).join(', ')} ${joint} ${last}` : last;
+  return items.length > 1 ? `${items.slice(0, -1).join(', ')} ${conjunction} ${last}` : last;
 }
 
 /** Quotes names and shortens a long list: `"a"`, `"a" and "b"`, or `"a", "b" and 3 more`. */

@@ -29,16 +29,17 @@ export function encode(value: unknown): Uint8Array {
 
 /** Decodes exactly one value. Never throws, and keeps no reference to `bytes`. */
 export function decode(bytes: Uint8Array): Decoded {
-  const guard = new Guard(bytes, 0);
-  const error = guard.pass() ?? (guard.left > 0 ? `${guard.left} bytes too many` : undefined);
+  const validator = new Validator(bytes, 0);
+  const error =
+    validator.validate() ?? (validator.left > 0 ? `${validator.left} bytes too many` : undefined);
   return error === undefined ? read(bytes) : { ok: false, error };
 }
 
 /** Decodes the value at offset `at`, and ignores the rest. Never throws. */
 export function decodeAt(bytes: Uint8Array, at: number): Decoded {
-  const guard = new Guard(bytes, at);
-  const error = guard.pass();
-  return error === undefined ? read(bytes.subarray(at, guard.at)) : { ok: false, error };
+  const validator = new Validator(bytes, at);
+  const error = validator.validate();
+  return error === undefined ? read(bytes.subarray(at, validator.at)) : { ok: false, error };
 }
 
 /**
@@ -48,9 +49,9 @@ export function isText(bytes: Uint8Array): boolean {
   return isUtf8(bytes) && !(bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf);
 }
 
-function read(passed: Uint8Array): Decoded {
+function read(validated: Uint8Array): Decoded {
   // Copy the input, because msgpackr adds a property to it and returns views into it.
-  return { ok: true, value: withObjects(unpackr.unpack(new Uint8Array(passed))) };
+  return { ok: true, value: withObjects(unpackr.unpack(new Uint8Array(validated))) };
 }
 
 /**
@@ -100,7 +101,7 @@ function headOf(byte: number): Head {
 }
 
 /** Validates an encoded value without decoding it. Each method returns the first error, if any. */
-class Guard {
+class Validator {
   at: number;
   readonly #bytes: Buffer;
   /** Number of unread items at all depths. Each needs a byte, so more than `left` is an error. */
@@ -116,7 +117,7 @@ class Guard {
   }
 
   /** Validates and skips the next value, which is nested in `depth` arrays or maps. */
-  pass(depth = 0, isKey = false): string | undefined {
+  validate(depth = 0, isKey = false): string | undefined {
     const { at } = this;
     const byte = this.#bytes[at];
     if (byte === undefined) return `Truncated at byte ${at}`;
@@ -130,14 +131,14 @@ class Guard {
     if (kind === 'unused') return `Unused code 0x${byte.toString(16)} at byte ${at}`;
     if (kind === 'integer') return this.#checkInteger(at, byte === 0xd3);
     const count = width === 0 ? inHead : this.#bytes.readUIntBE(at + 1, width);
-    if (kind === 'bytes' || kind === 'text') return this.#passBytes(count, kind);
+    if (kind === 'bytes' || kind === 'text') return this.#validateBytes(count, kind);
 
     const items = kind === 'map' ? 2 * count : count;
     this.#pending += items;
     if (this.#pending > this.left) return `Truncated array or map of size ${count} at byte ${at}`;
     if (depth >= depthMax) return `Nested deeper than ${depthMax} at byte ${at}`;
     for (let index = 0; index < items; index++) {
-      const fault = this.pass(depth + 1, kind === 'map' && index % 2 === 0);
+      const fault = this.validate(depth + 1, kind === 'map' && index % 2 === 0);
       if (fault !== undefined) return fault;
     }
     return undefined;
@@ -149,7 +150,7 @@ class Guard {
     return Number.isSafeInteger(value) ? undefined : `Integer at byte ${at} is beyond 2^53 - 1`;
   }
 
-  #passBytes(count: number, kind: 'bytes' | 'text'): string | undefined {
+  #validateBytes(count: number, kind: 'bytes' | 'text'): string | undefined {
     const from = this.at;
     if (count > this.left) return `Truncated ${count}-byte value at byte ${from}`;
     this.at += count;

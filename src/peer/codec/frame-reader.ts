@@ -22,10 +22,10 @@ const rareWidths: ReadonlyMap<number, number> = new Map([
   [0xd3, 8],
 ]);
 
-const nothing = new Uint8Array(0);
+const noBytes = new Uint8Array(0);
 
 export class FrameReader implements FieldSource {
-  #bytes: Uint8Array = nothing;
+  #bytes: Uint8Array = noBytes;
   #at = 0;
   #fault: string | undefined;
 
@@ -38,7 +38,7 @@ export class FrameReader implements FieldSource {
   /** Drops the reference to the bytes. Returns the first error, if any. */
   close(): string | undefined {
     const left = this.#bytes.length - this.#at;
-    this.#bytes = nothing;
+    this.#bytes = noBytes;
     if (this.#fault !== undefined || left === 0) return this.#fault;
     return `${left} bytes too many`;
   }
@@ -55,7 +55,7 @@ export class FrameReader implements FieldSource {
   integer(name: string, min: number, max: number): number {
     const at = this.#at;
     const head = this.#head();
-    const value = head <= 0x7f ? head : this.#wide(head);
+    const value = head <= 0x7f ? head : this.#readWideInteger(head);
     if (head <= 0x7f) this.#at = at + 1;
     if (value >= min && value <= max) return value;
     this.#refuseAt(at, name, `a whole number from ${min} to ${max}`);
@@ -98,7 +98,7 @@ export class FrameReader implements FieldSource {
   }
 
   /** Reads an integer that is stored after its head byte. Returns NaN for any other value. */
-  #wide(head: number): number {
+  #readWideInteger(head: number): number {
     switch (head) {
       case 0xcc:
         return this.#unsigned(1);
@@ -109,12 +109,12 @@ export class FrameReader implements FieldSource {
       case 0xcf:
         return this.#unsigned(8);
       default:
-        return this.#rare(head);
+        return this.#readRareInteger(head);
     }
   }
 
   /** Reads an integer that a different encoder wrote in a float or signed format. */
-  #rare(head: number): number {
+  #readRareInteger(head: number): number {
     const width = rareWidths.get(head);
     const found = width === undefined ? undefined : decodeAt(this.#bytes, this.#at);
     if (width === undefined || found?.ok !== true || !Number.isSafeInteger(found.value)) {
@@ -174,7 +174,7 @@ export class FrameReader implements FieldSource {
   #refuseAt(at: number, name: string, wanted: string): void {
     if (this.#fault !== undefined) return;
     const found = decodeAt(this.#bytes, at);
-    this.refuse(name, wanted, found.ok ? shape(found.value) : `no value: ${found.error}`);
+    this.refuse(name, wanted, found.ok ? describeValue(found.value) : `no value: ${found.error}`);
   }
 }
 
@@ -199,7 +199,7 @@ function read32(bytes: Uint8Array, at: number): number {
 }
 
 /** Describes a value for an error message, truncated because the sender controls its size. */
-function shape(value: unknown): string {
+function describeValue(value: unknown): string {
   if (Array.isArray(value)) return `an array of ${value.length}`;
   if (typeof value === 'string') return JSON.stringify(value.slice(0, 32));
   if (typeof value === 'object' && value !== null) return 'an object';

@@ -13,7 +13,7 @@ const headBytesMax = 9;
 /** ASCII text up to this length is encoded in JavaScript, which is faster than `Buffer`. */
 const shortMax = 64;
 
-const highUnit = 2 ** 32;
+const twoPow32 = 2 ** 32;
 
 export class FrameWriter implements FieldSink {
   #slab: Buffer = Buffer.allocUnsafeSlow(slabBytes);
@@ -29,15 +29,15 @@ export class FrameWriter implements FieldSink {
   }
 
   integer(value: number): void {
-    const slab = this.#room(headBytesMax);
+    const slab = this.#reserve(headBytesMax);
     const at = this.#at;
     if (value < 0x80) {
       slab[at] = value;
       this.#at = at + 1;
-    } else if (value < highUnit) this.#short(slab, value);
+    } else if (value < twoPow32) this.#writeUint(slab, value);
     else {
       slab[at] = 0xcf;
-      put32(slab, at + 1, (value / highUnit) | 0);
+      put32(slab, at + 1, (value / twoPow32) | 0);
       put32(slab, at + 5, value | 0);
       this.#at = at + 9;
     }
@@ -45,7 +45,7 @@ export class FrameWriter implements FieldSink {
 
   text(value: string): void {
     const { length } = value;
-    const slab = this.#room(headBytesMax + 3 * length);
+    const slab = this.#reserve(headBytesMax + 3 * length);
     if (length <= shortMax && this.#ascii(slab, value)) return;
     const bytes = Buffer.byteLength(value);
     this.#head(slab, bytes, textHeads);
@@ -53,7 +53,7 @@ export class FrameWriter implements FieldSink {
   }
 
   array(length: number): void {
-    this.#head(this.#room(headBytesMax), length, arrayHeads);
+    this.#head(this.#reserve(headBytesMax), length, arrayHeads);
   }
 
   /** Writes an ASCII string. For any other string, returns false without advancing the offset. */
@@ -70,7 +70,7 @@ export class FrameWriter implements FieldSink {
     return true;
   }
 
-  #short(slab: Buffer, value: number): void {
+  #writeUint(slab: Buffer, value: number): void {
     const at = this.#at;
     if (value < 0x100) {
       slab[at] = 0xcc;
@@ -110,7 +110,7 @@ export class FrameWriter implements FieldSink {
   }
 
   /** Returns a slab with room for `bytes` more, moving the current frame to a new one if needed. */
-  #room(bytes: number): Buffer {
+  #reserve(bytes: number): Buffer {
     if (this.#at + bytes <= this.#slab.length) return this.#slab;
     const written = this.#slab.subarray(this.#from, this.#at);
     const size = Math.max(slabBytes, 2 * (written.length + bytes));

@@ -26,7 +26,7 @@ export function encodeResult(result: unknown): string {
     );
   }
   const text = bytes.toString('base64');
-  const path = changedIn(result, decodeResult(text), 'result');
+  const path = findChangedPath(result, decodeResult(text), 'result');
   if (path === null) return text;
   throw new Error(
     `${path} would not be preserved by serialization. Return plain data, without functions or ` +
@@ -57,14 +57,15 @@ function* partsOf(value: object): Iterable<unknown> {
 }
 
 /** Returns the path of the first value that a round trip changed, or `null`. Treats -0 as 0. */
-function changedIn(sent: unknown, received: unknown, path: string): string | null {
+function findChangedPath(sent: unknown, received: unknown, path: string): string | null {
   const value = inOwnRealm(sent);
   const copy = inOwnRealm(received);
   if (value === copy || isSameDate(value, copy)) return null;
-  if (isCollection(value) && isCollection(copy)) return changedIn([...value], [...copy], path);
+  if (isCollection(value) && isCollection(copy))
+    return findChangedPath([...value], [...copy], path);
   if (!isPlain(value) || !isPlain(copy)) return isDeepStrictEqual(value, copy) ? null : path;
   for (const key of Object.keys(value)) {
-    const changed = changedIn(value[key], copy[key], `${path}.${key}`);
+    const changed = findChangedPath(value[key], copy[key], `${path}.${key}`);
     if (changed !== null) return changed;
   }
   return null;

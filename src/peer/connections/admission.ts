@@ -3,7 +3,7 @@
  * last handshake message.
  *
  * If two processes use the same id, the second is refused while the first is still sending. After
- * its machine crashes, a voter appears alive for `silencePerLease` of a lease. That is less than
+ * its machine crashes, a voter appears alive for `idleLeaseFraction` of a lease. That is less than
  * half a lease, after which the refusals would make its replacement close.
  *
  * A voter of a different service may dial a reused address. If both services have the same mesh
@@ -28,7 +28,7 @@ import type { Remote } from './remote.ts';
 export interface Applicant {
   readonly peer: PeerIdentity;
   readonly remoteAddress: string;
-  readonly dialledBy: 'us' | 'them';
+  readonly dialedBy: 'us' | 'them';
 }
 
 export interface Admission {
@@ -47,30 +47,30 @@ export interface Admission {
  * Fraction of a lease for which a running peer may send nothing. An idle link carries a frame at
  * least every sixth of a lease, and this is twice that interval plus a margin.
  */
-const silencePerLease = 2 / 5 + 1 / 20;
+const idleLeaseFraction = 2 / 5 + 1 / 20;
 
 export function findObjection(applicant: Applicant, admission: Admission): Objection | null {
-  const { peer, dialledBy } = applicant;
+  const { peer, dialedBy } = applicant;
   const { mesh, nowMs, remote, us } = admission;
-  const outside = checkMembership(peer, admission);
-  if (outside !== null) return outside;
+  const membershipObjection = checkMembership(peer, admission);
+  if (membershipObjection !== null) return membershipObjection;
   if (remote === undefined) return null;
   const conflict = findConflict(applicant, remote, admission);
   if (remote.hasOtherAddresses(peer)) {
-    if (conflict !== null) return elsewhere(applicant, admission);
+    if (conflict !== null) return addressMismatch(applicant, admission);
     if (remote.state.state !== 'up') {
       // Wait for the first dial to the expected address, so that a mismatched process cannot take
       // the voter's place.
       if (remote.isFirstDial) return crossing;
       return nowMs - remote.downSinceMs < mesh.options.leaseMs
-        ? elsewhere(applicant, admission)
+        ? addressMismatch(applicant, admission)
         : null;
     }
   }
   if (conflict !== null) return conflict;
   const { state } = remote;
   // The dial by the smaller id wins, but only once it is open, because it may never connect.
-  if (state.state === 'dialling' && state.opened && dialledBy === 'them' && peer.id > us) {
+  if (state.state === 'dialling' && state.opened && dialedBy === 'them' && peer.id > us) {
     return crossing;
   }
   return null;
@@ -93,7 +93,7 @@ function findConflict(
   if (state.state !== 'up' || state.incarnation === peer.incarnation) return null;
   if (state.hasOtherAddresses && !remote.hasOtherAddresses(peer)) return null;
   const { mesh, nowMs, us } = admission;
-  if (nowMs - remote.heardAtMs >= mesh.options.leaseMs * silencePerLease) return null;
+  if (nowMs - remote.heardAtMs >= mesh.options.leaseMs * idleLeaseFraction) return null;
   const olderAddress = state.connection.remote;
   const detail =
     `two processes use the id ${peer.id}. Peer ${us} sees them at ${olderAddress} and ` +
@@ -102,7 +102,7 @@ function findConflict(
   return { code: 'duplicate', detail, newest: null, facts: { duplicate } };
 }
 
-function elsewhere({ peer, remoteAddress }: Applicant, { us }: Admission): Objection {
+function addressMismatch({ peer, remoteAddress }: Applicant, { us }: Admission): Objection {
   const detail =
     `${peer.id} at ${remoteAddress} has different voter addresses than ${us}. The two peers may ` +
     `belong to different services, or two processes may be using the id ${peer.id}. Give each ` +
@@ -122,8 +122,8 @@ function checkMembership(identity: PeerIdentity, admission: Admission): Objectio
   const { voters } = mesh;
   const { members } = mesh.options;
   // Compare origins, as two bootstrapped meshes can have the same voters and options (rule 13.9).
-  if (identity.founded !== mesh.founded || mesh.founded === 0) {
-    const hasFixed = identity.founded === undefined || mesh.founded === undefined;
+  if (identity.bootstrapOrigin !== mesh.bootstrapOrigin || mesh.bootstrapOrigin === 0) {
+    const hasFixed = identity.bootstrapOrigin === undefined || mesh.bootstrapOrigin === undefined;
     const why = hasFixed ? 'only one of them uses the discover option' : 'a new mesh is forming';
     return {
       code: 'mesh',
@@ -131,11 +131,12 @@ function checkMembership(identity: PeerIdentity, admission: Admission): Objectio
       newest: null,
     };
   }
-  if (mesh.dialled.includes(peer)) return null;
+  if (mesh.dialed.includes(peer)) return null;
   // Even with `members: false`, a peer needs a link to become a voter or to learn of a
   // configuration change (rule 16.10).
-  const hasWish = mesh.hasFixedIds && wantsToVote !== undefined;
-  const isWelcome = hasWish && (wantsToVote || isStarting || mesh.state.target?.members);
+  const hasDesiredConfiguration = mesh.hasFixedIds && wantsToVote !== undefined;
+  const isWelcome =
+    hasDesiredConfiguration && (wantsToVote || isStarting || mesh.state.target?.members);
   if (!members && !isWelcome) {
     const detail =
       `${peer} is not among the voters ${voters.join(' ')}, and members is false. ` +
@@ -144,7 +145,12 @@ function checkMembership(identity: PeerIdentity, admission: Admission): Objectio
   }
   // Two members may link after a configuration change, because one of them may have a newer state
   // to pass on (rule 12.14).
-  if (!voters.includes(us) && !hasWish && !identity.hasChanged && isFirstState(mesh.state)) {
+  if (
+    !voters.includes(us) &&
+    !hasDesiredConfiguration &&
+    !identity.hasChanged &&
+    isFirstState(mesh.state)
+  ) {
     const detail =
       `Neither ${us} nor ${peer} is among the voters ${voters.join(' ')}. Members connect only ` +
       'to voters. Check the URLs in the voters option';

@@ -12,10 +12,10 @@
  * - `duplicate`: the peer is linked to another process with our id. If that process has crashed,
  *   the refusals stop within a fraction of a lease, so retries are frequent.
  */
-export type Setback = 'lost' | 'failed' | 'refused' | 'duplicate';
+export type RedialReason = 'lost' | 'failed' | 'refused' | 'duplicate';
 
 /** Initial and maximum retry delay. */
-export interface Waits {
+export interface BackoffRange {
   readonly firstMs: number;
   readonly maxMs: number;
 }
@@ -23,14 +23,14 @@ export interface Waits {
 /** Maximum delay between a refusal and the next dial, in milliseconds. */
 export const refusedRedialMsMax = 10_000;
 
-const waits: Readonly<Record<Exclude<Setback, 'duplicate'>, Waits>> = {
+const backoffRanges: Readonly<Record<Exclude<RedialReason, 'duplicate'>, BackoffRange>> = {
   lost: { firstMs: 25, maxMs: 1_000 },
   failed: { firstMs: 50, maxMs: 1_000 },
   refused: { firstMs: 500, maxMs: refusedRedialMsMax },
 };
 
 export interface Redial {
-  readonly setback: Setback;
+  readonly setback: RedialReason;
   /** Failed dials since the last link: 1 after the first failure. */
   readonly attempts: number;
   readonly leaseMs: number;
@@ -39,7 +39,7 @@ export interface Redial {
 }
 
 export function redialDelayMs(redial: Redial): number {
-  if (redial.setback !== 'duplicate') return delayMs(waits[redial.setback], redial);
+  if (redial.setback !== 'duplicate') return delayMs(backoffRanges[redial.setback], redial);
   // Several dials must fit between the moment the old link expires and the moment the refusals
   // become fatal (see admission.ts).
   const waitMs = Math.max(redial.leaseMs / 40, 5);
@@ -48,7 +48,7 @@ export function redialDelayMs(redial: Redial): number {
 
 /** Returns a delay that doubles with each attempt. Jitter reduces it by up to half. */
 export function delayMs(
-  { firstMs, maxMs }: Waits,
+  { firstMs, maxMs }: BackoffRange,
   { attempts, random }: Pick<Redial, 'attempts' | 'random'>,
 ): number {
   const doublings = Math.min(Math.max(attempts - 1, 0), 16);

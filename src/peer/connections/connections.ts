@@ -15,7 +15,7 @@ import { protocolVersions } from '../../protocol/wire/version.ts';
 import { markAddresses } from '../handshake/address-marks.ts';
 import { nonceBytes } from '../handshake/authentication.ts';
 import {
-  DiallerHandshake,
+  DialerHandshake,
   type HandshakeOptions,
   type Linked,
   ListenerHandshake,
@@ -28,14 +28,14 @@ import { readCause } from '../runtime/foreign-text.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Connection } from '../runtime/transport.ts';
 import { type Applicant, crossing, findObjection, VersionGate } from './admission.ts';
-import { refusedRedialMsMax, type Setback } from './backoff.ts';
+import { type RedialReason, refusedRedialMsMax } from './backoff.ts';
 import { Inbound } from './inbound.ts';
 import { type ObserverGate, observerMark, tooManyObservers } from './observer-gate.ts';
 import type { Port } from './port.ts';
 import { type Refusal, RefusalReports } from './refusal-reports.ts';
-import type { Dialling, LinkStatus, Remote } from './remote.ts';
+import type { Dialing, LinkStatus, Remote } from './remote.ts';
 import { Remotes, type RemotesOptions } from './remotes.ts';
-import { withSeal } from './sealed-connection.ts';
+import { withEncryption } from './sealed-connection.ts';
 import type { Succession } from './succession.ts';
 
 export interface ConnectionsOptions extends RemotesOptions {
@@ -105,14 +105,14 @@ export class Connections {
   readonly #remotes: Remotes;
   readonly #inbound: Inbound;
   /** Timeout for connecting, and then again for the handshake. */
-  readonly #dialMs: number;
+  readonly #dialTimeoutMs: number;
   readonly #versionGate: VersionGate;
   readonly #reports = new RefusalReports();
   readonly #full = new Set<PeerId>();
   #isClosed = false;
   #isStarted = false;
-  #toldDuplicate = false;
-  #toldStale = false;
+  #hasReportedDuplicate = false;
+  #hasReportedStale = false;
 
   constructor(options: ConnectionsOptions, runtime: Runtime, events: ConnectionsEvents) {
     this.#options = options;
@@ -122,20 +122,21 @@ export class Connections {
     this.#remotes = new Remotes(options, runtime);
     this.#inbound = new Inbound(options.limits.strangersMax, {
       onLinked: (connection, linked) => {
-        const { peer, seal } = linked;
-        if (peer.role === 'observer') options.observers?.accept(withSeal(connection, seal));
+        const { peer, encryption } = linked;
+        if (peer.role === 'observer')
+          options.observers?.accept(withEncryption(connection, encryption));
         else if (peer.role !== 'seeker') this.#onLinked(connection, linked);
-        else events.onSeeker?.(withSeal(connection, seal));
+        else events.onSeeker?.(withEncryption(connection, encryption));
       },
       onRefused: (connection, refused) => this.#onInboundRefused(connection, refused),
     });
-    this.#dialMs = handshakeTimeoutOf(options);
+    this.#dialTimeoutMs = handshakeTimeoutOf(options);
   }
 
   /** Starts accepting connections from the port, and dials the voters. */
   start(): void {
     if (this.#isClosed) return;
-    this.#options.port.user = {
+    this.#options.port.handlers = {
       onAccepted: (connection) => this.#onAccepted(connection),
       onRefused: (remote, cause) => this.#reportCertificate(null, remote, cause),
     };
@@ -241,7 +242,7 @@ export class Connections {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#options.port.user = null;
+    this.#options.port.handlers = null;
     const nowMs = this.#runtime.monotonic();
     for (const remote of this.#remotes.all()) remote.close('Peer closed', nowMs);
     this.#inbound.destroy('Peer closed');
@@ -276,16 +277,16 @@ export class Connections {
   #dial(remote: Remote, url: string, nowMs: number): void {
     const { peer } = remote;
     const connection = this.#options.port.dial(url);
-    remote.dialled(connection, nowMs + this.#dialMs);
-    const handshake = new DiallerHandshake(this.#handshakeOptions(connection, 'us'), peer);
+    remote.dialed(connection, nowMs + this.#dialTimeoutMs);
+    const handshake = new DialerHandshake(this.#handshakeOptions(connection, 'us'), peer);
     connection.attach({
       onOpen: () => {
-        if (!remote.isDialling(connection)) return;
-        remote.opened(this.#runtime.monotonic() + this.#dialMs);
+        if (!remote.isDialing(connection)) return;
+        remote.opened(this.#runtime.monotonic() + this.#dialTimeoutMs);
         connection.send(handshake.greeting);
       },
       onMessage: (bytes) => {
-        if (!remote.isDialling(connection)) return;
+        if (!remote.isDialing(connection)) return;
         const step = handshake.receive(bytes);
         if (step.send !== null) connection.send(step.send);
         if (step.state === 'linked') this.#onLinked(connection, step);
@@ -294,15 +295,15 @@ export class Connections {
         this.#onDialRefused(remote, connection, step);
       },
       onClose: (reason, misused, cause = readCause(reason, peer)) => {
-        if (!remote.isDialling(connection)) return;
+        if (!remote.isDialing(connection)) return;
         if (!misused) return this.#onDialFailed(remote, connection, cause);
         this.#onDialRefused(remote, connection, refuseUnauthenticated('malformed', reason, peer));
       },
     });
   }
 
-  #expireDial(remote: Remote, { connection, opened }: Dialling): void {
-    const detail = `${redactUrl(remote.url ?? '')} did not respond within ${this.#dialMs} ms`;
+  #expireDial(remote: Remote, { connection, opened }: Dialing): void {
+    const detail = `${redactUrl(remote.url ?? '')} did not respond within ${this.#dialTimeoutMs} ms`;
     connection.destroy(detail);
     // A timeout counts as a refusal only if the connection had opened.
     if (!opened) return this.#onDialFailed(remote, connection, { code: 'timeout', detail });
@@ -324,11 +325,11 @@ export class Connections {
     this.#events.onScheduled();
   }
 
-  #onLinked(plain: Connection, { mesh, peer, seal }: Linked): void {
+  #onLinked(plain: Connection, { mesh, peer, encryption }: Linked): void {
     if (this.#isClosed) return;
     const mayLink = !peer.isOld || this.#versionGate.admits(mesh, this.#runtime.monotonic());
-    if (!mayLink) return this.#turnAway(plain, peer.id);
-    const connection = withSeal(plain, seal);
+    if (!mayLink) return this.#refuseOldVersion(plain, peer.id);
+    const connection = withEncryption(plain, encryption);
     if (this.#options.succession?.onAdmitted() === false) return connection.close('Restarting');
     const remote = this.#remotes.take(peer.id);
     const before = remote.state;
@@ -350,11 +351,11 @@ export class Connections {
     this.#events.onScheduled();
   }
 
-  #turnAway(connection: Connection, peer: PeerId): void {
+  #refuseOldVersion(connection: Connection, peer: PeerId): void {
     const detail = 'A configuration change is in progress. Upgrade lockmesh on the older peer';
     const remote = this.#remotes.find(peer);
     connection.close(detail);
-    if (!remote?.isDialling(connection)) return;
+    if (!remote?.isDialing(connection)) return;
     this.#onDialFailed(remote, connection, { code: 'version', detail });
   }
 
@@ -390,7 +391,7 @@ export class Connections {
   }
 
   /** Closes the link and returns its remote address, or `undefined` if there was no link. */
-  #drop(peer: PeerId, setback: Setback, cause: Cause): string | undefined {
+  #drop(peer: PeerId, setback: RedialReason, cause: Cause): string | undefined {
     const remote = this.#remotes.find(peer);
     if (remote?.state.state !== 'up' || this.#isClosed) return undefined;
     const { connection } = remote.state;
@@ -404,9 +405,9 @@ export class Connections {
    * Builds the handshake options. They include enough about the mesh for a peer with different
    * options to recognize it (rules 12.2 and 16.13).
    */
-  #handshakeOptions(connection: Connection, dialledBy: Applicant['dialledBy']): HandshakeOptions {
+  #handshakeOptions(connection: Connection, dialedBy: Applicant['dialedBy']): HandshakeOptions {
     const { id, incarnation, mesh, secrets } = this.#options;
-    const { first, founded, hasFixedIds, options, state } = mesh;
+    const { first, bootstrapOrigin, hasFixedIds, options, state } = mesh;
     // Address hashes distinguish two services that use the same ids. Unique ids do not need them.
     const hasMarks = hasFixedIds || isFirstState(state);
     const wantsToVote = first.mesh.voters.includes(id);
@@ -414,29 +415,29 @@ export class Connections {
       id,
       incarnation,
       mesh: options,
-      founded,
+      bootstrapOrigin,
       addresses: hasMarks ? markAddresses(options.voters, first.addresses) : new Uint8Array(0),
       ...(!isFirstState(state) && { origin: state.origin }),
-      ...(hasFixedIds && { fixedIds: { wantsToVote, voters: mesh.dialled } }),
+      ...(hasFixedIds && { fixedIds: { wantsToVote, voters: mesh.dialed } }),
       precedence: this.#options.precedence,
       secrets,
       versions: this.#runtime.versions ?? protocolVersions,
       nonce: this.#runtime.randomBytes(nonceBytes),
       isExposed: connection.isExposed,
       role: this.#runtime.isObservable ? 'reporter' : undefined,
-      admit: (peer) => this.#admit({ peer, remoteAddress: connection.remote, dialledBy }),
+      admit: (peer) => this.#admit({ peer, remoteAddress: connection.remote, dialedBy }),
     };
   }
 
   #admit(applicant: Applicant): Objection | null {
-    if (applicant.peer.role === 'observer' && applicant.dialledBy === 'them') {
+    if (applicant.peer.role === 'observer' && applicant.dialedBy === 'them') {
       return this.#options.observers?.hasRoom ? null : tooManyObservers;
     }
-    if (applicant.peer.role === 'seeker' && applicant.dialledBy === 'them') {
-      return this.#options.mesh.founded === undefined ? crossing : null;
+    if (applicant.peer.role === 'seeker' && applicant.dialedBy === 'them') {
+      return this.#options.mesh.bootstrapOrigin === undefined ? crossing : null;
     }
     const remote = this.#remotes.find(applicant.peer.id);
-    if (applicant.dialledBy === 'us') remote?.answered(applicant.peer);
+    if (applicant.dialedBy === 'us') remote?.answered(applicant.peer);
     // While waiting for the old process, refuse inbound connections. They prove only that it has
     // closed its HTTP server, not that it has exited.
     else if (this.#options.succession?.isWaiting(this.#runtime.monotonic())) return crossing;
@@ -457,12 +458,12 @@ export class Connections {
     const nowMs = this.#runtime.monotonic();
     remote.refusedUs(code, nowMs);
     if (code === 'duplicate' && this.#options.succession?.onDuplicate(nowMs)) return;
-    if (remote.provesDuplicate(nowMs) && !this.#blocksOtherQuorum && !this.#toldDuplicate) {
-      this.#toldDuplicate = true;
+    if (remote.provesDuplicate(nowMs) && !this.#blocksOtherQuorum && !this.#hasReportedDuplicate) {
+      this.#hasReportedDuplicate = true;
       this.#events.onDuplicate(detail);
     }
-    if (code !== 'stale-incarnation' || newest === null || this.#toldStale) return;
-    this.#toldStale = true;
+    if (code !== 'stale-incarnation' || newest === null || this.#hasReportedStale) return;
+    this.#hasReportedStale = true;
     this.#events.onStale(newest);
   }
 

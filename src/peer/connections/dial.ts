@@ -7,9 +7,9 @@ import { assert } from '../../protocol/model/assert.ts';
 import { incarnation, peerId } from '../../protocol/model/ids.ts';
 import { protocolVersions } from '../../protocol/wire/version.ts';
 import { nonceBytes } from '../handshake/authentication.ts';
-import { DiallerHandshake, type HandshakeStep } from '../handshake/handshake.ts';
+import { DialerHandshake, type HandshakeStep } from '../handshake/handshake.ts';
 import { type Greeting, parseEnvelope, parseObjection } from '../handshake/handshake-messages.ts';
-import { lackOfSecret, type Refused } from '../handshake/handshake-refusals.ts';
+import { missingSecretCause, type Refused } from '../handshake/handshake-refusals.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
 import { redactUrl } from '../options/voter-url.ts';
 import type { Cause, FaultCode, FaultFacts } from '../runtime/cause.ts';
@@ -17,7 +17,7 @@ import { readCause, readFacts } from '../runtime/foreign-text.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Connection } from '../runtime/transport.ts';
 import { wait } from '../runtime/wait.ts';
-import { withSeal } from './sealed-connection.ts';
+import { withEncryption } from './sealed-connection.ts';
 
 export interface DialOptions {
   readonly runtime: Runtime;
@@ -48,7 +48,7 @@ export class Dial {
   readonly #url: string;
   readonly #options: DialOptions;
   readonly #deadlineMs: number;
-  readonly #handshake: DiallerHandshake;
+  readonly #handshake: DialerHandshake;
   /** Third handshake message, available once the listener is authenticated. */
   #proof: Uint8Array | null = null;
 
@@ -70,7 +70,7 @@ export class Dial {
       nonce: runtime.randomBytes(nonceBytes),
       isExposed: this.connection.isExposed,
     };
-    this.#handshake = new DiallerHandshake({ ...greeting, role, secrets }, null);
+    this.#handshake = new DialerHandshake({ ...greeting, role, secrets }, null);
   }
 
   /** The id that the listener reported. */
@@ -90,7 +90,7 @@ export class Dial {
     assert(this.#proof !== null, 'a dial proves only to an authenticated listener');
     this.connection.send(this.#proof);
     const step = await this.#next();
-    if (step.state === 'linked') this.connection = withSeal(this.connection, step.seal);
+    if (step.state === 'linked') this.connection = withEncryption(this.connection, step.encryption);
   }
 
   /**
@@ -142,7 +142,7 @@ export class Dial {
   #causeOf({ authenticated, byUs, objection, peer }: Refused, message: Uint8Array): Cause {
     if (byUs && objection.code === 'secret') {
       const side = this.#options.secrets.length === 0 ? 'here' : objection.facts?.withoutSecret;
-      if (side !== undefined) return lackOfSecret(side, peer);
+      if (side !== undefined) return missingSecretCause(side, peer);
       return { code: 'secret', detail: `${peer} uses a different secret` };
     }
     // The handshake discards unauthenticated objections. Reading one here is safe, because the text

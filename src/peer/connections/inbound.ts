@@ -46,20 +46,20 @@ export class Inbound {
       onOpen() {},
       onMessage: (bytes) => this.#receive(client, bytes),
       onClose: (reason, misused) => {
-        if (misused) this.#cut(client, 'malformed', reason);
+        if (misused) this.#abort(client, 'malformed', reason);
         else this.#clients.delete(client);
       },
     });
     const [oldest] = this.#clients;
     if (this.#clients.size > this.#max && oldest !== undefined) {
-      this.#cut(oldest, 'crowded', `More than ${this.#max} handshakes were in progress`);
+      this.#abort(oldest, 'crowded', `More than ${this.#max} handshakes were in progress`);
     }
   }
 
   wake(nowMs: number): void {
     for (const client of this.#clients) {
       if (client.deadlineMs > nowMs) return;
-      this.#cut(client, 'timeout', 'The handshake took too long');
+      this.#abort(client, 'timeout', 'The handshake took too long');
     }
   }
 
@@ -95,7 +95,7 @@ export class Inbound {
     }
   }
 
-  #cut(client: Client, code: 'crowded' | 'malformed' | 'timeout', detail: string): void {
+  #abort(client: Client, code: 'crowded' | 'malformed' | 'timeout', detail: string): void {
     const { connection, handshake, refused } = client;
     this.#clients.delete(client);
     connection.destroy(detail);

@@ -41,27 +41,27 @@ export class ObserverGate {
 
   accept(connection: Connection): void {
     this.#connections.add(connection);
-    this.#pass((service) => service.onObserver(connection));
+    this.#forward((service) => service.onObserver(connection));
     connection.attach({
       onOpen() {},
       onMessage: (bytes) => this.receive(connection, bytes),
       onClose: () => {
         this.#connections.delete(connection);
-        this.#pass((service) => service.onClose(connection));
+        this.#forward((service) => service.onClose(connection));
       },
     });
   }
 
   receive(connection: Connection, bytes: Uint8Array, peer?: PeerId): void {
     const copy = Buffer.from(bytes);
-    this.#pass((service) => service.onMessage(connection, copy, peer));
+    this.#forward((service) => service.onMessage(connection, copy, peer));
   }
 
   disconnect(): void {
     for (const connection of this.#connections) connection.destroy('Peer closed');
   }
 
-  #pass(call: (service: ObserverService) => void): void {
+  #forward(call: (service: ObserverService) => void): void {
     this.#service ??= this.#load();
     void this.#service.then((service) => (service ? call(service) : this.disconnect()));
   }

@@ -17,7 +17,8 @@ export class Port {
   /**
    * The current core's handlers. While `null`, accepted connections are closed, and peers redial.
    */
-  user: { onAccepted(connection: Connection): void; readonly onRefused: OnRefused } | null = null;
+  handlers: { onAccepted(connection: Connection): void; readonly onRefused: OnRefused } | null =
+    null;
   readonly #transport: Transport;
   readonly #connections = new Set<Connection>();
   readonly #drains = new Waiters();
@@ -38,7 +39,7 @@ export class Port {
     try {
       this.#opening ??= this.#transport.listen(
         (connection) => this.#accept(connection),
-        (remote, cause) => this.user?.onRefused(remote, cause),
+        (remote, cause) => this.handlers?.onRefused(remote, cause),
       );
       this.#listener = await this.#opening;
     } catch (error) {
@@ -77,8 +78,8 @@ export class Port {
   }
 
   #accept(connection: Connection): void {
-    if (this.user === null) connection.destroy('Peer closed');
-    else this.user.onAccepted(this.#track(connection));
+    if (this.handlers === null) connection.destroy('Peer closed');
+    else this.handlers.onAccepted(this.#track(connection));
   }
 
   #track(connection: Connection): Connection {

@@ -17,7 +17,7 @@ import type { CurrentMesh } from '../options/current-mesh.ts';
 import type { Cause } from '../runtime/cause.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Connection } from '../runtime/transport.ts';
-import { redialDelayMs, type Setback } from './backoff.ts';
+import { type RedialReason, redialDelayMs } from './backoff.ts';
 
 /** Status of the link to one peer. `sinceMs` is on the monotonic clock. */
 export type LinkStatus =
@@ -51,7 +51,7 @@ export type RemoteState =
       /** When to dial, or Infinity if the peer is never dialed. */
       readonly dialAtMs: number;
     }
-  | Dialling
+  | Dialing
   | {
       readonly state: 'up';
       readonly connection: Connection;
@@ -61,7 +61,7 @@ export type RemoteState =
       readonly sinceMs: number;
     };
 
-export interface Dialling {
+export interface Dialing {
   readonly state: 'dialling';
   readonly connection: Connection;
   readonly deadlineMs: number;
@@ -73,7 +73,7 @@ export interface Dialling {
  * Minimum lifetime of a healthy link. A shorter link counts as a failure, so that redials back off
  * if a peer keeps disconnecting immediately.
  */
-const steadyMs = 1_000;
+const stableLinkMs = 1_000;
 
 /** The local peer's id and mesh. */
 export interface RemoteOptions {
@@ -155,14 +155,14 @@ export class Remote {
     if (state.state === 'dialling') state.connection.destroy("The voter's URL has changed");
     this.#failures = 0;
     this.#refusals = 0;
-    this.#state = { state: 'waiting', dialAtMs: this.#earliest(nowMs) };
+    this.#state = { state: 'waiting', dialAtMs: this.#dialTimeOrNever(nowMs) };
   }
 
-  isDialling(connection: Connection): boolean {
+  isDialing(connection: Connection): boolean {
     return this.#state.state === 'dialling' && this.#state.connection === connection;
   }
 
-  dialled(connection: Connection, deadlineMs: number): void {
+  dialed(connection: Connection, deadlineMs: number): void {
     this.#state = { state: 'dialling', connection, deadlineMs, opened: false };
   }
 
@@ -210,7 +210,7 @@ export class Remote {
   refused({ objection, byUs }: Refused, cause: Cause, nowMs: number): void {
     const { code } = objection;
     const who = byUs ? 'this peer refused it' : 'it refused this peer';
-    this.ended(setbackOf(code, byUs), cause, nowMs);
+    this.ended(redialReasonOf(code, byUs), cause, nowMs);
     if (code !== 'crossing') this.#lastError = `${who} (${code}): ${cause.detail}`;
   }
 
@@ -218,17 +218,20 @@ export class Remote {
    * Records the end of a dial or link, and schedules the next dial. `crossing` does not count as a
    * failure, because it means that the peer is dialing us.
    */
-  ended(setback: Setback | 'crossing', cause: Cause, nowMs: number): void {
+  ended(setback: RedialReason | 'crossing', cause: Cause, nowMs: number): void {
     if (setback !== 'crossing') {
       this.#cause = cause;
       this.#lastError = cause.detail;
-      const wasSteady = this.#state.state === 'up' && nowMs - this.#state.sinceMs >= steadyMs;
+      const wasSteady = this.#state.state === 'up' && nowMs - this.#state.sinceMs >= stableLinkMs;
       this.#failures = wasSteady ? 0 : this.#failures + 1;
       this.#refusals = setback === 'refused' ? this.#refusals + 1 : 0;
       if (setback === 'failed') this.#duplicateSinceMs = null;
     }
     if (this.#state.state === 'up') this.#downSinceMs = nowMs;
-    this.#state = { state: 'waiting', dialAtMs: this.#earliest(nowMs + this.#delayMs(setback)) };
+    this.#state = {
+      state: 'waiting',
+      dialAtMs: this.#dialTimeOrNever(nowMs + this.#delayMs(setback)),
+    };
   }
 
   /** Closes the dial or link, and never redials. A link sends its backlog first. */
@@ -275,7 +278,7 @@ export class Remote {
     };
   }
 
-  #delayMs(setback: Setback | 'crossing'): number {
+  #delayMs(setback: RedialReason | 'crossing'): number {
     const { leaseMs } = this.#us.mesh.options;
     // Both peers lose the link together. Only the smaller id redials immediately, so that their
     // dials do not cross.
@@ -289,12 +292,12 @@ export class Remote {
     return redialDelayMs({ setback, attempts, leaseMs, random });
   }
 
-  #earliest(atMs: number): number {
+  #dialTimeOrNever(atMs: number): number {
     return this.address === null ? Number.POSITIVE_INFINITY : atMs;
   }
 }
 
-function setbackOf(code: RefusalCode, byUs: boolean): Setback | 'crossing' {
+function redialReasonOf(code: RefusalCode, byUs: boolean): RedialReason | 'crossing' {
   if (code === 'crossing') return 'crossing';
   if (code === 'crowded' || code === 'timeout') return 'failed';
   return code === 'duplicate' && !byUs ? 'duplicate' : 'refused';

@@ -31,7 +31,7 @@ export class Remotes {
   followMesh(): void {
     const { id, mesh } = this.#options;
     const nowMs = this.#runtime.monotonic();
-    const others = mesh.dialled.filter((voter) => voter !== id);
+    const others = mesh.dialed.filter((voter) => voter !== id);
     const before = this.#voters;
     this.#voters = new Map(others.map((peer) => [peer, this.find(peer) ?? this.#make(peer)]));
     for (const [peer, remote] of before) {
@@ -77,7 +77,7 @@ export class Remotes {
     if (voter !== undefined) return voter;
     const known = this.#members.get(peer);
     const remote = known ?? this.#make(peer);
-    if (this.#options.mesh.founded !== undefined) this.#forgetDeparted();
+    if (this.#options.mesh.bootstrapOrigin !== undefined) this.#forgetDeparted();
     const forgotten = this.#forgettable();
     if (known === undefined && forgotten !== undefined && this.#isFull) {
       this.#members.delete(forgotten);

@@ -1,28 +1,31 @@
 /** Adds link encryption to a connection, and closes it if a message fails to decrypt. */
 
-import type { Seal } from '../handshake/seal.ts';
+import type { LinkEncryption } from '../handshake/seal.ts';
 import type { Connection, ConnectionHandlers } from '../runtime/transport.ts';
 
-const broken =
+const decryptionFailure =
   'An encrypted message was modified, replayed or dropped. Check proxies and the network';
 
-export function withSeal(connection: Connection, seal: Seal | null): Connection {
-  return seal === null ? connection : new SealedConnection(connection, seal);
+export function withEncryption(
+  connection: Connection,
+  encryption: LinkEncryption | null,
+): Connection {
+  return encryption === null ? connection : new EncryptedConnection(connection, encryption);
 }
 
-class SealedConnection implements Connection {
+class EncryptedConnection implements Connection {
   readonly remote: string;
   readonly isExposed = false;
   readonly isTls: boolean;
   readonly #inner: Connection;
-  readonly #seal: Seal;
+  readonly #encryption: LinkEncryption;
   #isBroken = false;
 
-  constructor(inner: Connection, seal: Seal) {
+  constructor(inner: Connection, encryption: LinkEncryption) {
     this.remote = inner.remote;
     this.isTls = inner.isTls;
     this.#inner = inner;
-    this.#seal = seal;
+    this.#encryption = encryption;
   }
 
   get backlog(): number {
@@ -33,10 +36,10 @@ class SealedConnection implements Connection {
     this.#inner.attach({
       ...handlers,
       onMessage: (bytes) => {
-        const opened = this.#isBroken ? undefined : this.#seal.open(bytes);
-        if (opened !== undefined) return handlers.onMessage(opened);
+        const decrypted = this.#isBroken ? undefined : this.#encryption.decrypt(bytes);
+        if (decrypted !== undefined) return handlers.onMessage(decrypted);
         this.#isBroken = true;
-        this.#inner.destroy(broken);
+        this.#inner.destroy(decryptionFailure);
       },
       onClose: (reason, misused, cause) => {
         handlers.onClose(reason, misused || this.#isBroken, cause);
@@ -45,7 +48,7 @@ class SealedConnection implements Connection {
   }
 
   send(bytes: Uint8Array): void {
-    this.#inner.send(this.#seal.seal(bytes));
+    this.#inner.send(this.#encryption.encrypt(bytes));
   }
 
   close(reason: string): void {

@@ -2,14 +2,14 @@
 
 import type { ResignReason } from '../../protocol/discovery/own-state.ts';
 import type { Pod } from '../../protocol/discovery/pods.ts';
-import type { FoundedMesh, Result, Wait } from '../../protocol/discovery/report.ts';
+import type { BootstrappedMesh, Result, Wait } from '../../protocol/discovery/report.ts';
 import type { PeerWarning, WarningType } from '../api/events.ts';
 import { printable } from '../api/printable.ts';
 import { describeMs } from '../api/words.ts';
 import type { SharedContext } from '../driver/core-context.ts';
 import { describeSource, type Source } from '../options/resolve-discovery.ts';
 import { RateLimit } from '../runtime/rate-limit.ts';
-import { isMismatch, portCure, silentPodCure, zoneCure } from './explanations.ts';
+import { isMismatch, portFix, unresponsivePodFix, zoneFix } from './explanations.ts';
 
 /** Minimum duration of a problem before a warning. Shorter ones are normal as instances restart. */
 const faultMsMin = 1_500;
@@ -24,9 +24,9 @@ const podMsMin = 60_000;
  * Delay before the `one-zone` warning if zones come from pod labels. During a rolling update, one
  * of three availability zones often has no pod.
  */
-const rolloutMs = 300_000;
+const oneZoneDelayMs = 300_000;
 
-type Silence = Extract<Result, { kind: 'silent' }> & { readonly since: number };
+type UnresponsiveResult = Extract<Result, { kind: 'silent' }> & { readonly since: number };
 
 export class DiscoveryLog {
   readonly #context: SharedContext;
@@ -34,11 +34,11 @@ export class DiscoveryLog {
   readonly #limit = new RateLimit(60_000);
   #wait: { readonly code: Wait['code']; readonly sinceMs: number } | null = null;
   /** Causes already logged for the current wait. Each is logged, because each has its own fix. */
-  readonly #told = new Set<string | undefined>();
+  readonly #loggedCauses = new Set<string | undefined>();
   /** Due time of the `one-zone` warning. Infinity once sent, `null` while the voters are spread. */
   #oneZoneDueMs: number | null = null;
-  #hasToldPort = false;
-  #hasToldDoubt = false;
+  #hasWarnedPortInUse = false;
+  #hasWarnedIsolation = false;
 
   constructor(context: SharedContext, source: Source) {
     this.#context = context;
@@ -50,13 +50,13 @@ export class DiscoveryLog {
     const now = runtime.monotonic();
     if (wait?.code !== this.#wait?.code) {
       this.#wait = wait && { code: wait.code, sinceMs: now };
-      this.#told.clear();
+      this.#loggedCauses.clear();
     }
     const cause = wait?.code === 'silent-address' ? wait.cause : undefined;
-    if (wait === null || this.#wait === null || this.#told.has(cause)) return;
+    if (wait === null || this.#wait === null || this.#loggedCauses.has(cause)) return;
     const type = warningTypeOf(wait);
     if (now - this.#wait.sinceMs < (type === null ? faultMsMin / 3 : faultMsMin)) return;
-    this.#told.add(cause);
+    this.#loggedCauses.add(cause);
     if (type === null) log.write('info', describe());
     else this.#warnSeldom(`${type} ${cause}`, { type, message: describe() });
   }
@@ -64,14 +64,14 @@ export class DiscoveryLog {
   onPortInUse(): void {
     const message =
       "This peer's port is already in use. Until the port is free, the peer can acquire locks " +
-      `but cannot vote. It will retry the port every second. ${portCure}.`;
-    if (!this.#hasToldPort) this.#context.warner.warn({ type: 'port-in-use', message });
-    this.#hasToldPort = true;
+      `but cannot vote. It will retry the port every second. ${portFix}.`;
+    if (!this.#hasWarnedPortInUse) this.#context.warner.warn({ type: 'port-in-use', message });
+    this.#hasWarnedPortInUse = true;
   }
 
-  onDoubt(message: string): void {
-    if (!this.#hasToldDoubt) this.#context.warner.warn({ type: 'isolated', message });
-    this.#hasToldDoubt = true;
+  onIsolationRisk(message: string): void {
+    if (!this.#hasWarnedIsolation) this.#context.warner.warn({ type: 'isolated', message });
+    this.#hasWarnedIsolation = true;
   }
 
   onMismatch(address: string, detail: string): void {
@@ -81,15 +81,18 @@ export class DiscoveryLog {
     this.#warnSeldom(address, { type: 'refused', message });
   }
 
-  onSilentPod(pod: Pod, { cause, detail, since }: Silence): void {
+  onUnresponsivePod(pod: Pod, { cause, detail, since }: UnresponsiveResult): void {
     const { runtime } = this.#context;
     const overdueMs = runtime.wall() - (pod.deletedAt ?? Infinity);
-    const silentMs = Math.min(runtime.monotonic() - since, runtime.wall() - (pod.startedAt ?? 0));
-    if (isMismatch(cause) || Math.max(silentMs, overdueMs) < podMsMin) return;
+    const unresponsiveMs = Math.min(
+      runtime.monotonic() - since,
+      runtime.wall() - (pod.startedAt ?? 0),
+    );
+    if (isMismatch(cause) || Math.max(unresponsiveMs, overdueMs) < podMsMin) return;
     const message =
       `Locks are working, but ${pod.addresses[0]} is unresponsive (${detail}). If the voters ` +
       'crash, a new mesh cannot form while that address is unresponsive. ' +
-      `${silentPodCure(pod, cause)}.`;
+      `${unresponsivePodFix(pod, cause)}.`;
     this.#warnSeldom(`pod ${pod.name}`, { type: 'silent-address', message: printable(message) });
   }
 
@@ -97,7 +100,7 @@ export class DiscoveryLog {
   onZones(isOneZone: boolean, isByLabel: boolean): void {
     const now = this.#context.runtime.monotonic();
     this.#oneZoneDueMs = isOneZone
-      ? (this.#oneZoneDueMs ?? now + (isByLabel ? rolloutMs : 0))
+      ? (this.#oneZoneDueMs ?? now + (isByLabel ? oneZoneDelayMs : 0))
       : null;
     if (this.#oneZoneDueMs === null || now < this.#oneZoneDueMs) return;
     this.#oneZoneDueMs = Infinity;
@@ -105,11 +108,11 @@ export class DiscoveryLog {
     if (this.#source.kind === 'folder') return;
     const message =
       'Most voters are in the same zone. If that zone fails, no locks can be granted until a new ' +
-      `mesh has formed. ${zoneCure}.`;
+      `mesh has formed. ${zoneFix}.`;
     this.#warnSeldom('one-zone', { type: 'one-zone', message });
   }
 
-  onTwoMeshes(since: number): void {
+  onSplitBrain(since: number): void {
     const forMs = Math.max(0, this.#context.runtime.wall() - since);
     const message =
       'Split brain detected: two meshes ran at the same time within the last ' +
@@ -138,17 +141,17 @@ export class DiscoveryLog {
     else log.write('info', `Left the mesh because ${why}`);
   }
 
-  onJoin({ foundedAt }: FoundedMesh): void {
+  onJoin({ foundedAt }: BootstrappedMesh): void {
     this.#context.log.write('info', 'Joining a running mesh', { foundedAt });
   }
 
-  onFollow({ foundedAt }: FoundedMesh): void {
+  onFollow({ foundedAt }: BootstrappedMesh): void {
     this.#context.log.write('info', 'Joining a new mesh that is still bootstrapping', {
       foundedAt,
     });
   }
 
-  onFound(): void {
+  onBootstrap(): void {
     this.#context.log.write('info', 'Bootstrapped a new mesh with this peer as its only voter');
   }
 

@@ -6,9 +6,9 @@ import type { Wait } from '../../protocol/discovery/report.ts';
 import { printable } from '../api/printable.ts';
 import type { AddressStatus, DiscoveryStatus } from '../api/status.ts';
 import { describeSource } from '../options/resolve-discovery.ts';
-import { describeWait, type Setting } from './explanations.ts';
+import { describeWait, type WaitContext } from './explanations.ts';
 
-export interface DiscoveryView extends Omit<Setting, 'list' | 'unanswered'> {
+export interface DiscoveryView extends Omit<WaitContext, 'list' | 'unanswered'> {
   readonly id: string;
   readonly nowMs: number;
   readonly zone: string;
@@ -18,7 +18,7 @@ export interface DiscoveryView extends Omit<Setting, 'list' | 'unanswered'> {
 }
 
 /** Age at which a query result is outdated. A peer that still polls an address queries sooner. */
-const oldMs = 10_000;
+const outdatedMs = 10_000;
 
 export function describeDiscovery(discovery: Discovery, view: DiscoveryView): DiscoveryStatus {
   const { address, answer, contacts } = discovery;
@@ -65,12 +65,12 @@ function describeAddress(contact: Contact, wait: Wait | null, view: DiscoveryVie
     ? view.id
     : (view.peers.get(address) ?? report?.id);
   if (known !== undefined) return { address, result: 'answers', detail: known };
-  const isOld = view.nowMs - contact.askedAt > oldMs;
-  const own = isOld ? null : result;
+  const isOutdated = view.nowMs - contact.askedAt > outdatedMs;
+  const own = isOutdated ? null : result;
   // A following peer queries only the bootstrapping peer, which reports the blocking address.
-  const told = wait?.code === 'silent-address' && wait.address === address ? wait : null;
-  const silence = own?.kind === 'silent' ? own : told;
-  if (silence === null) return { address, result: own?.kind ?? 'unasked', detail: null };
-  const { cause, detail } = silence;
+  const reported = wait?.code === 'silent-address' && wait.address === address ? wait : null;
+  const unresponsive = own?.kind === 'silent' ? own : reported;
+  if (unresponsive === null) return { address, result: own?.kind ?? 'unasked', detail: null };
+  const { cause, detail } = unresponsive;
   return { address, result: 'silent', detail, ...(cause && { cause }) };
 }

@@ -7,7 +7,7 @@ import { describeMs } from '../api/words.ts';
 import { isLoopback } from '../options/resolve-access.ts';
 import { describeSource, type Source } from '../options/resolve-discovery.ts';
 
-export interface Setting {
+export interface WaitContext {
   readonly source: Source;
   /** Latest address list from the discovery source. */
   readonly list: readonly string[];
@@ -21,10 +21,12 @@ export interface Setting {
   readonly pods?: readonly Pod[];
 }
 
+const portInUse = "this peer's port is already in use, and no other peer can bootstrap a mesh";
+
 /** Describes a wait in one or more sentences, without the final period. */
-export function describeWait(wait: Wait, setting: Setting): string {
-  const { addresses, hasQuorum } = setting;
-  const source = describeSource(setting.source);
+export function describeWait(wait: Wait, context: WaitContext): string {
+  const { addresses, hasQuorum } = context;
+  const source = describeSource(context.source);
   const start = hasQuorum ? 'Cannot find new instances' : 'Cannot form a mesh';
   // A following peer repeats the bootstrapping peer's wait, which may name the follower's address.
   const named = (it: string): string => (addresses.includes(it) ? `${it} (this peer)` : it);
@@ -32,7 +34,7 @@ export function describeWait(wait: Wait, setting: Setting): string {
     case 'asking':
       return (
         `Forming a mesh: waiting for responses from discovery (${source}) and other peers` +
-        describeMissing(setting)
+        describeMissing(context)
       );
     case 'joining':
       return (
@@ -43,10 +45,10 @@ export function describeWait(wait: Wait, setting: Setting): string {
       return (
         `Forming a mesh: giving discovery (${source}) another ${describeMs(wait.leftMs)} to list ` +
         'every instance (see the discoveryDelay option)' +
-        (isFolder(setting)
+        (usesDirectory(context)
           ? ''
           : '. After that, this peer will wait one lease period for any old locks to expire') +
-        describeMissing(setting)
+        describeMissing(context)
       );
     case 'old-locks':
       return (
@@ -56,32 +58,31 @@ export function describeWait(wait: Wait, setting: Setting): string {
     case 'no-list':
       return `${start}: ${wait.detail.replace(/\.$/, '')}`;
     case 'port-in-use':
-      return (
-        `${start}: this peer's port is already in use, and no other peer can bootstrap a mesh. ` +
-        `${portCure}`
-      );
+      return `${start}: ${portInUse}. ${portFix}`;
     case 'not-listed':
       if (wait.twin) {
-        return describeObstacle(
+        return describeBlocker(
           `this peer's address (${wait.twin.address}) is also advertised by, or routed ` +
             `to, another peer (${wait.twin.id}). Set the "advertise" option to each instance's ` +
             'own address, not to a load balancer',
           hasQuorum,
         );
       }
-      if (!wait.obstacle) return `${start}: ${describeUnlisted(setting)}`;
+      if (!wait.obstacle) return `${start}: ${describeUnlisted(context)}`;
       if (hasQuorum && addresses.length === 0) return `This peer cannot vote: ${wait.obstacle}`;
-      return describeObstacle(wait.obstacle, hasQuorum);
+      return describeBlocker(wait.obstacle, hasQuorum);
     case 'refusing-addresses': {
-      const which = wait.addresses ? `: ${fewOf(wait.addresses.map(named), wait.refusing)}` : '';
+      const which = wait.addresses
+        ? `: ${summarizeAddresses(wait.addresses.map(named), wait.refusing)}`
+        : '';
       return (
         `${start}: ${wait.refusing} of ${wait.listed} addresses refused the connection${which}. ` +
-        (wait.addresses?.includes(setting.advertise ?? '') ? advertiseCure : refusingCure)
+        (wait.addresses?.includes(context.advertise ?? '') ? advertiseFix : refusingFix)
       );
     }
     case 'silent-address': {
       const { address, cause, detail, forMs } = wait;
-      const pod = podAt(address, setting.pods);
+      const pod = podAt(address, context.pods);
       const what = isMismatch(cause)
         ? 'rejected this peer'
         : `has been unresponsive for ${describeMs(forMs)}`;
@@ -89,8 +90,8 @@ export function describeWait(wait: Wait, setting: Setting): string {
         `${start}: ${named(address)} ${what} (${detail}). ` +
         'That address cannot be ignored, because a peer there may still be granting locks. ' +
         (pod
-          ? silentPodCure(pod, cause)
-          : silentCure(cause, isFolder(setting), setting.pidAt?.(address)))
+          ? unresponsivePodFix(pod, cause)
+          : unresponsiveFix(cause, usesDirectory(context), context.pidAt?.(address)))
       );
     }
     default:
@@ -102,16 +103,18 @@ export function describeWait(wait: Wait, setting: Setting): string {
  * Describes which addresses are still missing. Missing addresses are normal at startup, but the
  * first warning must not promise a mesh that may never form.
  */
-function describeMissing({ addresses, list, unanswered }: Setting): string {
+function describeMissing({ addresses, list, unanswered }: WaitContext): string {
   if (list.length > 0 && addresses.length > 0 && !addresses.some((it) => list.includes(it))) {
-    return `. So far, discovery lists ${fewOf(list)} but not this peer`;
+    return `. So far, discovery lists ${summarizeAddresses(list)} but not this peer`;
   }
-  return unanswered.length === 0 ? '' : `. So far, no peer has responded at ${fewOf(unanswered)}`;
+  return unanswered.length === 0
+    ? ''
+    : `. So far, no peer has responded at ${summarizeAddresses(unanswered)}`;
 }
 
-function describeUnlisted({ addresses, advertise, list, source }: Setting): string {
+function describeUnlisted({ addresses, advertise, list, source }: WaitContext): string {
   const missing = list.length === 0 ? 'not even one for this' : 'but not this';
-  const lists = `discovery (${describeSource(source)}) lists ${fewOf(list)}, ${missing}`;
+  const lists = `discovery (${describeSource(source)}) lists ${summarizeAddresses(list)}, ${missing}`;
   // `lockmesh run` has an address only if it is listed.
   if (addresses.length === 0) {
     return (
@@ -119,7 +122,7 @@ function describeUnlisted({ addresses, advertise, list, source }: Setting): stri
       'Start the listed instances first'
     );
   }
-  const what = `${lists} peer (${fewOf(addresses.toSorted(loopbackLast))})`;
+  const what = `${lists} peer (${summarizeAddresses(addresses.toSorted(loopbackLast))})`;
   // The Kubernetes source reports every other cause as a bootstrap blocker.
   if (source.kind === 'kubernetes') {
     if (addresses.some((address) => list.includes(address))) {
@@ -136,7 +139,7 @@ function describeUnlisted({ addresses, advertise, list, source }: Setting): stri
   }
   const isV6 = (address: string): boolean => address.startsWith('[');
   if (list.length === 0 || list.some((it) => addresses.some((own) => isV6(own) === isV6(it)))) {
-    return `${what}. ${listingCures[source.kind]}`;
+    return `${what}. ${listingFixes[source.kind]}`;
   }
   return (
     `${what}. Discovery lists only IPv${list.some(isV6) ? 6 : 4} addresses, but this peer is not ` +
@@ -145,43 +148,43 @@ function describeUnlisted({ addresses, advertise, list, source }: Setting): stri
   );
 }
 
-export function describeObstacle(obstacle: string, hasQuorum: boolean): string {
-  return `${hasQuorum ? 'Split brain is possible' : 'Cannot form a mesh'}: ${obstacle}`;
+export function describeBlocker(blocker: string, hasQuorum: boolean): string {
+  return `${hasQuorum ? 'Split brain is possible' : 'Cannot form a mesh'}: ${blocker}`;
 }
 
 // `lockmesh doctor` and the dashboard suggest these fixes too.
 
-const natCure =
+const natFix =
   'If this instance is behind NAT or a port mapping, set the "advertise" option to an address ' +
   'that reaches only this instance';
 
-const advertiseCure = "Check that the advertised address reaches this instance's port";
+const advertiseFix = "Check that the advertised address reaches this instance's port";
 
-export const listingCures: Readonly<Record<Source['kind'], string>> = {
+export const listingFixes: Readonly<Record<Source['kind'], string>> = {
   name:
     'Use a DNS name that resolves to every instance, not to a load balancer. In Kubernetes, use ' +
     'a headless Service with publishNotReadyAddresses. If you set listen.host, check that it is ' +
-    `one of the addresses in DNS. ${natCure}`,
+    `one of the addresses in DNS. ${natFix}`,
   kubernetes:
     'If a pod was force-deleted or its label was removed, make sure that its process has ' +
     'stopped',
   function:
     'Make the discovery function return the address and listen.port of every ' +
-    `instance. ${natCure}`,
+    `instance. ${natFix}`,
   folder: 'Check that this process can write to the discovery directory',
 };
 
-export const portCure: string =
+export const portFix: string =
   'If an old instance is still using the port, wait for it to exit. Otherwise, give each ' +
   'instance its own address or port. If all instances run on one host, you can use single-host ' +
   'mode instead';
 
-export const refusingCure: string =
+export const refusingFix: string =
   'If the instances at those addresses have stopped, start them. If they are running, check ' +
   'their ports and the firewall. If an address belongs to something else, such as a job or ' +
   'another service, remove it from discovery (in Kubernetes, narrow the selector)';
 
-export const zoneCure: string =
+export const zoneFix: string =
   'By default, each host counts as one zone. Spread the instances across three hosts, or set the ' +
   '"zone" option to the availability zone of each instance. If you use Kubernetes and the pods ' +
   'have a zone label, spread the pods across three availability zones';
@@ -191,7 +194,7 @@ const eitherSide =
   'the side that is not';
 
 /** Fixes by fault code. They name both sides, because a peer cannot tell which is misconfigured. */
-const mismatchCures: ReadonlyMap<unknown, string> = new Map([
+const mismatchFixes: ReadonlyMap<unknown, string> = new Map([
   [
     'secret',
     'That peer may belong to a different environment, such as staging. If so, keep the secrets ' +
@@ -213,7 +216,7 @@ const mismatchCures: ReadonlyMap<unknown, string> = new Map([
  * intervenes.
  */
 export function isMismatch(cause: string | undefined): boolean {
-  return mismatchCures.has(cause);
+  return mismatchFixes.has(cause);
 }
 
 /**
@@ -221,32 +224,37 @@ export function isMismatch(cause: string | undefined): boolean {
  *
  * @param cause the fault code, which a bootstrapping peer of an older release does not report
  */
-export function silentCure(cause: string | undefined, isInFolder: boolean, pid?: number): string {
-  const cure = mismatchCures.get(cause);
-  if (cure !== undefined) return cure;
+export function unresponsiveFix(
+  cause: string | undefined,
+  isSingleHost: boolean,
+  pid?: number,
+): string {
+  const fix = mismatchFixes.get(cause);
+  if (fix !== undefined) return fix;
   if (cause === 'crowded') {
     return (
       'Check whether that peer is being flooded with connections. If the traffic is expected, ' +
       'raise the limits.strangersMax option on that peer'
     );
   }
-  const isMute = cause === 'timeout' || cause === 'no-route';
+  const isUnreachable = cause === 'timeout' || cause === 'no-route';
   const isHangUp = cause === 'closed' || cause === 'other-service';
-  if (!isMute && !isHangUp) return 'Check the log and the options of the process at that address';
-  if (isInFolder) {
-    const advice =
+  if (!isUnreachable && !isHangUp)
+    return 'Check the log and the options of the process at that address';
+  if (isSingleHost) {
+    const pausedFix =
       'may be busy or paused. If it is paused, resume it. If it stays unresponsive, terminate it';
-    if (pid !== undefined) return `The process with pid ${pid} ${advice}`;
+    if (pid !== undefined) return `The process with pid ${pid} ${pausedFix}`;
     const where =
       process.platform === 'win32'
         ? 'the handle list in Resource Monitor (resmon)'
         : 'the output of ss -xlp or lsof -U';
     return (
-      `The process at that address ${advice}. To find the process, search for the path of the ` +
+      `The process at that address ${pausedFix}. To find the process, search for the path of the ` +
       `discovery directory in ${where}`
     );
   }
-  if (isMute) {
+  if (isUnreachable) {
     return (
       'Open the port in the firewall or network policy, and check that the process is not ' +
       'paused. Remove the address from discovery only if its host is powered off'
@@ -268,9 +276,10 @@ export function podAt(address: string, pods: readonly Pod[] = []): Pod | undefin
  * Returns the fix for an unresponsive pod. Only an operator can confirm that a lost node is off,
  * because the Kubernetes API cannot tell whether its processes are still running.
  */
-export function silentPodCure({ name, node }: Pod, cause: string | undefined): string {
+export function unresponsivePodFix({ name, node }: Pod, cause: string | undefined): string {
   const which = `The address belongs to pod ${name}${node ? ` on node ${node}` : ''}`;
-  if (cause !== 'timeout' && cause !== 'no-route') return `${which}. ${silentCure(cause, false)}`;
+  if (cause !== 'timeout' && cause !== 'no-route')
+    return `${which}. ${unresponsiveFix(cause, false)}`;
   return (
     `${which}. If the pod is running, open the port in the firewall or network policy. If the ` +
     `node is powered off, run kubectl taint node ${node ?? 'NODE'} ` +
@@ -279,7 +288,7 @@ export function silentPodCure({ name, node }: Pod, cause: string | undefined): s
   );
 }
 
-function isFolder({ source }: Setting): boolean {
+function usesDirectory({ source }: WaitContext): boolean {
   return source.kind === 'folder';
 }
 
@@ -288,7 +297,7 @@ function loopbackLast(one: string, other: string): number {
   return rank(one) - rank(other);
 }
 
-function fewOf(addresses: readonly string[], count = addresses.length): string {
+function summarizeAddresses(addresses: readonly string[], count = addresses.length): string {
   const more = count > 3 ? ` and ${count - 3} more` : '';
   return addresses.slice(0, 3).join(', ') + more || 'no addresses';
 }

@@ -5,12 +5,12 @@
  */
 
 import type {
-  FoundedMesh,
+  BootstrappedMesh,
+  DesiredOptions,
   Instance,
   Note,
   Report,
   Wait,
-  Wish,
 } from '../../protocol/discovery/report.ts';
 import {
   type Configuration,
@@ -105,7 +105,11 @@ const isLease = (value: unknown): value is number => isCount(value) && within(10
 const isAddress = (value: unknown): value is string =>
   isText(value) && /^[\w.:[\]-]{1,100}$/.test(value);
 
-const wish: Fields<Wish> = { allowSteal: isFlag, leaseMs: isLease, maxClockDrift: within(0, 0.2) };
+const desiredOptions: Fields<DesiredOptions> = {
+  allowSteal: isFlag,
+  leaseMs: isLease,
+  maxClockDrift: within(0, 0.2),
+};
 
 const sender: Fields<Instance & Sender> = {
   id: isPeerId,
@@ -117,7 +121,7 @@ const sender: Fields<Instance & Sender> = {
 };
 
 const hasConfigurationFields = objectOf<Configuration>({
-  ...wish,
+  ...desiredOptions,
   members: oneOf(true),
   quorum: isCount,
   replicas: isCount,
@@ -172,7 +176,7 @@ const isWait = anyOf<Wait>(
 
 const isReport = objectOf<SentReport>({
   ...sender,
-  mesh: orNull(objectOf<FoundedMesh>({ foundedAt: isTime, state: isState })),
+  mesh: orNull(objectOf<BootstrappedMesh>({ foundedAt: isTime, state: isState })),
   hasQuorum: isFlag,
   lastQuorum: orAbsent(orNull(objectOf({ at: within(-Infinity, Infinity), agoMs: isAmount }))),
   isLeaving: orAbsent(isFlag),
@@ -189,7 +193,7 @@ const isNote = objectOf<Note & Sender>({
   ...sender,
   zone: isText,
   machine: orAbsent(isText),
-  wish: objectOf(wish),
+  wish: objectOf(desiredOptions),
   phase: oneOf('open', 'draining', 'leaving'),
   dismisses: isFlag,
   isCommand: orAbsent(isFlag),

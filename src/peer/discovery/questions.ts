@@ -14,7 +14,7 @@ import { ReportCodec, type Sender } from './messages.ts';
 import { compareServices, type Service } from './service.ts';
 
 /** A query connection that this peer has dialed. */
-interface Line {
+interface QueryConnection {
   readonly dial: Dial;
   readonly reports: ReportCodec;
 }
@@ -35,11 +35,11 @@ export function urlAt(address: string, { options }: SharedContext): string {
   return `${options.tls === null ? 'ws' : 'wss'}://${address}`;
 }
 
-export class Questions {
+export class DiscoveryQueries {
   readonly #context: SharedContext;
   readonly #makeReport: () => Report & Sender;
   readonly #onAsked: (report: Report) => void;
-  readonly #lines = new Map<string, Line>();
+  readonly #outbound = new Map<string, QueryConnection>();
   /** Time at which each inbound or outbound connection is closed, unless it is used again. */
   readonly #expiries = new Map<Pick<Dial, 'connection'>, number>();
   #isClosed = false;
@@ -78,20 +78,20 @@ export class Questions {
     if (this.#expiries.size >= 2 * options.linkLimits.membersMax) {
       return connection.destroy('Too many discovery connections (limits.membersMax)');
     }
-    const asker = { connection };
+    const inbound = { connection };
     const reports = new ReportCodec(connection.remote);
-    this.#expiries.set(asker, runtime.monotonic() + 2 * idleMs);
+    this.#expiries.set(inbound, runtime.monotonic() + 2 * idleMs);
     connection.attach({
       onOpen() {},
       onMessage: (bytes) => {
         const theirs = reports.parse(bytes);
         if (theirs === undefined) return connection.destroy(unreadable);
-        this.#expiries.set(asker, runtime.monotonic() + 2 * idleMs);
+        this.#expiries.set(inbound, runtime.monotonic() + 2 * idleMs);
         const own = this.#makeReport();
         connection.send(reports.encode(own));
         if (compareServices(own, theirs) === 'same') this.#onAsked(theirs);
       },
-      onClose: () => this.#expiries.delete(asker),
+      onClose: () => this.#expiries.delete(inbound),
     });
   }
 
@@ -102,8 +102,8 @@ export class Questions {
       this.#expiries.delete(end);
       end.connection.destroy('Unused');
     }
-    for (const [address, { dial }] of this.#lines) {
-      if (!this.#expiries.has(dial)) this.#lines.delete(address);
+    for (const [address, { dial }] of this.#outbound) {
+      if (!this.#expiries.has(dial)) this.#outbound.delete(address);
     }
   }
 
@@ -111,12 +111,12 @@ export class Questions {
     this.#isClosed = true;
     for (const { connection } of this.#expiries.keys()) connection.destroy('Peer closed');
     this.#expiries.clear();
-    this.#lines.clear();
+    this.#outbound.clear();
   }
 
   async #exchange(address: string): Promise<Result> {
     const { runtime } = this.#context;
-    const { dial, reports } = this.#lines.get(address) ?? (await this.#dial(address));
+    const { dial, reports } = this.#outbound.get(address) ?? (await this.#dial(address));
     this.#expiries.set(dial, Infinity);
     const own = this.#makeReport();
     const bytes = await this.#roundTrip(address, dial, reports.encode(own));
@@ -133,7 +133,7 @@ export class Questions {
     throw new DialError({ code: 'mesh', detail });
   }
 
-  async #dial(address: string): Promise<Line> {
+  async #dial(address: string): Promise<QueryConnection> {
     const { options, runtime } = this.#context;
     const url = urlAt(address, this.#context);
     const dial = new Dial(url, {
@@ -142,37 +142,37 @@ export class Questions {
       timeoutMs: options.discovery?.platform.dialTimeoutMs ?? timeoutMs,
       role: 'seeker',
     });
-    const line = { dial, reports: new ReportCodec(address) };
-    this.#lines.set(address, line);
+    const queryConnection = { dial, reports: new ReportCodec(address) };
+    this.#outbound.set(address, queryConnection);
     this.#expiries.set(dial, Infinity);
     // A peer with fixed voters may grant the same locks, so it counts as unresponsive (rule 13.3).
-    if ((await dial.greet()).founded === undefined) {
+    if ((await dial.greet()).bootstrapOrigin === undefined) {
       const detail = `${dial.peer} is running without the "discover" option`;
       throw new DialError({ code: 'mesh', detail });
     }
     await dial.prove();
-    return line;
+    return queryConnection;
   }
 
-  #roundTrip(address: string, dial: Dial, question: Uint8Array): Promise<Uint8Array | undefined> {
+  #roundTrip(address: string, dial: Dial, query: Uint8Array): Promise<Uint8Array | undefined> {
     return wait({ runtime: this.#context.runtime, ms: timeoutMs }, (resolve, reject): undefined => {
       // These handlers stay attached after the response, to detect a close between queries.
       dial.connection.attach({
         onOpen() {},
         onMessage: (bytes) => resolve(Buffer.from(bytes)),
         onClose: (reason, _misused, cause = readCause(reason)) => {
-          if (this.#lines.get(address)?.dial === dial) this.#hangUp(address);
+          if (this.#outbound.get(address)?.dial === dial) this.#hangUp(address);
           reject(new DialError({ ...cause, code: 'closed' }));
         },
       });
-      dial.connection.send(question);
+      dial.connection.send(query);
     });
   }
 
   #hangUp(address: string): void {
-    const dial = this.#lines.get(address)?.dial;
+    const dial = this.#outbound.get(address)?.dial;
     if (dial === undefined) return;
-    this.#lines.delete(address);
+    this.#outbound.delete(address);
     this.#expiries.delete(dial);
     dial.connection.destroy('No more questions');
   }

@@ -63,7 +63,7 @@ const scriptStepsMax = 12;
  * Fault codes that show that a voter is gone: its address refuses connections, a different process
  * uses the address, or the voter has resigned.
  */
-const endings: readonly string[] = ['connection-refused', 'wrong-peer', 'mesh'];
+const goneCodes: readonly string[] = ['connection-refused', 'wrong-peer', 'mesh'];
 
 export class Roster {
   /** IDs and addresses of the linked peers. */
@@ -233,8 +233,8 @@ export class Roster {
     // still get time to abandon the target (rule 13.16), because carried locks are lost if the
     // quorum returns during a bootstrap (rule 13.3).
     const { delayMs, platform } = this.#context.settings;
-    const isFutile = platform.carriesLocks && target !== null && isLost(target);
-    const waitMs = Math.min(mesh.options.leaseMs, isFutile ? delayMs + abandonMs : Infinity);
+    const isTargetLost = platform.carriesLocks && target !== null && isLost(target);
+    const waitMs = Math.min(mesh.options.leaseMs, isTargetLost ? delayMs + abandonMs : Infinity);
     this.#stuckAtMs = this.#blockedAtMs + waitMs;
   }
 
@@ -295,8 +295,8 @@ export class Roster {
     if (![...this.ids].some((id) => core.driver.node.hasEntriesOf(id))) return -Infinity;
     const scriptMs = stepMsAfter(this.#openedAtMs - this.#epoch.atMs);
     const scriptsMsMax = Math.min(scriptStepsMax * scriptMs, mesh.options.leaseMs);
-    const calmAtMs = Math.max(this.#openedAtMs, this.#unlinkedAtMs) + scriptMs;
-    return Math.min(calmAtMs, this.#openedAtMs + scriptsMsMax);
+    const quietAtMs = Math.max(this.#openedAtMs, this.#unlinkedAtMs) + scriptMs;
+    return Math.min(quietAtMs, this.#openedAtMs + scriptsMsMax);
   }
 
   /**
@@ -345,7 +345,7 @@ export class Roster {
    */
   #linkOf(link: LinkStatus | undefined, wasLinked: boolean, now: number): Voter['link'] {
     if (link?.state !== 'down') return link?.state ?? 'down';
-    if (wasLinked && endings.includes(link.cause?.code ?? '')) return 'gone';
+    if (wasLinked && goneCodes.includes(link.cause?.code ?? '')) return 'gone';
     const quietMs = now - (wasLinked ? link.heardAtMs : this.#epoch.atMs);
     return quietMs >= this.#context.mesh.options.leaseMs ? 'gone' : 'down';
   }

@@ -50,7 +50,7 @@ export class Takeovers {
     if (address === null || takeoverMs === undefined) return;
     const suspect = { id, address, takeoverMs };
     this.#suspects.set(id, suspect);
-    void this.#test(suspect, false);
+    void this.#checkExit(suspect, false);
   }
 
   #forget(id: PeerId): void {
@@ -62,7 +62,7 @@ export class Takeovers {
     for (const id of this.#suspects.keys()) this.#forget(id);
   }
 
-  async #test(suspect: Suspect, hasRefused: boolean): Promise<void> {
+  async #checkExit(suspect: Suspect, hasRefused: boolean): Promise<void> {
     const { address, id, takeoverMs } = suspect;
     const { core, mesh, runtime } = this.#context;
     // The suspect's exit matters only if it is a voter or has entries at this peer.
@@ -77,7 +77,7 @@ export class Takeovers {
       this.#exited = [...this.exitedVoters, id];
       this.#onVoterExit();
     }
-    const again = (): void => void this.#test(suspect, refuses);
+    const again = (): void => void this.#checkExit(suspect, refuses);
     suspect.timer = runtime.setTimer(refuses ? takeoverMs : retryMs, again);
   }
 }

@@ -3,18 +3,18 @@
 import type { Runtime } from '../runtime/runtime.ts';
 
 /** The releases of one event loop turn, which are sent at its end. */
-interface Departure {
+interface ReleaseBatch {
   readonly resolve: () => void;
   /** Whether older messages were queued. They may take long, so `sent` then waits only one turn. */
   readonly isBehind: boolean;
 }
 
-export class Departures {
+export class PendingReleases {
   /** Promise that resolves once the latest batch of releases has been sent. */
   sent: Promise<void> = Promise.resolve();
   readonly #runtime: Runtime;
   /** The pending batch, or `null` if no release is waiting to be sent. */
-  #open: Departure | null = null;
+  #open: ReleaseBatch | null = null;
 
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
@@ -37,12 +37,12 @@ export class Departures {
   }
 
   /** Resolves `sent`. */
-  depart(when: 'now' | 'next-turn'): void {
-    const departure = this.#open;
-    if (departure === null) return;
+  resolveSent(when: 'now' | 'next-turn'): void {
+    const batch = this.#open;
+    if (batch === null) return;
     this.#open = null;
     const resolve = (): void => {
-      departure.resolve();
+      batch.resolve();
       this.#runtime.watcher?.onSent?.();
     };
     if (when === 'now') resolve();

@@ -89,13 +89,13 @@ export class DriverSupervisor {
    * `state` is `null`, the new core has no mesh.
    */
   moveTo(state: MeshState | null, { clock, keepsLocks = false, survivors = [] }: Move): void {
-    const isFounder = state?.configuration.voters.includes(this.#context.options.id) ?? false;
+    const isBootstrapper = state?.configuration.voters.includes(this.#context.options.id) ?? false;
     const kept = state === null ? undefined : { state, promised: 0, isBound: false };
     const entry = {
       clock,
-      isFounder,
+      isFounder: isBootstrapper,
       survivors,
-      ...(keepsLocks && (isFounder ? { gathers: true } : { follows: true })),
+      ...(keepsLocks && (isBootstrapper ? { gathers: true } : { follows: true })),
     };
     this.#restart(this.driver.incarnation, null, { kept, entry, keepsLocks });
     // A bootstrapping peer must report its quorum before it responds to a rival (rule 13.4).
@@ -126,7 +126,7 @@ export class DriverSupervisor {
     return new Succession(runtime.monotonic(), mesh.leaseMs, {
       onWait: () => log.write('warn', message),
       onSucceeded: () => {
-        this.#starting = this.#succeed();
+        this.#starting = this.#takeOver();
       },
     });
   }
@@ -135,7 +135,7 @@ export class DriverSupervisor {
    * Takes over from the previous process. Rereads the state file, which that process has written
    * since this one started.
    */
-  async #succeed(): Promise<void> {
+  async #takeOver(): Promise<void> {
     const { durable, options, runtime } = this.#context;
     try {
       const { incarnation: last, kept, mark } = await DurableState.load(runtime.storage, options);

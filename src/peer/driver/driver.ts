@@ -40,7 +40,7 @@ import { defaultId, type ResolvedOptions } from '../options/resolve-options.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import type { Runtime, WatchedCore } from '../runtime/runtime.ts';
 import { type CoreContext, crashError, noteMark } from './core-context.ts';
-import { Departures } from './departures.ts';
+import { PendingReleases } from './departures.ts';
 import type { Unsaved } from './durable-state.ts';
 import { EarlyFrames } from './early-frames.ts';
 import { type Interruption, Interruptions } from './interruptions.ts';
@@ -94,7 +94,7 @@ export class Driver implements WatchedCore {
   readonly #alarm: Alarm;
   /** Outputs of the steps that listeners triggered while earlier outputs were being executed. */
   readonly #laterOutputs: Output[] = [];
-  #isCarryingOut = false;
+  #isExecuting = false;
   /** Time of the latest step. */
   #lastTime: Time;
   readonly #interruptions: Interruptions;
@@ -102,7 +102,7 @@ export class Driver implements WatchedCore {
   #expectedAt = Number.POSITIVE_INFINITY;
   #isTurnOpen = false;
   readonly #early = new EarlyFrames();
-  readonly #departures: Departures;
+  readonly #pendingReleases: PendingReleases;
   /** Whether messages from earlier turns are still queued, because a frame or a link was full. */
   #isBehind = false;
   #announced: Promise<void> | null = null;
@@ -118,7 +118,7 @@ export class Driver implements WatchedCore {
     this.startedMs = runtime.monotonic();
     this.#runtime = runtime;
     this.#start = start;
-    this.#departures = new Departures(runtime);
+    this.#pendingReleases = new PendingReleases(runtime);
     this.#unsaved = {
       clock: runtime,
       onSaved: (input) => this.tell(input),
@@ -177,19 +177,19 @@ export class Driver implements WatchedCore {
     try {
       const hasOutputs = this.#step(input);
       // The application must see all outputs of a step, such as lost locks, before a frame is sent.
-      const mayLeave = maySend && !hasOutputs && !this.#isCarryingOut && this.#node.unsent;
+      const mayLeave = maySend && !hasOutputs && !this.#isExecuting && this.#node.unsent;
       if (mayLeave && this.#early.countInput(input, this.#links)) this.#flush();
       this.#openTurn(this.#lastTime);
     } catch (error) {
       this.#crash(error);
     }
     if (input.type !== 'release' || this.#hasEnded || !this.#node.unsent) return;
-    this.#departures.add(this.#isBehind);
+    this.#pendingReleases.add(this.#isBehind);
   }
 
   /** Resolves once this turn's releases have been sent. They all share one promise. */
   sent(): Promise<void> {
-    return this.#departures.sent;
+    return this.#pendingReleases.sent;
   }
 
   /** Resolves once the latest grants have been announced; `null` if they have been (rule 5.11). */
@@ -303,7 +303,7 @@ export class Driver implements WatchedCore {
       onScheduled: () =>
         this.#guard(() => {
           this.#openTurn();
-          if (this.#context.mesh.founded !== 0) discoveryHooks()?.onNews();
+          if (this.#context.mesh.bootstrapOrigin !== 0) discoveryHooks()?.onNews();
         }),
     };
   }
@@ -332,7 +332,7 @@ export class Driver implements WatchedCore {
     this.#runtime.meter?.onStep(input, outputs);
     if (outputs.length === 0) return false;
     if (announcesGrant(outputs) && this.#links.hasBacklog) this.#announceNextTurn();
-    this.#carryOut(outputs);
+    this.#execute(outputs);
     return true;
   }
 
@@ -352,19 +352,19 @@ export class Driver implements WatchedCore {
   }
 
   /** Executes outputs in order, even if a listener calls `tell` reentrantly. */
-  #carryOut(outputs: readonly Output[]): void {
-    if (this.#isCarryingOut) {
+  #execute(outputs: readonly Output[]): void {
+    if (this.#isExecuting) {
       for (const output of outputs) this.#laterOutputs.push(output);
       return;
     }
-    this.#isCarryingOut = true;
+    this.#isExecuting = true;
     try {
       for (const output of outputs) this.#perform(output);
       // The array may grow during this loop. Avoid `shift`, which moves all items on each call.
       for (const output of this.#laterOutputs) this.#perform(output);
     } finally {
       if (this.#laterOutputs.length > 0) this.#laterOutputs.length = 0;
-      this.#isCarryingOut = false;
+      this.#isExecuting = false;
     }
   }
 
@@ -437,7 +437,7 @@ export class Driver implements WatchedCore {
     if (this.#hasEnded) return;
     this.#isTurnOpen = false;
     this.#early.endTurn();
-    const hadBacklog = this.#departures.isOpen && this.#links.hasBacklog;
+    const hadBacklog = this.#pendingReleases.isOpen && this.#links.hasBacklog;
     const hasSent = this.#flush();
     this.#isBehind = this.#node.unsent;
     // Send the remaining messages in later turns. If the links are full, they must drain first.
@@ -445,8 +445,8 @@ export class Driver implements WatchedCore {
     if (goesOn) this.#openTurn();
     // A TLS socket writes one frame per turn. With a backlog, resolve `sent` one turn later, so
     // that a caller that then exits does not lose this frame or its own releases.
-    if (this.#departures.isOpen && (!goesOn || this.#departures.isBehind))
-      this.#departures.depart(hadBacklog || this.#links.hasBacklog ? 'next-turn' : 'now');
+    if (this.#pendingReleases.isOpen && (!goesOn || this.#pendingReleases.isBehind))
+      this.#pendingReleases.resolveSent(hadBacklog || this.#links.hasBacklog ? 'next-turn' : 'now');
     const wakeAt = this.#nextWakeAt();
     this.#expectedAt = wakeAt ?? Number.POSITIVE_INFINITY;
     if (!this.#hasEnded) this.#alarm.set(wakeAt);
@@ -517,7 +517,7 @@ export class Driver implements WatchedCore {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
     this.#alarm.cancel();
-    this.#departures.depart('next-turn');
+    this.#pendingReleases.resolveSent('next-turn');
     this.#runtime.watcher?.onEnd?.(this, { time: this.#time(), error, input: this.#stepping });
   }
 }

@@ -74,7 +74,7 @@ export class DurableState {
    * without the state could let tokens decrease
    */
   static async load(storage: Storage | null, peer: Identity): Promise<DurableState> {
-    if (storage === null) return new DurableState(storage, peer, nothing);
+    if (storage === null) return new DurableState(storage, peer, emptyContent);
     try {
       return new DurableState(storage, peer, await read(storage, ownerOf(peer)));
     } catch (error) {
@@ -214,14 +214,14 @@ function ownerOf({ id, mesh }: Identity): string {
   return `peer ${id} of mesh ${mesh.name}`;
 }
 
-const nothing: Content = { incarnation: incarnation(0), mark: stamp(0) };
+const emptyContent: Content = { incarnation: incarnation(0), mark: stamp(0) };
 
 async function read(storage: Storage, owner: string): Promise<Content> {
   const bytes = await storage.load().catch((error: unknown) => {
     const why = messageOf(error);
     throw new ConfigError(`Cannot create peer: ${why}`, { field: 'stateFile', cause: error });
   });
-  if (bytes === undefined) return nothing;
+  if (bytes === undefined) return emptyContent;
   if (bytes.length === 0) {
     return refuseContent(
       'an empty file. If you mounted the file into a container, mount its directory instead',

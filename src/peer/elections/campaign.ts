@@ -10,7 +10,7 @@
 
 import type { LeaderWork } from '../api/election.ts';
 import { NoQuorumError, OverloadedError } from '../api/errors.ts';
-import { delayMs, type Waits } from '../connections/backoff.ts';
+import { type BackoffRange, delayMs } from '../connections/backoff.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { captureCallSite } from '../locks/call-site.ts';
 import type { Calls } from '../locks/calls.ts';
@@ -18,12 +18,12 @@ import type { HeldLock } from '../locks/held-lock.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { isWithin, runHoldingNothing } from '../runtime/reentrancy.ts';
 import { wait } from '../runtime/wait.ts';
-import type { Namesakes } from './namesakes.ts';
+import type { DuplicateCampaigns } from './namesakes.ts';
 import { type CampaignKind, Term } from './term.ts';
 
 export interface CampaignContext extends PeerContext {
   readonly calls: Calls;
-  readonly namesakes: Namesakes;
+  readonly duplicates: DuplicateCampaigns;
   /**
    * This peer's terms whose work has not settled, by name. Work can outlast its lock, so the lock
    * alone does not stop two campaigns for the same name from overlapping.
@@ -38,7 +38,7 @@ export type Outcome<T> =
   | { readonly state: 'over' | 'released' };
 
 /** Backoff after a failed claim. It is short, because the mesh may recover at any moment. */
-const waits: Waits = { firstMs: 50, maxMs: 1_000 };
+const waits: BackoffRange = { firstMs: 50, maxMs: 1_000 };
 
 export class Campaign {
   readonly #context: CampaignContext;
@@ -52,7 +52,7 @@ export class Campaign {
     this.#context = context;
     this.#kind = kind;
     this.#claim = { ...claim, isCampaign: true, signal: this.#stop.signal };
-    context.namesakes.add(claim.resources[0]?.name ?? '', kind, this.#stop.signal);
+    context.duplicates.add(claim.resources[0]?.name ?? '', kind, this.#stop.signal);
   }
 
   /** Whether this campaign currently holds the lock. Each read checks the clock. */
@@ -94,20 +94,20 @@ export class Campaign {
   }
 
   /** Waits for a backoff that grows with `attempts`. Rejects as soon as the campaign stops. */
-  pause(grown: Waits, attempts: number): Promise<void> {
+  pause(backoff: BackoffRange, attempts: number): Promise<void> {
     const { signal } = this.#stop;
     const { runtime } = this.#context;
     signal.throwIfAborted();
-    return wait({ runtime, signal, ms: delayMs(grown, { attempts, random: runtime.random() }) });
+    return wait({ runtime, signal, ms: delayMs(backoff, { attempts, random: runtime.random() }) });
   }
 
   async #obtain(): Promise<HeldLock> {
     for (let attempts = 1; ; attempts++) {
-      for (let term = this.#overdue; term; term = this.#overdue)
+      for (let term = this.#overdueTerm; term; term = this.#overdueTerm)
         await term.settled.wait(this.#stop.signal);
       try {
         const lock = await this.#context.calls.obtain(this.#claim);
-        if (this.#overdue === undefined) return lock;
+        if (this.#overdueTerm === undefined) return lock;
         // An earlier term's work is still running and may never settle, so let another peer lead.
         await lock.release();
       } catch (error) {
@@ -121,7 +121,7 @@ export class Campaign {
    * A term for this name whose work is still running although its lock is lost. Terms whose work
    * encloses the caller are skipped, because that work may be awaiting the caller.
    */
-  get #overdue(): Term | undefined {
+  get #overdueTerm(): Term | undefined {
     const terms = this.#context.working.get(this.#claim.resources[0]?.name ?? '') ?? [];
     return [...terms].find(({ lock: { grant, held } }) => {
       return !held && grant.state !== 'released' && !isWithin(grant);
@@ -137,11 +137,11 @@ export class Campaign {
     try {
       if (signal.aborted) return { state: 'over' };
       const value = await calls.scope.work(lock, () => work(signal, lock));
-      return signal.aborted ? overBy(lock) : { state: 'returned', value };
+      return signal.aborted ? abortedOutcome(lock) : { state: 'returned', value };
     } catch (error) {
       if (!signal.aborted) return { state: 'threw', error };
       if (error !== signal.reason) calls.scope.onLateFailure(lock, error);
-      return overBy(lock);
+      return abortedOutcome(lock);
     } finally {
       term.onSettled();
       terms.delete(term);
@@ -158,6 +158,6 @@ export class Campaign {
  * Returns the outcome of an aborted term: `released` if the work released the lock, whether before
  * or after its signal aborted.
  */
-function overBy({ grant }: HeldLock): Outcome<never> {
+function abortedOutcome({ grant }: HeldLock): Outcome<never> {
   return { state: grant.state === 'released' ? 'released' : 'over' };
 }

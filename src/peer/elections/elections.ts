@@ -15,7 +15,7 @@ import { acquireRequestOf } from '../locks/lock-request.ts';
 import { byteOrderMark, lockName, nameOf, optionsOf, refuse } from '../options/checks.ts';
 import type { CampaignContext } from './campaign.ts';
 import { MeshElection } from './mesh-election.ts';
-import { Namesakes } from './namesakes.ts';
+import { DuplicateCampaigns } from './namesakes.ts';
 import { StandingSingleton } from './standing-singleton.ts';
 
 /** One election, with all objects that `peer.elect` has returned for it. */
@@ -37,7 +37,7 @@ export class Elections {
     this.#context = {
       ...context,
       calls,
-      namesakes: new Namesakes(context.warner),
+      duplicates: new DuplicateCampaigns(context.warner),
       working: new Map(),
     };
   }

@@ -56,7 +56,7 @@ export class MeshElection extends CheckedEmitter implements Election {
 
   run<T>(work: LeaderWork<T>, options?: CampaignOptions): Promise<Awaited<T>> {
     const isExpected = (error: unknown): boolean => {
-      return isByProgram(error) && isByProgram(this.#closedBy);
+      return isDeliberateClose(error) && isDeliberateClose(this.#closedBy);
     };
     return unawaited(() => this.#start(work, options), isExpected);
   }
@@ -154,6 +154,6 @@ export class MeshElection extends CheckedEmitter implements Election {
 }
 
 /** Returns whether the application, rather than a failure, closed the election or its peer. */
-function isByProgram(reason: unknown): boolean {
+function isDeliberateClose(reason: unknown): boolean {
   return isDomException(reason) || isClosedByProgram(reason);
 }

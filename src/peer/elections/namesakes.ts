@@ -10,7 +10,7 @@ import type { CampaignKind } from './term.ts';
 /** Maximum number of names to warn about. With more names, the duplicates are intentional. */
 const warningsMax = 100;
 
-export class Namesakes {
+export class DuplicateCampaigns {
   readonly #warner: Warner;
   readonly #byName = new Map<string, { count: number }>();
   readonly #warned = new Set<string>();

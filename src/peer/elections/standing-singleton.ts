@@ -6,7 +6,7 @@
 import type { LeaderWork } from '../api/election.ts';
 import type { RunningSingleton } from '../api/singleton.ts';
 import { describeNames } from '../api/words.ts';
-import type { Waits } from '../connections/backoff.ts';
+import type { BackoffRange } from '../connections/backoff.ts';
 import { singletonWarning } from '../events/warnings.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
@@ -14,7 +14,7 @@ import { runHoldingNothing } from '../runtime/reentrancy.ts';
 import { Campaign, type CampaignContext } from './campaign.ts';
 
 /** Backoff between runs. Another instance may take over in the meantime. */
-const waits: Waits = { firstMs: 100, maxMs: 10_000 };
+const waits: BackoffRange = { firstMs: 100, maxMs: 10_000 };
 
 export class StandingSingleton implements RunningSingleton {
   readonly name: string;

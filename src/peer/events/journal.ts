@@ -43,7 +43,7 @@ export class Journal {
     this.#now = now;
     this.startedAt = now();
     emitter.add('lost', ({ name }, { reason }) => {
-      keep(this.losses, { at: now(), type: 'lost', name, reason });
+      pushBounded(this.losses, { at: now(), type: 'lost', name, reason });
     });
     emitter.add('warning', ({ type: warning, message }) => {
       const { warnings } = this;
@@ -56,21 +56,21 @@ export class Journal {
       warnings.splice(Math.max(0, repeated), 1);
     });
     emitter.add('voter', (voter, state) => {
-      keep(this.changes, { at: now(), type: 'voter', voter, state });
+      pushBounded(this.changes, { at: now(), type: 'voter', voter, state });
     });
     for (const type of ['ready', 'unready'] as const) {
-      emitter.add(type, () => keep(this.changes, { at: now(), type }));
+      emitter.add(type, () => pushBounded(this.changes, { at: now(), type }));
     }
   }
 
   noteRefusal(refusal: Refusal): void {
     const { code } = refusal.cause;
     this.refusalCounts.set(code, (this.refusalCounts.get(code) ?? 0) + 1 + refusal.suppressed);
-    keep(this.refusals, { ...refusal, at: this.#now() });
+    pushBounded(this.refusals, { ...refusal, at: this.#now() });
   }
 
   noteStall(ms: number): void {
-    keep(this.stalls, { at: this.#now(), ms: Math.round(ms) });
+    pushBounded(this.stalls, { at: this.#now(), ms: Math.round(ms) });
   }
 }
 
@@ -99,6 +99,6 @@ export class Pauses {
   }
 }
 
-function keep<Item>(list: Item[], item: Item): void {
+function pushBounded<Item>(list: Item[], item: Item): void {
   if (list.push(item) > itemsMax) list.shift();
 }

@@ -3,7 +3,7 @@
 import type { PeerWarning } from '../api/events.ts';
 import type { ListenServer, PeerOptions } from '../api/options.ts';
 import { isGeneratedKey } from '../options/generated-key.ts';
-import { isMeantAlone } from '../options/meant-alone.ts';
+import { isExplicitlyAlone } from '../options/meant-alone.ts';
 import { isLoopback, isPrivate, secretLengthMin } from '../options/resolve-access.ts';
 import { defaultId, type ResolvedOptions } from '../options/resolve-options.ts';
 
@@ -16,9 +16,9 @@ export function warnOfOptions(
   warn: (warning: PeerWarning) => void,
 ): void {
   const { listen, mesh, secrets, tls } = resolved;
-  if (lacksDiscover(given)) warn(aloneWarning('voters' in given ? 'voters' : 'discover'));
+  if (isAloneByAccident(given)) warn(aloneWarning('voters' in given ? 'voters' : 'discover'));
   if (usesSwarmDns(resolved)) warn(swarmWarning);
-  if (secrets.some(isUnparsed)) warn(secretFormatWarning);
+  if (secrets.some(needsSplitOrTrim)) warn(secretFormatWarning);
   if (mesh.voters.length > 1 && mesh.voters.includes(defaultId)) warn(defaultIdWarning);
   // A listener sends its proofs to unauthenticated clients, so a weak secret can be brute-forced.
   if (listen === null || !secrets.some(isWeak)) return;
@@ -30,9 +30,9 @@ export function warnOfOptions(
  * Returns whether the peer seems to run alone by accident, as with `discover: process.env.PEERS`
  * when that environment variable is not set.
  */
-function lacksDiscover(given: PeerOptions): boolean {
+function isAloneByAccident(given: PeerOptions): boolean {
   if (given.discover !== undefined || given.voters !== undefined) return false;
-  if (isMeantAlone(given)) return false;
+  if (isExplicitlyAlone(given)) return false;
   if ('discover' in given) return true;
   // If the peer listens, the secret may be intended only for the CLI.
   return ('voters' in given || !given.listen) && Boolean(given.secret ?? given.tls);
@@ -66,7 +66,7 @@ const swarmWarning: PeerWarning = {
 };
 
 /** Returns whether `optionsFromEnv` would split or trim this string. */
-function isUnparsed(secret: string): boolean {
+function needsSplitOrTrim(secret: string): boolean {
   if (secret !== secret.trim() || secret.includes('\n')) return true;
   // If any part is too short to be a secret, the commas are part of a single password.
   const parts = secret.split(',');

@@ -5,10 +5,10 @@
 
 import type { PeerWarning } from '../api/events.ts';
 import { printable } from '../api/printable.ts';
-import { cureOfRefusal } from '../api/rollout-text.ts';
+import { fixForRefusal } from '../api/rollout-text.ts';
 import { describeNames, messageOf } from '../api/words.ts';
 import type { Refusal } from '../connections/refusal-reports.ts';
-import { folderLine } from '../options/cluster-worker.ts';
+import { singleHostExample } from '../options/cluster-worker.ts';
 import { RateLimit } from '../runtime/rate-limit.ts';
 import type { OtherLonePeer } from '../runtime/runtime.ts';
 import type { Emitter } from './emitter.ts';
@@ -58,22 +58,19 @@ export function refusedWarning(refusal: Refusal): PeerWarning {
   const { byUs, cause, code, detail, peer, remote, suppressed } = refusal;
   const who = peer === null ? remote : `${peer} at ${remote}`;
   const act = byUs ? `Refused a connection from ${who}` : `This peer was refused by ${who}`;
-  const cure = cause.option && cureOfRefusal(cause.option);
-  const message = withSuppressed(
-    `${act}: ${detail} (${code})${cure ? `. ${cure}` : ''}`,
-    suppressed,
-  );
+  const fix = cause.option && fixForRefusal(cause.option);
+  const message = withSuppressed(`${act}: ${detail} (${code})${fix ? `. ${fix}` : ''}`, suppressed);
   const type = byUs && code === 'malformed' ? 'malformed' : 'refused';
   return { type, message, ...(peer !== null && { peer }) };
 }
 
 /** How far a clock is ahead, and how far ahead it is allowed to be. */
-export interface Lead {
+export interface ClockLead {
   readonly aheadMs: number;
   readonly allowedMs: number;
 }
 
-export function clockAheadWarning(peer: string, { aheadMs, allowedMs }: Lead): PeerWarning {
+export function clockAheadWarning(peer: string, { aheadMs, allowedMs }: ClockLead): PeerWarning {
   const message =
     `Closed the connection to ${peer} because its fencing token clock is ${aheadMs} ms ahead of ` +
     `this host's wall clock. The limit (maxClockAhead) is ${allowedMs} ms. Check ` +
@@ -96,9 +93,13 @@ export function noQuorumWarning({ why, voters, quorum, isFirst }: MissingVoters)
   const isVoter = others.length < voters.length;
   const isAlone = others.length > 0 && others.every(isNotStarted);
   // A voter already gets this fix from `givesWayWarning`.
-  const isOdd = !isVoter && others.some(({ fault }) => fault === 'mesh');
-  const advice = isOdd ? howToChange : isFirst && isVoter && isAlone ? startTogether : null;
-  const hint = advice === null ? '' : ` ${advice}`;
+  const hasDifferentOptions = !isVoter && others.some(({ fault }) => fault === 'mesh');
+  const fix = hasDifferentOptions
+    ? howToChange
+    : isFirst && isVoter && isAlone
+      ? startTogether
+      : null;
+  const hint = fix === null ? '' : ` ${fix}`;
   // With `replicas`, the remaining voters can form a quorum for some lock names.
   const isPartial = voters.filter(({ state }) => state === 'voting').length >= quorum;
   const effect = isPartial ? 'Some locks cannot be granted' : 'No locks can be granted';
@@ -225,7 +226,7 @@ export function lonePeersWarning(other: OtherLonePeer): PeerWarning {
   if (other === 'worker') {
     const message =
       'This peer is running in a node:cluster or PM2 worker without the "discover" or "voters" ' +
-      `option, so all workers can hold the same lock at the same time. Use ${folderLine} in each ` +
+      `option, so all workers can hold the same lock at the same time. Use ${singleHostExample} in each ` +
       "worker. If the workers are not meant to share locks, set id: 'local' and voters: { local: " +
       "'' }.";
     return { type: 'no-voters', message };
@@ -237,8 +238,8 @@ export function lonePeersWarning(other: OtherLonePeer): PeerWarning {
   const act =
     other === 'this-thread'
       ? 'Create one peer and share it across the process. If a bundler or a test runner loads ' +
-        `your module twice, use ${folderLine} so that both copies share their locks.`
-      : `Use ${folderLine} in each thread.`;
+        `your module twice, use ${singleHostExample} so that both copies share their locks.`
+      : `Use ${singleHostExample} in each thread.`;
   const message =
     `Both this peer and ${where} were created without the "discover" or "voters" option, so ` +
     `they can hold the same lock at the same time. ${act} If the two peers are not meant to ` +
@@ -267,7 +268,7 @@ function withSuppressed(message: string, suppressed: number): string {
   return `${message} (${more})`;
 }
 
-export function authorityWarning(): PeerWarning {
+export function caWarning(): PeerWarning {
   const message =
     'The tls.ca option contains data that cannot be parsed. Node ignores this data, so this peer ' +
     'may reject valid certificates from other peers. Check that each PEM certificate is ' +

@@ -35,7 +35,7 @@ export interface Greeting {
    */
   readonly isExposed?: boolean | undefined;
   /** With `discover` only: the origin of the sender's mesh, or 0 if it has none (rule 13.9). */
-  readonly founded?: number | undefined;
+  readonly bootstrapOrigin?: number | undefined;
 }
 
 /**
@@ -138,12 +138,12 @@ export function parseEnvelope(bytes: Uint8Array): Envelope | undefined {
 
 export function encodeGreeting(greeting: Greeting): Uint8Array {
   const { versions, id, incarnation, nonce, role = null, isExposed = null } = greeting;
-  const more = greeting.founded === undefined ? [] : [greeting.founded];
+  const more = greeting.bootstrapOrigin === undefined ? [] : [greeting.bootstrapOrigin];
   return encode([versions.min, versions.max, id, incarnation, nonce, role, isExposed, ...more]);
 }
 
 export function parseGreeting(body: Uint8Array): Greeting | undefined {
-  const [min, max, id, started, nonce, role, isExposed, founded] = parseArray(body);
+  const [min, max, id, started, nonce, role, isExposed, bootstrapOrigin] = parseArray(body);
   if (!isPositive(min) || !isPositive(max) || !isPeerId(id)) return undefined;
   if (!isPositive(started) || !types.isUint8Array(nonce)) return undefined;
   if (nonce.length !== nonceBytes) return undefined;
@@ -154,7 +154,7 @@ export function parseGreeting(body: Uint8Array): Greeting | undefined {
     nonce,
     role: isOneOf(roles, role) ? role : undefined,
     isExposed: typeof isExposed === 'boolean' ? isExposed : undefined,
-    ...(typeof founded === 'number' && { founded }),
+    ...(typeof bootstrapOrigin === 'number' && { bootstrapOrigin }),
   };
 }
 

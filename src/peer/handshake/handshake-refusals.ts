@@ -86,8 +86,9 @@ export function causeOf(
   ours: PeerMesh & { readonly secrets: readonly string[] },
 ): Cause {
   const { code, detail, options } = objection;
-  if (code === 'secret' && ours.secrets.length === 0) return lackOfSecret('here', peer);
-  if (objection.facts?.withoutSecret) return lackOfSecret(objection.facts.withoutSecret, peer);
+  if (code === 'secret' && ours.secrets.length === 0) return missingSecretCause('here', peer);
+  if (objection.facts?.withoutSecret)
+    return missingSecretCause(objection.facts.withoutSecret, peer);
   const theirs =
     options && peer ? findMeshDifference(ours, { id: peer, mesh: options.mesh }) : null;
   // Among received objections, only `mesh` has structured fields. Others are parsed from `detail`.
@@ -96,7 +97,7 @@ export function causeOf(
   return { ...facts, code: fault, detail };
 }
 
-export function lackOfSecret(withoutSecret: 'here' | 'there', peer: PeerId | null): Cause {
+export function missingSecretCause(withoutSecret: 'here' | 'there', peer: PeerId | null): Cause {
   const other = peer ?? 'the other side';
   const detail =
     withoutSecret === 'here'
@@ -154,7 +155,8 @@ export function refuseSecret(
   const detail = `${peer} failed authentication: the secret must be the same on both peers`;
   const refused = refuseUnauthenticated('secret', detail, peer);
   const { objection } = refused;
-  if (hasProof([], heard, proofs)) return { ...refused, objection: { ...objection, ...isOpen } };
+  if (hasProof([], heard, proofs))
+    return { ...refused, objection: { ...objection, ...theyHaveNoSecret } };
   if (secrets.length > 0) return refused;
   return { ...refused, send: encodeRefusal({ ...objection, detail: noSecret }) };
 }
@@ -162,7 +164,7 @@ export function refuseSecret(
 /** The detail that a side without a secret sends. Earlier versions ignore it. */
 const noSecret = 'none';
 
-const isOpen = { facts: { withoutSecret: 'there' } } as const;
+const theyHaveNoSecret = { facts: { withoutSecret: 'there' } } as const;
 
 export function refuseVersion(ours: Pick<Greeting, 'id' | 'versions'>, theirs: Greeting): Refused {
   const detail = `${describeVersion(ours)}, ${describeVersion(theirs)}: upgrade the older one`;
@@ -207,7 +209,7 @@ const detailByCode: Partial<Record<RefusalCode, string>> = {
 function trustedPartOf(received: Objection, authenticated: boolean): OwnObjection {
   if (authenticated && received.detail !== '') return received;
   const detail = detailByCode[received.code];
-  const facts = received.code === 'secret' && received.detail === noSecret && isOpen;
+  const facts = received.code === 'secret' && received.detail === noSecret && theyHaveNoSecret;
   if (detail !== undefined) return { code: received.code, detail, newest: null, ...facts };
   return { code: 'malformed', detail: 'The other side gave no reason. See its log', newest: null };
 }

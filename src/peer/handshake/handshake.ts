@@ -47,7 +47,7 @@ import {
   refuseUnauthenticated,
   refuseVersion,
 } from './handshake-refusals.ts';
-import { agreeOnSeal, type Greetings, type Seal } from './seal.ts';
+import { type Greetings, type LinkEncryption, negotiateEncryption } from './seal.ts';
 
 /** The peer at the other end. */
 export interface PeerIdentity {
@@ -64,16 +64,16 @@ export interface PeerIdentity {
   /** See `ProveBody.wantsToVote`. Set only if the peer dialed this one. */
   readonly wantsToVote?: boolean;
   /** Origin of the peer's mesh, as in `Greeting`. */
-  readonly founded?: number | undefined;
+  readonly bootstrapOrigin?: number | undefined;
   readonly role?: Role | undefined;
 }
 
 /** Options for an observer or a seeker, which sends only queries and never creates a link. */
-export interface AskerOptions extends Greeting {
+export interface QueryClientOptions extends Greeting {
   readonly secrets: readonly string[];
 }
 
-export interface HandshakeOptions extends AskerOptions {
+export interface HandshakeOptions extends QueryClientOptions {
   readonly mesh: MeshFingerprint;
   /** Hash of the first configuration, as in `ProveBody`. */
   readonly origin?: number;
@@ -103,7 +103,7 @@ export interface Linked {
   /** This side's mesh options at the start of the handshake. An observer or a seeker has none. */
   readonly mesh: MeshFingerprint | undefined;
   /** Encryption for all later messages, or `null` if the link does not encrypt them. */
-  readonly seal: Seal | null;
+  readonly encryption: LinkEncryption | null;
 }
 
 /** One side of a handshake. It accepts no more messages after `linked` or `refused`. */
@@ -113,33 +113,35 @@ export interface Handshake {
   receive(bytes: Uint8Array): HandshakeStep;
 }
 
-const notOurs = 'Unexpected message in the handshake. Check that the other side is a lockmesh peer';
+const unexpectedMessage =
+  'Unexpected message in the handshake. Check that the other side is a lockmesh peer';
 const nothing = new Uint8Array(0);
-const badSeal = 'The last handshake message was modified in transit. Check the network path';
+const tamperedMessage =
+  'The last handshake message was modified in transit. Check the network path';
 
 interface Proved {
   readonly state: 'proved';
   readonly peer: PeerIdentity;
-  readonly seal: Seal | null;
+  readonly encryption: LinkEncryption | null;
 }
 
 /** The dialing side of a handshake. */
-export class DiallerHandshake implements Handshake {
+export class DialerHandshake implements Handshake {
   /** The first message to send. */
   readonly greeting: Uint8Array;
   readonly peer: PeerId | null;
   /** The listener's greeting, possibly unauthenticated. */
   answer: Greeting | undefined;
-  readonly #options: AskerOptions;
+  readonly #options: QueryClientOptions;
   /** Options for creating a link, or `undefined` for an observer or a seeker. */
-  readonly #ofLink: HandshakeOptions | undefined;
+  readonly #linkOptions: HandshakeOptions | undefined;
   readonly #body: Uint8Array;
   #state: { readonly state: 'greeted' } | Proved = { state: 'greeted' };
 
   /** @param expected the listener's expected ID, or `null` if any peer may respond */
-  constructor(options: AskerOptions | HandshakeOptions, expected: PeerId | null) {
+  constructor(options: QueryClientOptions | HandshakeOptions, expected: PeerId | null) {
     this.#options = options;
-    this.#ofLink = 'mesh' in options ? options : undefined;
+    this.#linkOptions = 'mesh' in options ? options : undefined;
     this.peer = expected;
     this.#body = encodeGreeting(options);
     this.greeting = encodeEnvelope({ kind: 'greet', body: this.#body, proofs: [] });
@@ -149,16 +151,17 @@ export class DiallerHandshake implements Handshake {
     if (this.#state.state === 'proved') return this.#onVerdict(bytes, this.#state);
     const envelope = parseEnvelope(bytes);
     if (envelope?.kind === 'answer') return this.#onAnswer(envelope);
-    return this.#onUnexpected(envelope, notOurs);
+    return this.#onUnexpected(envelope, unexpectedMessage);
   }
 
-  #onVerdict(bytes: Uint8Array, { peer, seal }: Proved): HandshakeStep {
-    const opened = seal === null ? bytes : seal.open(bytes);
-    if (opened === undefined) return this.#onUnexpected(parseEnvelope(bytes), badSeal);
-    const envelope = parseEnvelope(opened);
-    const mesh = this.#ofLink?.mesh;
-    if (envelope?.kind === 'welcome') return { state: 'linked', send: null, peer, mesh, seal };
-    if (envelope?.kind !== 'refuse') return this.#refuse('malformed', notOurs);
+  #onVerdict(bytes: Uint8Array, { peer, encryption }: Proved): HandshakeStep {
+    const decrypted = encryption === null ? bytes : encryption.decrypt(bytes);
+    if (decrypted === undefined) return this.#onUnexpected(parseEnvelope(bytes), tamperedMessage);
+    const envelope = parseEnvelope(decrypted);
+    const mesh = this.#linkOptions?.mesh;
+    if (envelope?.kind === 'welcome')
+      return { state: 'linked', send: null, peer, mesh, encryption };
+    if (envelope?.kind !== 'refuse') return this.#refuse('malformed', unexpectedMessage);
     const refused = refusedBy(envelope, this.peer, true);
     if (mesh === undefined) return refused;
     return { ...refused, mismatch: findOptionsMismatch(mesh, peer, refused.objection) };
@@ -192,14 +195,18 @@ export class DiallerHandshake implements Handshake {
       return refuseSecret(theirs.id, secrets, { heard, proofs: envelope.proofs });
     }
     const peer = identityOf(theirs, version);
-    const seal = agreeOnSeal('dialler', provenSecrets(secrets, heard, envelope.proofs), greetings);
-    this.#state = { state: 'proved', peer, seal };
+    const encryption = negotiateEncryption(
+      'dialler',
+      provenSecrets(secrets, heard, envelope.proofs),
+      greetings,
+    );
+    this.#state = { state: 'proved', peer, encryption };
     return this.#prove(peer, greetings);
   }
 
   #prove(peer: PeerIdentity, greetings: Greetings): HandshakeStep {
-    const objection = this.#ofLink?.admit(peer) ?? null;
-    const body = this.#ofLink ? proveBodyOf(this.#ofLink, objection) : nothing;
+    const objection = this.#linkOptions?.admit(peer) ?? null;
+    const body = this.#linkOptions ? proveBodyOf(this.#linkOptions, objection) : nothing;
     const proofs = makeProofs(this.#options.secrets, transcript('dialler', [...greetings, body]));
     const send = encodeEnvelope({ kind: 'prove', body, proofs });
     if (objection === null) return { state: 'open', send };
@@ -242,7 +249,7 @@ export class ListenerHandshake implements Handshake {
     if (this.#state.state === 'answered' && envelope?.kind === 'prove') {
       return this.#onProve(envelope, this.#state.peer, this.#state.greetings);
     }
-    return refuseUnauthenticated('malformed', notOurs, this.peer);
+    return refuseUnauthenticated('malformed', unexpectedMessage, this.peer);
   }
 
   #onGreet(envelope: Envelope): HandshakeStep {
@@ -272,15 +279,19 @@ export class ListenerHandshake implements Handshake {
     if (!hasProof(secrets, heard, proofs)) {
       return refuseSecret(peer.id, secrets, { heard, proofs });
     }
-    const step = this.#judge(peer, body);
-    const seal = agreeOnSeal('listener', provenSecrets(secrets, heard, proofs), greetings);
-    if (seal === null || step.send === null) return step;
-    const send = seal.seal(step.send);
-    return step.state === 'linked' ? { ...step, send, seal } : { ...step, send };
+    const step = this.#admitOrRefuse(peer, body);
+    const encryption = negotiateEncryption(
+      'listener',
+      provenSecrets(secrets, heard, proofs),
+      greetings,
+    );
+    if (encryption === null || step.send === null) return step;
+    const send = encryption.encrypt(step.send);
+    return step.state === 'linked' ? { ...step, send, encryption } : { ...step, send };
   }
 
   /** Admits or refuses an authenticated peer. */
-  #judge(peer: PeerIdentity, body: Uint8Array): Linked | Refused {
+  #admitOrRefuse(peer: PeerIdentity, body: Uint8Array): Linked | Refused {
     const { addresses, admit, id, mesh, precedence } = this.#options;
     if (peer.role === 'observer' || peer.role === 'seeker') {
       return conclude(peer, mesh, admit(peer));
@@ -302,7 +313,7 @@ export class ListenerHandshake implements Handshake {
       hasOtherAddresses: hasOtherAddresses(mesh.voters, [addresses, marks], [id, peer.id]),
     };
     const difference = findMeshDifference({ id, mesh }, { id: peer.id, mesh: proveBody.mesh });
-    if (difference !== null && (peer.isOld || !this.#mayFollow(applicant, proveBody))) {
+    if (difference !== null && (peer.isOld || !this.#belongsToMesh(applicant, proveBody))) {
       const mismatch = findOptionsMismatch(mesh, peer, { ...difference, options: proveBody });
       const options = { mesh, precedence: precedence() };
       const refused =
@@ -318,7 +329,7 @@ export class ListenerHandshake implements Handshake {
   }
 
   /** Returns whether a peer with different options belongs to this mesh (rules 12.2 and 16.13). */
-  #mayFollow(peer: PeerIdentity, theirs: ProveBody): boolean {
+  #belongsToMesh(peer: PeerIdentity, theirs: ProveBody): boolean {
     const { fixedIds, mesh } = this.#options;
     if (!fixedIds || peer.wantsToVote === undefined) return isSameMesh(this.#options, theirs);
     if (theirs.mesh.name !== mesh.name) return false;
@@ -327,8 +338,19 @@ export class ListenerHandshake implements Handshake {
   }
 }
 
-function identityOf({ id, incarnation, role, founded }: Greeting, version: number): PeerIdentity {
-  return { id, incarnation, version, isOld: version < 3, hasOtherAddresses: false, role, founded };
+function identityOf(
+  { id, incarnation, role, bootstrapOrigin }: Greeting,
+  version: number,
+): PeerIdentity {
+  return {
+    id,
+    incarnation,
+    version,
+    isOld: version < 3,
+    hasOtherAddresses: false,
+    role,
+    bootstrapOrigin,
+  };
 }
 
 /** Returns whether two peers share their first or their current configuration (rule 12.2). */
@@ -346,5 +368,5 @@ function conclude(
 ): Linked | Refused {
   if (objection !== null) return refusePeer(objection, peer.id);
   const send = encodeEnvelope({ kind: 'welcome', body: nothing, proofs: [] });
-  return { state: 'linked', send, peer, mesh, seal: null };
+  return { state: 'linked', send, peer, mesh, encryption: null };
 }

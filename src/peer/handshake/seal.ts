@@ -28,18 +28,22 @@ export type Greetings = readonly [Uint8Array, Uint8Array];
  * @param secrets the secrets that the other side has proved it knows
  * @returns `null` if the connection stays unencrypted
  */
-export function agreeOnSeal(
+export function negotiateEncryption(
   side: Side,
   secrets: readonly string[],
   greetings: Greetings,
-): Seal | null {
+): LinkEncryption | null {
   const exposures = greetings.map((body) => parseGreeting(body)?.isExposed);
   if (secrets.length === 0 || exposures.includes(undefined)) return null;
   if (!exposures.includes(true)) return null;
-  return new Seal(side, JSON.stringify(secrets.toSorted()), transcript('seal', greetings));
+  return new LinkEncryption(
+    side,
+    JSON.stringify(secrets.toSorted()),
+    transcript('seal', greetings),
+  );
 }
 
-export class Seal {
+export class LinkEncryption {
   readonly #outgoing: Direction;
   readonly #incoming: Direction;
 
@@ -49,22 +53,22 @@ export class Seal {
     this.#incoming = new Direction(side === 'dialler' ? 'listener' : 'dialler', secret, salt);
   }
 
-  seal(bytes: Uint8Array): Uint8Array {
+  encrypt(bytes: Uint8Array): Uint8Array {
     const { key, iv } = this.#outgoing.next();
     const cipher = createCipheriv(algorithm, key, iv, cipherOptions);
     return Buffer.concat([cipher.update(bytes), cipher.final(), cipher.getAuthTag()]);
   }
 
   /** Decrypts the next message. If this returns `undefined`, the caller must close the link. */
-  open(bytes: Uint8Array): Uint8Array | undefined {
+  decrypt(bytes: Uint8Array): Uint8Array | undefined {
     const { key, iv } = this.#incoming.next();
     if (bytes.length < tagBytes) return undefined;
     const decipher = createDecipheriv(algorithm, key, iv, cipherOptions);
     decipher.setAuthTag(bytes.subarray(-tagBytes));
-    const opened = decipher.update(bytes.subarray(0, -tagBytes));
+    const plaintext = decipher.update(bytes.subarray(0, -tagBytes));
     try {
       decipher.final();
-      return opened;
+      return plaintext;
     } catch {
       return undefined;
     }
@@ -88,13 +92,13 @@ class Direction {
 
   /** Returns the key and nonce for the next message. They are valid until the next call. */
   next(): { readonly key: Uint8Array; readonly iv: Uint8Array } {
-    const place = this.#count % messagesPerKey;
-    if (place === 0) {
+    const sequence = this.#count % messagesPerKey;
+    if (sequence === 0) {
       const info = `lockmesh seal ${this.#sender} ${this.#count / messagesPerKey}`;
       this.#key = new Uint8Array(hkdfSync('sha256', this.#secret, this.#salt, info, keyBytes));
     }
     this.#count += 1;
-    this.#iv.writeUInt32BE(place, ivBytes - 4);
+    this.#iv.writeUInt32BE(sequence, ivBytes - 4);
     return { key: this.#key, iv: this.#iv };
   }
 }

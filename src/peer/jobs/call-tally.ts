@@ -9,7 +9,7 @@
 
 import type { Pauses } from '../events/journal.ts';
 import { mayHave } from './due-times.ts';
-import { isRound, nowMsMax } from './fire.ts';
+import { clockReadingToleranceMs, isRound } from './fire.ts';
 import { dayMs, type JobRecord, numberAt, type RecentRun } from './job-record.ts';
 
 export interface TalliedCall {
@@ -57,18 +57,19 @@ export class CallTally {
       // The run counts as recent for a waiting call, so this call may swap runs with that one.
       const isOpen = isUnmatched && (this.waitingCalls > 0 || isRecent(run, call));
       if (due === null) return isOpen;
-      if (mayHave(record, run[1])) return isOpen && mayBeTwoReadings(run, due, call.wall);
+      if (mayHave(record, run[1])) return isOpen && mayBeLocalClockReadings(run, due, call.wall);
       // An untimed run is this occurrence if its scheduler called shortly after the due time.
       const lateMs = timeOf(run, call) - due;
       return (
-        lateMs >= -nowMsMax && lateMs < (isOpen ? lateMsMax + pausedSince(run, call) : secondMs)
+        lateMs >= -clockReadingToleranceMs &&
+        lateMs < (isOpen ? lateMsMax + pausedSince(run, call) : secondMs)
       );
     });
     if (at < 0) return false;
     // The record may have dropped unmatched runs that are still recent, so advance by only one.
     const next = at === 0 && !isFirstCall ? this.#matched + 1 : Infinity;
     this.matchUpTo(record, Math.min(next, numberAt(record, at)));
-    if (isFirstCall) this.matchUpTo(record, lastPastIn(record, call));
+    if (isFirstCall) this.matchUpTo(record, lastPastRunIn(record, call));
     this.#dropSteadyLag(record, call);
     return true;
   }
@@ -96,7 +97,7 @@ export class CallTally {
     }
     const steadyMs = call.at - this.#lagSince - call.pauses.since(this.#lagSince);
     if (this.#lag === 0 || steadyMs < call.rememberMs) return;
-    this.matchUpTo(record, Math.min(this.#matched + this.#lag, lastPastIn(record, call)));
+    this.matchUpTo(record, Math.min(this.#matched + this.#lag, lastPastRunIn(record, call)));
     this.#lag = 0;
   }
 }
@@ -118,9 +119,10 @@ function timeOf([ageMs, time]: RecentRun, { recordAgeMs }: TalliedCall): number 
 }
 
 /** Returns whether the two times may be local clock readings for one occurrence (rule 15.5). */
-function mayBeTwoReadings([, time, isNow]: RecentRun, due: number, wall: number): boolean {
-  if (isNow === 1) return Math.abs(due - wall) <= nowMsMax || Math.abs(due - time) < secondMs;
-  return Math.abs(due - time) <= nowMsMax && !isRound(time) && !isRound(due);
+function mayBeLocalClockReadings([, time, isNow]: RecentRun, due: number, wall: number): boolean {
+  if (isNow === 1)
+    return Math.abs(due - wall) <= clockReadingToleranceMs || Math.abs(due - time) < secondMs;
+  return Math.abs(due - time) <= clockReadingToleranceMs && !isRound(time) && !isRound(due);
 }
 
 /**
@@ -136,9 +138,9 @@ function pausedSince([ageMs]: RecentRun, call: TalliedCall): number {
  * Returns the number of the latest run that this peer's scheduler will not call for again. It may
  * still call for later runs, if the winner's clock is ahead or if it is catching up after a pause.
  */
-function lastPastIn(record: JobRecord, call: TalliedCall): number {
+function lastPastRunIn(record: JobRecord, call: TalliedCall): number {
   const isPast = (run: RecentRun): boolean =>
-    run[1] <= (call.due ?? call.wall) + nowMsMax - pausedSince(run, call);
+    run[1] <= (call.due ?? call.wall) + clockReadingToleranceMs - pausedSince(run, call);
   const at = record.runs.findLastIndex(isPast);
   return at < 0 ? 0 : numberAt(record, at);
 }

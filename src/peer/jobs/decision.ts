@@ -19,7 +19,7 @@ import type { JobCall, Verdict } from './job-call.ts';
 import { noRoomError, ownClockWarning, type Skip, skippedWarning } from './job-warnings.ts';
 import { claimOn, type JobContext, withLock } from './record-access.ts';
 import { recordName } from './record-names.ts';
-import { type Run, type RunLocks, startRun, type Taken } from './run.ts';
+import { type AcquiredLocks, type Run, type RunLocks, startRun } from './run.ts';
 
 /** The started run, `null` to skip the occurrence, or the name of a lock to wait for first. */
 export type Decided = Run | null | string;
@@ -50,15 +50,15 @@ export class Decision {
   async attempt(hasWaited: boolean): Promise<Decided> {
     const claim = claimOn(this.#call.recordName, this.#call.job.name);
     const tried = this.#context.calls.obtain({ ...claim, patience: 'try', hasWaited }, true);
-    const free = await tried.catch((error: unknown) => {
-      if (!mayPass(error)) throw error;
+    const uncontendedLock = await tried.catch((error: unknown) => {
+      if (!isTransient(error)) throw error;
     });
     // The holder has probably won. A shared lock lets all losers learn that concurrently.
-    if (!free && (await this.#findRun(await this.#waitFor(shared(claim))))) return null;
+    if (!uncontendedLock && (await this.#findRun(await this.#waitFor(shared(claim))))) return null;
     return await withLock(
-      (attempt) => (attempt === 1 && free) || this.#waitFor(claim),
+      (attempt) => (attempt === 1 && uncontendedLock) || this.#waitFor(claim),
       (lock) => this.#decide(lock),
-      mayPass,
+      isTransient,
     );
   }
 
@@ -101,9 +101,9 @@ export class Decision {
   async #findRun(lock: HeldLock): Promise<boolean> {
     try {
       const { record } = await this.#context.records.read(lock, this.#call.recordName);
-      return (await this.#judge(record, lock)) !== 'new';
+      return (await this.#evaluate(record, lock)) !== 'new';
     } catch (error) {
-      if (mayPass(error)) return false;
+      if (isTransient(error)) return false;
       throw error;
     } finally {
       void lock.release();
@@ -114,16 +114,16 @@ export class Decision {
   async #decide(lock: HeldLock): Promise<Decided> {
     const { recordName, start } = this.#call;
     const read = await this.#context.records.read(lock, recordName);
-    if ((await this.#judge(read.record, lock)) !== 'new') return null;
+    if ((await this.#evaluate(read.record, lock)) !== 'new') return null;
     if ((read.hasOldPeer || start.hasOldPeer) && this.#isLate) return this.#skip('late');
-    return await (read.hasOldPeer ? this.#winBesideOldPeer(lock, read) : this.#win(lock, read));
+    return await (read.hasOldPeer ? this.#winWithVersion2Peer(lock, read) : this.#win(lock, read));
   }
 
   /** Evaluates the record, and warns or throws if the application needs to know the verdict. */
-  async #judge(record: StoredRecord | null, lock: HeldLock): Promise<Verdict> {
-    const { fire, job, tally } = this.#call;
-    const verdict = await this.#call.judge(record, lock);
-    if (verdict === 'no-room') throw noRoomError(job.name, fire);
+  async #evaluate(record: StoredRecord | null, lock: HeldLock): Promise<Verdict> {
+    const { occurrence, job, tally } = this.#call;
+    const verdict = await this.#call.evaluate(record, lock);
+    if (verdict === 'no-room') throw noRoomError(job.name, occurrence);
     if (verdict === 'too-old') this.#skip(verdict);
     if (verdict === 'matched' && !tally.hasWarned) {
       tally.hasWarned = true;
@@ -137,15 +137,15 @@ export class Decision {
    * occurrence that is recorded but cannot start is lost.
    */
   async #win(lock: HeldLock, read: Recorded): Promise<Decided> {
-    const { fire, job, lockName } = this.#call;
+    const { occurrence, job, lockName } = this.#call;
     // Untimed runs share a lock, so they overlap only within one peer, whose scheduler can prevent
     // that (rule 15.10). A job with `overlap: false` already has a job-wide lock.
-    const isUntimed = fire.kind === 'untimed';
+    const isUntimed = occurrence.kind === 'untimed';
     const name = isUntimed ? recordName('run', job.name) : lockName;
     const taken = await this.#locks.take(this.#call, isUntimed && !job.overlap ? null : name);
     // A different run holds the lock, so record nothing. With a string ID, that run is this same
     // occurrence, whose work has outlasted its record.
-    if (taken === null) return fire.kind === 'text' ? null : name;
+    if (taken === null) return occurrence.kind === 'text' ? null : name;
     return await this.#recordAndStart(lock, read, taken);
   }
 
@@ -153,10 +153,10 @@ export class Decision {
    * Starts a new occurrence in a mesh with a version 2 peer. Such a peer stores no records, and
    * detects an occurrence only while the occurrence's lock is held (rule 15.8).
    */
-  async #winBesideOldPeer(lock: HeldLock, read: Recorded): Promise<Run | null> {
-    const { fire, lockName } = this.#call;
+  async #winWithVersion2Peer(lock: HeldLock, read: Recorded): Promise<Run | null> {
+    const { occurrence, lockName } = this.#call;
     const taken = await this.#locks.take(this.#call, lockName);
-    if (taken === null && fire.kind === 'untimed') return null;
+    if (taken === null && occurrence.kind === 'untimed') return null;
     // Record the occurrence even if the version 2 peer ran it, because its lock is temporary.
     return await this.#recordAndStart(lock, read, taken);
   }
@@ -166,7 +166,11 @@ export class Decision {
    * `await` may follow the last lock check, because other code could then close the peer before the
    * work starts (rule 15.1).
    */
-  async #recordAndStart(lock: HeldLock, read: Recorded, taken: Taken | null): Promise<Run | null> {
+  async #recordAndStart(
+    lock: HeldLock,
+    read: Recorded,
+    taken: AcquiredLocks | null,
+  ): Promise<Run | null> {
     // If the voters store no records, the occurrence's lock alone decides (rule 15.8).
     if (read.outcome === 'old-voters') return taken && this.#start(lock, read, taken);
     const { records } = this.#context;
@@ -183,9 +187,9 @@ export class Decision {
     } catch (error) {
       // A closing peer starts no work, so undo the write. A different instance can then run the
       // occurrence (rule 15.1).
-      const takesBack = error instanceof PeerClosedError && !call.hasOwnRun(read.record);
+      const mustUndo = error instanceof PeerClosedError && !call.hasOwnRun(read.record);
       taken?.end();
-      if (takesBack) await this.#takeBack(lock, read);
+      if (mustUndo) await this.#undoWrite(lock, read);
       lock.grant.endWork();
       throw error;
     }
@@ -197,20 +201,28 @@ export class Decision {
    * Restores the previous record. It waits for a quorum, because the next holder's read could
    * otherwise overtake this write (rule 15.1).
    */
-  async #takeBack(lock: HeldLock, { record }: Recorded): Promise<void> {
+  async #undoWrite(lock: HeldLock, { record }: Recorded): Promise<void> {
     const call = this.#call;
     try {
-      await this.#context.records.writeThroughClose(lock, call.recordName, call.unchanged(record));
+      await this.#context.records.writeThroughClose(
+        lock,
+        call.recordName,
+        call.contentForUndo(record),
+      );
     } catch {
       // The closing peer has stopped waiting. The call rejects with `PeerClosedError` anyway.
     }
   }
 
-  #start(ofRecord: HeldLock, read: Recorded, { end, main, ofFire }: Taken): Run | null {
+  #start(
+    recordLock: HeldLock,
+    read: Recorded,
+    { end, main, occurrenceLock }: AcquiredLocks,
+  ): Run | null {
     const call = this.#call;
-    if (read.hasOldPeer) ofFire?.rememberFor(call.job.rememberMs);
+    if (read.hasOldPeer) occurrenceLock?.rememberFor(call.job.rememberMs);
     // Release first, because the losers are waiting and the work may block the event loop.
-    void ofRecord.release();
+    void recordLock.release();
     if (main !== null)
       return startRun(this.#context, call, { lock: main.lock, end, onRun: this.#onRun });
     // The occurrence stays recorded, so that no other instance runs it a moment later (rule 15.6).
@@ -223,10 +235,10 @@ export class Decision {
    * a different instance is skipped without a warning.
    */
   #skip(reason: Skip): null {
-    const { fire, job } = this.#call;
+    const { occurrence, job } = this.#call;
     const { runtime, warner } = this.#context;
-    warner.warnSeldom(skippedWarning(job.name, fire, reason), `${reason} ${job.name}`);
-    runtime.meter?.onFire(job.name, reason === 'late' ? 'too-old' : reason);
+    warner.warnSeldom(skippedWarning(job.name, occurrence, reason), `${reason} ${job.name}`);
+    runtime.meter?.onOccurrence(job.name, reason === 'late' ? 'too-old' : reason);
     return null;
   }
 
@@ -261,6 +273,6 @@ function shared(claim: ClaimRequest): ClaimRequest {
 }
 
 /** Returns whether the error may be temporary, so that the next claim could succeed. */
-function mayPass(error: unknown): boolean {
+function isTransient(error: unknown): boolean {
   return error instanceof LockLostError || error instanceof NoQuorumError;
 }

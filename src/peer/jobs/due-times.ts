@@ -33,16 +33,16 @@ export interface Pages {
   readonly wall: number;
   readonly keepMs: number;
   /** Reads a page, or writes `content` to it. @returns the page's value, or `''` if it expired */
-  ask(page: number, content?: RecordContent): Promise<string>;
+  access(page: number, content?: RecordContent): Promise<string>;
 }
 
 export const noDueTimes: DueTimes = { series: [], ranges: [], horizon: 0 };
 
 /** Number of past series, and of future series, that stay in the record, as in 0.1.0. */
-const stayingMax = 32;
+const retainedSeriesMax = 32;
 
 /** Number of series at which paging starts. Full voters still accept such a record (rule 14.9). */
-const seriesMax = 2 * stayingMax;
+const seriesMax = 2 * retainedSeriesMax;
 
 export const pagesMax = 16;
 
@@ -64,7 +64,7 @@ export async function findInPages(
   for (const [, first, last, page] of times.ranges) {
     if (time < first || time > last) continue;
     if (typeof page === 'number') {
-      if (hasTime(unpacked(await pages.ask(page)), time)) return 'done';
+      if (hasTime(unpacked(await pages.access(page)), time)) return 'done';
     } else if (time <= horizonAt(last, pages.wall)) loss = page;
   }
   return loss ?? 'new';
@@ -102,8 +102,8 @@ export async function withRoom(
   if (times.series.length < seriesMax) return times;
   const { wall } = pages;
   const past = times.series.filter(([first]) => first <= wall);
-  const oldest = past.sort((one, other) => one[1] - other[1]).slice(0, -stayingMax);
-  const future = times.series.filter(([first]) => first > wall).slice(0, -stayingMax);
+  const oldest = past.sort((one, other) => one[1] - other[1]).slice(0, -retainedSeriesMax);
+  const future = times.series.filter(([first]) => first > wall).slice(0, -retainedSeriesMax);
   if (oldest.length + future.length === 0) return times;
   const [leftMs, page] = await store([...oldest, ...future], times.ranges, pages);
   // Losing a future range would stop the job. Keep the future series, and reject new future times.
@@ -131,11 +131,11 @@ export function withRange(ranges: readonly Range[], range: Range): readonly Rang
 async function store(
   moved: readonly Series[],
   ranges: readonly Range[],
-  { ask, keepMs }: Pages,
+  { access, keepMs }: Pages,
 ): Promise<[leftMs: number, page: number | Loss]> {
   try {
     let [leftMs, , , page] = ranges.findLast(isPaged) ?? [0, 0, 0, 0];
-    let text = leftMs >= pageLife.leftMin * keepMs ? await ask(page) : '';
+    let text = leftMs >= pageLife.leftMin * keepMs ? await access(page) : '';
     if (text === '' || text.length >= pageBytesMax) {
       leftMs = Math.ceil(pageLife.whole * keepMs);
       page = 0;
@@ -143,10 +143,10 @@ async function store(
       while (ranges.some((each) => each[3] === page)) page += 1;
       if (page === pagesMax) return [leftMs, 'no-room'];
       // Read first, because each write must build on all earlier writes (rule 14.1).
-      await ask(page);
+      await access(page);
     }
     const value = text === '' ? packed(moved) : `${text},${packed(moved)}`;
-    await ask(page, { value, keepMs: leftMs, isHistory: false });
+    await access(page, { value, keepMs: leftMs, isHistory: false });
     return [leftMs, page];
   } catch (error) {
     // Full voters must not stop an existing job (rule 14.9).

@@ -4,14 +4,14 @@ import type { DateLike, Fire, UntimedFire } from '../api/singleton.ts';
 import { describeValue } from '../api/words.ts';
 import { isRecord } from '../options/checks.ts';
 
-export type JobFire =
+export type Occurrence =
   | { readonly kind: 'untimed' }
   | { readonly kind: 'text'; readonly value: string | number }
   /** `isNow`: whether the time may be a local clock reading, which differs between instances. */
   | { readonly kind: 'time'; readonly value: number; readonly isNow: boolean };
 
 /** Maximum difference between a caller's `new Date()` and the wall clock, allowing for GC. */
-export const nowMsMax = 25;
+export const clockReadingToleranceMs = 25;
 
 /** Limit beyond which a time is far in the future. It equals the default `maxClockAhead`. */
 export const aheadMsMax = 3_600_000;
@@ -23,7 +23,7 @@ const timeMin = 1e11;
 const timeMax = 8.64e15;
 
 /** @throws `TypeError` if `fire` is invalid */
-export function fireOf(fire: Fire | undefined, wall: number): JobFire {
+export function occurrenceOf(fire: Fire | undefined, wall: number): Occurrence {
   if (fire === undefined || isUntimed(fire)) return { kind: 'untimed' };
   const at: unknown = isRecord(fire) && 'date' in fire ? fire.date : fire;
   if (typeof at === 'string') return { kind: 'text', value: at };
@@ -40,7 +40,11 @@ export function fireOf(fire: Fire | undefined, wall: number): JobFire {
   }
   if (!Number.isInteger(value) || value < timeMin || value > timeMax)
     return { kind: 'text', value };
-  return { kind: 'time', value, isNow: !isRound(value) && Math.abs(wall - value) <= nowMsMax };
+  return {
+    kind: 'time',
+    value,
+    isNow: !isRound(value) && Math.abs(wall - value) <= clockReadingToleranceMs,
+  };
 }
 
 /** Returns whether the time looks computed, like a cron due time, rather than read from a clock. */

@@ -8,7 +8,7 @@ import type { RecordContent, StoredRecord } from '../../protocol/model/record.ts
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { CallTally } from './call-tally.ts';
 import { findInPages, hasTime, type Loss, type Pages, withRoom } from './due-times.ts';
-import type { JobFire } from './fire.ts';
+import type { Occurrence } from './fire.ts';
 import {
   contentOf,
   dayMs,
@@ -33,9 +33,9 @@ export interface Job {
   readonly maxHoldMs?: number;
 }
 
-export interface FireOfJob {
+export interface JobOccurrence {
   readonly job: Job;
-  readonly fire: JobFire;
+  readonly occurrence: Occurrence;
   /** Name of the occurrence's lock. Version 2 peers detect an occurrence only by this lock. */
   readonly lockName: string;
 }
@@ -43,13 +43,13 @@ export interface FireOfJob {
 /** `matched` means that the occurrence has run, but with a different time or none (rule 15.4). */
 export type Verdict = 'new' | 'done' | 'matched' | Loss;
 
-export function createCall(context: JobContext, of: FireOfJob, tally: CallTally): JobCall {
-  return new (of.fire.kind === 'text' ? TextCall : ScheduledCall)(context, of, tally);
+export function createCall(context: JobContext, of: JobOccurrence, tally: CallTally): JobCall {
+  return new (of.occurrence.kind === 'text' ? TextCall : ScheduledCall)(context, of, tally);
 }
 
-export abstract class JobCall implements FireOfJob {
+export abstract class JobCall implements JobOccurrence {
   readonly job: Job;
-  readonly fire: JobFire;
+  readonly occurrence: Occurrence;
   readonly lockName: string;
   readonly tally: CallTally;
   readonly recordName: string;
@@ -62,10 +62,10 @@ export abstract class JobCall implements FireOfJob {
   /** The lock tokens under which this call has tried to record its run. */
   readonly tokens: number[] = [];
 
-  constructor(context: JobContext, { job, fire, lockName }: FireOfJob, tally: CallTally) {
+  constructor(context: JobContext, { job, occurrence, lockName }: JobOccurrence, tally: CallTally) {
     this.context = context;
     this.job = job;
-    this.fire = fire;
+    this.occurrence = occurrence;
     this.lockName = lockName;
     this.tally = tally;
     this.recordName = this.nameOfRecord();
@@ -82,11 +82,11 @@ export abstract class JobCall implements FireOfJob {
    * run without starting the work, the verdict is `new`, because all other calls skip the
    * occurrence (rule 15.1).
    */
-  abstract judge(stored: StoredRecord | null, lock: HeldLock): Promise<Verdict>;
+  abstract evaluate(stored: StoredRecord | null, lock: HeldLock): Promise<Verdict>;
   /** @returns the record with this call's run added, to be written under `lock` */
   abstract addRun(stored: StoredRecord | null, lock: HeldLock): Promise<RecordContent>;
   /** Returns the record as it was read, for undoing the write of this call's run. */
-  abstract unchanged(stored: StoredRecord | null): RecordContent;
+  abstract contentForUndo(stored: StoredRecord | null): RecordContent;
   onWritten(): void {}
 }
 
@@ -94,7 +94,8 @@ export abstract class JobCall implements FireOfJob {
 class ScheduledCall extends JobCall {
   /** Time of the call. An untimed call uses the same wall clock as its scheduler (rule 15.4). */
   readonly #wall = Math.floor(
-    (this.fire.kind === 'untimed' && this.context.runtime.applicationWall?.()) || this.start.wall,
+    (this.occurrence.kind === 'untimed' && this.context.runtime.applicationWall?.()) ||
+      this.start.wall,
   );
   /** The record with this call's run added. */
   #written: JobRecord | null = null;
@@ -106,25 +107,25 @@ class ScheduledCall extends JobCall {
   }
 
   hasOwnRun(stored: StoredRecord | null): boolean {
-    return this.tokens.length > 0 && this.#ownIn(readJobRecord(stored)) >= 0;
+    return this.tokens.length > 0 && this.#indexOfOwnRun(readJobRecord(stored)) >= 0;
   }
 
   matchIn(stored: StoredRecord): boolean {
-    const { context, fire, start, tally } = this;
+    const { context, occurrence, start, tally } = this;
     const record = readJobRecord(stored);
-    if (fire.kind !== 'time')
+    if (occurrence.kind !== 'time')
       return this.#matchRecent(record, context.records.ageAt(start, stored));
-    const hasRun = hasTime(record.series, fire.value);
-    if (hasRun) tally.matchTime(record, fire.value);
+    const hasRun = hasTime(record.series, occurrence.value);
+    if (hasRun) tally.matchTime(record, occurrence.value);
     return hasRun;
   }
 
-  async judge(stored: StoredRecord | null, lock: HeldLock): Promise<Verdict> {
-    const { context, fire, start, tally } = this;
+  async evaluate(stored: StoredRecord | null, lock: HeldLock): Promise<Verdict> {
+    const { context, occurrence, start, tally } = this;
     if (stored === null || this.hasOwnRun(stored)) return 'new';
     if (this.matchIn(stored)) return 'done';
     const record = readJobRecord(stored);
-    if (fire.kind !== 'time') {
+    if (occurrence.kind !== 'time') {
       // No recorded run is recent. Mark them all as matched, in case this call waits and retries.
       tally.matchUpTo(record, record.count);
       this.#firstCount ??= record.count;
@@ -133,57 +134,58 @@ class ScheduledCall extends JobCall {
     }
     const ageMs = context.records.ageAt(start, stored);
     const times = olderBy(record, Math.max(0, ageMs));
-    const found = await findInPages(times, fire.value, this.#pages(lock));
+    const found = await findInPages(times, occurrence.value, this.#pages(lock));
     // A different instance may have passed a local clock reading or no time (rules 15.4 and 15.5).
     return found !== 'done' && this.#matchRecent(record, ageMs) ? 'matched' : found;
   }
 
   /** May first write a page, to make room for the due time. */
   async addRun(stored: StoredRecord | null, lock: HeldLock): Promise<RecordContent> {
-    const { fire, job } = this;
+    const { occurrence, job } = this;
     const before = olderBy(readJobRecord(stored), stored?.ageMs ?? 0);
-    const isOwn = this.#ownIn(before) >= 0;
-    const run = { fire, token: lock.token, wall: this.#wall };
-    const addsTime = fire.kind === 'time' && !isOwn;
-    const times = addsTime ? await withRoom(before, fire.value, this.#pages(lock)) : before;
-    if (times === null) throw noRoomError(job.name, fire);
+    const isOwn = this.#indexOfOwnRun(before) >= 0;
+    const run = { occurrence, token: lock.token, wall: this.#wall };
+    const addsTime = occurrence.kind === 'time' && !isOwn;
+    const times = addsTime ? await withRoom(before, occurrence.value, this.#pages(lock)) : before;
+    if (times === null) throw noRoomError(job.name, occurrence);
     this.#written = isOwn ? before : withRun({ ...before, ...times }, run);
     this.intervalMs = intervalOf(this.#written);
     return contentOf(this.#written, job.rememberMs);
   }
 
-  unchanged(stored: StoredRecord | null): RecordContent {
+  contentForUndo(stored: StoredRecord | null): RecordContent {
     return contentOf(olderBy(readJobRecord(stored), stored?.ageMs ?? 0), this.job.rememberMs);
   }
 
   /** Marks this call's own run as matched, or this peer's next call would be skipped for it. */
   override onWritten(): void {
     const record = this.#written;
-    if (record !== null) this.tally.matchUpTo(record, numberAt(record, this.#ownIn(record)));
+    if (record !== null)
+      this.tally.matchUpTo(record, numberAt(record, this.#indexOfOwnRun(record)));
   }
 
   #matchRecent(record: JobRecord, recordAgeMs: number): boolean {
-    const { context, fire, job, start, tally } = this;
+    const { context, occurrence, job, start, tally } = this;
     const wall = this.#wall;
     const rememberMs = job.rememberMs;
     const pauses = context.journal.pauses;
-    const due = fire.kind === 'time' && !fire.isNow ? fire.value : null;
+    const due = occurrence.kind === 'time' && !occurrence.isNow ? occurrence.value : null;
     return tally.matchRecent(record, { at: start.at, wall, due, rememberMs, recordAgeMs, pauses });
   }
 
   #pages(lock: HeldLock): Pages {
     const { records } = this.context;
-    const ask: Pages['ask'] = async (page, content) => {
+    const access: Pages['access'] = async (page, content) => {
       const name = recordName('times', `${page}:${this.job.name}`);
       const asked = content ? records.write(lock, name, content) : records.read(lock, name);
       const { outcome, record } = await asked;
       if (outcome !== 'ok') throw records.noQuorumError(lock, 'a voter has left the mesh');
       return record?.value ?? '';
     };
-    return { ask, wall: this.#wall, keepMs: Math.max(dayMs, this.job.rememberMs) };
+    return { access, wall: this.#wall, keepMs: Math.max(dayMs, this.job.rememberMs) };
   }
 
-  #ownIn({ runs }: JobRecord): number {
+  #indexOfOwnRun({ runs }: JobRecord): number {
     return runs.findIndex(([, , , token]) => this.tokens.includes(token));
   }
 }
@@ -209,7 +211,7 @@ class TextCall extends JobCall {
     return runs.some(([nameLength, , keepMs]) => (nameLength ?? length) === length && keepMs > 0);
   }
 
-  async judge(stored: StoredRecord | null): Promise<Verdict> {
+  async evaluate(stored: StoredRecord | null): Promise<Verdict> {
     return stored === null || this.hasOwnRun(stored) || !this.matchIn(stored) ? 'new' : 'done';
   }
 
@@ -219,7 +221,7 @@ class TextCall extends JobCall {
     return contentOfTextRuns([...others, [name.length, token, rememberMs]]);
   }
 
-  unchanged(stored: StoredRecord | null): RecordContent {
+  contentForUndo(stored: StoredRecord | null): RecordContent {
     return contentOfTextRuns(textRunsOf(stored));
   }
 }

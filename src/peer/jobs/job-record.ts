@@ -2,7 +2,7 @@
 
 import type { RecordContent, StoredRecord } from '../../protocol/model/record.ts';
 import { type DueTimes, noDueTimes, type Range, withRange, withTime } from './due-times.ts';
-import type { JobFire } from './fire.ts';
+import type { Occurrence } from './fire.ts';
 
 /**
  * One recorded run.
@@ -26,7 +26,7 @@ export interface JobRecord extends DueTimes {
 }
 
 export interface NewRun {
-  readonly fire: JobFire;
+  readonly occurrence: Occurrence;
   readonly token: number;
   readonly wall: number;
 }
@@ -71,12 +71,17 @@ export function olderBy(record: JobRecord, ms: number): JobRecord {
   return { ...record, runs, ranges: ranges.filter(([leftMs]) => leftMs >= 0) };
 }
 
-export function withRun(record: JobRecord, { fire, token, wall }: NewRun): JobRecord {
-  const isTimed = fire.kind === 'time';
-  const run: RecentRun = [0, isTimed ? fire.value : wall, !isTimed || fire.isNow ? 1 : 0, token];
+export function withRun(record: JobRecord, { occurrence, token, wall }: NewRun): JobRecord {
+  const isTimed = occurrence.kind === 'time';
+  const run: RecentRun = [
+    0,
+    isTimed ? occurrence.value : wall,
+    !isTimed || occurrence.isNow ? 1 : 0,
+    token,
+  ];
   return {
     ...record,
-    series: isTimed ? withTime(record.series, fire.value) : record.series,
+    series: isTimed ? withTime(record.series, occurrence.value) : record.series,
     origin: record.origin || token,
     count: record.count + 1,
     runs: [...record.runs.slice(1 - runsMax), run],

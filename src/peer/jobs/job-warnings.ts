@@ -5,7 +5,7 @@ import type { PeerWarning } from '../api/events.ts';
 import { describeList, describeNames, describeValue, messageOf, truncate } from '../api/words.ts';
 import { dateOf, isoOf } from '../runtime/iso-time.ts';
 import { pageBytesMax, pagesMax } from './due-times.ts';
-import type { JobFire } from './fire.ts';
+import type { Occurrence } from './fire.ts';
 
 export type Skip = 'overlap' | 'too-old' | 'late';
 
@@ -22,22 +22,22 @@ const skippedBecause: Readonly<Record<Skip, string>> = {
     'occurrence in the meantime. Upgrade all instances.',
 };
 
-export function skippedWarning(job: string, fire: JobFire, reason: Skip): PeerWarning {
-  const message = `Skipped ${describeFire(job, fire)}: ${skippedBecause[reason]}`;
-  return { type: 'job-skipped', message, ...fieldsOf(job, fire) };
+export function skippedWarning(job: string, occurrence: Occurrence, reason: Skip): PeerWarning {
+  const message = `Skipped ${describeOccurrence(job, occurrence)}: ${skippedBecause[reason]}`;
+  return { type: 'job-skipped', message, ...fieldsOf(job, occurrence) };
 }
 
-export function lateWarning(job: string, fire: JobFire, ms: number): PeerWarning {
+export function lateWarning(job: string, occurrence: Occurrence, ms: number): PeerWarning {
   const message =
     `Job ${describeNames([job])} started late, ${ms} ms after it was ` +
-    `triggered${noteFire(fire)}. If this keeps happening, the job will fall behind. Check the ` +
+    `triggered${occurrenceInParentheses(occurrence)}. If this keeps happening, the job will fall behind. Check the ` +
     'load on the instances and the network, or schedule the job less often.';
-  return { type: 'job-late', message, ...fieldsOf(job, fire) };
+  return { type: 'job-late', message, ...fieldsOf(job, occurrence) };
 }
 
-export function noRoomError(job: string, fire: JobFire): OverloadedError {
+export function noRoomError(job: string, occurrence: Occurrence): OverloadedError {
   const message =
-    `Cannot run ${describeFire(job, fire)}: the mesh ran out of space for job history, so it ` +
+    `Cannot run ${describeOccurrence(job, occurrence)}: the mesh ran out of space for job history, so it ` +
     'cannot prevent a duplicate run. If the voters have reached limits.recordsMax or ' +
     "limits.recordBytesMax, raise the limit that was reached. If this job's history is at its " +
     `maximum size (${(pagesMax * pageBytesMax) / 1_000} kB), split the job into several jobs. ` +
@@ -46,13 +46,13 @@ export function noRoomError(job: string, fire: JobFire): OverloadedError {
   return new OverloadedError(message, { names: [job], by: 'voters' });
 }
 
-export function futureWarning(job: string, fire: JobFire): PeerWarning {
+export function futureWarning(job: string, occurrence: Occurrence): PeerWarning {
   const message =
     `Job ${describeNames([job])} was called on this instance with a time that is more than an ` +
-    `hour in the future${noteFire(fire)}. When that time arrives, the scheduled run may be ` +
+    `hour in the future${occurrenceInParentheses(occurrence)}. When that time arrives, the scheduled run may be ` +
     'skipped as a duplicate. Pass the scheduled time of the occurrence, in milliseconds since ' +
     'the Unix epoch.';
-  return { type: 'job-time', message, ...fieldsOf(job, fire) };
+  return { type: 'job-time', message, ...fieldsOf(job, occurrence) };
 }
 
 export function ownClockWarning(job: string): PeerWarning {
@@ -109,20 +109,20 @@ export function forgottenWarning(voters: readonly string[]): PeerWarning {
   return { type: 'records', message };
 }
 
-function fieldsOf(job: string, fire: JobFire): Pick<PeerWarning, 'due' | 'job'> {
-  return fire.kind === 'time' ? { job, due: dateOf(fire.value) } : { job };
+function fieldsOf(job: string, occurrence: Occurrence): Pick<PeerWarning, 'due' | 'job'> {
+  return occurrence.kind === 'time' ? { job, due: dateOf(occurrence.value) } : { job };
 }
 
-function describeFire(job: string, fire: JobFire): string {
-  return `${nameFire(fire)} of job ${describeNames([job])}`;
+function describeOccurrence(job: string, occurrence: Occurrence): string {
+  return `${occurrenceLabel(occurrence)} of job ${describeNames([job])}`;
 }
 
 /** Returns the occurrence in parentheses, if it has a time or an ID. */
-function noteFire(fire: JobFire): string {
-  return fire.kind === 'untimed' ? '' : ` (${nameFire(fire)})`;
+function occurrenceInParentheses(occurrence: Occurrence): string {
+  return occurrence.kind === 'untimed' ? '' : ` (${occurrenceLabel(occurrence)})`;
 }
 
-function nameFire(fire: JobFire): string {
-  if (fire.kind === 'untimed') return 'an occurrence';
-  return `occurrence ${fire.kind === 'time' ? isoOf(fire.value) : describeValue(fire.value)}`;
+function occurrenceLabel(occurrence: Occurrence): string {
+  if (occurrence.kind === 'untimed') return 'an occurrence';
+  return `occurrence ${occurrence.kind === 'time' ? isoOf(occurrence.value) : describeValue(occurrence.value)}`;
 }

@@ -32,8 +32,8 @@ import {
 import { wait } from '../runtime/wait.ts';
 import { CallTally } from './call-tally.ts';
 import { type Decided, Decision } from './decision.ts';
-import { aheadMsMax, fireOf } from './fire.ts';
-import { createCall, type FireOfJob, type JobCall } from './job-call.ts';
+import { aheadMsMax, occurrenceOf } from './fire.ts';
+import { createCall, type JobCall, type JobOccurrence } from './job-call.ts';
 import { futureWarning } from './job-warnings.ts';
 import { type JobContext, keptMs } from './record-access.ts';
 import { type Run, RunLocks } from './run.ts';
@@ -43,15 +43,15 @@ const act = 'create a singleton';
 const checkEveryMsMin = 100;
 
 /** Bytes reserved in a lock name for `@` and the due time. */
-const fireBytesMax = 32;
+const occurrenceBytesMax = 32;
 
-const firedName: NameKind = Object.freeze({
+const jobNameKind: NameKind = Object.freeze({
   ...lockName,
   act,
-  bytesMax: nameBytesMax - fireBytesMax,
+  bytesMax: nameBytesMax - occurrenceBytesMax,
 });
 
-const withFire: NameKind = Object.freeze({
+const occurrenceNameKind: NameKind = Object.freeze({
   ...lockName,
   act: 'run',
   what: 'the combined job name and occurrence ID',
@@ -86,7 +86,7 @@ export class Jobs {
     const { overlap = true, remember = mesh.options.leaseMs } = raw;
     const rememberMs = keptMs(msOf(remember, 'remember', act));
     const job = {
-      name: nameOf(name, firedName),
+      name: nameOf(name, jobNameKind),
       rememberMs,
       overlap: flagOf(overlap, 'overlap', act),
       maxHoldMs: maxHoldOf(raw.maxHold, act),
@@ -97,10 +97,13 @@ export class Jobs {
     return (given) =>
       unawaited(async (): Promise<Awaited<T> | undefined> => {
         core.driver.checkPauses(checkEveryMs);
-        const fire = fireOf(given, runtime.wall());
-        const lockName = fire.kind === 'untimed' ? name : nameOf(`${name}@${fire.value}`, withFire);
+        const occurrence = occurrenceOf(given, runtime.wall());
+        const lockName =
+          occurrence.kind === 'untimed'
+            ? name
+            : nameOf(`${name}@${occurrence.value}`, occurrenceNameKind);
         let working: Promise<Awaited<T>> | undefined;
-        await this.begin({ job, fire, lockName }, (run) => {
+        await this.begin({ job, occurrence, lockName }, (run) => {
           working = this.#work(run, work, job.maxHoldMs);
         });
         return working;
@@ -113,16 +116,16 @@ export class Jobs {
    * @param onRun called synchronously when the call wins, before other code can close the peer
    * @returns `null` if the call must skip the occurrence
    */
-  begin(of: FireOfJob, onRun: (run: Run) => void = () => {}): Promise<Run | null> {
+  begin(of: JobOccurrence, onRun: (run: Run) => void = () => {}): Promise<Run | null> {
     return this.context.calls.drain.include(this.#decide(of, onRun));
   }
 
-  async #decide(of: FireOfJob, onRun: (run: Run) => void): Promise<Run | null> {
+  async #decide(of: JobOccurrence, onRun: (run: Run) => void): Promise<Run | null> {
     const { calls, runtime, warner } = this.context;
-    const { fire, job } = of;
-    if (fire.kind !== 'untimed' && typeof fire.value === 'number') {
-      if (fire.value > runtime.wall() + aheadMsMax)
-        warner.warnSeldom(futureWarning(job.name, fire), job.name);
+    const { occurrence, job } = of;
+    if (occurrence.kind !== 'untimed' && typeof occurrence.value === 'number') {
+      if (occurrence.value > runtime.wall() + aheadMsMax)
+        warner.warnSeldom(futureWarning(job.name, occurrence), job.name);
     }
     const call = createCall(this.context, of, this.#useTally(job.name));
     const decision = new Decision(this.context, call, { locks: this.#locks, onRun });
@@ -164,17 +167,19 @@ export class Jobs {
     try {
       return await this.context.calls.scope.run(run.lock, reported);
     } finally {
-      const isCut = maxHoldMs < Infinity && run.lock.grant.state instanceof LockLostError;
-      if (!hasStarted || isCut) run.end('failed');
+      const isLostWithMaxHold =
+        maxHoldMs < Infinity && run.lock.grant.state instanceof LockLostError;
+      if (!hasStarted || isLostWithMaxHold) run.end('failed');
     }
   }
 
   /** @returns what the call must wait for, because a tally needs its peer's calls in order */
-  #queue({ fire, recordName, start }: JobCall): Promise<unknown> | undefined {
+  #queue({ occurrence, recordName, start }: JobCall): Promise<unknown> | undefined {
     if (this.context.life.state !== 'open') return this.#latest.get(recordName);
     // String IDs often arrive as a steady stream, so they form no burst. Calls also must not wait
     // in a mesh with a version 2 peer, which may release its lock in the meantime.
-    const isBurst = this.#latest.size >= burst.size && fire.kind !== 'text' && !start.hasOldPeer;
+    const isBurst =
+      this.#latest.size >= burst.size && occurrence.kind !== 'text' && !start.hasOldPeer;
     return this.#latest.get(recordName) ?? (isBurst ? this.#joinBurst(recordName) : undefined);
   }
 
@@ -219,7 +224,7 @@ export class Jobs {
 }
 
 /** Returns whether `per` is `always`. @throws `TypeError` for an invalid `work` or `per` */
-export function isStanding(work: unknown, options: unknown): work is LeaderWork<unknown> {
+export function isPerAlways(work: unknown, options: unknown): work is LeaderWork<unknown> {
   requireWork(work, act);
   const per = isRecord(options) ? options.per : options;
   if (per !== 'fire' && per !== 'always') {

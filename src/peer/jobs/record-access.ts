@@ -40,17 +40,17 @@ export interface CallStart {
   readonly hasOldPeer: boolean;
 }
 
-interface OpenCall {
+interface PendingRequest {
   readonly call: ReadRecord | WriteRecord;
   readonly lock: HeldLock;
   /** Time of the request, on the monotonic clock. */
-  readonly askedAt: number;
+  readonly requestedAt: number;
   resolve(result: Recorded): void;
   reject(error: Error): void;
 }
 
 /** The events that cancel a read or write. `when` subscribes to the end of the lock. */
-interface Ends {
+interface Cancellation {
   readonly signal?: AbortSignal | undefined;
   readonly when?: typeof whenEnded;
 }
@@ -88,19 +88,19 @@ export function claimOn(name: string, shownAs: string): ClaimRequest {
 
 /**
  * Acquires a record's lock, uses it, and releases it. The lock may be lost midway, for example when
- * a voter restarts, so errors that `mayPass` accepts are retried a few times (rule 15.1).
+ * a voter restarts, so errors that `isTransient` accepts are retried a few times (rule 15.1).
  */
 export async function withLock<T>(
   take: (attempt: number) => HeldLock | Promise<HeldLock>,
   use: (lock: HeldLock) => Promise<T>,
-  mayPass: (error: unknown) => boolean,
+  isTransient: (error: unknown) => boolean,
 ): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     const lock = await take(attempt);
     try {
       return await use(lock);
     } catch (error) {
-      if (attempt === attemptsMax || !mayPass(error)) throw error;
+      if (attempt === attemptsMax || !isTransient(error)) throw error;
     } finally {
       void lock.release();
     }
@@ -110,7 +110,7 @@ export async function withLock<T>(
 export class RecordAccess {
   readonly #context: PeerContext;
   /** Pending requests, oldest first, so that one timer is enough for all their timeouts. */
-  readonly #waiting = new Table<ClaimId, OpenCall>();
+  readonly #waiting = new Table<ClaimId, PendingRequest>();
   readonly #alarm: Alarm;
 
   constructor(context: PeerContext) {
@@ -148,7 +148,7 @@ export class RecordAccess {
 
   /** @throws the same errors as `write`, or the abort reason of `signal` */
   read(lock: HeldLock, name: string, signal?: AbortSignal): Promise<Recorded> {
-    return this.#ask(lock, { type: 'read', claim: lock.grant.claim, name }, { signal });
+    return this.#request(lock, { type: 'read', claim: lock.grant.claim, name }, { signal });
   }
 
   /**
@@ -156,7 +156,7 @@ export class RecordAccess {
    * @throws the error that ended the lock, `NoQuorumError` or `OverloadedError`
    */
   write(lock: HeldLock, name: string, content: RecordContent): Promise<Recorded> {
-    return this.#ask(lock, writeOf(lock, name, content));
+    return this.#request(lock, writeOf(lock, name, content));
   }
 
   /**
@@ -164,7 +164,7 @@ export class RecordAccess {
    * have called `beginWork` on the lock, so that the core keeps the lock briefly.
    */
   writeThroughClose(lock: HeldLock, name: string, content: RecordContent): Promise<Recorded> {
-    return this.#ask(lock, writeOf(lock, name, content), { when: whenGone });
+    return this.#request(lock, writeOf(lock, name, content), { when: whenGone });
   }
 
   /** Writes a record without waiting for a response. */
@@ -177,7 +177,7 @@ export class RecordAccess {
     // `stale` means that a voter saw a greater token, from a later holder or a different mesh.
     if (result.outcome === 'stale') open?.reject(lostError(open.lock, 'lease'));
     else if (result.outcome === 'full') open?.reject(fullError(open.lock));
-    else if (open !== undefined) this.#answer(open, result);
+    else if (open !== undefined) this.#resolve(open, result);
   }
 
   /**
@@ -185,7 +185,7 @@ export class RecordAccess {
    * for its backup peers must be sent first (rule 14.7). TLS sends one frame immediately and the
    * rest at the end of the turn, so with TLS a write resolves only then.
    */
-  #answer(open: OpenCall, result: Recorded): void {
+  #resolve(open: PendingRequest, result: Recorded): void {
     const { core, options, runtime } = this.#context;
     if (options.tls === null || open.call.type === 'read') return open.resolve(result);
     const { driver } = core;
@@ -209,17 +209,17 @@ export class RecordAccess {
     return new NoQuorumError(`Cannot run ${describeNames(lock.names)}: ${why}`, details);
   }
 
-  #ask(
+  #request(
     lock: HeldLock,
     call: ReadRecord | WriteRecord,
-    { signal, when = whenEnded }: Ends = {},
+    { signal, when = whenEnded }: Cancellation = {},
   ): Promise<Recorded> {
     const { core, mesh, runtime } = this.#context;
     return wait({ signal }, (resolve, reject) => {
       const stopListening = when(lock, reject);
-      const askedAt = runtime.monotonic();
-      this.#waiting.set(call.claim, { call, lock, askedAt, resolve, reject });
-      if (this.#waiting.size === 1) this.#alarm.set(askedAt + leasesMax * mesh.options.leaseMs);
+      const requestedAt = runtime.monotonic();
+      this.#waiting.set(call.claim, { call, lock, requestedAt, resolve, reject });
+      if (this.#waiting.size === 1) this.#alarm.set(requestedAt + leasesMax * mesh.options.leaseMs);
       core.driver.tell(call);
       return () => {
         this.#waiting.delete(call.claim);
@@ -234,8 +234,8 @@ export class RecordAccess {
     const { mesh, runtime } = this.#context;
     const waitMs = leasesMax * mesh.options.leaseMs;
     for (let open = this.#waiting.firstValue(); open; open = this.#waiting.firstValue()) {
-      if (runtime.monotonic() < open.askedAt + waitMs)
-        return this.#alarm.set(open.askedAt + waitMs);
+      if (runtime.monotonic() < open.requestedAt + waitMs)
+        return this.#alarm.set(open.requestedAt + waitMs);
       const why = `too few voters responded within ${waitMs} ms. Check status() and the network`;
       open.reject(this.noQuorumError(open.lock, why));
     }

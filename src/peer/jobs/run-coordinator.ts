@@ -6,7 +6,7 @@ import { isClosedByProgram } from '../events/unawaited.ts';
 import { flagOf, isMs, type NameKind, nameOf, optionsOf, refuse } from '../options/checks.ts';
 import { after } from '../runtime/alarm.ts';
 import { timeOfIso } from '../runtime/iso-time.ts';
-import type { FireOfJob } from './job-call.ts';
+import type { JobOccurrence } from './job-call.ts';
 import type { Jobs } from './jobs.ts';
 import { keptMs } from './record-access.ts';
 
@@ -39,10 +39,10 @@ export function createRunCoordinator(
       const lockName = `${cron}${nameOf(key, cronKey)}`;
       if (!isMs(ttlMs))
         return refuse('run', 'ttlMs must be a non-negative number of milliseconds', ttlMs);
-      const { fire, name } = partsOf(lockName);
+      const { occurrence, name } = partsOf(lockName);
       const job = { name, rememberMs: keptMs(ttlMs), overlap };
       const wasOpen = life.state === 'open';
-      const run = await jobs.begin({ job, fire, lockName }).catch((error: unknown) => {
+      const run = await jobs.begin({ job, occurrence, lockName }).catch((error: unknown) => {
         if (wasOpen && isClosedByProgram(error)) return null;
         throw error;
       });
@@ -63,7 +63,7 @@ export function createRunCoordinator(
       };
       const onOverdue = (): void => {
         // A string ID may run again after `ttlMs`. A node-cron task runs until `onComplete`.
-        if (fire.kind === 'text') return complete();
+        if (occurrence.kind === 'text') return complete();
         overdue.set(key, name);
         const ofTask = [...overdue].filter(([, task]) => task === name);
         for (const [oldest] of ofTask.slice(0, -overdueMax)) running.get(oldest)?.();
@@ -83,9 +83,10 @@ export function createRunCoordinator(
 }
 
 /** Splits a node-cron key, `task:dueTime`. A key in any other form is treated as a string ID. */
-function partsOf(key: string): Pick<FireOfJob, 'fire'> & { readonly name: string } {
+function partsOf(key: string): Pick<JobOccurrence, 'occurrence'> & { readonly name: string } {
   const [, name, date = ''] = /^(.*):(\d{4}-\d\d-\d\dT[\d:.]{12}Z)$/s.exec(key) ?? [];
   const value = timeOfIso(date);
-  if (name === undefined || !(value > 0)) return { name: key, fire: { kind: 'text', value: '' } };
-  return { name, fire: { kind: 'time', value, isNow: false } };
+  if (name === undefined || !(value > 0))
+    return { name: key, occurrence: { kind: 'text', value: '' } };
+  return { name, occurrence: { kind: 'time', value, isNow: false } };
 }

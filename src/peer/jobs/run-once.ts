@@ -49,7 +49,7 @@ interface Result {
 interface Claimants {
   count: number;
   /** This peer's last result with hidden properties, which the record does not contain. */
-  whole: { readonly token: number; readonly share: Result['share'] } | null;
+  fullResult: { readonly token: number; readonly share: Result['share'] } | null;
 }
 
 interface Follower {
@@ -60,12 +60,12 @@ interface Follower {
 }
 
 /** A check with the voters that this peer's copy of a result is the latest, and its time. */
-interface Question extends Pick<CallStart, 'at' | 'wall'> {
+interface FreshnessCheck extends Pick<CallStart, 'at' | 'wall'> {
   readonly name: string;
   wait: Promise<void> | null;
 }
 
-const askAfterMs = 500;
+const checkAfterMs = 500;
 
 /**
  * Age of the last check at which a call must wait for a new one. Together with `answerWait`, this
@@ -84,12 +84,12 @@ const act = 'run once';
 export class RunOnce {
   readonly #context: JobContext;
   /** For each name with a leading call, the queue of calls that wait for it. */
-  readonly #lines = new Map<string, Table<number, Follower>>();
+  readonly #followerQueues = new Map<string, Table<number, Follower>>();
   #lastFollower = 0;
   readonly #claimants = new Map<string, Claimants>();
-  #isRoomShort = false;
+  #isQuotaLow = false;
   /** The latest check for each name, oldest first. */
-  readonly #asked = new Table<string, Question>();
+  readonly #checks = new Table<string, FreshnessCheck>();
   readonly #peeks = new Table<number, () => void>();
   #lastPeek = 0;
 
@@ -102,7 +102,7 @@ export class RunOnce {
     const { life, calls, records } = this.#context;
     const { recordName, request, signal, start } = call;
     signal?.throwIfAborted();
-    let kept = calls.admits(request) ? keptFor(call, start) : null;
+    let kept = calls.admits(request) ? cachedResultFor(call, start) : null;
     const answer = kept === null ? null : this.#confirm(recordName, start);
     if (answer !== null) {
       // Keep a drain waiting until this call makes its claim, immediately after `answer`.
@@ -110,13 +110,13 @@ export class RunOnce {
       await answer;
       call.request = { ...request, hasWaited: life.state === 'draining' };
       const isServed = life.state === 'open' || life.state === 'draining';
-      kept = isServed ? keptFor(call, records.start(recordName)) : null;
+      kept = isServed ? cachedResultFor(call, records.start(recordName)) : null;
     }
     signal?.throwIfAborted();
     if (kept !== null) return decodeResult(kept);
     // A caller that holds locks needs its own claim, for deadlock detection (protocol section 9).
-    const isAlone = life.state !== 'open' || request.holding?.length;
-    const { share, value } = await (isAlone ? this.#lead(call) : this.#join(call));
+    const needsOwnClaim = life.state !== 'open' || request.holding?.length;
+    const { share, value } = await (needsOwnClaim ? this.#lead(call) : this.#join(call));
     return call.lock === null ? share() : value;
   }
 
@@ -127,11 +127,11 @@ export class RunOnce {
     const { holding, keep = 0, maxHold, signal } = optionsOf(options, act, known);
     const maxHoldMs = maxHoldOf(maxHold, act);
     const checked = { keepMs: keptMs(msOf(keep, 'keep', act)), signal: signalOf(signal, act) };
-    const ofRecord = recordName('once', name);
-    const claim = { ...claimOn(ofRecord, name), maxHoldMs, signal: checked.signal };
+    const nameOfRecord = recordName('once', name);
+    const claim = { ...claimOn(nameOfRecord, name), maxHoldMs, signal: checked.signal };
     const request = this.#context.calls.scope.withHolding(claim, holding);
-    const start = this.#context.records.start(ofRecord);
-    return { name, recordName: ofRecord, work, ...checked, request, start, lock: null };
+    const start = this.#context.records.start(nameOfRecord);
+    return { name, recordName: nameOfRecord, work, ...checked, request, start, lock: null };
   }
 
   /**
@@ -141,35 +141,35 @@ export class RunOnce {
    */
   async #join(call: Call): Promise<Result> {
     const { name, signal } = call;
-    const line = this.#lines.get(name) ?? new Table<number, Follower>();
-    if (this.#lines.has(name)) {
+    const followers = this.#followerQueues.get(name) ?? new Table<number, Follower>();
+    if (this.#followerQueues.has(name)) {
       const shared = await wait<Result | null>({ signal }, (resolve, reject) => {
         const number = ++this.#lastFollower;
-        line.set(number, { call, resolve, reject });
-        return () => line.delete(number);
+        followers.set(number, { call, resolve, reject });
+        return () => followers.delete(number);
       });
       if (shared !== null) return shared;
     }
-    this.#lines.set(name, line);
+    this.#followerQueues.set(name, followers);
     try {
       const result = await this.#lead(call);
-      for (const { call: other, resolve } of [...line.values()])
+      for (const { call: other, resolve } of [...followers.values()])
         if (isFresh(other, result, other.start.at - result.endedAt)) resolve(result);
       return result;
     } catch (error) {
       // Followers would get the same mesh error. Errors from the work or options are not shared.
-      const isCut = error instanceof LockLostError && error.reason === 'max-hold';
-      const isShared = call.lock === null && !signal?.aborted && !isCut;
-      if (isShared) for (const { reject } of [...line.values()]) reject(error);
+      const hitMaxHold = error instanceof LockLostError && error.reason === 'max-hold';
+      const isShared = call.lock === null && !signal?.aborted && !hitMaxHold;
+      if (isShared) for (const { reject } of [...followers.values()]) reject(error);
       throw error;
     } finally {
-      if (line.size === 0) this.#lines.delete(name);
-      line.firstValue()?.resolve(null);
+      if (followers.size === 0) this.#followerQueues.delete(name);
+      followers.firstValue()?.resolve(null);
     }
   }
 
   async #lead(call: Call): Promise<Result> {
-    const claimants = this.#claimants.get(call.name) ?? { count: 0, whole: null };
+    const claimants = this.#claimants.get(call.name) ?? { count: 0, fullResult: null };
     this.#claimants.set(call.name, claimants);
     claimants.count += 1;
     try {
@@ -182,31 +182,32 @@ export class RunOnce {
     } finally {
       if (--claimants.count === 0) this.#claimants.delete(call.name);
       // Check immediately, because a single voter can fill its quota within one turn.
-      this.checkRoom();
+      this.checkQuota();
     }
   }
 
   /** Warns before the result quota is full (rule 14.9). A voter stores all peers' results. */
-  checkRoom(): void {
+  checkQuota(): void {
     const { core, warner } = this.#context;
     const load = core.driver.node.records.resultLoad;
-    const wasShort = this.#isRoomShort;
-    this.#isRoomShort = load >= (wasShort ? resultLoads.low : resultLoads.high);
-    if (this.#isRoomShort && !wasShort) warner.warnSeldom(resultRoomWarning(load));
+    const wasLow = this.#isQuotaLow;
+    this.#isQuotaLow = load >= (wasLow ? resultLoads.low : resultLoads.high);
+    if (this.#isQuotaLow && !wasLow) warner.warnSeldom(resultRoomWarning(load));
   }
 
   async #readOrRun(call: Call, lock: HeldLock, claimants: Claimants): Promise<Result> {
     const { calls, records, runtime, warner } = this.#context;
     const { outcome, record } = await records.read(lock, call.recordName);
     if (outcome === 'old-voters') throw this.#oldVotersError(lock);
-    this.#noteQuestion(call.recordName, call.start);
+    this.#recordCheck(call.recordName, call.start);
     // Refresh the age, because other work may have blocked the event loop since the response.
     const { known } = records.start(call.recordName);
     const latest = compareVersions(known, record) === 0 ? known : record;
     const ageMs = latest === null ? 0 : records.ageAt(call.start, latest);
     if (record && isFresh(call, record, ageMs)) {
-      const { whole } = claimants;
-      const share = whole?.token === record.token ? whole.share : () => decodeResult(record.value);
+      const { fullResult } = claimants;
+      const share =
+        fullResult?.token === record.token ? fullResult.share : () => decodeResult(record.value);
       return { share, endedAt: call.start.at - ageMs, keepMs: record.keepMs };
     }
     call.signal?.throwIfAborted();
@@ -223,7 +224,7 @@ export class RunOnce {
       const text = encodeResult(value);
       const [hidden] = hiddenIn(value);
       result.share = hidden ? shareWithHidden(value) : () => decodeResult(text);
-      if (hidden) claimants.whole = { token: lock.token, share: result.share };
+      if (hidden) claimants.fullResult = { token: lock.token, share: result.share };
       if (lock.grant.state === 'released') throw new Error('the work function released its lock');
       const content = { value: text, keepMs: call.keepMs, isHistory };
       const { outcome } = await records.write(lock, call.recordName, content);
@@ -242,33 +243,33 @@ export class RunOnce {
    * @returns a promise to await before using the copy, or `null`. The promise never rejects
    */
   #confirm(name: string, start: CallStart): Promise<void> | null {
-    const last = this.#asked.get(name);
+    const last = this.#checks.get(name);
     // The monotonic clock may stop while a machine is suspended.
     const sinceMs = last ? Math.max(start.at - last.at, start.wall - last.wall) : Infinity;
-    if (last && sinceMs < askAfterMs) return last.wait;
+    if (last && sinceMs < checkAfterMs) return last.wait;
     const peek = ++this.#lastPeek;
-    const question = this.#noteQuestion(name, start);
-    if (sinceMs >= waitAfterMs || last?.wait) question.wait = this.#untilAnswer(peek, question);
+    const check = this.#recordCheck(name, start);
+    if (sinceMs >= waitAfterMs || last?.wait) check.wait = this.#untilAnswer(peek, check);
     this.#context.core.driver.tell({ type: 'peek', peek, name });
-    return question.wait;
+    return check.wait;
   }
 
-  #noteQuestion(name: string, { at, wall }: CallStart): Question {
-    const asked = this.#asked;
-    for (let it = asked.firstValue(); it && at - it.at >= waitAfterMs; it = asked.firstValue()) {
-      asked.delete(it.name);
+  #recordCheck(name: string, { at, wall }: CallStart): FreshnessCheck {
+    const checks = this.#checks;
+    for (let it = checks.firstValue(); it && at - it.at >= waitAfterMs; it = checks.firstValue()) {
+      checks.delete(it.name);
     }
-    const question = { name, at, wall, wait: null };
-    asked.delete(name);
-    asked.set(name, question);
-    return question;
+    const check = { name, at, wall, wait: null };
+    checks.delete(name);
+    checks.set(name, check);
+    return check;
   }
 
   onPeeked({ peek }: Peeked): void {
     this.#peeks.get(peek)?.();
   }
 
-  async #untilAnswer(peek: number, question: Question): Promise<void> {
+  async #untilAnswer(peek: number, check: FreshnessCheck): Promise<void> {
     const { life, runtime } = this.#context;
     for (let step = 0; step < answerWait.steps && life.state !== 'closed'; step++) {
       const isAnswered = await wait({ runtime, ms: answerWait.stepMs }, (resolve) => {
@@ -277,7 +278,7 @@ export class RunOnce {
       });
       if (isAnswered) break;
     }
-    question.wait = null;
+    check.wait = null;
   }
 
   #oldVotersError(lock: HeldLock): NoQuorumError {
@@ -301,7 +302,7 @@ function isFresh({ keepMs }: Call, result: Pick<Result, 'keepMs'>, ageMs: number
 }
 
 /** Returns this peer's copy, if it was seen at a quorum and was fresh at the time of the call. */
-function keptFor(call: Call, { at, isSure, known }: CallStart): string | null {
+function cachedResultFor(call: Call, { at, isSure, known }: CallStart): string | null {
   return isSure && known && isFresh(call, known, known.ageMs - (at - call.start.at))
     ? known.value
     : null;

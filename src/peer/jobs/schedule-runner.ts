@@ -29,7 +29,7 @@ export interface ManualRun {
 }
 
 /** The context of one step, for which the job's lock is held. */
-export interface Hold {
+export interface StepContext {
   readonly lock: HeldLock;
   /** Aborts when the schedule stops. */
   readonly stop: AbortSignal;
@@ -61,9 +61,9 @@ export class ScheduleRunner {
     this.#record = record;
   }
 
-  async step(hold: Hold): Promise<Sleep> {
+  async step(stepContext: StepContext): Promise<Sleep> {
     const { pacer, runtime, warner } = this.#context;
-    const { calledAt, lock, manual, stop } = hold;
+    const { calledAt, lock, manual, stop } = stepContext;
     await pacer.admit('read');
     stop.throwIfAborted();
     const { ageMs, last } = await this.#record.read(lock, stop);
@@ -90,10 +90,10 @@ export class ScheduleRunner {
         warner.warnSeldom(postponedWarning(step.by), 'postponed');
         return { ms: never, until };
       case 'record-end':
-        await this.#recordEnd(lock, this.#withEnd(hold, step.of, ageMs));
+        await this.#recordEnd(lock, this.#withEnd(stepContext, step.of, ageMs));
         return { ms: 0, until };
       case 'attempt': {
-        const { end } = await this.#attempt(hold, last, this.#createAttempt(step, now));
+        const { end } = await this.#attempt(stepContext, last, this.#createAttempt(step, now));
         return { ms: end?.outcome === 'failed' ? 0 : this.#record.saveAgainMs, until };
       }
       default:
@@ -126,11 +126,11 @@ export class ScheduleRunner {
   }
 
   /** Records an attempt and then runs it, so that a crash cannot hide the attempt (rule 15.14). */
-  async #attempt(hold: Hold, last: LastRun | null, run: Attempt): Promise<Attempt> {
-    const { lock, manual, stop } = hold;
+  async #attempt(stepContext: StepContext, last: LastRun | null, run: Attempt): Promise<Attempt> {
+    const { lock, manual, stop } = stepContext;
     await this.#record.write(lock, run);
     await this.#context.pacer.admit('work');
-    if (run.attempt === 1 && manual === null) this.#reportDelay(hold, last, run);
+    if (run.attempt === 1 && manual === null) this.#reportDelay(stepContext, last, run);
     if (!stop.aborted) await this.#record.save(lock, run);
     if (stop.aborted) {
       // Undo the write, so that a different instance can make this attempt (rule 15.17).
@@ -139,7 +139,7 @@ export class ScheduleRunner {
       throw stop.reason;
     }
     lock.throwIfLost();
-    const ended = await this.#work(hold, run);
+    const ended = await this.#work(stepContext, run);
     this.#unrecorded = ended;
     // If the lock is lost, leave it to the next holder to record the failure.
     if (ended.end?.outcome === 'failed' && !this.#record.isWritable(lock)) return ended;
@@ -148,13 +148,13 @@ export class ScheduleRunner {
   }
 
   /** Runs the work. Resolves as soon as the lock is lost, even if the work continues. */
-  async #work(hold: Hold, run: Attempt): Promise<Attempt> {
+  async #work(stepContext: StepContext, run: Attempt): Promise<Attempt> {
     const { calls, life, runtime, warner } = this.#context;
     const { work } = this.#job;
     const { attempt, fire, next } = run;
     const startedMs = runtime.monotonic();
     const tookMs = (): number => Math.round(runtime.monotonic() - startedMs);
-    const result = calls.scope.run(hold.lock, ({ signal, token }) => {
+    const result = calls.scope.run(stepContext.lock, ({ signal, token }) => {
       return work({ due: dateOf(fire), attempt, signal, token });
     });
     const reminder = whileOverdue(runtime, next, () => warner.warn(hungWarning(run)));
@@ -165,22 +165,22 @@ export class ScheduleRunner {
       // The shutdown may cause a failure during the drain, so count an interruption (rule 15.21).
       const interruptions = (run.interruptions ?? 0) + (life.state === 'open' ? 0 : 1);
       const failed = { ...run, interruptions };
-      const message = this.#reportFailure(hold, failed, error);
+      const message = this.#reportFailure(stepContext, failed, error);
       return { ...failed, end: { outcome: 'failed', afterMs: tookMs(), error: message } };
     } finally {
       reminder.cancel();
-      if (hold.manual !== null) hold.manual.result = result;
+      if (stepContext.manual !== null) stepContext.manual.result = result;
     }
   }
 
   /** Adds the missing outcome to an attempt: `failed`, unless this instance or the file has it. */
-  #withEnd(hold: Hold, run: Attempt, ageMs: number): LastRun {
+  #withEnd(stepContext: StepContext, run: Attempt, ageMs: number): LastRun {
     const known = [this.#unrecorded, this.#record.saved].find((each) => {
       return each?.end && isSameAttempt(each, run);
     });
     if (known) return known;
     const cause = interruptedError(run.peer, this.#job.maxHoldMs < never);
-    const error = this.#reportFailure(hold, run, cause);
+    const error = this.#reportFailure(stepContext, run, cause);
     // The age of a restored attempt includes the downtime.
     const duration = run.isRestored ? { afterMs: 0, isDurationUnknown: true } : { afterMs: ageMs };
     return { ...run, end: { outcome: 'failed', ...duration, error } };
@@ -191,11 +191,11 @@ export class ScheduleRunner {
     await this.#record.save(lock, ended);
     await this.#record.write(lock, ended);
     this.#unrecorded = null;
-    this.#context.runtime.meter?.onFire(this.#job.name, ended.end?.outcome ?? 'failed');
+    this.#context.runtime.meter?.onOccurrence(this.#job.name, ended.end?.outcome ?? 'failed');
   }
 
   /** Warns about a failed attempt. @returns the error message for the record */
-  #reportFailure({ calledAt }: Hold, run: Attempt, error: unknown): string {
+  #reportFailure({ calledAt }: StepContext, run: Attempt, error: unknown): string {
     const { runtime, warner } = this.#context;
     const policy = this.#job;
     const restored = { ...run, isRestored: true };
@@ -207,7 +207,7 @@ export class ScheduleRunner {
     return describeFailure(error, errorMax);
   }
 
-  #reportDelay({ calledAt }: Hold, last: LastRun | null, run: Attempt): void {
+  #reportDelay({ calledAt }: StepContext, last: LastRun | null, run: Attempt): void {
     const { mesh, runtime, warner } = this.#context;
     const { name, timetable } = this.#job;
     const { fire: due, startedAt } = run;
@@ -217,7 +217,7 @@ export class ScheduleRunner {
     if (last !== null && missed < due) {
       warner.warnSeldom(missedWarning(name, missed, due), name);
       const wasRunning = last.startedAt + (last.end?.afterMs ?? 0) > missed;
-      runtime.meter?.onFire(name, wasRunning ? 'overlap' : 'too-old');
+      runtime.meter?.onOccurrence(name, wasRunning ? 'overlap' : 'too-old');
     } else if (due > calledAt && startedAt - due > mesh.options.leaseMs) {
       warner.warnSeldom(delayedWarning(run));
     }

@@ -10,7 +10,7 @@ import type { ClaimRequest } from './lock-request.ts';
 export type Outcome = HeldLock | readonly Failure[];
 
 /** A handler that settles calls, using either the core or a semaphore's local queue. */
-export interface Asker {
+export interface CallHandler {
   /** Number of permits granted so far. Only a semaphore's queue sets it. */
   readonly grantCount?: number;
   /** Starts handling a call, and may settle it synchronously. */
@@ -22,9 +22,9 @@ export interface Asker {
 }
 
 /** The handler that submits claims to the core. Semaphores submit their claims through it. */
-export interface CoreAsker extends Asker {
+export interface CoreCallHandler extends CallHandler {
   withdraw(...calls: readonly Call[]): void;
-  askOn(request: ClaimRequest): Promise<Outcome>;
+  claimAgain(request: ClaimRequest): Promise<Outcome>;
   /** Calls back once, at the end of this event-loop turn, before its last frame is sent. */
   atTurnEnd(callback: () => void): void;
 }
@@ -50,14 +50,18 @@ export class Call {
   failures: Failure[] | null = null;
   /** Called once, when the call is known to wait for another claim. Set it before `start`. */
   onBlocked: (() => void) | null = null;
-  readonly asker: Asker;
+  readonly handler: CallHandler;
   readonly #resolve: (outcome: Outcome) => void;
   readonly #reject: (reason: unknown) => void;
   #cleanUps: (() => void)[] | null = null;
 
-  constructor(request: ClaimRequest, asker: Asker, answer: Pick<Call, 'resolve' | 'reject'>) {
+  constructor(
+    request: ClaimRequest,
+    handler: CallHandler,
+    answer: Pick<Call, 'resolve' | 'reject'>,
+  ) {
     this.request = request;
-    this.asker = asker;
+    this.handler = handler;
     this.#resolve = answer.resolve;
     this.#reject = answer.reject;
   }
@@ -71,12 +75,12 @@ export class Call {
 
   start(): void {
     const { signal } = this.request;
-    if (signal !== undefined) this.atEnd(listen(signal, (reason) => this.abort(reason)));
-    this.asker.add(this);
+    if (signal !== undefined) this.addCleanUp(listen(signal, (reason) => this.abort(reason)));
+    this.handler.add(this);
   }
 
   /** Registers a cleanup, such as canceling a timer, to run when the call settles. */
-  atEnd(cleanUp: (() => void) | null | undefined): void {
+  addCleanUp(cleanUp: (() => void) | null | undefined): void {
     if (!cleanUp) return;
     this.#cleanUps ??= [];
     this.#cleanUps.push(cleanUp);
@@ -94,16 +98,16 @@ export class Call {
 
   /** Withdraws the call's pending claims, and resolves it with `outcome`. */
   giveUp(outcome: Outcome): void {
-    this.asker.withdraw(this);
+    this.handler.withdraw(this);
     this.resolve(outcome);
   }
 
   timeOut(): void {
-    this.giveUp([{ reason: 'timeout', standing: this.asker.waitReportOf(this) }]);
+    this.giveUp([{ reason: 'timeout', standing: this.handler.waitReportOf(this) }]);
   }
 
   abort(reason: unknown): void {
-    this.asker.withdraw(this);
+    this.handler.withdraw(this);
     this.reject(reason);
   }
 

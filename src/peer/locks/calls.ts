@@ -17,7 +17,7 @@ import type { AcquireTrace } from '../api/events.ts';
 import type { AcquireAnyOptions, AcquireOptions } from '../api/lock.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { after } from '../runtime/alarm.ts';
-import { type Asker, Call, type CoreAsker, type Outcome } from './call.ts';
+import { Call, type CallHandler, type CoreCallHandler, type Outcome } from './call.ts';
 import { captureCallSite } from './call-site.ts';
 import { CallbackScope } from './callback-scope.ts';
 import { Drain } from './drain.ts';
@@ -43,7 +43,7 @@ type ViewMesh = () => Pick<FailureContext, 'voters' | 'whyNoMesh'>;
 
 const emptyWaitReport: WaitReport = { voters: [], groups: [], holders: [], ahead: 0 };
 
-export class Calls implements CoreAsker {
+export class Calls implements CoreCallHandler {
   /** The undecided claims and their calls, oldest first. */
   readonly waiting: Table<ClaimId, Call> = new Table();
   readonly grants: Grants;
@@ -165,17 +165,17 @@ export class Calls implements CoreAsker {
   }
 
   /** Makes a follow-up claim for an accepted call. Rejects if the peer has closed. */
-  askOn(request: ClaimRequest): Promise<Outcome> {
+  claimAgain(request: ClaimRequest): Promise<Outcome> {
     const { life } = this.#context;
     if (life.state === 'open' || life.state === 'draining') return this.#ask(request);
     return Promise.reject(life.failure ?? life.closedError('Cannot acquire'));
   }
 
   /** Starts a call and awaits it. It avoids `wait`, which is too slow for this hot path. */
-  #wait(request: ClaimRequest, asker: Asker): Promise<Outcome> {
+  #wait(request: ClaimRequest, handler: CallHandler): Promise<Outcome> {
     return new Promise((answer, reject) => {
       const resolve = this.recordsCallSites ? withCallSite(answer) : answer;
-      const call = new Call(request, asker, { resolve, reject });
+      const call = new Call(request, handler, { resolve, reject });
       const outer = request.outer?.filter((grant) => grant instanceof Grant);
       if (outer?.some((grant) => covers(grant, request))) {
         call.onBlocked = () => this.#shareClaim(call, outer);
@@ -183,7 +183,9 @@ export class Calls implements CoreAsker {
       call.start();
       if (call.isAnswered || request.patience === 'try') return;
       if (outer && request.patience === 'wait') watchNested(call, outer, this.#context);
-      call.atEnd(this.#context.runtime.setMockedTimer?.(request.timeoutMs, () => call.timeOut()));
+      call.addCleanUp(
+        this.#context.runtime.setMockedTimer?.(request.timeoutMs, () => call.timeOut()),
+      );
     });
   }
 

@@ -16,9 +16,9 @@ export class Drain {
   readonly #waiting: Table<ClaimId, Call>;
   readonly #grants: Grants;
   /** Locks of callbacks that may be awaiting `close()`. The drain does not wait for them. */
-  readonly #ofClosers: Grant[] = [];
+  readonly #exemptGrants: Grant[] = [];
   /** Number of pending calls that make several claims in sequence. */
-  #longCalls = 0;
+  #multiClaimCalls = 0;
 
   constructor(waiting: Table<ClaimId, Call>, grants: Grants) {
     this.#waiting = waiting;
@@ -27,9 +27,9 @@ export class Drain {
 
   /** Makes the drain wait for `call`, even between its claims. */
   include<T>(call: Promise<T>): Promise<T> {
-    this.#longCalls += 1;
+    this.#multiClaimCalls += 1;
     const end = (): void => {
-      this.#longCalls -= 1;
+      this.#multiClaimCalls -= 1;
       this.#grants.onChange?.();
     };
     call.then(end, end);
@@ -39,8 +39,8 @@ export class Drain {
   /** Makes the drain ignore these locks and their waiters. */
   exempt(grants: readonly Grant[]): void {
     for (const grant of grants) {
-      this.#ofClosers.push(grant);
-      if (grant.ofFire !== null) this.#ofClosers.push(grant.ofFire);
+      this.#exemptGrants.push(grant);
+      if (grant.occurrenceGrant !== null) this.#exemptGrants.push(grant.occurrenceGrant);
     }
     this.#grants.onChange?.();
   }
@@ -48,14 +48,14 @@ export class Drain {
   /** Resolves when no calls or held locks remain, or after `ms`. A peer drains only once. */
   untilIdle(ms: number): Promise<void> {
     return this.#until(ms, () => {
-      const exempt = this.#ofClosers.filter((grant) => grant.held);
+      const exempt = this.#exemptGrants.filter((grant) => grant.held);
       for (const [id, call] of this.#waiting) {
         if (nameHeldBy(exempt, call.resourcesOf(id)) === undefined) return false;
       }
       for (const grant of this.#grants.held.values()) {
         if (!grant.isRemembered && !exempt.includes(grant)) return false;
       }
-      return this.#longCalls === 0;
+      return this.#multiClaimCalls === 0;
     });
   }
 
@@ -63,7 +63,7 @@ export class Drain {
    * Aborts every holder's signal, and releases each lock once its work has finished. If that takes
    * too long, the voters keep the lock until its lease expires.
    */
-  async takeBack(): Promise<void> {
+  async abortAndRelease(): Promise<void> {
     const { context, held, unfinished } = this.#grants;
     for (const grant of [...held.values()]) {
       // Abort the holder's signal first: the holder must stop before the next one may start.
@@ -86,7 +86,7 @@ export class Drain {
   /** Releases locks at process exit, except job locks: a version 2 peer would repeat the run. */
   releaseAtExit(): void {
     for (const grant of [...this.#grants.held.values(), ...this.#grants.unfinished]) {
-      if (!grant.isOfJob && !grant.isRemembered) this.#grants.release(grant);
+      if (!grant.isJobLock && !grant.isRemembered) this.#grants.release(grant);
     }
   }
 

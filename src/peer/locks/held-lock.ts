@@ -92,7 +92,7 @@ export class HeldLock implements Lock {
     this.throwIfLost();
     const grant = this.#grant;
     if (grant.state !== 'held' || this.mode === 'shared') return;
-    if (grant.isOfLeader) {
+    if (grant.isLeaderLock) {
       const why = "a leader's lock is always exclusive";
       const message = `Cannot downgrade ${describeNames(this.names)}: ${why}`;
       throw new DOMException(message, 'InvalidStateError');
@@ -148,7 +148,7 @@ export class Grant implements HeldByCaller {
   readonly names: readonly string[];
   /** The semaphore's number of permits, or `null` if this lock is not a permit. */
   readonly permits: number | null;
-  readonly isOfJob: boolean;
+  readonly isJobLock: boolean;
   resources: readonly Resource[];
   state: 'held' | 'released' | LockEnd = 'held';
   /** The monotonic time at which `maxHold` expires. Set only if the core does not enforce it. */
@@ -162,7 +162,7 @@ export class Grant implements HeldByCaller {
   /** Whether the work has finished, and the lock is only kept to block other claims for a while. */
   isRemembered = false;
   /** The lock on a job's occurrence, if the work also holds that lock (rules 15.1 and 15.6). */
-  ofFire: Grant | null = null;
+  occurrenceGrant: Grant | null = null;
   /**
    * Number of callbacks and jobs that run under this lock, including nested ones. They still count
    * after the lock is lost or released.
@@ -193,7 +193,7 @@ export class Grant implements HeldByCaller {
     this.acquiredAt = owner.context.core.driver.time.wall;
     this.names = request.shownAs === undefined ? namesOf(resources) : [request.shownAs];
     this.permits = request.semaphore?.permits ?? null;
-    this.isOfJob = request.shownAs !== undefined;
+    this.isJobLock = request.shownAs !== undefined;
     this.resources = resources;
     const lock = new HeldLock(this);
     this.lock = () => lock;
@@ -213,13 +213,13 @@ export class Grant implements HeldByCaller {
     return this.until === null ? Infinity : this.until - this.owner.context.runtime.monotonic();
   }
 
-  get isOfLeader(): boolean {
+  get isLeaderLock(): boolean {
     return this.onReleased !== null;
   }
 
   /** Whether the application is responsible for releasing this lock, rather than the peer. */
-  get isOfCaller(): boolean {
-    return !this.isRemembered && !this.#onEnds?.size && !this.isOfLeader;
+  get needsCallerRelease(): boolean {
+    return !this.isRemembered && !this.#onEnds?.size && !this.isLeaderLock;
   }
 
   beginWork(): void {
@@ -291,7 +291,7 @@ export class Grants {
     this.forget(grant);
     if (!this.shared.leave(grant)) return;
     // A leader's signal is aborted only after this call, so the release must not be sent yet.
-    this.context.core.driver.tell({ type: 'release', claim: grant.claim }, !grant.isOfLeader);
+    this.context.core.driver.tell({ type: 'release', claim: grant.claim }, !grant.isLeaderLock);
   }
 
   /** Releases the lock once its work has finished, so that the next holder cannot overlap it. */

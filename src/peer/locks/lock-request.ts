@@ -80,7 +80,7 @@ const acquireOptions: readonly string[] = ['holding', ...tryOptions, 'steal', 't
 const alternativesMax = 32;
 
 /** The fix for a call with too many names. Such a claim would make other peers close the link. */
-const inBatches =
+const tooManyNamesFix =
   'Either use fewer, coarser-grained locks, or sort the names and acquire them in batches of ' +
   `up to ${namesMax}. If you use batches, set the "holding" option of each call to the ` +
   'locks that you have already acquired';
@@ -257,7 +257,7 @@ function resourcesOf(request: unknown, mode: Mode): readonly Resource[] {
   const range = `a request must contain 1 to ${namesMax} names`;
   if (length < 1) return refuse(act, range, length);
   if (length > namesMax) {
-    throw new TypeError(`Cannot acquire: ${range}, received ${length}. ${inBatches}`);
+    throw new TypeError(`Cannot acquire: ${range}, received ${length}. ${tooManyNamesFix}`);
   }
   const byName = new Map<string, Resource>();
   for (const item of request) {
@@ -289,10 +289,10 @@ function timeoutOf(timeout: unknown): number {
   return timeout === undefined ? Infinity : wholeMs(msOf(timeout, 'timeout', act));
 }
 
-export function maxHoldOf(maxHold: unknown, ofAct: string = act): number {
+export function maxHoldOf(maxHold: unknown, action: string = act): number {
   if (maxHold === undefined) return Number.POSITIVE_INFINITY;
   if (isMs(maxHold) && maxHold > 0) return wholeMs(maxHold);
-  return refuse(ofAct, 'maxHold must be a positive number of milliseconds', maxHold);
+  return refuse(action, 'maxHold must be a positive number of milliseconds', maxHold);
 }
 
 /** Rounds up to whole milliseconds, as the core requires. Very large values become Infinity. */

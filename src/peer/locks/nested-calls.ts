@@ -18,10 +18,10 @@ import { describeRequest } from './lock-request.ts';
  * Delay before the first check. A callback often starts a call and returns without awaiting it,
  * which needs no warning.
  */
-const quietMs = 300;
+const firstCheckMs = 300;
 
 /** Maximum interval between checks while a semaphore's line is making progress. */
-const pauseMsMax = 10_000;
+const checkIntervalMsMax = 10_000;
 
 /** Warns if `call` is still waiting after a delay and the caller's `locks` may be the cause. */
 export function watchNested(
@@ -34,7 +34,9 @@ export function watchNested(
   const names = resources.map(({ name }) => name);
   const suspects = locks.filter((grant) => {
     // Only election candidates wait for a leader's lock, and they hold no locks.
-    return (isAny && !grant.isOfLeader) || grant.resources.some(({ name }) => names.includes(name));
+    return (
+      (isAny && !grant.isLeaderLock) || grant.resources.some(({ name }) => names.includes(name))
+    );
   });
   if (suspects.length === 0) return;
   const callSite = captureCallSite();
@@ -47,18 +49,19 @@ export function watchNested(
     const warning = nestedWarning({ wanted, held: grant.names, inner, outer, isOwn });
     warner.warnSeldom(warning, `${inner} ${outer}`);
   };
-  const checkAfter = (ms: number, grantCount = call.asker.grantCount): void => {
+  const checkAfter = (ms: number, grantCount = call.handler.grantCount): void => {
     const check = (): void => {
       // In a deadlock, the semaphore's line is stalled and some claim is waiting for the caller's
       // lock, so warn only then.
-      if (call.asker.grantCount !== grantCount) return checkAfter(Math.min(2 * ms, pauseMsMax));
+      if (call.handler.grantCount !== grantCount)
+        return checkAfter(Math.min(2 * ms, checkIntervalMsMax));
       for (const grant of suspects) {
         const { contended } = grant.lock();
         if (contended.aborted || nameHeldBy([grant], resources) !== undefined) warn(grant);
-        else call.atEnd(listen(contended, () => warn(grant)));
+        else call.addCleanUp(listen(contended, () => warn(grant)));
       }
     };
-    call.atEnd(after(runtime, ms, check));
+    call.addCleanUp(after(runtime, ms, check));
   };
-  checkAfter(Math.min(quietMs, request.timeoutMs / 2));
+  checkAfter(Math.min(firstCheckMs, request.timeoutMs / 2));
 }

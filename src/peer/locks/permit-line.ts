@@ -14,7 +14,7 @@ import { assert } from '../../protocol/model/assert.ts';
 import type { Failure, WaitReport } from '../../protocol/model/output.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { after } from '../runtime/alarm.ts';
-import { type Asker, Call, type CoreAsker } from './call.ts';
+import { Call, type CallHandler, type CoreCallHandler } from './call.ts';
 import { isBusy } from './failures.ts';
 import { HeldLock } from './held-lock.ts';
 import { type ClaimRequest, lineRequestOf } from './lock-request.ts';
@@ -23,11 +23,11 @@ import type { Slots } from './slots.ts';
 /** Number of additional slots that the line requests when its first claim is blocked. */
 const firstWidth = 2;
 
-export class PermitLine implements Asker {
+export class PermitLine implements CallHandler {
   readonly calls: PermitCalls = new PermitCalls();
   grantCount = 0;
   readonly #context: PeerContext;
-  readonly #asker: CoreAsker;
+  readonly #asker: CoreCallHandler;
   readonly #slots: Slots;
   /** The line's internal call for each requested slot. */
   readonly #asked = new Map<number, Call>();
@@ -36,7 +36,7 @@ export class PermitLine implements Asker {
   readonly #failed = new Set<number>();
   #width = firstWidth;
 
-  constructor(context: PeerContext, asker: CoreAsker, slots: Slots) {
+  constructor(context: PeerContext, asker: CoreCallHandler, slots: Slots) {
     this.#context = context;
     this.#asker = asker;
     this.#slots = slots;
@@ -49,7 +49,7 @@ export class PermitLine implements Asker {
     this.calls.add(call);
     this.#fill();
     if (call.isAnswered || timeoutMs === Infinity) return;
-    call.atEnd(after(runtime, timeoutMs, () => call.timeOut()));
+    call.addCleanUp(after(runtime, timeoutMs, () => call.timeOut()));
   }
 
   withdraw(call: Call): void {
@@ -69,7 +69,7 @@ export class PermitLine implements Asker {
   }
 
   /** Number of waiting calls minus the number of claims that may be granted soon. */
-  get #lack(): number {
+  get #shortfall(): number {
     return this.calls.size - (this.#asked.size - this.#blocked.size);
   }
 
@@ -112,8 +112,8 @@ export class PermitLine implements Asker {
 
   #onBlocked(slot: number): void {
     this.#blocked.add(slot);
-    if (this.#lack <= 0) return;
-    const count = Math.max(this.#lack, this.#width);
+    if (this.#shortfall <= 0) return;
+    const count = Math.max(this.#shortfall, this.#width);
     this.#width = Math.min(2 * this.#width, this.#slots.count);
     this.#askMore(count);
   }
@@ -135,7 +135,7 @@ export class PermitLine implements Asker {
     if (taker === undefined) void lock.release();
   }
 
-  readonly #fill = (): void => this.#askMore(this.#lack);
+  readonly #fill = (): void => this.#askMore(this.#shortfall);
 
   #onFailed(slot: number, failures: readonly Failure[]): void {
     const hasNoQuorum = failures[0]?.reason === 'no-quorum';
@@ -152,12 +152,12 @@ export class PermitLine implements Asker {
     const now = runtime.monotonic();
     for (const call of [...this.calls.values()]) {
       const leftMs = call.askedAt + options.prepareTimeoutMs - now;
-      const judge = (): void => {
+      const checkQuorum = (): void => {
         const report = this.waitReportOf(call);
         if (isBusy({ reason: 'timeout', standing: report }, mesh.options.quorum)) return;
         call.giveUp([{ reason: 'no-quorum', standing: report }]);
       };
-      if (leftMs > 0) call.atEnd(after(runtime, leftMs, judge));
+      if (leftMs > 0) call.addCleanUp(after(runtime, leftMs, checkQuorum));
       else call.giveUp(failures);
     }
     this.#stopAsking();
@@ -202,7 +202,7 @@ class PermitCalls {
   /** The calls whose terms have not been used for a claim yet. */
   readonly #unasked = new Table<number, Call>();
   /** How often each slot's grant has bypassed the oldest call, in order of first bypass. */
-  readonly #passes = new Map<number, number>();
+  readonly #bypasses = new Map<number, number>();
 
   get size(): number {
     return this.#all.size;
@@ -218,7 +218,7 @@ class PermitCalls {
   }
 
   delete(call: Call): void {
-    if (this.#passes.size > 0 && call === this.#all.firstValue()) this.#passes.clear();
+    if (this.#bypasses.size > 0 && call === this.#all.firstValue()) this.#bypasses.clear();
     this.#all.delete(call.number);
     this.#unasked.delete(call.number);
   }
@@ -239,14 +239,15 @@ class PermitCalls {
    * grants would have no call with matching terms.
    */
   #isOwedToOldest(slot: number): boolean {
-    const count = this.#passes.get(slot) ?? 0;
-    return count > 1 || (count === 1 && this.#passes.keys().next().value === slot);
+    const count = this.#bypasses.get(slot) ?? 0;
+    return count > 1 || (count === 1 && this.#bypasses.keys().next().value === slot);
   }
 
   /** Returns the oldest call that can take a grant with these terms, and records any bypass. */
   pickTaker(terms: ClaimRequest, slot: number): Call | undefined {
     const taker = this.#oldestWith(terms);
-    if (taker !== this.#all.firstValue()) this.#passes.set(slot, (this.#passes.get(slot) ?? 0) + 1);
+    if (taker !== this.#all.firstValue())
+      this.#bypasses.set(slot, (this.#bypasses.get(slot) ?? 0) + 1);
     return taker;
   }
 

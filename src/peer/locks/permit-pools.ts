@@ -6,7 +6,7 @@
 import { Table } from '../../protocol/collections/table.ts';
 import { hashOfText } from '../../protocol/model/hash.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
-import type { CoreAsker } from './call.ts';
+import type { CoreCallHandler } from './call.ts';
 import type { SemaphoreShape } from './lock-request.ts';
 import { PermitLine } from './permit-line.ts';
 import { PermitTries } from './permit-tries.ts';
@@ -26,9 +26,9 @@ export class PermitPools {
   readonly active: Table<string, PermitPool> = new Table();
   readonly #idle = new Table<string, PermitPool>();
   readonly #context: PeerContext;
-  readonly #asker: CoreAsker;
+  readonly #asker: CoreCallHandler;
 
-  constructor(context: PeerContext, asker: CoreAsker) {
+  constructor(context: PeerContext, asker: CoreCallHandler) {
     this.#context = context;
     this.#asker = asker;
   }

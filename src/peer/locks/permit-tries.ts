@@ -8,7 +8,7 @@
 
 import type { Failure } from '../../protocol/model/output.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
-import type { CoreAsker, Outcome } from './call.ts';
+import type { CoreCallHandler, Outcome } from './call.ts';
 import { isBusy } from './failures.ts';
 import { HeldLock } from './held-lock.ts';
 import { type ClaimRequest, slotOf, slotsRequestOf } from './lock-request.ts';
@@ -19,15 +19,15 @@ const batchSizes = [8, 32, 256];
 
 export class PermitTries {
   readonly #context: PeerContext;
-  readonly #asker: CoreAsker;
+  readonly #asker: CoreCallHandler;
   readonly #slots: Slots;
   /** Resolves when the last queued search has finished. Never rejects. */
   #searching: Promise<unknown> = Promise.resolve();
   #searchCount = 0;
   /** The latest search that found no permit. */
-  #fruitless = { number: 0, failures: [] as readonly Failure[] };
+  #lastFailedSearch = { number: 0, failures: [] as readonly Failure[] };
 
-  constructor(context: PeerContext, asker: CoreAsker, slots: Slots) {
+  constructor(context: PeerContext, asker: CoreCallHandler, slots: Slots) {
     this.#context = context;
     this.#asker = asker;
     this.#slots = slots;
@@ -38,8 +38,8 @@ export class PermitTries {
     const first = await this.#tryAny(request, [this.#slots.pickFree() ?? 0]);
     if (first instanceof HeldLock || this.#isOutage(first)) return first;
     const searched = this.#searching.then(() => {
-      return this.#fruitless.number > begunBefore
-        ? this.#fruitless.failures
+      return this.#lastFailedSearch.number > begunBefore
+        ? this.#lastFailedSearch.failures
         : this.#search(request, first);
     });
     this.#searching = searched.catch(() => {});
@@ -60,7 +60,7 @@ export class PermitTries {
       // One failure per reason is enough to explain the result.
       failures.push(...new Map(outcome.map((failure) => [failure.reason, failure])).values());
     }
-    this.#fruitless = { number, failures };
+    this.#lastFailedSearch = { number, failures };
     return failures;
   }
 
@@ -72,7 +72,7 @@ export class PermitTries {
     let granted: number | undefined;
     for (const slot of slots) this.#slots.enter(slot);
     try {
-      const outcome = await this.#asker.askOn(slotsRequestOf(request, slots));
+      const outcome = await this.#asker.claimAgain(slotsRequestOf(request, slots));
       if (outcome instanceof HeldLock) {
         granted = slotOf(outcome.name);
         this.#slots.hold(granted, outcome);

@@ -13,7 +13,7 @@ import { Waiters } from '../runtime/wait.ts';
 import type { Calls } from './calls.ts';
 
 /** A query that is waiting for the voters' replies. Later callers wait for the next query. */
-interface Open {
+interface PendingQuery {
   readonly id: LookNumber;
   readonly callers: Waiters<Looked>;
   readonly next: Waiters<Looked>;
@@ -23,7 +23,7 @@ export class Queries {
   readonly #context: PeerContext;
   readonly #calls: Calls;
   /** Pending queries by name (`null` for all names). One per name, because replies are large. */
-  readonly #open = new Map<string | null, Open>();
+  readonly #open = new Map<string | null, PendingQuery>();
   #last = 0;
 
   constructor(context: PeerContext, calls: Calls) {
@@ -46,7 +46,7 @@ export class Queries {
       // An empty list would mean a complete result. Without a mesh, there are no voters to list, so
       // the peer lists itself.
       const { mesh, options } = this.#context;
-      const unanswered = mesh.founded === 0 ? [options.id] : reply.unanswered;
+      const unanswered = mesh.bootstrapOrigin === 0 ? [options.id] : reply.unanswered;
       callers.resolve({ ...reply, unanswered });
       if (next.size > 0) this.#ask(name, next);
       return;

@@ -20,7 +20,7 @@ export function watchUnreleased(calls: Calls, collector: Collector): Timer {
   // Capture only the id, because the grant's listeners may reference the lock object.
   const warnOf = (id: ClaimId, where: string | null) => (): void => {
     const grant = held.get(id);
-    if (grant?.isOfCaller !== true) return;
+    if (grant?.needsCallerRelease !== true) return;
     context.warner.warnSeldom(unreleasedWarning(grant.names, where), where ?? '');
     calls.recordsCallSites = true;
   };
@@ -36,7 +36,7 @@ export function watchUnreleased(calls: Calls, collector: Collector): Timer {
     for (const grant of held.valuesFromLast()) {
       // The remaining locks are older, so earlier scans have handled them.
       if (++grant.scans > 2) break;
-      if (grant.scans === 2 && grant.isOfCaller) watch(grant);
+      if (grant.scans === 2 && grant.needsCallerRelease) watch(grant);
     }
   });
 }

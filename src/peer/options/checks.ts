@@ -78,13 +78,13 @@ export function optionsOf(options: unknown, act: string, known: readonly string[
 export function recordOf(value: unknown, kind: RecordKind): RawOptions {
   const { act, known, what = 'options' } = kind;
   if (!isRecord(value)) return refuse(act, `${what} must be an object`, value);
-  for (const name of Object.keys(value)) if (!known.includes(name)) refuseMember(name, kind);
+  for (const name of Object.keys(value)) if (!known.includes(name)) refuseKey(name, kind);
   return value;
 }
 
-function refuseMember(name: string, { act, known, options, what }: RecordKind): never {
-  const close = nearest(name, known);
-  const meant = close === undefined ? '' : ` Did you mean ${close}?`;
+function refuseKey(name: string, { act, known, options, what }: RecordKind): never {
+  const closest = nearest(name, known);
+  const meant = closest === undefined ? '' : ` Did you mean ${closest}?`;
   const hint = options?.includes(name) ? ' Move it to the options argument.' : meant;
   const shown = describeValue(name);
   const fault =
@@ -186,7 +186,7 @@ export function numberOf(
   const isNumber = typeof value === 'number' && value >= bounds.min && value <= bounds.max;
   if (isNumber && (bounds.whole !== true || Number.isInteger(value))) return value;
   const kind = bounds.whole === true ? 'an integer' : 'a number';
-  const range = `from ${group(bounds.min)} to ${group(bounds.max)}`;
+  const range = `from ${formatNumber(bounds.min)} to ${formatNumber(bounds.max)}`;
   return refuseOption(field, `${kind} ${range}`, describeValue(value));
 }
 
@@ -199,9 +199,9 @@ export function booleanOf(field: string, value: unknown = false): boolean {
 
 function unknownOption(field: string, name: string, known: readonly string[]): ConfigError {
   const path = field === 'options' ? name : `${field}.${name}`;
-  const close = nearest(name, known);
+  const closest = nearest(name, known);
   const all = `Valid options are ${known.join(', ')}`;
-  const hint = close === undefined ? all : `Did you mean ${close}?`;
+  const hint = closest === undefined ? all : `Did you mean ${closest}?`;
   const message = `Cannot create peer: ${truncate(path, 100)} is an unknown option. ${hint}`;
   return new ConfigError(message, { field: path });
 }
@@ -234,6 +234,6 @@ function editDistance(from: string, to: string): number {
 }
 
 /** Formats a number with thousands separators: 3600000 → 3,600,000. */
-function group(value: number): string {
+function formatNumber(value: number): string {
   return value.toLocaleString('en-US', { maximumFractionDigits: 20 });
 }

@@ -1,7 +1,7 @@
 /** Detects node:cluster workers, which PM2 also uses, and adds a fix for them to error messages. */
 
 /** Example code that lets the processes and threads on one host share their locks. */
-export const folderLine = "createPeer({ discover: '~/.my-app-locks' })";
+export const singleHostExample = "createPeer({ discover: '~/.my-app-locks' })";
 
 /** Returns whether this is a cluster worker. Loads node:cluster only in a child process. */
 export function isClusterWorker(): boolean {
@@ -10,11 +10,11 @@ export function isClusterWorker(): boolean {
 }
 
 /** In a cluster worker, appends the fix to a message about a port that voters may be sharing. */
-export function withWorkerAdvice(message: string): string {
+export function withWorkerFix(message: string): string {
   if (!isClusterWorker()) return message;
   return (
     `${message.replace(/\.$/, '')}. Workers started by node:cluster or PM2 cannot vote through a ` +
-    `shared port. On a single host, use ${folderLine} in each worker, and omit the "id", ` +
+    `shared port. On a single host, use ${singleHostExample} in each worker, and omit the "id", ` +
     '"voters" and "listen" options.'
   );
 }

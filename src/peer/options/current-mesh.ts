@@ -29,7 +29,7 @@ export class CurrentMesh {
    */
   fallbacks: ReadonlyMap<PeerId, string> = new Map();
   /** The voters to dial: `voters` and, with fixed voters, those in the desired configuration. */
-  dialled: readonly PeerId[];
+  dialed: readonly PeerId[];
   /** The values from this peer's own options. */
   readonly first: MeshOfPeer;
   /** Whether voters are fixed, so the peer's options are its desired configuration (rule 16.1). */
@@ -38,7 +38,7 @@ export class CurrentMesh {
   constructor(first: MeshOfPeer, hasFixedIds: boolean = false) {
     this.first = first;
     this.hasFixedIds = hasFixedIds;
-    this.dialled = first.mesh.voters;
+    this.dialed = first.mesh.voters;
     this.state = firstState(first.mesh);
     this.options = first.mesh;
     this.voters = first.mesh.voters;
@@ -46,7 +46,7 @@ export class CurrentMesh {
   }
 
   /** The bootstrapped mesh's origin; 0 without a mesh, and `undefined` without `discover`. */
-  get founded(): number | undefined {
+  get bootstrapOrigin(): number | undefined {
     if (!this.first.discovery) return undefined;
     return this.voters.length === 0 ? 0 : this.state.origin;
   }
@@ -80,9 +80,9 @@ export class CurrentMesh {
     this.options = { ...options, name: mesh.name };
     this.voters = [...new Set([...configuration.voters, ...(target?.voters ?? [])])].sort();
     this.addresses = addresses;
-    this.dialled = this.voters;
+    this.dialed = this.voters;
     if (!this.hasFixedIds) return;
-    this.dialled = [...new Set([...this.voters, ...mesh.voters])].sort();
+    this.dialed = [...new Set([...this.voters, ...mesh.voters])].sort();
     this.addresses = new Map([...addresses, ...own]);
     this.fallbacks = new Map(
       [...addresses].filter(([voter, url]) => url !== (own.get(voter) ?? url)),

@@ -1,10 +1,10 @@
 /** Distinguishes a random key from a chosen string, such as `billing-production` or a date. */
 
 /** Names that could pass for a key, such as `billing-k8s-eu1`, `ProdClusterEu1` or a timestamp. */
-const title = /^[a-z\d]{1,15}([_.-][a-z\d]{1,15})+$|^[a-z]*([A-Z][a-z]+\d*)+$|^\d{1,31}$/;
+const namePattern = /^[a-z\d]{1,15}([_.-][a-z\d]{1,15})+$|^[a-z]*([A-Z][a-z]+\d*)+$|^\d{1,31}$/;
 
 /** A change of character class that is rare in words: `aB`, `a1`, `1a`, `ABc` or `a$`. */
-const change = /[a-z](?=[A-Z\d])|[A-Z](?=\d|[A-Z][a-z])|\d(?=[A-Za-z])|\w(?=[!#$%&*+?@^~])/g;
+const classChange = /[a-z](?=[A-Z\d])|[A-Z](?=\d|[A-Z][a-z])|\d(?=[A-Za-z])|\w(?=[!#$%&*+?@^~])/g;
 
 /**
  * Returns whether `text` is hexadecimal, is longer than any word, or switches often between
@@ -13,6 +13,6 @@ const change = /[a-z](?=[A-Z\d])|[A-Z](?=\d|[A-Z][a-z])|\d(?=[A-Za-z])|\w(?=[!#$
 export function isGeneratedKey(text: string): boolean {
   if (/\s|:\/\//.test(text)) return false;
   if (/^[\da-f]{8}[\da-f-]{8,}$/i.test(text) && /[a-f]/i.test(text)) return true;
-  if (title.test(text)) return false;
-  return /[a-z\d]{24}/i.test(text) || (text.match(change)?.length ?? 0) >= 4;
+  if (namePattern.test(text)) return false;
+  return /[a-z\d]{24}/i.test(text) || (text.match(classChange)?.length ?? 0) >= 4;
 }

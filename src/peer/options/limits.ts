@@ -48,7 +48,7 @@ export interface ResolvedLimits {
 }
 
 /** Higher defaults with `discover`, where hundreds of instances may dial one voter concurrently. */
-const open: Partial<LinkLimits> = { strangersMax: 1_024 };
+const discoveryLinkLimits: Partial<LinkLimits> = { strangersMax: 1_024 };
 
 export function limitsOf(raw: RawOptions): ResolvedLimits {
   const given = raw.limits === undefined ? {} : optionGroupOf('limits', raw.limits, limitNames);
@@ -60,7 +60,10 @@ export function limitsOf(raw: RawOptions): ResolvedLimits {
   }
   return {
     limits: overlay(defaultLimits, checked),
-    linkLimits: overlay(defaultLinkLimits, { ...(raw.discover !== undefined && open), ...checked }),
+    linkLimits: overlay(defaultLinkLimits, {
+      ...(raw.discover !== undefined && discoveryLinkLimits),
+      ...checked,
+    }),
     traceLimits: overlay(defaultTraceLimits, checked),
   };
 }

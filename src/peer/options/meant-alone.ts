@@ -6,7 +6,7 @@
 /** The objects that `optionsFromEnv` has returned for `LOCKMESH_VOTERS=alone`. */
 export const aloneOptions: WeakSet<object> = new WeakSet();
 
-export function isMeantAlone(options: object): boolean {
+export function isExplicitlyAlone(options: object): boolean {
   if (aloneOptions.has(options)) return true;
   // The application may have passed a copy of such an object.
   return 'voters' in options && process.env.LOCKMESH_VOTERS?.trim().toLowerCase() === 'alone';

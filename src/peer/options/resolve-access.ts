@@ -73,10 +73,10 @@ export function tlsOf(value: unknown): TlsOptions | null {
   if (value === undefined) return null;
   const tls = optionGroupOf('tls', value, ['ca', 'cert', 'key']);
   const own = { cert: pemOf('tls.cert', tls.cert), key: pemOf('tls.key', tls.key) };
-  return tls.ca === undefined ? own : { ca: authoritiesOf(tls.ca), ...own };
+  return tls.ca === undefined ? own : { ca: caCertificatesOf(tls.ca), ...own };
 }
 
-function authoritiesOf(value: unknown): readonly (string | Buffer)[] {
+function caCertificatesOf(value: unknown): readonly (string | Buffer)[] {
   if (!Array.isArray(value)) return [pemOf('tls.ca', value)];
   if (value.length === 0)
     return refuseOption('tls.ca', 'one or more certificates', 'an empty array');

@@ -1,14 +1,19 @@
 /** Validates the `discover` option, and the options that depend on it or conflict with it. */
 
 import { isIP } from 'node:net';
-import { folder, kubernetes, network, type Platform } from '../../protocol/discovery/platform.ts';
-import type { Wish } from '../../protocol/discovery/report.ts';
+import {
+  kubernetes,
+  network,
+  type Platform,
+  singleHost,
+} from '../../protocol/discovery/platform.ts';
+import type { DesiredOptions } from '../../protocol/discovery/report.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import { ConfigError } from '../api/errors.ts';
 import type { ListAddresses } from '../api/options.ts';
 import { describeValue } from '../api/words.ts';
 import { numberOf, type RawOptions, refuseOption } from './checks.ts';
-import { folderOf, isFolderPath } from './folder-path.ts';
+import { directoryPathOf, isDirectoryPath } from './folder-path.ts';
 import { parseAddress } from './ip-addresses.ts';
 import { listenOf, type ResolvedListen } from './resolve-access.ts';
 
@@ -36,7 +41,7 @@ export interface ResolvedDiscovery {
   /** Whether this peer belongs to `lockmesh run`, rather than to an instance of the service. */
   readonly isCommand?: boolean;
   /** The mesh options that this peer requests. It accepts the others as they are (rule 13.14). */
-  readonly wish: Partial<Wish>;
+  readonly wish: Partial<DesiredOptions>;
 }
 
 /** The id and default zone of a process with `discover`. The simulator supplies its own values. */
@@ -46,7 +51,7 @@ export interface Identity {
 }
 
 /** A running peer restores its deleted socket file within this time (rule 13.13). */
-const folderDelayMs = 250;
+const singleHostDelayMs = 250;
 
 /** The platform and the default `discoveryDelay` for each kind of discovery source. */
 const kinds: Readonly<Record<Source['kind'], { platform: Platform; defaultMs: number }>> = {
@@ -55,7 +60,7 @@ const kinds: Readonly<Record<Source['kind'], { platform: Platform; defaultMs: nu
   function: { platform: network, defaultMs: 30_000 },
   // The delay is short because no cache can hide a pod, and a peer votes only once it is listed.
   kubernetes: { platform: kubernetes, defaultMs: 2_000 },
-  folder: { platform: folder, defaultMs: folderDelayMs },
+  folder: { platform: singleHost, defaultMs: singleHostDelayMs },
 };
 
 /** The options that conflict with `discover`, each with the reason. */
@@ -67,7 +72,7 @@ const excluded = {
   stateFile: 'With discovery, a restarted peer gets a new id and does not need its old state',
 } as const;
 
-const notInFolder =
+const notInSingleHost =
   'must be omitted when "discover" is a directory, because peers connect through socket files';
 
 /** Throws for an option that is missing, or that is not allowed regardless of its value. */
@@ -91,7 +96,7 @@ export function discoveryOf(raw: RawOptions, zone: string): Omit<ResolvedDiscove
     source,
     platform,
     // A voter needs this long to restore a deleted socket file. A shorter delay risks split brain.
-    delayMs: source.kind === 'folder' ? Math.max(delayMs, folderDelayMs) : delayMs,
+    delayMs: source.kind === 'folder' ? Math.max(delayMs, singleHostDelayMs) : delayMs,
     zone: zoneOf(raw.zone ?? zone),
     isZoneSet: (raw.zone ?? null) !== null,
     advertise: advertiseOf(raw.advertise, source),
@@ -101,7 +106,7 @@ export function discoveryOf(raw: RawOptions, zone: string): Omit<ResolvedDiscove
 function advertiseOf(value: unknown, source: Source): string | undefined {
   if (value === undefined) return undefined;
   const received = describeAddress(value);
-  if (source.kind === 'folder') return refuseUse('advertise', notInFolder);
+  if (source.kind === 'folder') return refuseUse('advertise', notInSingleHost);
   const address = typeof value === 'string' ? parseAddress(value) : null;
   if (address === null) {
     const hint =
@@ -128,7 +133,7 @@ export function describeAddress(value: unknown): string {
 export function sourceOf(value: unknown): Source {
   if (isFunction(value)) return { kind: 'function', list: value };
   const text = typeof value === 'string' ? value : '';
-  if (isFolderPath(text)) return { kind: 'folder', path: folderOf(text) };
+  if (isDirectoryPath(text)) return { kind: 'folder', path: directoryPathOf(text) };
   // `kubernetes:7400` is a DNS name with its port.
   if (/^kubernetes:(?!\d+$)/i.test(text)) return podsOf(text);
   const [, name = '', digits] = /^([\w-][\w.-]{0,252}):(\d{1,5})$/.exec(text) ?? [];
@@ -182,7 +187,7 @@ function zoneOf(value: unknown): string {
 export function listenFor(source: Source, raw: RawOptions): ResolvedListen | null {
   if (source.kind === 'folder') {
     for (const name of ['listen', 'tls']) {
-      if (raw[name] !== undefined) refuseUse(name, notInFolder);
+      if (raw[name] !== undefined) refuseUse(name, notInSingleHost);
     }
     return null;
   }

@@ -22,7 +22,7 @@ import {
   type RawOptions,
   refuseOption,
 } from './checks.ts';
-import { withWorkerAdvice } from './cluster-worker.ts';
+import { withWorkerFix } from './cluster-worker.ts';
 import { limitsOf, type ResolvedLimits } from './limits.ts';
 import {
   listenOf,
@@ -125,7 +125,7 @@ export function resolveOptions(
 ): ResolvedOptions {
   const raw = optionGroupOf('options', options ?? {}, Object.keys(optionNames));
   const { urls, ...place } =
-    raw.discover === undefined ? fixedPlaceOf(raw) : openPlaceOf(raw, identify());
+    raw.discover === undefined ? fixedPlaceOf(raw) : discoveryPlaceOf(raw, identify());
   const { id, mesh } = place;
   const tls = tlsOf(raw.tls);
   const resolved: ResolvedOptions = {
@@ -166,7 +166,7 @@ function fixedPlaceOf(raw: RawOptions): Place {
 }
 
 /** Resolves the options for a peer with `discover`, which starts as a member with no voters. */
-function openPlaceOf(raw: RawOptions, { id, zone }: Identity): Place {
+function discoveryPlaceOf(raw: RawOptions, { id, zone }: Identity): Place {
   const discovery = discoveryOf(raw, zone);
   const mesh = meshOf({ ...raw, members: raw.members ?? true }, []);
   const listen = listenFor(discovery.source, raw);
@@ -228,7 +228,7 @@ function requireDistinct(urls: ReadonlyMap<PeerId, string>): void {
     const key = url === '' ? '' : new URL(url).href;
     const other = seen.get(key);
     if (other !== undefined && key !== '') {
-      const received = withWorkerAdvice(describeUrl(url));
+      const received = withWorkerFix(describeUrl(url));
       refuseOption(`voters.${voter}`, `different from voters.${other}`, received);
     }
     seen.set(key, voter);

@@ -2,10 +2,10 @@
  * Defines the discovery source, which lists all instances' addresses for a peer with `discover`.
  */
 
-import type { Answer } from '../../protocol/discovery/own-state.ts';
+import type { LookUpResult } from '../../protocol/discovery/own-state.ts';
 import type { Pod } from '../../protocol/discovery/pods.ts';
 
-export interface SourceAnswer extends Answer {
+export interface SourceAnswer extends LookUpResult {
   /** A warning that other instances may not find this peer, with a fix. It may be a false alarm. */
   readonly doubt?: string | undefined;
   /** The listed pods, for use in messages. Set only in Kubernetes. */

@@ -44,12 +44,14 @@ export function readFacts(reason: string, there: string | null): FaultFacts {
   const [, ahead, ms] = /clock of (\S+) is (\d{1,15}) ms ahead/.exec(text) ?? [];
   const [, status] = /(?:HTTP|server response:) (\d{3})/.exec(text) ?? [];
   // OpenSSL puts its reason between codes and the name of a source file.
-  const [, ofOpenSsl] = /SSL routines:\w*:([^:]+)/.exec(text) ?? [];
+  const [, openSslReason] = /SSL routines:\w*:([^:]+)/.exec(text) ?? [];
   const sides = <T>(owner: string | undefined, its: T, others: T): { here: T; there: T } => {
     return owner === (there ?? owner) ? { here: others, there: its } : { here: its, there: others };
   };
   return {
-    detail: ofOpenSsl ? `TLS error: ${ofOpenSsl}` : text.replace(/^[a-z ]+ \([a-z-]+\): /, ''),
+    detail: openSslReason
+      ? `TLS error: ${openSslReason}`
+      : text.replace(/^[a-z ]+ \([a-z-]+\): /, ''),
     ...(name && { option: { name, ...sides(firstPeer, first, second) } }),
     ...(speaker && { versions: sides(speaker, Number(one), Number(other)) }),
     ...(id && { duplicate: { id, addresses } }),

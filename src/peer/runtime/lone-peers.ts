@@ -18,7 +18,7 @@ const channelName = 'lockmesh: peers without voters';
 const { bigint: now } = process.hrtime;
 
 /** A message on the channel. The sender may run a different version of this module. */
-interface Note {
+interface ChannelMessage {
   readonly type: 'ask' | 'answer';
   readonly mesh: string;
   /** The time at which the new peer joined. It identifies that peer and orders the peers. */
@@ -31,24 +31,24 @@ export const lonePeers: LonePeers = {
     const at = now();
     const channel = new BroadcastChannel(channelName);
     channel.unref();
-    let isTold = isClusterWorker();
-    if (isTold) onOther('worker');
+    let isNotified = isClusterWorker();
+    if (isNotified) onOther('worker');
     channel.onmessage = ({ data }) => {
-      const note = noteIn(data);
-      if (note?.mesh !== mesh) return;
-      if (note.type === 'ask') {
-        if (at < note.at) channel.postMessage({ ...note, type: 'answer', thread: threadId });
-      } else if (note.at === at && !isTold) {
-        isTold = true;
-        onOther(note.thread === threadId ? 'this-thread' : 'thread');
+      const message = messageIn(data);
+      if (message?.mesh !== mesh) return;
+      if (message.type === 'ask') {
+        if (at < message.at) channel.postMessage({ ...message, type: 'answer', thread: threadId });
+      } else if (message.at === at && !isNotified) {
+        isNotified = true;
+        onOther(message.thread === threadId ? 'this-thread' : 'thread');
       }
     };
-    channel.postMessage({ type: 'ask', mesh, at, thread: threadId } satisfies Note);
+    channel.postMessage({ type: 'ask', mesh, at, thread: threadId } satisfies ChannelMessage);
     return () => channel.close();
   },
 };
 
-function noteIn(data: unknown): Note | null {
+function messageIn(data: unknown): ChannelMessage | null {
   if (!isRecord(data)) return null;
   const { at, mesh, thread, type } = data;
   if (type !== 'ask' && type !== 'answer') return null;

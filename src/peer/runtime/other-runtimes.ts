@@ -8,4 +8,6 @@
 export const isOldBun: boolean = /^1\.[0-4]\./.test(process.versions.bun ?? '');
 
 /** Whether `getActiveResourcesInfo` lists running file operations, child processes and threads. */
-export const listsWork: boolean = !('bun' in process.versions || 'deno' in process.versions);
+export const listsActiveResources: boolean = !(
+  'bun' in process.versions || 'deno' in process.versions
+);

@@ -5,7 +5,7 @@
 
 import { mayUseIoUring } from './io-uring.ts';
 import { nodeTimers } from './node-timers.ts';
-import { listsWork } from './other-runtimes.ts';
+import { listsActiveResources } from './other-runtimes.ts';
 
 export interface Exit {
   /** Whether the process is exiting because of an uncaught exception. */
@@ -50,7 +50,7 @@ function onExit(): void {
   const isNative = String(Reflect.get(process, 'reallyExit')).includes('[native code]');
   const isLast = isNative && mark in (process.listeners('exit').at(-1) ?? {});
   const mayRun = (work: RegExp): boolean =>
-    !listsWork || process.getActiveResourcesInfo().some((kind) => work.test(kind));
+    !listsActiveResources || process.getActiveResourcesInfo().some((kind) => work.test(kind));
   const leavesWork = mayRun(childOrThread) || (mayRun(fileOperation) && mayUseIoUring());
   const isQuiet = !leavesWork && !mayRun(fileOperation);
   for (const callback of callbacks) callback({ isCrashing, isLast, isQuiet, leavesWork });

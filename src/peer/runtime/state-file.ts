@@ -39,7 +39,7 @@ export class StateFile implements Storage {
 
   async load(): Promise<Uint8Array | undefined> {
     try {
-      const path = await follow(this.#path);
+      const path = await resolveSymlinks(this.#path);
       await this.#claim(path);
       await removeHalfWritten(path).catch(() => {});
       return await retryWhileOpen(() => readFile(path));
@@ -64,8 +64,8 @@ export class StateFile implements Storage {
   async #claim(path: string): Promise<void> {
     const user = users.get(path) ?? this;
     if (user !== this && user.#isOpen) {
-      const mend = 'Give each peer its own file, or await close() on the other peer first';
-      throw new Error(`another peer in this process is using it. ${mend}`);
+      const fix = 'Give each peer its own file, or await close() on the other peer first';
+      throw new Error(`another peer in this process is using it. ${fix}`);
     }
     users.set(path, this);
     // A closed peer may still be writing its final state.
@@ -75,19 +75,19 @@ export class StateFile implements Storage {
 
   async #replace(bytes: Uint8Array): Promise<void> {
     try {
-      const path = await follow(this.#path);
-      const folder = dirname(path);
-      await makeFolder(folder);
+      const path = await resolveSymlinks(this.#path);
+      const directory = dirname(path);
+      await makeDirectory(directory);
       // The name is unique, because the previous process may still be saving its state.
-      const fresh = `${path}.${randomUUID()}.new`;
+      const temporary = `${path}.${randomUUID()}.new`;
       try {
-        await writeDurably(fresh, bytes);
-        await retryWhileOpen(() => rename(fresh, path));
+        await writeDurably(temporary, bytes);
+        await retryWhileOpen(() => rename(temporary, path));
       } catch (error) {
-        await rm(fresh).catch(() => {});
+        await rm(temporary).catch(() => {});
         throw error;
       }
-      await syncFolder(folder);
+      await syncDirectory(directory);
     } catch (error) {
       const detail = explain(error);
       const message = `Cannot write state file ${this.#path}: ${detail}`;
@@ -125,18 +125,21 @@ async function retryWhileOpen<T>(call: () => Promise<T>): Promise<T> {
  * @param stepsMax stops a link cycle that the system cannot detect because one of its directories
  * is missing
  */
-async function follow(path: string, stepsMax = 256): Promise<string> {
+async function resolveSymlinks(path: string, stepsMax = 256): Promise<string> {
   try {
     return await realpath(path);
   } catch (error) {
     if (codeOf(error) !== 'ENOENT' || stepsMax === 0) throw error;
   }
-  const folder = await follow(dirname(path), stepsMax - 1);
-  const place = join(folder, basename(path));
+  const directory = await resolveSymlinks(dirname(path), stepsMax - 1);
+  const place = join(directory, basename(path));
   const target = await readlink(place).catch(() => undefined);
   if (target === undefined) return place;
   // Do not normalize: after a symlinked directory, `..` means the parent of the link's target.
-  return await follow(isAbsolute(target) ? target : folder + sep + target, stepsMax - 1);
+  return await resolveSymlinks(
+    isAbsolute(target) ? target : directory + sep + target,
+    stepsMax - 1,
+  );
 }
 
 /** Removes temporary files left by a crash. A process that is still writing one will retry. */
@@ -174,11 +177,11 @@ async function writeDurably(path: string, bytes: Uint8Array): Promise<void> {
 }
 
 /** Creates a directory recursively, and makes each new one durable by syncing its parent. */
-async function makeFolder(path: string): Promise<void> {
+async function makeDirectory(path: string): Promise<void> {
   const first = await mkdir(path, { recursive: true });
   if (first === undefined) return;
   for (let made = path; made.length >= first.length; made = dirname(made)) {
-    await syncFolder(dirname(made));
+    await syncDirectory(dirname(made));
   }
 }
 
@@ -186,10 +189,10 @@ async function makeFolder(path: string): Promise<void> {
  * Makes a directory's entries durable. Windows and some network file systems neither support nor
  * need this.
  */
-async function syncFolder(path: string): Promise<void> {
+async function syncDirectory(path: string): Promise<void> {
   try {
-    const folder = await open(path, 'r');
-    await sync(folder).finally(() => folder.close());
+    const directory = await open(path, 'r');
+    await sync(directory).finally(() => directory.close());
   } catch (error) {
     if (!['EINVAL', 'EISDIR', 'EPERM'].includes(String(codeOf(error)))) throw error;
   }

@@ -92,6 +92,6 @@ const endCodes = ['EPIPE', 'ECONNRESET', 'ECONNABORTED', 'ENOTCONN', 'EPROTOTYPE
  * This matters because a voter's last message may be the record of a job run (rule 14.7). Both real
  * and simulated sockets use this function.
  */
-export function readsOnAfter(code: unknown): boolean {
+export function keepsReadingAfter(code: unknown): boolean {
   return endCodes.includes(String(code));
 }

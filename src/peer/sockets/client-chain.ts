@@ -21,7 +21,7 @@ const pem = /-----BEGIN [\w ]*CERTIFICATE-----[^-]+-----END [\w ]*CERTIFICATE---
 
 const chainLengthMax = 10;
 
-export function readAuthorities(ca: TlsOptions['ca']): readonly X509Certificate[] {
+export function readCaCertificates(ca: TlsOptions['ca']): readonly X509Certificate[] {
   return ([ca].flat().join('\n').match(pem) ?? []).flatMap((text) => {
     try {
       return new X509Certificate(text);
@@ -34,14 +34,15 @@ export function readAuthorities(ca: TlsOptions['ca']): readonly X509Certificate[
 /** Returns the reason for refusing the client, or `null` if the client is trusted. */
 export function faultOfClient(
   socket: Duplex,
-  authorities: readonly X509Certificate[],
+  caCertificates: readonly X509Certificate[],
 ): Cause | null {
   if (!(socket instanceof TLSSocket)) return missingCertificate;
   const chain = chainOf(socket);
   if (chain.length === 0) return missingCertificate;
-  const ofServer = String(socket.authorizationError);
-  if (!socket.authorized && !unknownIssuer.test(ofServer)) return refusedCertificate(ofServer);
-  const usable = authorities.filter(isUsable);
+  const serverError = String(socket.authorizationError);
+  if (!socket.authorized && !unknownIssuer.test(serverError))
+    return refusedCertificate(serverError);
+  const usable = caCertificates.filter(isUsable);
   if (leadsTo(usable, chain) || (socket.authorized && trustsOnly(usable, socket))) return null;
   return refusedCertificate('CERT_UNTRUSTED');
 }
@@ -50,12 +51,12 @@ export function faultOfClient(
  * Returns whether the server trusts no other CA, in which case its own verification is enough. It
  * accepts more chains than Node exposes, for example if the client sends them in a different order.
  */
-function trustsOnly(authorities: readonly X509Certificate[], socket: TLSSocket): boolean {
+function trustsOnly(caCertificates: readonly X509Certificate[], socket: TLSSocket): boolean {
   const { ca, pfx } = Reflect.get(socket, 'server') ?? {};
   // A PFX file, or the context for a different server name, may add more CAs.
   if (pfx || Reflect.get(socket, '_SNICallback') !== null) return false;
-  const trusted = readAuthorities(ca);
-  return trusted.length > 0 && trusted.every((each) => leadsTo(authorities, [each]));
+  const trusted = readCaCertificates(ca);
+  return trusted.length > 0 && trusted.every((each) => leadsTo(caCertificates, [each]));
 }
 
 /**
@@ -72,15 +73,15 @@ function chainOf(socket: TLSSocket): readonly X509Certificate[] {
 }
 
 function leadsTo(
-  authorities: readonly X509Certificate[],
+  caCertificates: readonly X509Certificate[],
   [certificate, ...issuers]: readonly X509Certificate[],
 ): boolean {
   if (certificate === undefined || !isUsable(certificate)) return false;
   const hasSigned = (issuer: X509Certificate): boolean =>
     certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
-  if (authorities.some((it) => it.raw.equals(certificate.raw) || hasSigned(it))) return true;
+  if (caCertificates.some((it) => it.raw.equals(certificate.raw) || hasSigned(it))) return true;
   const [issuer] = issuers;
-  return issuer?.ca === true && hasSigned(issuer) && leadsTo(authorities, issuers);
+  return issuer?.ca === true && hasSigned(issuer) && leadsTo(caCertificates, issuers);
 }
 
 function isUsable(certificate: X509Certificate): boolean {

@@ -15,7 +15,7 @@ export function causeOfDial(error: SocketError): Cause {
   // A dial to several addresses fails with several errors and no message of its own.
   const errors = error.errors ?? [error];
   const cause = readCause(errors.map(messageOf).join('; '));
-  const tried = errors.filter((it) => !lacksFamily(it));
+  const tried = errors.filter((it) => !isIpv6Unavailable(it));
   if (tried.length > 0 && tried.every(isRefusal)) return { ...cause, code: 'connection-refused' };
   const { httpStatus: status } = cause;
   if (status === undefined) return cause;
@@ -39,13 +39,13 @@ function isRefusal({ code, syscall }: SocketError): boolean {
  * Returns whether the dial failed because IPv6 is unavailable. A name such as `localhost` has an
  * IPv6 address even on a machine without IPv6.
  */
-function lacksFamily({ address, code }: SocketError): boolean {
+function isIpv6Unavailable({ address, code }: SocketError): boolean {
   if (!address?.includes(':')) return false;
   return code === 'EADDRNOTAVAIL' || code === 'EAFNOSUPPORT' || code === 'ENETUNREACH';
 }
 
 /** Creates the refusal error for a peer whose liveness file is not locked. */
-export function refusalBy(name: string): Error {
+export function refusalErrorFor(name: string): Error {
   const error = new Error(`connect ECONNREFUSED ${name}`);
   return Object.assign(error, { code: 'ECONNREFUSED', syscall: 'connect' });
 }
@@ -54,7 +54,7 @@ export function refusalBy(name: string): Error {
  * Rewrites a dial error so that it does not count as a refusal. Use it if the dialed peer's
  * liveness file is still locked.
  */
-export function asRunning(error: NodeJS.ErrnoException): void {
+export function markAsRunning(error: NodeJS.ErrnoException): void {
   if (error.code !== 'ECONNREFUSED' && error.code !== 'ENOENT') return;
   error.code = 'EAGAIN';
   error.message = 'the process is running but not accepting connections';

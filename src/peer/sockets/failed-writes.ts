@@ -7,7 +7,7 @@
 import type { Duplex } from 'node:stream';
 import { codeOf } from '../api/words.ts';
 import { nodeTimers } from '../runtime/node-timers.ts';
-import { readsOnAfter } from '../runtime/transport.ts';
+import { keepsReadingAfter } from '../runtime/transport.ts';
 
 type OnWritten = (error?: Error | null) => void;
 
@@ -22,7 +22,7 @@ export function delayFailedWrites(socket: Duplex, timeoutMs: number): void {
   const { _write: write, _writev: writev } = socket;
   const delayed = (onWritten: OnWritten): OnWritten => {
     return (error) => {
-      if (!error || !socket.readable || !readsOnAfter(codeOf(error))) return onWritten(error);
+      if (!error || !socket.readable || !keepsReadingAfter(codeOf(error))) return onWritten(error);
       const destroy = (): void => void socket.destroy();
       // After a process pause, timers fire before I/O, so allow one more read first.
       const timer = nodeTimers.setTimeout(() => nodeTimers.setImmediate(destroy), timeoutMs);

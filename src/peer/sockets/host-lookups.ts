@@ -7,10 +7,14 @@
 
 import type { LookupAddress } from 'node:dns';
 
-type Answer = (error: NodeJS.ErrnoException | null, addresses: LookupAddress[]) => void;
+type LookupCallback = (error: NodeJS.ErrnoException | null, addresses: LookupAddress[]) => void;
 
 /** The signature of `dns.lookup`. */
-export type LookUp = (host: string, options: { readonly all: true }, answer: Answer) => void;
+export type LookUp = (
+  host: string,
+  options: { readonly all: true },
+  callback: LookupCallback,
+) => void;
 
 /** A lookup that finishes within this time counts as quick. */
 const quickMs = 1_000;
@@ -19,7 +23,7 @@ export class HostLookups {
   readonly #lookUp: LookUp;
   readonly #now: () => number;
   /** Callbacks for each running or queued lookup, by host and in request order. */
-  readonly #answers = new Map<string, Answer[]>();
+  readonly #callbacks = new Map<string, LookupCallback[]>();
   readonly #running = new Set<string>();
   /** Hosts whose last lookup was quick. */
   readonly #quick = new Set<string>();
@@ -30,19 +34,19 @@ export class HostLookups {
   }
 
   /** Resolves a host name. Concurrent calls for the same host share one lookup. */
-  find(host: string, answer: Answer): void {
-    const answers = this.#answers.get(host);
-    if (answers !== undefined) {
-      answers.push(answer);
+  find(host: string, callback: LookupCallback): void {
+    const callbacks = this.#callbacks.get(host);
+    if (callbacks !== undefined) {
+      callbacks.push(callback);
       return;
     }
-    this.#answers.set(host, [answer]);
+    this.#callbacks.set(host, [callback]);
     this.#startNext();
   }
 
   /** Starts a queued lookup. A second concurrent lookup is allowed only for a quick host. */
   #startNext(): void {
-    const waiting = [...this.#answers.keys()].filter((host) => !this.#running.has(host));
+    const waiting = [...this.#callbacks.keys()].filter((host) => !this.#running.has(host));
     const quick = waiting.find((host) => this.#quick.has(host));
     const next = quick ?? (this.#running.size === 0 ? waiting[0] : undefined);
     if (next !== undefined && this.#running.size < 2) this.#start(next);
@@ -52,13 +56,13 @@ export class HostLookups {
     const startedMs = this.#now();
     this.#running.add(host);
     this.#lookUp(host, { all: true }, (error, addresses) => {
-      const answers = this.#answers.get(host) ?? [];
-      this.#answers.delete(host);
+      const callbacks = this.#callbacks.get(host) ?? [];
+      this.#callbacks.delete(host);
       this.#running.delete(host);
       if (this.#now() - startedMs < quickMs) this.#quick.add(host);
       else this.#quick.delete(host);
       this.#startNext();
-      for (const answer of answers) answer(error, addresses);
+      for (const callback of callbacks) callback(error, addresses);
     });
   }
 }

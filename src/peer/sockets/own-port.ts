@@ -15,7 +15,7 @@ import type { Duplex } from 'node:stream';
 import { ConfigError } from '../api/errors.ts';
 import type { TlsOptions } from '../api/options.ts';
 import { messageOf } from '../api/words.ts';
-import { withWorkerAdvice } from '../options/cluster-worker.ts';
+import { withWorkerFix } from '../options/cluster-worker.ts';
 import { nodeTimers } from '../runtime/node-timers.ts';
 import type { Listener, OnRefused } from '../runtime/transport.ts';
 import { watchClients } from './client-certificates.ts';
@@ -135,7 +135,7 @@ async function open(server: HttpServer | HttpsServer, options: OwnPort): Promise
     if (error.code !== 'EADDRINUSE' || waitedMs >= options.portTimeoutMs) {
       throw describeListenError(error, options);
     }
-    if (waitedMs === silentMs) options.onWait?.(describeWait(options));
+    if (waitedMs === logAfterMs) options.onWait?.(describeWait(options));
     await new Promise((resolve) => nodeTimers.setTimeout(resolve, retryMs));
   }
 }
@@ -144,18 +144,18 @@ async function open(server: HttpServer | HttpsServer, options: OwnPort): Promise
 const retryMs = 100;
 
 /** Time to wait for the port before logging a message. */
-const silentMs = 10 * retryMs;
+const logAfterMs = 10 * retryMs;
 
 function describeWait(options: OwnPort): string {
-  return withWorkerAdvice(
-    `Waiting up to ${options.portTimeoutMs / 1_000} s for ${placeOf(options)} to become free. ` +
+  return withWorkerFix(
+    `Waiting up to ${options.portTimeoutMs / 1_000} s for ${describeListenAddress(options)} to become free. ` +
       "This instance's previous process may still be shutting down. If another program is using " +
       'the port, stop that program or choose a different port.',
   );
 }
 
-function placeOf({ host, port }: OwnPort): string {
-  return host === undefined ? `port ${port}` : authorityOf(host, port);
+function describeListenAddress({ host, port }: OwnPort): string {
+  return host === undefined ? `port ${port}` : hostPortOf(host, port);
 }
 
 /** Makes one attempt to listen. Resolves to the error, or to `null` on success. */
@@ -175,7 +175,7 @@ function listenOnce(
 }
 
 function describeListenError(error: NodeJS.ErrnoException, options: OwnPort): ConfigError {
-  const where = placeOf(options);
+  const where = describeListenAddress(options);
   const field = error.code === 'EADDRNOTAVAIL' || error.code === 'ENOTFOUND' ? 'host' : 'port';
   return new ConfigError(`Cannot listen on ${where}: ${explainListenError(error, options)}`, {
     field: `listen.${field}`,
@@ -187,7 +187,7 @@ function explainListenError(error: NodeJS.ErrnoException, options: OwnPort): str
   switch (error.code) {
     case 'EADDRINUSE':
       if (options.portTimeoutMs === 0) return 'the port is in use';
-      return withWorkerAdvice(
+      return withWorkerFix(
         `the port is still in use after ${options.portTimeoutMs / 1_000} s. Either stop the ` +
           'program that is using it or choose a different port (0 picks a free port)',
       );
@@ -212,7 +212,7 @@ function explainListenError(error: NodeJS.ErrnoException, options: OwnPort): str
 export function urlOf(server: HttpServer | HttpsServer, secure: boolean, path: string): string {
   const address = server.address();
   if (address === null || typeof address === 'string') return '';
-  const authority = authorityOf(dialableHost(address), address.port);
+  const authority = hostPortOf(dialableHost(address), address.port);
   return `${secure ? 'wss' : 'ws'}://${authority}${path === '/' ? '' : path}`;
 }
 
@@ -222,7 +222,7 @@ function dialableHost(address: AddressInfo): string {
 }
 
 /** Formats `host:port` as it appears in a URL. */
-function authorityOf(host: string, port: number): string {
+function hostPortOf(host: string, port: number): string {
   if (host.startsWith('::ffff:')) return `${host.slice('::ffff:'.length)}:${port}`;
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
@@ -269,5 +269,5 @@ function keyOf(socket: Socket): string | Socket {
 
 /** Returns the `host:port` of the other end. */
 export function remoteOf({ remoteAddress = 'unknown', remotePort = 0 }: Socket): string {
-  return authorityOf(remoteAddress, remotePort);
+  return hostPortOf(remoteAddress, remotePort);
 }

@@ -28,15 +28,15 @@ export function checkTls(tls: TlsOptions): void {
 /**
  * Checks that `tls` can replace the current certificates.
  *
- * @param ofPort the certificates of the peer's own port, if it has one. Whether a port requires
+ * @param portTls the certificates of the peer's own port, if it has one. Whether a port requires
  * client certificates is fixed at startup, and without its `ca` it would trust public CAs
  * @throws {ConfigError} if `tls` is not a valid replacement
  */
-export function checkRenewal(tls: TlsOptions, ofPort: TlsOptions | undefined): void {
+export function checkRenewal(tls: TlsOptions, portTls: TlsOptions | undefined): void {
   const missing = (['cert', 'key'] as const).find((field) => !tls?.[field]);
   if (missing) refuseRenewal(`both cert and key are required, but ${missing} is missing`);
   checkTls(tls);
-  if (ofPort === undefined || Boolean(tls.ca) === Boolean(ofPort.ca)) return;
+  if (portTls === undefined || Boolean(tls.ca) === Boolean(portTls.ca)) return;
   refuseRenewal(
     tls.ca
       ? '"ca" was passed, but this peer was started without a CA. To add a CA, ' +
@@ -70,7 +70,7 @@ const certificateStart = /^(?=.*-----BEGIN [A-Z\d ]*CERTIFICATE-----)/m;
  * Returns whether a `ca` bundle contains no certificate, or an unreadable one. Node silently
  * ignores an unreadable certificate and the rest of its bundle.
  */
-export function hasUnreadableAuthority({ ca }: TlsOptions): boolean {
+export function hasUnreadableCa({ ca }: TlsOptions): boolean {
   return [ca || []].flat().some((bundle) => {
     const parts = String(bundle).split(certificateStart);
     const certificates = parts.filter((part) => certificateStart.test(part));

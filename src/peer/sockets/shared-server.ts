@@ -15,7 +15,7 @@ import { type OnUpgrade, urlOf } from './own-port.ts';
 type Server = HttpServer | HttpsServer;
 
 /** The hook that newer versions of Node call to decide whether a request is an upgrade. */
-interface AskingServer {
+interface UpgradeHook {
   shouldUpgradeCallback?: (request: IncomingMessage) => boolean;
 }
 
@@ -59,13 +59,13 @@ class Upgrades {
       );
     }
     // Node treats a request as an upgrade only if this event has a listener.
-    if (this.#handlers.size === 0) this.#server.on('upgrade', takesUpgrades);
+    if (this.#handlers.size === 0) this.#server.on('upgrade', placeholderListener);
     this.#handlers.set(path, onUpgrade);
   }
 
   delete(path: string): void {
     if (this.#handlers.delete(path) && this.#handlers.size === 0) {
-      this.#server.off('upgrade', takesUpgrades);
+      this.#server.off('upgrade', placeholderListener);
     }
   }
 
@@ -74,12 +74,12 @@ class Upgrades {
    * application's `new WebSocketServer({ server, path })` would reject the peer's upgrades.
    */
   #intercept(): void {
-    const server: Server & AskingServer = this.#server;
+    const server: Server & UpgradeHook = this.#server;
     const { close, emit, shouldUpgradeCallback } = server;
     if (shouldUpgradeCallback !== undefined) {
       server.shouldUpgradeCallback = (request) => {
         if (this.#handlerOf(request) !== undefined) return true;
-        return this.#hasOthers && Reflect.apply(shouldUpgradeCallback, server, [request]);
+        return this.#hasAppListener && Reflect.apply(shouldUpgradeCallback, server, [request]);
       };
     }
     server.emit = (event: string, ...args: unknown[]): boolean => {
@@ -88,7 +88,7 @@ class Upgrades {
     };
     // `close()` waits for all connections to close, and a link would stay open indefinitely.
     server.close = (callback) => {
-      nodeTimers.setTimeout(() => this.#cut(), graceMs).unref();
+      nodeTimers.setTimeout(() => this.#destroySockets(), graceMs).unref();
       return Reflect.apply(close, server, [callback]);
     };
   }
@@ -102,8 +102,8 @@ class Upgrades {
       onUpgrade(request, socket, head);
       return true;
     }
-    if (this.#hasOthers) return false;
-    this.#handBack(request, socket, head);
+    if (this.#hasAppListener) return false;
+    this.#replayAsPlainRequest(request, socket, head);
     return true;
   }
 
@@ -113,8 +113,8 @@ class Upgrades {
   }
 
   /** Whether the application has its own `upgrade` listener. */
-  get #hasOthers(): boolean {
-    return this.#server.listeners('upgrade').some((listener) => listener !== takesUpgrades);
+  get #hasAppListener(): boolean {
+    return this.#server.listeners('upgrade').some((listener) => listener !== placeholderListener);
   }
 
   /**
@@ -122,7 +122,7 @@ class Upgrades {
    * behaves as it would without a peer. Older versions of Node need this because they have no
    * `shouldUpgradeCallback`.
    */
-  #handBack(
+  #replayAsPlainRequest(
     { httpVersion, method, rawHeaders, url }: IncomingMessage,
     socket: Duplex,
     head: Buffer,
@@ -136,12 +136,12 @@ class Upgrades {
     this.#server.emit(isSecure(this.#server) ? 'secureConnection' : 'connection', socket);
   }
 
-  #cut(): void {
+  #destroySockets(): void {
     for (const socket of this.#sockets) socket.destroy();
   }
 }
 
-function takesUpgrades(): void {}
+function placeholderListener(): void {}
 
 function isSecure(server: Server): boolean {
   return 'setSecureContext' in server;

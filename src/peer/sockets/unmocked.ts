@@ -4,12 +4,15 @@
  * sockets that are opened through the global used below.
  */
 
-interface Passage {
+interface MockBypass {
   run?<T>(connect: () => T): T;
 }
 
 /** @param connect a function that opens one socket */
 export function unmocked<T>(connect: () => T): T {
-  const passage: Passage | undefined = Reflect.get(globalThis, '__MSW_INTERNAL_CONNECTION_CONTEXT');
-  return passage?.run ? passage.run(connect) : connect();
+  const bypass: MockBypass | undefined = Reflect.get(
+    globalThis,
+    '__MSW_INTERNAL_CONNECTION_CONTEXT',
+  );
+  return bypass?.run ? bypass.run(connect) : connect();
 }

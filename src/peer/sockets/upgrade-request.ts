@@ -50,7 +50,7 @@ export function requestUpgrade(socket: Socket, request: UpgradeRequest): void {
     received = Buffer.concat([received, chunk]);
     const text = received.toString('latin1', 0, headBytesMax);
     const end = text.indexOf('\r\n\r\n');
-    const fault = end < 0 ? faultOfPart(text) : faultOfResponse(text.slice(0, end), key);
+    const fault = end < 0 ? faultOfPartialResponse(text) : faultOfResponse(text.slice(0, end), key);
     if (fault !== null) return fail(new Error(fault));
     if (end < 0) return;
     socket.off('data', onData).off('error', fail).off('close', onClose).off('timeout', onTimeout);
@@ -81,7 +81,7 @@ function requestFor({ host, password, pathname, search, username }: URL, key: st
 const notHttp = 'Parse Error: Expected HTTP/';
 
 /** Checks an incomplete response, because a non-HTTP service may send one line and then wait. */
-function faultOfPart(text: string): string | null {
+function faultOfPartialResponse(text: string): string | null {
   if (!'HTTP/'.startsWith(text.slice(0, 5))) return notHttp;
   return text.length < headBytesMax ? null : 'Parse Error: Header overflow';
 }
@@ -94,6 +94,6 @@ function faultOfResponse(text: string, key: string): string | null {
   if (header('Upgrade')?.toLowerCase() !== 'websocket') return 'Invalid Upgrade header';
   const accept = createHash('sha1').update(`${key}${keySuffix}`).digest('base64');
   if (header('Sec-WebSocket-Accept') !== accept) return 'Invalid Sec-WebSocket-Accept header';
-  const unasked = ['Sec-WebSocket-Extensions', 'Sec-WebSocket-Protocol'].find(header);
-  return unasked === undefined ? null : `Invalid ${unasked} header`;
+  const unrequested = ['Sec-WebSocket-Extensions', 'Sec-WebSocket-Protocol'].find(header);
+  return unrequested === undefined ? null : `Invalid ${unrequested} header`;
 }

@@ -24,7 +24,7 @@ import type {
   Transport,
 } from '../runtime/transport.ts';
 import { CertificateWatch } from './client-certificates.ts';
-import { faultOfClient, readAuthorities } from './client-chain.ts';
+import { faultOfClient, readCaCertificates } from './client-chain.ts';
 import { causeOfDial } from './dial-cause.ts';
 import { delayFailedWrites } from './failed-writes.ts';
 import { HostLookups } from './host-lookups.ts';
@@ -101,14 +101,14 @@ export class WebSocketTransport implements Transport {
   readonly #options: WebSocketTransportOptions;
   #tls: TlsOptions | undefined;
   /** The CAs for verifying a shared server's clients, or `null` without `checksClients`. */
-  #authorities: readonly X509Certificate[] | null;
+  #clientCas: readonly X509Certificate[] | null;
   #listener: Listener | undefined;
   readonly #limits: WebSocketLimits;
 
   constructor(options: WebSocketTransportOptions) {
     this.#options = options;
     this.#tls = options.tls;
-    this.#authorities = options.checksClients ? readAuthorities(options.tls?.ca) : null;
+    this.#clientCas = options.checksClients ? readCaCertificates(options.tls?.ca) : null;
     this.#limits = { ...defaultWebSocketLimits, ...options.limits };
   }
 
@@ -124,7 +124,7 @@ export class WebSocketTransport implements Transport {
     if (address === undefined) throw new TypeError('Cannot listen: no listen address was given');
     if ('server' in address) {
       return listenOnServer(address, (request, socket, head) => {
-        const fault = this.#authorities && faultOfClient(socket, this.#authorities);
+        const fault = this.#clientCas && faultOfClient(socket, this.#clientCas);
         if (fault === null) return onUpgrade(request, socket, head);
         onRefused(remoteOf(request.socket), fault);
         // Hang up as a peer's own port does, so that the dialer's `CertificateWatch` explains both
@@ -140,7 +140,7 @@ export class WebSocketTransport implements Transport {
   setSecureContext(tls: TlsOptions): void {
     checkRenewal(tls, this.#listener && this.#tls);
     this.#tls = tls;
-    if (this.#authorities && tls.ca) this.#authorities = readAuthorities(tls.ca);
+    if (this.#clientCas && tls.ca) this.#clientCas = readCaCertificates(tls.ca);
     this.#listener?.setSecureContext?.(tls);
   }
 
@@ -227,7 +227,7 @@ class WebSocketConnection implements Connection {
   readonly isTls: boolean;
   onGone?: () => void;
   /** The outbound socket, until its upgrade completes. */
-  #dialling: Socket | undefined;
+  #dialing: Socket | undefined;
   #socket: WebSocket | undefined;
   #handlers: ConnectionHandlers = noHandlers;
   /** Why the connection is closing. The first cause is kept, because later ones follow from it. */
@@ -238,16 +238,16 @@ class WebSocketConnection implements Connection {
   /** Whether some sent data has not been handed to the operating system yet. */
   #isBehind = false;
 
-  constructor(end: OtherEnd, dialling?: Socket) {
+  constructor(end: OtherEnd, dialing?: Socket) {
     this.remote = end.remote;
     this.isExposed = end.isExposed;
     this.isTls = end.isTls;
-    this.#dialling = dialling;
+    this.#dialing = dialing;
   }
 
   /** Takes over an upgraded socket. An inbound connection has no handlers at this point. */
   open(socket: WebSocket): void {
-    this.#dialling = undefined;
+    this.#dialing = undefined;
     this.#socket = socket;
     socket.on('message', (data, isBinary) => this.#onMessage(data, isBinary));
     socket.on('error', (error) => {
@@ -292,14 +292,14 @@ class WebSocketConnection implements Connection {
     if (this.#closing) return;
     this.#closing = true;
     this.#cause ??= { code: 'closed', detail: reason };
-    this.#dialling?.destroy();
+    this.#dialing?.destroy();
     this.#socket?.close(1000, closeReason(reason));
   }
 
   destroy(reason: string): void {
     this.#closing = true;
     this.#cause ??= { code: 'closed', detail: reason };
-    this.#dialling?.destroy();
+    this.#dialing?.destroy();
     this.#socket?.terminate();
   }
 

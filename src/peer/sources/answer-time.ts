@@ -6,7 +6,7 @@
 import { nodeTimers } from '../runtime/node-timers.ts';
 import { wait } from '../runtime/wait.ts';
 
-export const answerMsMax = 5_000;
+export const lookupTimeoutMs = 5_000;
 
 /**
  * Sets an unreferenced timer. A lookup cannot be canceled, and its timeout must not keep the
@@ -18,7 +18,10 @@ function setTimer(ms: number, callback: () => void) {
 }
 
 /** Resolves to the promise's result, or to `undefined` after `ms`. */
-export function inTime<T>(answer: Promise<T>, ms: number = answerMsMax): Promise<T | undefined> {
+export function withTimeout<T>(
+  answer: Promise<T>,
+  ms: number = lookupTimeoutMs,
+): Promise<T | undefined> {
   return wait({ runtime: { setTimer }, ms }, (...settle) => void answer.then(...settle));
 }
 

@@ -10,7 +10,7 @@ import { isLoopback } from '../options/resolve-access.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
 import { isPoolFull, probePool } from '../runtime/thread-pool.ts';
 import { hostLookups } from '../sockets/websocket-transport.ts';
-import { answerMsMax, inTime } from './answer-time.ts';
+import { lookupTimeoutMs, withTimeout } from './answer-time.ts';
 import { machineIps } from './own-addresses.ts';
 
 interface DnsName {
@@ -19,12 +19,12 @@ interface DnsName {
 }
 
 /** How long `createPeer` waits for the first lookup. A hosts file lookup is much faster. */
-const firstAnswerMs = 500;
+const firstLookupTimeoutMs = 500;
 
 const hostsFile =
   process.platform === 'win32' ? 'C:/Windows/System32/drivers/etc/hosts' : '/etc/hosts';
 
-const wanted =
+const expectedSource =
   'a DNS name that resolves to all instances, or a directory path for single-host mode';
 
 /**
@@ -40,7 +40,7 @@ export async function checkName({ name, port }: DnsName): Promise<void> {
   if ([own, own.split('.')[0]].includes(name.replace(/\.$/, ''))) {
     refuseName(`${received} uses this machine's own host name`);
   }
-  const answer = await inTime(lookUp(name), firstAnswerMs);
+  const answer = await withTimeout(lookUp(name), firstLookupTimeoutMs);
   if (!Array.isArray(answer)) return;
   const loopback = loopbackIn(answer);
   if (loopback) refuseName(`${received} resolves to a loopback address (${loopback})`);
@@ -49,7 +49,7 @@ export async function checkName({ name, port }: DnsName): Promise<void> {
 }
 
 function refuseName(fault: string): never {
-  const message = `Cannot create peer: ${fault}. Set the "discover" option to ${wanted}`;
+  const message = `Cannot create peer: ${fault}. Set the "discover" option to ${expectedSource}`;
   throw new ConfigError(message, { field: 'discover' });
 }
 
@@ -58,10 +58,10 @@ function refuseName(fault: string): never {
  * addresses, and Route 53 at most 8), which is why peers share their lists (rule 13.3).
  */
 export async function listName({ name, port }: DnsName): Promise<SourceAnswer> {
-  const answer = await inTime(lookUp(name));
+  const answer = await withTimeout(lookUp(name));
   if (answer === undefined) {
     throw new Error(
-      `the DNS lookup for ${name} took more than ${answerMsMax / 1_000} s. ${await whyLate()}`,
+      `the DNS lookup for ${name} took more than ${lookupTimeoutMs / 1_000} s. ${await explainTimeout()}`,
     );
   }
   if (!Array.isArray(answer)) throw new Error(explain(name, answer), { cause: answer });
@@ -69,15 +69,17 @@ export async function listName({ name, port }: DnsName): Promise<SourceAnswer> {
   if (loopback) {
     throw new Error(
       `${name} resolves to a loopback address (${loopback}). ` +
-        `Set the "discover" option to ${wanted}.`,
+        `Set the "discover" option to ${expectedSource}.`,
     );
   }
   const all = [...new Set(answer.flatMap(({ address }) => addressOf(address, port) ?? []))];
   const v4 = all.filter((address) => !address.startsWith('['));
   const v6 = all.filter((address) => address.startsWith('['));
-  const obstacle = faultOfHostsFile(name, answer);
+  const blocker = faultOfHostsFile(name, answer);
   // IPv6 addresses are extra: dual-stack instances would count twice, and IPv6 may be blocked.
-  return v4.length > 0 ? { list: v4, extra: v6, obstacle } : { list: v6, obstacle };
+  return v4.length > 0
+    ? { list: v4, extra: v6, obstacle: blocker }
+    : { list: v6, obstacle: blocker };
 }
 
 /**
@@ -89,7 +91,7 @@ function faultOfHostsFile(name: string, answer: readonly LookupAddress[]): strin
   if (!answer.every(({ address }) => own.includes(address)) || !isInHostsFile(name)) return;
   return (
     `${hostsFile} maps ${name} to this host only, so each host would discover only itself. ` +
-    `Either remove the name from that file, or set the "discover" option to ${wanted}`
+    `Either remove the name from that file, or set the "discover" option to ${expectedSource}`
   );
 }
 
@@ -103,7 +105,7 @@ function isInHostsFile(name: string): boolean {
   }
 }
 
-async function whyLate(): Promise<string> {
+async function explainTimeout(): Promise<string> {
   await probePool();
   if (!isPoolFull()) return 'Check the DNS server.';
   return (

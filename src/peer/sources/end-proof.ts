@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import { codeOf } from '../api/words.ts';
 
 /** One operating system's proof of exit. Each `socket` parameter is a socket file's path. */
-export interface EndProof {
+export interface ExitProof {
   /** Whether other peers will be able to prove that this peer has exited. */
   readonly isOffered: boolean;
   /** Returns the state of the file's owner. The result is meaningful only after a failed dial. */
@@ -29,26 +29,26 @@ export interface EndProof {
    * Returns the running peers that are missing from `listed`, and deletes the liveness files that
    * exited peers have left behind.
    */
-  findUnlisted?(folder: string, listed: readonly string[]): readonly string[];
+  findUnlisted?(directory: string, listed: readonly string[]): readonly string[];
 }
 
 /** On Linux, a socket file refuses connections only if its listener has closed. */
-export const byRefusal: EndProof = { isOffered: true, ownerOf: () => 'ended' };
+export const proofByRefusal: ExitProof = { isOffered: true, ownerOf: () => 'ended' };
 
 /** On other systems, a full backlog also causes refusals, for example during a long pause. */
-export const noProof: EndProof = { isOffered: false, ownerOf: () => 'unknown' };
+export const noProof: ExitProof = { isOffered: false, ownerOf: () => 'unknown' };
 
 /** O_SHLOCK and O_EXLOCK on macOS. Node passes these flags through, but does not define them. */
 const sharedLock = 0x10;
 const exclusiveLock = 0x20;
 
-const heldName = /^[\da-f]{10}\.held$/;
+const livenessFileName = /^[\da-f]{10}\.held$/;
 
 /**
  * On macOS, a peer locks a liveness file next to its socket file, and the kernel releases the lock
  * when the process exits. Peers of 0.2.0 or earlier have no liveness file.
  */
-export class HeldFiles implements EndProof {
+export class LivenessFiles implements ExitProof {
   #file: number | null = null;
   /** Whether a test of this peer's own file showed that the disk or runtime ignores file locks. */
   #ignoresLocks = false;
@@ -59,7 +59,7 @@ export class HeldFiles implements EndProof {
 
   ownerOf(socket: string): 'runs' | 'ended' | 'unknown' {
     if (this.#ignoresLocks) return 'unknown';
-    const code = tryLock(heldPathOf(socket));
+    const code = tryLock(livenessPathOf(socket));
     if (code === null) return 'ended';
     // After any other error, such as EMFILE, the owner may still be running.
     return code === 'ENOENT' ? 'unknown' : 'runs';
@@ -67,7 +67,7 @@ export class HeldFiles implements EndProof {
 
   /** Recreates a missing liveness file, because macOS deletes old files in /tmp and $TMPDIR. */
   keep(socket: string): void {
-    const path = heldPathOf(socket);
+    const path = livenessPathOf(socket);
     if (this.#ignoresLocks || (this.#file !== null && existsSync(path))) return;
     // The kernel creates a file before locking it. Under its final name, the unlocked file would
     // look like proof of an exit.
@@ -92,7 +92,7 @@ export class HeldFiles implements EndProof {
 
   release(socket: string): void {
     if (this.#file === null) return;
-    remove(heldPathOf(socket));
+    remove(livenessPathOf(socket));
     closeSync(this.#file);
     this.#file = null;
   }
@@ -101,19 +101,19 @@ export class HeldFiles implements EndProof {
    * Finds peers by their liveness files. A peer of an older release deletes a paused peer's socket
    * file, and the paused peer cannot restore it.
    */
-  findUnlisted(folder: string, listed: readonly string[]): readonly string[] {
-    return readdirSync(folder).flatMap((held) => {
-      const name = held.replace(/held$/, 'sock');
-      const socket = join(folder, name);
-      if (!heldName.test(held) || listed.includes(name)) return [];
+  findUnlisted(directory: string, listed: readonly string[]): readonly string[] {
+    return readdirSync(directory).flatMap((entry) => {
+      const name = entry.replace(/held$/, 'sock');
+      const socket = join(directory, name);
+      if (!livenessFileName.test(entry) || listed.includes(name)) return [];
       const owner = this.ownerOf(socket);
-      if (owner === 'ended' && !existsSync(socket)) remove(join(folder, held));
+      if (owner === 'ended' && !existsSync(socket)) remove(join(directory, entry));
       return owner === 'runs' ? name : [];
     });
   }
 }
 
-function heldPathOf(socket: string): string {
+function livenessPathOf(socket: string): string {
   return socket.replace(/sock$/, 'held');
 }
 

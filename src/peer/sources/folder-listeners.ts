@@ -18,22 +18,22 @@ const descriptorsMax = 20_000;
  * digits. The last two distinguish a peer's new listener from its old one, so that a bootstrapping
  * peer does not mistake both for a peer that is just starting.
  */
-export function firstNameOf(name: string, serial: number): string {
+export function temporaryNameOf(name: string, serial: number): string {
   return `${name.slice(0, stemLength)}${(serial % 256).toString(16).padStart(2, '0')}.temp`;
 }
 
 /** Returns the temporary names of all listeners in the directory, in this network namespace. */
-export function listenersUnder(folder: string): readonly string[] {
-  return readListeners(folder).map(({ name }) => name);
+export function listenersUnder(directory: string): readonly string[] {
+  return readListeners(directory).map(({ name }) => name);
 }
 
-function readListeners(folder: string): readonly { inode: string; name: string }[] {
+function readListeners(directory: string): readonly { inode: string; name: string }[] {
   const listeners = [...readProc('net/unix').matchAll(listenerLine)].map(
     ([, inode = '', path = '', name = '']) => ({ inode, path, name }),
   );
   // Two paths can refer to the same directory, such as /run and /var/run.
   const paths = [...new Set(listeners.map(({ path }) => path))];
-  const same = paths.filter((path) => realPathOf(path) === realPathOf(folder));
+  const same = paths.filter((path) => realPathOf(path) === realPathOf(directory));
   return listeners.filter(({ path }) => same.includes(path));
 }
 
@@ -41,8 +41,8 @@ function readListeners(folder: string): readonly { inode: string; name: string }
  * Returns the PID that listens on a socket file. It comes from the kernel, because a PID that the
  * peer had recorded could belong to a different container.
  */
-export function findPid(folder: string, name: string): number | undefined {
-  const listener = readListeners(folder).find((it) =>
+export function findPid(directory: string, name: string): number | undefined {
+  const listener = readListeners(directory).find((it) =>
     it.name.startsWith(name.slice(0, stemLength)),
   );
   // If /proc belongs to a different namespace, its PIDs do not apply here.
@@ -57,9 +57,9 @@ export function findPid(folder: string, name: string): number | undefined {
   return undefined;
 }
 
-function numbersIn(folder: string): number[] {
+function numbersIn(directory: string): number[] {
   try {
-    return readdirSync(folder)
+    return readdirSync(directory)
       .map(Number)
       .filter(Number.isInteger)
       .sort((one, other) => one - other);
@@ -76,9 +76,9 @@ function targetOf(link: string): string | undefined {
   }
 }
 
-export function describeHiddenListener(folder: string): string {
+export function describeHiddenListener(directory: string): string {
   return (
-    `a peer is listening on a socket under ${printable(folder)}, but its socket file is not in ` +
+    `a peer is listening on a socket under ${printable(directory)}, but its socket file is not in ` +
     'that directory. That peer may still be granting locks. If the directory was deleted, find ' +
     "that peer's process with ss -xlp. Resume the process if it is paused, or terminate it. If " +
     'each instance has a private directory (for example, with PrivateTmp), switch to a ' +

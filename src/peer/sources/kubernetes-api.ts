@@ -11,13 +11,13 @@ import { isRecord } from '../options/checks.ts';
 import { addressOf } from '../options/ip-addresses.ts';
 import type { KubernetesSource } from '../options/resolve-discovery.ts';
 import { unmocked } from '../sockets/unmocked.ts';
-import { inTime } from './answer-time.ts';
+import { withTimeout } from './answer-time.ts';
 import { type HostedPod, readPods } from './pod-objects.ts';
 import {
   KubernetesError,
-  reachCure,
   readAccountFile,
   type ServiceAccount,
+  unreachableFix,
 } from './service-account.ts';
 
 export interface PodQuery extends KubernetesSource {
@@ -26,10 +26,10 @@ export interface PodQuery extends KubernetesSource {
 }
 
 /** Enough for 2,000 pods of 16 kB each. */
-const answerBytesMax = 32_000_000;
+const responseBytesMax = 32_000_000;
 
 /** A busy API server queues a request for up to 15 s, and a retry would be queued again. */
-const answerMsMax = 20_000;
+const responseTimeoutMs = 20_000;
 
 /** @throws {KubernetesError} */
 export async function fetchPods(query: PodQuery): Promise<readonly HostedPod[]> {
@@ -46,17 +46,18 @@ export async function fetchPods(query: PodQuery): Promise<readonly HostedPod[]> 
     checkServerIdentity: checkApiIdentity,
   });
   const reading = send(query, agent, token).then((response) => read(query, response));
-  const answer = await inTime(reading, answerMsMax).finally(() => agent.destroy());
-  if (answer === undefined) throw fault(query, `did not respond within ${answerMsMax / 1_000} s`);
+  const answer = await withTimeout(reading, responseTimeoutMs).finally(() => agent.destroy());
+  if (answer === undefined)
+    throw fault(query, `did not respond within ${responseTimeoutMs / 1_000} s`);
   const { status, body } = answer;
   if (status !== 200) {
     const words = isRecord(body) && typeof body.message === 'string' ? ` (${body.message})` : '';
     const shown = printable(words.replaceAll(token, '…').slice(0, 400));
-    throw fault(query, `responded with HTTP ${status}${shown}`, cureOf(status, query));
+    throw fault(query, `responded with HTTP ${status}${shown}`, fixFor(status, query));
   }
   const pods = readPods(body, query.port);
   if (pods !== null) return pods;
-  throw fault(query, 'did not return a complete list of pods', proxyCure);
+  throw fault(query, 'did not return a complete list of pods', proxyFix);
 }
 
 /** Uses OpenSSL to match an IPv6 address in the certificate, which some Node releases cannot. */
@@ -84,7 +85,7 @@ function send(query: PodQuery, agent: Agent, token: string): Promise<IncomingMes
     request.on('error', (error: NodeJS.ErrnoException) => {
       const why = error.code ?? messageOf(error);
       if (request.socket instanceof TLSSocket && request.socket.authorizationError) {
-        reject(fault(query, `has an untrusted certificate (${why})`, certificateCure));
+        reject(fault(query, `has an untrusted certificate (${why})`, certificateFix));
       } else reject(fault(query, `is unreachable (${why})`));
     });
   });
@@ -97,26 +98,26 @@ async function read(query: PodQuery, response: IncomingMessage) {
   try {
     for await (const chunk of response) {
       bytes += chunk.length;
-      if (bytes > answerBytesMax) break;
+      if (bytes > responseBytesMax) break;
       chunks.push(chunk);
     }
-    if (bytes <= answerBytesMax) body = JSON.parse(Buffer.concat(chunks).toString());
+    if (bytes <= responseBytesMax) body = JSON.parse(Buffer.concat(chunks).toString());
   } catch {
     // The body is truncated or is not JSON. The error would quote it, and pods may contain secrets.
   }
-  if (bytes <= answerBytesMax) return { status: response.statusCode, body };
-  const what = `sent more than ${answerBytesMax / 1e6} MB`;
+  if (bytes <= responseBytesMax) return { status: response.statusCode, body };
+  const what = `sent more than ${responseBytesMax / 1e6} MB`;
   throw fault(query, what, "Narrow the selector to this service's pods");
 }
 
-const proxyCure = 'Check the API server and any proxy in front of it';
+const proxyFix = 'Check the API server and any proxy in front of it';
 
-const certificateCure =
+const certificateFix =
   "Check that KUBERNETES_SERVICE_HOST and the service account's ca.crt belong to this cluster, " +
   'and that no proxy is intercepting the request. On Node 21 to 22.8, ca.crt must also include ' +
   'the root certificate';
 
-function cureOf(status: number | undefined, { account, selector }: PodQuery): string {
+function fixFor(status: number | undefined, { account, selector }: PodQuery): string {
   switch (status) {
     case 400:
       return (
@@ -141,12 +142,12 @@ function cureOf(status: number | undefined, { account, selector }: PodQuery): st
         'gives this service account a higher priority'
       );
     default:
-      return proxyCure;
+      return proxyFix;
   }
 }
 
-function fault({ account }: PodQuery, what: string, advice = reachCure): KubernetesError {
+function fault({ account }: PodQuery, what: string, fix = unreachableFix): KubernetesError {
   const { host, port } = account;
   const address = addressOf(host, port) ?? `${host}:${port}`;
-  return new KubernetesError(`the Kubernetes API at ${address} ${what}`, advice);
+  return new KubernetesError(`the Kubernetes API at ${address} ${what}`, fix);
 }

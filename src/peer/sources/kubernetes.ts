@@ -1,8 +1,8 @@
 /** The discovery source that lists the pods matching a selector. It is loaded on first use. */
 
 import { hostname } from 'node:os';
-import { blindMs } from '../../protocol/discovery/look-ups.ts';
-import { judgePods, type Pod } from '../../protocol/discovery/pods.ts';
+import { listGapMsMax } from '../../protocol/discovery/look-ups.ts';
+import { evaluatePods, type Pod } from '../../protocol/discovery/pods.ts';
 import { describeMs } from '../api/words.ts';
 import { describeSource } from '../options/resolve-discovery.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
@@ -32,9 +32,9 @@ export async function listPods(
     .filter(isHere)
     .sort((one, other) => (other.startedAt ?? 0) - (one.startedAt ?? 0));
   const pod = named ?? here.find(({ container }) => container !== null) ?? onlyPod(here, pods);
-  const facts = judgePods(pods, { pod, startedAt, wall });
+  const facts = evaluatePods(pods, { pod, startedAt, wall });
   const { list } = facts;
-  const answer = { ...facts, ...own.judge({ list }, describeSource(query)), pods };
+  const answer = { ...facts, ...own.checkListing({ list }, describeSource(query)), pods };
   if (answer.obstacle) return answer;
   if (own.all.some((address) => list.includes(address))) {
     return hasQuorum ? answer : { ...answer, obstacle: whyTooSlow(wallNow() - wall) };
@@ -42,29 +42,29 @@ export async function listPods(
   const selector = `the selector ${query.selector} in namespace ${query.account.namespace}`;
   // An observer has no address, nor does a peer whose port is in use.
   if (own.all.length === 0) {
-    const obstacle =
+    const blocker =
       `${selector} matches no pod with both an IP address and containerPort ` +
       `${query.port}. Check the pods' labels and ports`;
-    return list.length > 0 ? answer : { ...answer, obstacle };
+    return list.length > 0 ? answer : { ...answer, obstacle: blocker };
   }
   const self = named ?? all.find(isHere) ?? all.find(mayBeThisPod);
-  const obstacle = whyUnlisted(self, selector, query.port);
+  const blocker = whyUnlisted(self, selector, query.port);
   // An unlisted member may just be a Job. If no voter is listed either, the source is wrong.
-  const isWrong = hasQuorum && obstacle && list.length === 0;
-  const doubt = facts.replacesAllVoters
+  const isWrong = hasQuorum && blocker && list.length === 0;
+  const warning = facts.replacesAllVoters
     ? 'This peer will not become ready, because this rolling update would leave ' +
       `${pod?.workload} without any pod that can vote. Add containerPort: ${query.port} back ` +
       'to the pod template.'
-    : isWrong && `Discovery lists no pods: ${obstacle}.`;
-  return { ...answer, obstacle, ...(doubt && { doubt }) };
+    : isWrong && `Discovery lists no pods: ${blocker}.`;
+  return { ...answer, obstacle: blocker, ...(warning && { doubt: warning }) };
 }
 
 /** Explains a lookup so slow that it restarts a bootstrapping peer's wait (rule 13.5). */
 function whyTooSlow(ms: number): string | undefined {
-  if (ms <= blindMs) return undefined;
+  if (ms <= listGapMsMax) return undefined;
   return (
     `the Kubernetes API took ${describeMs(ms)} to list the pods. To bootstrap a mesh, a peer ` +
-    `needs a new pod list at least every ${describeMs(blindMs)}. Either reduce the load on the ` +
+    `needs a new pod list at least every ${describeMs(listGapMsMax)}. Either reduce the load on the ` +
     'API server, or create a FlowSchema that gives this service account a higher priority'
   );
 }
@@ -95,8 +95,8 @@ function whyUnlisted(self: Pod | undefined, selector: string, port: number): str
     return `this pod does not declare TCP port ${port}, ${so} add containerPort: ${port}`;
   }
   const [address] = self.addresses;
-  const cure = `Remove the "listen.host" and "advertise" options to use the pod's address`;
+  const fix = `Remove the "listen.host" and "advertise" options to use the pod's address`;
   return (
-    address && `this pod is listed at ${address}, but this peer has a different address. ${cure}`
+    address && `this pod is listed at ${address}, but this peer has a different address. ${fix}`
   );
 }

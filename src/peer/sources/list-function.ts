@@ -6,23 +6,23 @@ import { messageOf } from '../api/words.ts';
 import { parseAddress } from '../options/ip-addresses.ts';
 import { describeAddress } from '../options/resolve-discovery.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
-import { answerMsMax, inTime, nextTurn } from './answer-time.ts';
+import { lookupTimeoutMs, nextTurn, withTimeout } from './answer-time.ts';
 
 const addressesMax = 10_000;
 
-const cure = "Return an array with one 'ip:port' string per instance, such as ['10.0.0.1:7400'].";
+const fix = "Return an array with one 'ip:port' string per instance, such as ['10.0.0.1:7400'].";
 
 export async function callList(list: ListAddresses): Promise<SourceAnswer> {
   await nextTurn();
-  const answer = await inTime(call(list).then(answerOf));
+  const answer = await withTimeout(call(list).then(answerOf));
   if (answer !== undefined) return answer;
-  const what = `did not return a result within ${answerMsMax / 1_000} s`;
+  const what = `did not return a result within ${lookupTimeoutMs / 1_000} s`;
   throw fault(what, 'Check the service that the function queries, and add a timeout to the query.');
 }
 
 /** Rejects the whole result for one invalid entry, because a bootstrap needs the complete list. */
 function answerOf(answer: unknown): SourceAnswer {
-  if (!Array.isArray(answer)) throw fault(`returned ${describeAddress(answer)}`, cure);
+  if (!Array.isArray(answer)) throw fault(`returned ${describeAddress(answer)}`, fix);
   if (answer.length > addressesMax) {
     const what = `returned ${answer.length} addresses, but the limit is ${addressesMax}`;
     throw fault(what, "Return only the addresses of this service's instances.");
@@ -45,11 +45,11 @@ function addressIn(entry: unknown, index: number): string {
   const what = `returned ${describeAddress(entry)} at index ${index}`;
   throw fault(
     what,
-    `${cure} Resolve any host names to IP addresses, and put IPv6 addresses in brackets, ` +
+    `${fix} Resolve any host names to IP addresses, and put IPv6 addresses in brackets, ` +
       "as in '[fd00::1]:7400'.",
   );
 }
 
-function fault(what: string, advice: string): Error {
-  return new Error(`the discover function ${what}. ${advice}`);
+function fault(what: string, fix: string): Error {
+  return new Error(`the discover function ${what}. ${fix}`);
 }

@@ -11,12 +11,12 @@ import {
 } from '../sockets/websocket-transport.ts';
 import { nextTurn } from './answer-time.ts';
 import { listName } from './dns-name.ts';
-import { byRefusal, HeldFiles, noProof } from './end-proof.ts';
+import { LivenessFiles, noProof, proofByRefusal } from './end-proof.ts';
 import { callList } from './list-function.ts';
 import { OwnAddresses } from './own-addresses.ts';
-import { PipeFolder } from './pipe-folder.ts';
+import { PipeDirectory } from './pipe-folder.ts';
 import { findServiceAccount } from './service-account.ts';
-import { SocketFolder } from './socket-folder.ts';
+import { SocketDirectory } from './socket-folder.ts';
 
 export interface OpenSource {
   readonly discovery: DiscoverySource;
@@ -31,7 +31,7 @@ export function openSource(
   advertise?: string,
 ): OpenSource {
   if (source.kind === 'folder') {
-    const files = openFolder(source.path);
+    const files = openDirectory(source.path);
     return { discovery: files, transport: new WebSocketTransport({ ...options, files }) };
   }
   const address = options.listen && 'port' in options.listen ? options.listen : undefined;
@@ -51,16 +51,16 @@ export function openSource(
  * Chooses the implementation by operating system, since each proves an exit differently
  * (rule 13.13).
  */
-function openFolder(path: string): PipeFolder | SocketFolder {
+function openDirectory(path: string): PipeDirectory | SocketDirectory {
   switch (process.platform) {
     case 'win32':
-      return new PipeFolder(path);
+      return new PipeDirectory(path);
     case 'darwin':
-      return new SocketFolder(path, new HeldFiles());
+      return new SocketDirectory(path, new LivenessFiles());
     case 'linux':
-      return new SocketFolder(path, byRefusal);
+      return new SocketDirectory(path, proofByRefusal);
     default:
-      return new SocketFolder(path, noProof);
+      return new SocketDirectory(path, noProof);
   }
 }
 
@@ -68,9 +68,9 @@ function openList(
   source: Exclude<Source, { kind: 'folder' }>,
   own: OwnAddresses,
 ): Pick<DiscoverySource, 'list' | 'namespace'> {
-  const judge = (answer: SourceAnswer) => own.judge(answer, describeSource(source));
-  if (source.kind === 'name') return { list: () => listName(source).then(judge) };
-  if (source.kind === 'function') return { list: () => callList(source.list).then(judge) };
+  const checkListing = (answer: SourceAnswer) => own.checkListing(answer, describeSource(source));
+  if (source.kind === 'name') return { list: () => listName(source).then(checkListing) };
+  if (source.kind === 'function') return { list: () => callList(source.list).then(checkListing) };
   const account = findServiceAccount();
   return {
     namespace: account.namespace,

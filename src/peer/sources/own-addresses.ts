@@ -81,15 +81,15 @@ export class OwnAddresses {
   }
 
   /** Removes duplicate addresses, and adds a blocker or warning if this peer is listed wrongly. */
-  judge(answer: SourceAnswer, source: string): SourceAnswer {
+  checkListing(answer: SourceAnswer, source: string): SourceAnswer {
     const list = [...new Set(answer.list)];
     const listed = answer.list.filter((address) => this.#own.includes(address));
     const fault = listed.length > 0 ? whyShared(listed) : this.#whyMissing(answer);
-    const obstacle = answer.obstacle ?? (fault && `${source} ${fault}`);
+    const blocker = answer.obstacle ?? (fault && `${source} ${fault}`);
     // A peer that listens on more than loopback presumably expects peers on other machines.
     const isLocal = this.#interfaces.size > 0 && listed.every((it) => isLoopback(ipOf(it)));
-    const doubt = isLocal && listed[0] && !obstacle ? describeLocal(listed[0]) : undefined;
-    return { ...answer, list, obstacle, doubt };
+    const warning = isLocal && listed[0] && !blocker ? describeLocal(listed[0]) : undefined;
+    return { ...answer, list, obstacle: blocker, doubt: warning };
   }
 
   #whyMissing({ extra = [], list }: SourceAnswer): string | undefined {

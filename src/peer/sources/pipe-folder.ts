@@ -23,26 +23,26 @@ import type { DiscoverySource, SourceAnswer } from '../runtime/discovery-source.
 import { isMainThread, monotonicNow, randomHex } from '../runtime/node-runtime.ts';
 import { atExit } from '../runtime/process-exit.ts';
 import type { Listener } from '../runtime/transport.ts';
-import { asRunning, refusalBy } from '../sockets/dial-cause.ts';
+import { markAsRunning, refusalErrorFor } from '../sockets/dial-cause.ts';
 import { unmocked } from '../sockets/unmocked.ts';
 import type { SocketFiles } from '../sockets/websocket-transport.ts';
 import { nextTurn } from './answer-time.ts';
 import {
-  FolderError,
-  folderErrorOf,
-  makeFolder,
+  DirectoryError,
+  directoryErrorOf,
+  makeDirectory,
   socketName,
   startErrorOf,
 } from './folder-checks.ts';
 import { realPathOf } from './system-files.ts';
 
 /** libuv's UV_FS_O_EXLOCK. Node passes this flag through, but does not define it. */
-const unshared = 0x1000_0000;
+const exclusiveAccess = 0x1000_0000;
 
 /** A `marked` file is unlocked, but its owner's work may still be running (rule 13.16). */
 type FileState = 'held' | 'free' | 'marked' | 'missing';
 
-export class PipeFolder implements DiscoverySource, SocketFiles {
+export class PipeDirectory implements DiscoverySource, SocketFiles {
   /** False in a worker thread, whose file closes before the process exits. */
   readonly showsOwnEnd: boolean = isMainThread;
   readonly #path: string;
@@ -81,7 +81,7 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
       const names = files.filter((entry) => !entry.isDirectory()).map(({ name }) => name);
       return { list: names.filter((name) => socketName.test(name) && !this.#refusing.has(name)) };
     } catch (error) {
-      throw folderErrorOf(this.#path, error);
+      throw directoryErrorOf(this.#path, error);
     }
   }
 
@@ -96,7 +96,7 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
     let pipe: Listener | undefined;
     try {
       this.#checkLocal(this.#path);
-      makeFolder(this.#path, this.#path);
+      makeDirectory(this.#path, this.#path);
       this.#checkLocal(realPathOf(this.#path));
       pipe = await open(pipeOf(name));
       const release = this.#hold(name);
@@ -114,8 +114,8 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
   }
 
   connect(name: string): Socket {
-    if (this.#probe(name) !== 'held') return new Socket().destroy(refusalBy(name));
-    return unmocked(() => connect(pipeOf(name))).once('error', asRunning);
+    if (this.#probe(name) !== 'held') return new Socket().destroy(refusalErrorFor(name));
+    return unmocked(() => connect(pipeOf(name))).once('error', markAsRunning);
   }
 
   /**
@@ -127,7 +127,7 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
     const fault =
       'is on a network drive, but single-host mode does not work across hosts. Choose a ' +
       'directory on a local disk. To run across hosts, set the "discover" option to a DNS name.';
-    throw new FolderError(this.#path, fault);
+    throw new DirectoryError(this.#path, fault);
   }
 
   /** Creates and locks the liveness file. Returns a function that unlocks and deletes it. */
@@ -135,7 +135,7 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
     const { O_CREAT, O_EXCL, O_RDWR } = constants;
     let file: number | null = openSync(
       join(this.#path, name),
-      O_CREAT | O_EXCL | O_RDWR | unshared,
+      O_CREAT | O_EXCL | O_RDWR | exclusiveAccess,
     );
     const stopExitHook = atExit(({ leavesWork }) => leavesWork && file !== null && mark(file));
     const release = (): void => {
@@ -154,7 +154,7 @@ export class PipeFolder implements DiscoverySource, SocketFiles {
         'exclusive file access, which lockmesh needs to detect running processes. Run the ' +
         'process with Node.js, and choose a directory on a local NTFS disk, such as ' +
         '~/.billing-locks.';
-      throw new FolderError(this.#path, fault);
+      throw new DirectoryError(this.#path, fault);
     } catch (error) {
       release();
       throw error;

@@ -72,9 +72,9 @@ const isPodList = objectOf({
 });
 
 /** The type that a shape check narrows its argument to. */
-type Proved<Test> = Test extends Shape<infer Fields> ? Fields : never;
+type Validated<Test> = Test extends Shape<infer Fields> ? Fields : never;
 
-type PodObject = Proved<typeof isPod>;
+type PodObject = Validated<typeof isPod>;
 
 export interface HostedPod extends Pod {
   /** The host name inside the pod, without a domain, or `null` if the pod uses the node's. */
@@ -118,8 +118,8 @@ function readPod({ metadata, spec, status }: PodObject, port: number): HostedPod
 const safestFirst: readonly ContainerState[] = ['running', 'restarted', 'stopped'];
 
 function stateOf(
-  { name, readinessProbe }: Proved<typeof isContainer>,
-  statuses: readonly Proved<typeof isStatus>[],
+  { name, readinessProbe }: Validated<typeof isContainer>,
+  statuses: readonly Validated<typeof isStatus>[],
 ): ContainerState {
   const { lastState, ready, state } = statuses.find((status) => status.name === name) ?? {};
   // A container may be running if it has no status, or if the kubelet has only lost track of it.
@@ -133,7 +133,7 @@ function stateOf(
   return end && !(ready && readinessProbe) ? 'restarted' : 'running';
 }
 
-function startsOf(statuses: readonly Proved<typeof isStatus>[]): readonly number[] {
+function startsOf(statuses: readonly Validated<typeof isStatus>[]): readonly number[] {
   return statuses.flatMap(({ state }) => timeOf(state?.running?.startedAt) ?? []);
 }
 

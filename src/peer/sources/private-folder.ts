@@ -27,40 +27,40 @@ const platformVariables = [
 /** The file system type of Docker Desktop's bind mounts. */
 const dockerDesktop = 0x6a656a63;
 
-const containerCure =
+const containerFix =
   'Set the "discover" option to a DNS name or to kubernetes:SELECTOR:PORT. If all instances run ' +
   'on one host, you can instead mount the same host directory in each container.';
 
-const doubts = {
+const explanations = {
   service:
     "possibly because of systemd's PrivateTmp or DynamicUser setting. Instances in other units " +
     'will form a separate mesh, so two instances could hold the same lock. Choose a directory ' +
     "that all instances share, for example under the service user's home directory.",
   container:
     'because it is not on a volume. If other containers or pods run this service, each will form ' +
-    `its own mesh, so two instances could hold the same lock. ${containerCure}`,
+    `its own mesh, so two instances could hold the same lock. ${containerFix}`,
   pod:
     'possibly because it is an emptyDir volume. If other pods run this service, each will form ' +
-    `its own mesh, so two instances could hold the same lock. ${containerCure}`,
+    `its own mesh, so two instances could hold the same lock. ${containerFix}`,
 };
 
 /**
  * Returns a warning if the directory is private. That is not an error, because the workers of one
  * service or pod can still share it.
  */
-export function doubtAbout(folder: string): string | undefined {
-  if (statfsSync(folder).type === dockerDesktop) {
+export function privateDirectoryWarning(directory: string): string | undefined {
+  if (statfsSync(directory).type === dockerDesktop) {
     return (
-      `The discovery directory ${printable(folder)} is a Docker Desktop bind mount, which does ` +
+      `The discovery directory ${printable(directory)} is a Docker Desktop bind mount, which does ` +
       'not share socket files with the host. Instances on the host will form a separate mesh, so ' +
       'two instances could hold the same lock. Either run all instances in containers that share ' +
       'one named volume, or run them all on the host.'
     );
   }
-  const scope = privateScopeOf(realPathOf(folder), readProc('self/mountinfo'), process.env);
+  const scope = privateScopeOf(realPathOf(directory), readProc('self/mountinfo'), process.env);
   if (scope === null) return undefined;
-  const what = `The discovery directory ${printable(folder)} is private to this ${scope}`;
-  return `${what}, ${doubts[scope]}`;
+  const what = `The discovery directory ${printable(directory)} is private to this ${scope}`;
+  return `${what}, ${explanations[scope]}`;
 }
 
 /**

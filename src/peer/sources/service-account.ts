@@ -5,7 +5,7 @@ import { ConfigError } from '../api/errors.ts';
 import { messageOf } from '../api/words.ts';
 import { describeDenial } from '../runtime/permission-model.ts';
 
-const folder = '/var/run/secrets/kubernetes.io/serviceaccount';
+const directory = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 export interface ServiceAccount {
   readonly host: string;
@@ -13,7 +13,7 @@ export interface ServiceAccount {
   readonly namespace: string;
 }
 
-export const reachCure =
+export const unreachableFix =
   'Check the API server, and make sure that no network policy or sidecar is blocking access to it';
 
 /**
@@ -22,12 +22,12 @@ export const reachCure =
  */
 export class KubernetesError extends Error {
   readonly what: string;
-  readonly advice: string;
+  readonly fix: string;
 
-  constructor(what: string, advice: string) {
-    super(`${what}. ${advice}`);
+  constructor(what: string, fix: string) {
+    super(`${what}. ${fix}`);
     this.what = what;
-    this.advice = advice;
+    this.fix = fix;
   }
 }
 
@@ -65,15 +65,16 @@ export function findServiceAccount(): ServiceAccount {
  */
 export function readAccountFile(name: 'ca.crt' | 'namespace' | 'token'): string {
   try {
-    const text = readFileSync(`${folder}/${name}`, 'utf8').trim();
+    const text = readFileSync(`${directory}/${name}`, 'utf8').trim();
     // With an empty `ca`, Node would trust the public CAs.
-    if (text === '') throw new Error(`${folder}/${name} is empty`);
-    if (name !== 'ca.crt' && /[^!-~]/.test(text)) throw new Error(`${folder}/${name} is corrupt`);
+    if (text === '') throw new Error(`${directory}/${name} is empty`);
+    if (name !== 'ca.crt' && /[^!-~]/.test(text))
+      throw new Error(`${directory}/${name} is corrupt`);
     return text;
   } catch (error) {
     throw new KubernetesError(
       `cannot read this pod's service account credentials (${messageOf(error)})`,
-      describeDenial(error, 'read', `${folder}/*`) ??
+      describeDenial(error, 'read', `${directory}/*`) ??
         "Set automountServiceAccountToken: true in the pod spec, and make sure that the pod's " +
           'user can read the credential files',
     );

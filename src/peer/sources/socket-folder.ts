@@ -25,26 +25,26 @@ import { isMainThread, monotonicNow, randomHex } from '../runtime/node-runtime.t
 import { nodeTimers } from '../runtime/node-timers.ts';
 import { atExit } from '../runtime/process-exit.ts';
 import type { Listener } from '../runtime/transport.ts';
-import { asRunning } from '../sockets/dial-cause.ts';
+import { markAsRunning } from '../sockets/dial-cause.ts';
 import { unmocked } from '../sockets/unmocked.ts';
 import type { SocketFiles } from '../sockets/websocket-transport.ts';
 import { nextTurn } from './answer-time.ts';
-import type { EndProof } from './end-proof.ts';
+import type { ExitProof } from './end-proof.ts';
 import {
   checkNotDeleted,
   checkPath,
-  folderErrorOf,
-  prepareFolder,
+  directoryErrorOf,
+  prepareDirectory,
   socketName,
   startErrorOf,
 } from './folder-checks.ts';
 import {
   describeHiddenListener,
   findPid,
-  firstNameOf,
   listenersUnder,
+  temporaryNameOf,
 } from './folder-listeners.ts';
-import { doubtAbout } from './private-folder.ts';
+import { privateDirectoryWarning } from './private-folder.ts';
 
 const temporaryName = /^[\da-f]{10}\.temp$/;
 
@@ -64,9 +64,9 @@ const busyMode = 0o700;
 
 type Open = (path: string) => Promise<Listener>;
 
-export class SocketFolder implements DiscoverySource, SocketFiles {
+export class SocketDirectory implements DiscoverySource, SocketFiles {
   readonly #path: string;
-  readonly #proof: EndProof;
+  readonly #proof: ExitProof;
   readonly #name = `${randomHex(5)}.sock`;
   /** This peer's socket file, or `null` if the peer is not listening. */
   #own: OwnFile | null = null;
@@ -75,13 +75,13 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
    * keep the machine busy.
    */
   #timer: NodeJS.Timeout | undefined;
-  #doubt: string | undefined;
+  #warning: string | undefined;
   /** Cached result of the last PID search, which is slow and needed by each `status()` call. */
   #lastSearch: { readonly name: string; readonly pid: number | undefined } | undefined;
   /** Files that have refused a connection. They are kept a while as proof for other voters. */
   readonly #refusing = new Map<string, { readonly identity: string; readonly since: number }>();
 
-  constructor(path: string, proof: EndProof) {
+  constructor(path: string, proof: ExitProof) {
     this.#path = path;
     this.#proof = proof;
   }
@@ -143,11 +143,11 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
       await this.#own?.keep();
       checkNotDeleted(this.#path);
       for (const it of this.#refusing.keys()) if (!this.#hasRefused(it)) this.#refusing.delete(it);
-      const answer = hasQuorum ? { list: this.#sockets(socketName) } : this.#listForFounder();
+      const answer = hasQuorum ? { list: this.#sockets(socketName) } : this.#listForBootstrap();
       const unlisted = this.#proof.findUnlisted?.(this.#path, answer.list) ?? [];
-      return { ...answer, list: [...answer.list, ...unlisted], doubt: this.#doubt };
+      return { ...answer, list: [...answer.list, ...unlisted], doubt: this.#warning };
     } catch (error) {
-      throw folderErrorOf(this.#path, error);
+      throw directoryErrorOf(this.#path, error);
     }
   }
 
@@ -155,10 +155,10 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
    * Lists the socket files, and reports a bootstrap blocker if a listener has none. A paused peer
    * cannot restore its deleted file, but the kernel still shows its listener.
    */
-  #listForFounder(): SourceAnswer {
+  #listForBootstrap(): SourceAnswer {
     const before = listenersUnder(this.#path);
-    const obstacle = describeHiddenListener(this.#path);
-    if (before.length > 0 && !existsSync(this.#path)) return { list: [], obstacle };
+    const blocker = describeHiddenListener(this.#path);
+    if (before.length > 0 && !existsSync(this.#path)) return { list: [], obstacle: blocker };
     const files = this.#sockets(/./);
     const list = files.filter((name) => socketName.test(name));
     // An exited peer's file counts here too, but a bootstrapping peer dials it and lists again.
@@ -167,7 +167,7 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
     const lasting = listenersUnder(this.#path).filter(
       (it) => before.includes(it) && !files.includes(it),
     );
-    return lasting.length > list.length ? { list, obstacle } : { list };
+    return lasting.length > list.length ? { list, obstacle: blocker } : { list };
   }
 
   stayListed(isVoter: boolean, onHidden = (): void => {}): void {
@@ -189,7 +189,7 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
       checkPath(this.#path, this.#name);
       await own.keep();
       this.#removeLeftOvers();
-      this.#doubt = doubtAbout(this.#path);
+      this.#warning = privateDirectoryWarning(this.#path);
     } catch (error) {
       await own.close();
       throw startErrorOf(this.#path, error);
@@ -214,7 +214,7 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
     const identity = identityOf(path);
     return unmocked(() => connect(path)).once('error', (error: NodeJS.ErrnoException) => {
       const owner = this.#proof.ownerOf(path);
-      if (owner === 'runs') return asRunning(error);
+      if (owner === 'runs') return markAsRunning(error);
       // A file gets its final name only after `listen`, so a refusal means that its listener
       // closed.
       if (error.code !== 'ECONNREFUSED' || this.#hasRefused(name)) return;
@@ -253,17 +253,17 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
 /** This peer's socket file. A deleted file cannot be relinked, so it needs a new listener. */
 class OwnFile {
   onHidden = (): void => {};
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #path: string;
   readonly #open: Open;
-  readonly #proof: EndProof;
+  readonly #proof: ExitProof;
   readonly #user = process.geteuid?.();
   #placed: { readonly listener: Listener; readonly inode: bigint } | null = null;
   #placing: Promise<void> | null = null;
   #listenerCount = 0;
 
-  constructor(path: string, open: Open, proof: EndProof) {
-    this.#folder = dirname(path);
+  constructor(path: string, open: Open, proof: ExitProof) {
+    this.#directory = dirname(path);
     this.#path = path;
     this.#proof = proof;
     this.#open = open;
@@ -334,10 +334,13 @@ class OwnFile {
   }
 
   async #place(): Promise<void> {
-    prepareFolder(this.#folder);
+    prepareDirectory(this.#directory);
     // Use a temporary name, because the file refuses connections between `bind` and `listen`. Under
     // its final name, that would look like proof of an exit.
-    const temporary = join(this.#folder, firstNameOf(basename(this.#path), this.#listenerCount++));
+    const temporary = join(
+      this.#directory,
+      temporaryNameOf(basename(this.#path), this.#listenerCount++),
+    );
     const listener = await this.#open(temporary);
     let unused: Listener | undefined = listener;
     try {

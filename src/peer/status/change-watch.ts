@@ -52,7 +52,7 @@ export class ChangeWatch {
     const { mesh, options, runtime } = this.#context;
     const before = this.#reported;
     const state = mesh.state;
-    const news = describeNews(this.#known, state);
+    const news = describeEpochChange(this.#known, state);
     if (state.foundedAt) this.#known = state;
     const isNewEpoch = !isSameEpoch(state, before);
     // A new ballot may repeat a target, and a replaced core may repeat a step (rule 12.16).
@@ -85,10 +85,10 @@ export class ChangeWatch {
   /** Called after the core is replaced. Discovery may have moved it to a new mesh, or to none. */
   onRestarted(): void {
     const { mesh } = this.#context;
-    if (mesh.founded === undefined) return;
+    if (mesh.bootstrapOrigin === undefined) return;
     this.close();
     this.#reported = mesh.state;
-    if (mesh.founded !== 0) this.#report('info');
+    if (mesh.bootstrapOrigin !== 0) this.#report('info');
   }
 
   onQuorum(isPresent: boolean): void {
@@ -113,17 +113,17 @@ export class ChangeWatch {
     });
   }
 
-  #report(level: 'info' | 'warn', advice = ''): void {
+  #report(level: 'info' | 'warn', suffix = ''): void {
     const { emitter, log, mesh } = this.#context;
     const { epoch } = mesh.state;
     const event = { epoch, voters: [...mesh.options.voters], change: this.#listener.change() };
-    log.write(level, describeConfiguration(event) + advice, event);
+    log.write(level, describeConfiguration(event) + suffix, event);
     emitter.emit('configuration', event);
   }
 }
 
 /** Tells the operator which options a new epoch changed, and which fixed voters can be stopped. */
-function describeNews(
+function describeEpochChange(
   before: MeshState | null,
   { configuration, epoch, target }: MeshState,
 ): string {

@@ -1,6 +1,6 @@
 /** Counts the voter groups that have a quorum, for `status()` (rule 10.1). */
 
-import type { Division } from '../../protocol/model/groups.ts';
+import type { QuorumOptions } from '../../protocol/model/groups.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 
 /** The total number of groups, and the number in which a quorum is voting. */
@@ -10,7 +10,10 @@ export interface GroupCount {
 }
 
 /** @param voting the number of voters that are currently voting */
-export function countGroups({ voters, replicas, quorum }: Division, voting: number): GroupCount {
+export function countGroups(
+  { voters, replicas, quorum }: QuorumOptions,
+  voting: number,
+): GroupCount {
   let quorate = 0;
   for (let votes = quorum; votes <= replicas; votes++) {
     quorate += choose(voting, votes) * choose(voters.length - voting, replicas - votes);
@@ -20,7 +23,7 @@ export function countGroups({ voters, replicas, quorum }: Division, voting: numb
 
 /** Returns the first `max` groups without a voting quorum, each in the order of `voters`. */
 export function groupsWithout(
-  { voters, replicas, quorum }: Division,
+  { voters, replicas, quorum }: QuorumOptions,
   votes: readonly boolean[],
   max: number,
 ): readonly (readonly PeerId[])[] {

@@ -4,7 +4,7 @@
  * for `ready` before it stops the next voter.
  */
 
-import { votersForAll } from '../../protocol/model/groups.ts';
+import { quorumOfAllGroups } from '../../protocol/model/groups.ts';
 import { describeMs, isDomException } from '../api/words.ts';
 import type { SharedContext } from '../driver/core-context.ts';
 import { describeMissing, type VoterView } from '../events/missing-quorum.ts';
@@ -14,7 +14,7 @@ import { signalIn } from '../options/checks.ts';
 import { Waiters } from '../runtime/wait.ts';
 
 /** The conditions for readiness. */
-interface Needs {
+interface Conditions {
   /** Whether a quorum is voting for every lock name. */
   readonly quorum: boolean;
   /** Whether this peer is voting, or is not a voter. */
@@ -50,7 +50,13 @@ export class Readiness {
   readonly #context: SharedContext;
   readonly #causes: Causes;
   readonly #waiters = new Waiters();
-  #needs: Needs = { quorum: false, ownVote: false, stateFile: true, records: true, settled: true };
+  #conditions: Conditions = {
+    quorum: false,
+    ownVote: false,
+    stateFile: true,
+    records: true,
+    settled: true,
+  };
   #isReady = false;
   #wasReady = false;
   #hasFailed = false;
@@ -71,12 +77,12 @@ export class Readiness {
   }
 
   get isCopying(): boolean {
-    return !this.#needs.records;
+    return !this.#conditions.records;
   }
 
   /** Whether the peer is only waiting for the mesh to settle. */
   get isSettling(): boolean {
-    const { ownVote, quorum, records, settled } = this.#needs;
+    const { ownVote, quorum, records, settled } = this.#conditions;
     return quorum && ownVote && records && !settled;
   }
 
@@ -84,11 +90,11 @@ export class Readiness {
    * Updates the conditions. They are passed in rather than read from the core, because one step may
    * change several, and `ready` must be emitted after the events that caused it.
    */
-  set(changed: Partial<Needs>): void {
-    this.#needs = { ...this.#needs, ...changed };
-    if (this.#needs.quorum) this.#onQuorum();
+  set(changed: Partial<Conditions>): void {
+    this.#conditions = { ...this.#conditions, ...changed };
+    if (this.#conditions.quorum) this.#onQuorum();
     else this.#onNoQuorum();
-    const { ownVote, quorum, records, settled, stateFile } = this.#needs;
+    const { ownVote, quorum, records, settled, stateFile } = this.#conditions;
     const isReady = quorum && ownVote && stateFile && records && settled;
     if (isReady === this.#isReady) return;
     this.#isReady = isReady;
@@ -161,8 +167,8 @@ export class Readiness {
     this.#warnedAtMs = runtime.monotonic();
     const isFirst = !this.#wasReady && !this.#awaitsServer;
     // Suggest per-voter fixes only with fixed voters, and only if the cause has no fix of its own.
-    const hasAdvice = options.discovery !== null || this.#causes.whyNoMesh() !== null;
-    const voters = hasAdvice ? [] : this.#causes.voters();
+    const hasOwnFix = options.discovery !== null || this.#causes.whyNoMesh() !== null;
+    const voters = hasOwnFix ? [] : this.#causes.voters();
     warner.warn(noQuorumWarning({ why: this.#whyNot(), voters, quorum, isFirst }));
   }
 
@@ -175,7 +181,7 @@ export class Readiness {
     const mesh = this.#context.mesh.options;
     const whyNoMesh = this.#causes.whyNoMesh();
     if (whyNoMesh !== null) return whyNoMesh;
-    const { ownVote, quorum, records } = this.#needs;
+    const { ownVote, quorum, records } = this.#conditions;
     if (quorum && ownVote && !records)
       return 'it is still copying the job history from other peers';
     if (this.#awaitsServer) {
@@ -183,7 +189,7 @@ export class Readiness {
       return `${cause}. Call the server's listen() before ready()`;
     }
     return describeMissing({
-      needed: votersForAll(mesh),
+      needed: quorumOfAllGroups(mesh),
       voters: this.#causes.voters().filter(({ id }) => mesh.voters.some((voter) => voter === id)),
       hasMembers: mesh.members,
     });

@@ -5,16 +5,16 @@
  */
 
 import type { WishView } from '../../protocol/change/fixed-ids.ts';
-import { isFounded } from '../../protocol/model/configuration.ts';
+import { isBootstrapped } from '../../protocol/model/configuration.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { RolloutStatus } from '../api/status.ts';
 import { describeMs } from '../api/words.ts';
 import type { SharedContext } from '../driver/core-context.ts';
 import { Reminder } from '../events/reminder.ts';
 import type { Timer } from '../runtime/runtime.ts';
-import { differencesOfWish, type RolloutSources, rolloutOf } from './rollout.ts';
+import { differencesFromDesired, type RolloutSources, rolloutOf } from './rollout.ts';
 
-const lookEveryMs = 1_000;
+const pollIntervalMs = 1_000;
 
 /** Restarting one voter can block a peer briefly, and a slow rolling update takes minutes. */
 const warnAfterMs = { blocking: 30_000, other: 600_000 } as const;
@@ -53,8 +53,8 @@ export class RolloutWatch {
     const sources = this.#sources();
     if (sources === null) return;
     const { configuration } = sources.state;
-    const differs = differencesOfWish(sources).length > 0;
-    if (isFounded(sources.state)) {
+    const differs = differencesFromDesired(sources).length > 0;
+    if (isBootstrapped(sources.state)) {
       this.#wasInForce ||= !differs;
       for (const voter of this.#voters) this.#removed.add(voter);
       for (const voter of configuration.voters) this.#removed.delete(voter);
@@ -64,7 +64,7 @@ export class RolloutWatch {
     }
     const isKeptOpen = configuration.members && !sources.view.wish.members;
     if (!differs && !isKeptOpen && rolloutOf(sources) === null) return;
-    this.#timer ??= this.#context.runtime.setTimer(lookEveryMs, () => this.#look());
+    this.#timer ??= this.#context.runtime.setTimer(pollIntervalMs, () => this.#poll());
   }
 
   close(): void {
@@ -79,7 +79,7 @@ export class RolloutWatch {
     return view && { id: options.id, view, state: mesh.state, ...history };
   }
 
-  #look(): void {
+  #poll(): void {
     this.#timer = undefined;
     this.onNews();
     const status = this.status();

@@ -3,7 +3,11 @@
 import type { WishView } from '../../protocol/change/fixed-ids.ts';
 import type { StartWait } from '../../protocol/change/start.ts';
 import type { Obstacle } from '../../protocol/change/wishes.ts';
-import { isFounded, isSameOptions, type MeshState } from '../../protocol/model/configuration.ts';
+import {
+  isBootstrapped,
+  isSameOptions,
+  type MeshState,
+} from '../../protocol/model/configuration.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import { differencesOf } from '../api/option-differences.ts';
 import { describeRollout } from '../api/rollout-text.ts';
@@ -27,10 +31,10 @@ type Finding = Pick<RolloutStatus, 'code' | 'waitingFor' | 'blocking'> & {
 
 export function rolloutOf(sources: RolloutSources): RolloutStatus | null {
   const { id, state, view } = sources;
-  const ofWish = differencesOfWish(sources);
-  const found = findBlock(sources, ofWish) ?? findWait(sources, ofWish);
+  const fromDesired = differencesFromDesired(sources);
+  const found = findBlock(sources, fromDesired) ?? findWait(sources, fromDesired);
   if (found === null) return null;
-  const { code, blocking, differences = ofWish, peers = [id] } = found;
+  const { code, blocking, differences = fromDesired, peers = [id] } = found;
   const voters = [...view.wish.voters];
   const waitingFor = [...found.waitingFor];
   const status = { code, blocking, differences, voters, waitingFor };
@@ -42,19 +46,23 @@ export function rolloutOf(sources: RolloutSources): RolloutStatus | null {
  * Returns how this peer's desired configuration differs from the one in force. Ignores `members` if
  * the mesh enabled it automatically (rules 16.1 and 16.10).
  */
-export function differencesOfWish({ id, state, view }: RolloutSources): OptionDifference[] {
+export function differencesFromDesired({ id, state, view }: RolloutSources): OptionDifference[] {
   const { wish, wishes } = view;
-  const isWished = [...wishes].some(([peer, { members, voters }]) => {
+  const isMembersDesired = [...wishes].some(([peer, { members, voters }]) => {
     return members && voters.includes(peer);
   });
-  const members = wish.voters.includes(id) && isWished ? state.configuration.members : wish.members;
+  const members =
+    wish.voters.includes(id) && isMembersDesired ? state.configuration.members : wish.members;
   return differencesOf(wish, { ...state.configuration, members });
 }
 
 /** Returns what prevents this peer from voting or acquiring locks, if anything. */
-function findBlock(sources: RolloutSources, ofWish: readonly OptionDifference[]): Finding | null {
+function findBlock(
+  sources: RolloutSources,
+  fromDesired: readonly OptionDifference[],
+): Finding | null {
   const { id, state, view } = sources;
-  const { reason, peers } = foreseenWait(sources) ?? { reason: 'lease', peers: [] };
+  const { reason, peers } = expectedStartWait(sources) ?? { reason: 'lease', peers: [] };
   const block = { waitingFor: peers, blocking: true };
   if (reason === 'other-wishes') {
     const theirs = peers[0] && view.wishes.get(peers[0]);
@@ -67,7 +75,11 @@ function findBlock(sources: RolloutSources, ofWish: readonly OptionDifference[])
   if (reason === 'old-voters') return { ...block, code: 'lost-voters' };
   if (reason === 'running-voters') return { ...block, code: reason };
   // If the options do not differ, this is an ordinary missing quorum.
-  if (reason === 'start-quorum' && ofWish.length > 0 && state.configuration.voters.includes(id)) {
+  if (
+    reason === 'start-quorum' &&
+    fromDesired.length > 0 &&
+    state.configuration.voters.includes(id)
+  ) {
     return { ...block, code: reason };
   }
   if (view.exclusion === null || state.target !== null) return null;
@@ -79,9 +91,9 @@ function findBlock(sources: RolloutSources, ofWish: readonly OptionDifference[])
  * Returns what a starting peer is waiting for, anticipating conflicting desired configurations. The
  * core compares them only after the recovery lease, but waiting does not resolve a conflict.
  */
-function foreseenWait({ state, view }: RolloutSources): StartWait | null {
+function expectedStartWait({ state, view }: RolloutSources): StartWait | null {
   const { start, wish, wishes } = view;
-  if (start?.reason !== 'lease' || isFounded(state)) return start;
+  if (start?.reason !== 'lease' || isBootstrapped(state)) return start;
   const peers = wish.voters.filter((voter) => !isSameOptions(wishes.get(voter) ?? wish, wish));
   return 2 * peers.length < wish.voters.length ? start : { reason: 'other-wishes', peers };
 }
@@ -95,12 +107,15 @@ const codes: Record<Exclude<Obstacle['reason'], 'absent'>, RolloutCode> = {
 };
 
 /** Returns what the operator still has to do, in the cases that do not block this peer. */
-function findWait(sources: RolloutSources, ofWish: readonly OptionDifference[]): Finding | null {
+function findWait(
+  sources: RolloutSources,
+  fromDesired: readonly OptionDifference[],
+): Finding | null {
   const { id, removed, state, view, wasInForce } = sources;
   const { obstacle, outsiders } = view;
-  if (state.target !== null || !isFounded(state)) return null;
+  if (state.target !== null || !isBootstrapped(state)) return null;
   const wait = { waitingFor: [], blocking: false };
-  if (obstacle !== null && ofWish.length > 0) {
+  if (obstacle !== null && fromDesired.length > 0) {
     if (wasInForce) return { ...wait, code: removed.has(id) ? 'removed' : 'outdated' };
     const { reason, peers } = obstacle;
     if (reason !== 'absent') return { ...wait, code: codes[reason], waitingFor: peers };
@@ -108,7 +123,7 @@ function findWait(sources: RolloutSources, ofWish: readonly OptionDifference[]):
     if (unlinked.length > 0) return { ...wait, code: reason, waitingFor: unlinked };
     return { ...wait, code: 'recovering', waitingFor: peers };
   }
-  if (outsiders.length === 0) return ofWish.length > 0 ? { ...wait, code: 'pending' } : null;
+  if (outsiders.length === 0) return fromDesired.length > 0 ? { ...wait, code: 'pending' } : null;
   const forOutsiders = { ...wait, waitingFor: outsiders, differences: [] };
   const areRemoved = outsiders.every((peer) => removed.has(peer));
   return { ...forOutsiders, code: areRemoved ? 'removed' : 'outsiders', peers: outsiders };

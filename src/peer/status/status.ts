@@ -2,7 +2,7 @@
  * Describes the peer and its voters, for `peer.status()`, errors and warnings.
  */
 
-import { votersForAll } from '../../protocol/model/groups.ts';
+import { quorumOfAllGroups } from '../../protocol/model/groups.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { VoterState as CoreVoterState } from '../../protocol/model/output.ts';
 import type { ChangeStatus, VoterState } from '../api/events.ts';
@@ -23,7 +23,7 @@ import type { ResolvedOptions } from '../options/resolve-options.ts';
 import { countGroups, groupsWithout } from './group-counts.ts';
 
 /** Maximum number of groups without a quorum that a status lists. */
-const withoutMax = 100;
+const groupsListedMax = 100;
 
 export interface ViewSources {
   readonly options: ResolvedOptions;
@@ -77,7 +77,7 @@ export function describeChange({ driver, mesh, options }: ViewSources): ChangeSt
   return {
     voters: [...target.voters],
     waitingFor: driver.node.awaited,
-    blocking: linked.length < votersForAll(target),
+    blocking: linked.length < quorumOfAllGroups(target),
   };
 }
 
@@ -101,8 +101,8 @@ function whyUnready(sources: ViewSources, { isCopying, whyUnsettled }: Waits): s
   const mesh = sources.mesh.options;
   if (mesh.voters.length === 0) return 'this peer has not joined a mesh yet';
   const voting = mesh.voters.filter((id) => stateOf(id, sources) === 'voting').length;
-  const needed = votersForAll(mesh);
-  const cause = sources.rollout?.blocking ? `: ${ofOptions}` : '';
+  const needed = quorumOfAllGroups(mesh);
+  const cause = sources.rollout?.blocking ? `: ${optionsMismatch}` : '';
   if (voting < needed)
     return `${voting} of ${mesh.voters.length} voters voting, ${needed} required${cause}`;
   const votes = stateOf(sources.options.id, sources) === 'voting';
@@ -111,7 +111,7 @@ function whyUnready(sources: ViewSources, { isCopying, whyUnsettled }: Waits): s
     : `this voter is not voting${cause}`;
 }
 
-const ofOptions = 'the peers have different mesh-wide options';
+const optionsMismatch = 'the peers have different mesh-wide options';
 
 /** Describes all voters, sorted by ID. */
 export function viewVoters(sources: ViewSources): readonly VoterView[] {
@@ -176,7 +176,7 @@ function describeGroups(sources: StatusSources): GroupsStatus {
   const mesh = sources.mesh.options;
   const votes = mesh.voters.map((id) => stateOf(id, sources) === 'voting');
   const { all, quorate } = countGroups(mesh, votes.filter(Boolean).length);
-  const without = groupsWithout(mesh, votes, Math.min(withoutMax, all - quorate));
+  const without = groupsWithout(mesh, votes, Math.min(groupsListedMax, all - quorate));
   return { count: all, quorate, without };
 }
 
@@ -217,7 +217,9 @@ function describeVoter(
 
 /** Returns why the state file or the mesh options prevent this peer from voting, or `null`. */
 function ownReason(state: VoterState, { durable, rollout }: ViewSources): string | null {
-  return durable.fault?.message ?? (state !== 'voting' && rollout?.blocking ? ofOptions : null);
+  return (
+    durable.fault?.message ?? (state !== 'voting' && rollout?.blocking ? optionsMismatch : null)
+  );
 }
 
 /** Returns why a voter is unreachable. */

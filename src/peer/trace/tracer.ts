@@ -39,8 +39,8 @@ export class Tracer implements StepWatcher {
     this.#sink = sink;
   }
 
-  set onTrouble(tell: (error: unknown) => void) {
-    this.#sink.onTrouble = tell;
+  set onTrouble(callback: (error: unknown) => void) {
+    this.#sink.onTrouble = callback;
   }
 
   onStart(core: WatchedCore, { options, time }: CoreStart): void {

@@ -15,9 +15,9 @@ import {
   type AgreementState,
   type Configuration,
   compareStates,
+  isSameBootstrap,
   isSameConfiguration,
   isSameEpoch,
-  isSameFounding,
   lastChangeOf,
   type MeshState,
   votersMax,
@@ -43,9 +43,9 @@ export interface Reports {
   /** Returns the peers that have entries at this voter and have not acknowledged the proposal. */
   unacknowledged(): readonly PeerId[];
   /** Checks whether this voter has handed off its records to a quorum of the target (rule 14.6). */
-  hasHandedOver(): boolean;
+  hasHandedOff(): boolean;
   /** Returns the linked peers that use wire version 2. */
-  ofVersion2(): readonly PeerId[];
+  version2Peers(): readonly PeerId[];
   /** Checks whether a peer has saved what it reports, or has no state file (rule 16.9). */
   isSaved(peer: PeerId): boolean;
   /**
@@ -66,11 +66,11 @@ export interface BallotRules {
    * Whether a recovering voter may open a ballot to make coordinators drop its forgotten votes
    * (rule 16.12).
    */
-  readonly mayAskToDrop: boolean;
+  readonly mayAskToDropVotes: boolean;
   /** Returns the greatest ballot in which a new core must not take part (rule 16.8). */
   floorOf(kept: AgreementState): number;
   /** Returns a number that the next ballot must exceed, or 0. May advance the clock (rule 16.8). */
-  takeLeastBallot(context: NodeContext): number;
+  takeBallotLowerBound(context: NodeContext): number;
   /** Returns the fields in which the next epoch records its deciding ballot (rule 16.2). */
   stampOf(ballot: number): Pick<MeshState, 'decidedAt'>;
 }
@@ -97,7 +97,7 @@ export class Agreement implements AgreementState {
   readonly #reports: Reports;
   readonly #rules: BallotRules;
   /** Listening time at which the state or the promise last changed. */
-  #movedAt: number;
+  #changedAt: number;
   /** With fixed ids, the greatest ballot that an earlier process may have seen (rule 16.8). */
   #floor: number;
 
@@ -112,7 +112,7 @@ export class Agreement implements AgreementState {
     this.state = kept.state;
     this.promised = kept.promised;
     this.isBound = kept.isBound;
-    this.#movedAt = context.at.listened;
+    this.#changedAt = context.at.listened;
     this.#floor = rules.floorOf(kept);
   }
 
@@ -123,7 +123,7 @@ export class Agreement implements AgreementState {
   get isActive(): boolean {
     const { options, stateOf, voters } = this.#context;
     if (!voters.inForce.voters.includes(options.id)) return false;
-    return stateOf(options.id) === 'voting' && this.#reports.ofVersion2().length === 0;
+    return stateOf(options.id) === 'voting' && this.#reports.version2Peers().length === 0;
   }
 
   /**
@@ -137,7 +137,7 @@ export class Agreement implements AgreementState {
     if (isNewEpoch) this.promised = 0;
     this.hasAccepted = false;
     this.state = state;
-    this.#movedAt = this.#context.at.listened;
+    this.#changedAt = this.#context.at.listened;
   }
 
   /**
@@ -146,7 +146,7 @@ export class Agreement implements AgreementState {
    */
   open(above: number = 0): void {
     const { clock } = this.#context;
-    const now = this.#rules.takeLeastBallot(this.#context);
+    const now = this.#rules.takeBallotLowerBound(this.#context);
     const last = Math.max(this.promised, lastChangeOf(this.state), this.#floor, above, now);
     this.#promise(last - (last % votersMax) + votersMax + this.#position);
     // A ballot far ahead comes from a wrong clock, so do not merge it into this clock (rule 2.1).
@@ -169,7 +169,7 @@ export class Agreement implements AgreementState {
    */
   review(): MeshState | null {
     // A recovering voter proposes only to make coordinators drop its forgotten votes (rule 16.12).
-    if (this.state.target === null && this.#asksToDrop(this.#context.options.id))
+    if (this.state.target === null && this.#asksToDropVotes(this.#context.options.id))
       return this.#proposal();
     if (!this.isActive) return this.#decision();
     // Another voter's greater promise acts as a request to promise that ballot too (rule 12.9).
@@ -190,12 +190,13 @@ export class Agreement implements AgreementState {
   get dueAt(): number {
     const { target, ballot } = this.state;
     if ((target === null && this.nextTarget === null) || !this.isActive) return Infinity;
-    if (this.#isOpen) return this.#isOutOfPatience ? Infinity : this.#movedAt + this.#patienceMs;
+    if (this.#isOpen)
+      return this.#isPromiseWaitOver ? Infinity : this.#changedAt + this.#promiseWaitMs;
     const isBlocked = this.promised > ballot;
-    const since = isBlocked ? this.#movedAt : Math.max(this.#movedAt, this.#targetHeardAt());
+    const since = isBlocked ? this.#changedAt : Math.max(this.#changedAt, this.#targetHeardAt());
     // Each voter waits for a different time, so that ballots seldom compete.
-    const delayMs = (this.#patienceMs * this.#position) / this.state.configuration.voters.length;
-    return since + Math.floor(this.#silenceMs + delayMs);
+    const delayMs = (this.#promiseWaitMs * this.#position) / this.state.configuration.voters.length;
+    return since + Math.floor(this.#stuckTimeoutMs + delayMs);
   }
 
   /** Opens a new ballot to finish or abandon a stuck change, which blocks grants (rule 12.12). */
@@ -209,7 +210,7 @@ export class Agreement implements AgreementState {
    */
   onPeerEnded(peer: PeerId): void {
     if (!this.state.target?.voters.includes(peer) || this.promised > this.state.ballot) return;
-    if (this.#targetHeardAt() === -Infinity) this.#movedAt -= Math.ceil(this.#silenceMs);
+    if (this.#targetHeardAt() === -Infinity) this.#changedAt -= Math.ceil(this.#stuckTimeoutMs);
   }
 
   /** Returns the peers that the configuration change is waiting for, as far as this peer knows. */
@@ -226,7 +227,7 @@ export class Agreement implements AgreementState {
 
   #promise(ballot: number): void {
     this.promised = ballot;
-    this.#movedAt = this.#context.at.listened;
+    this.#changedAt = this.#context.at.listened;
   }
 
   /** Accepts the target once the mesh no longer needs the old voters (rule 12.11). */
@@ -237,7 +238,7 @@ export class Agreement implements AgreementState {
     // A lock that relies on old votes has an entry in every quorum, so it delays the decision here.
     if (this.#reports.unacknowledged().length > 0) return;
     // After the decision, records are no longer read from the old voters (rule 14.6).
-    if (!this.#reports.hasHandedOver()) return;
+    if (!this.#reports.hasHandedOff()) return;
     this.promised = this.state.ballot;
     this.hasAccepted = true;
     this.isBound = true;
@@ -280,11 +281,15 @@ export class Agreement implements AgreementState {
     const isMissing = (voter: PeerId): boolean =>
       this.#promiseOf(voter) === null && this.#context.stateOf(voter) === 'voting';
     // Further promises may show that the target is not decided, so wait briefly for them.
-    if (mayBeDecided && !this.#isOutOfPatience && inForce.voters.some(isMissing)) return null;
-    const target = mayBeDecided ? this.state.target : this.#wanted();
+    if (mayBeDecided && !this.#isPromiseWaitOver && inForce.voters.some(isMissing)) return null;
+    const target = mayBeDecided ? this.state.target : this.#chooseTarget();
     // A proposal without a target is useful only to end joint consensus, or to make coordinators
     // drop forgotten votes (rules 12.3 and 16.12).
-    if (target === null && this.state.target === null && !inForce.voters.some(this.#asksToDrop))
+    if (
+      target === null &&
+      this.state.target === null &&
+      !inForce.voters.some(this.#asksToDropVotes)
+    )
       return null;
     return { ...this.state, ballot: this.promised, target };
   }
@@ -293,9 +298,9 @@ export class Agreement implements AgreementState {
    * Returns `nextTarget` if it is set. Otherwise, returns the current target if its voters are
    * responding, or `null` to abandon it.
    */
-  #wanted(): Configuration | null {
-    const answers = this.#targetHeardAt() + this.#silenceMs > this.#context.at.listened;
-    return this.nextTarget ?? (answers ? this.state.target : null);
+  #chooseTarget(): Configuration | null {
+    const isResponding = this.#targetHeardAt() + this.#stuckTimeoutMs > this.#context.at.listened;
+    return this.nextTarget ?? (isResponding ? this.state.target : null);
   }
 
   /** Returns whether a voter is bound, or `null` if it has not promised this voter's ballot. */
@@ -312,12 +317,13 @@ export class Agreement implements AgreementState {
   }
 
   #isOfThisEpoch(report: State | undefined): report is State {
-    return report?.epoch === this.state.epoch && isSameFounding(report, this.state);
+    return report?.epoch === this.state.epoch && isSameBootstrap(report, this.state);
   }
 
   /** Checks whether a recovering voter has opened a ballot and awaits a proposal (rule 16.12). */
-  readonly #asksToDrop = (voter: PeerId): boolean => {
-    if (!this.#rules.mayAskToDrop || this.#context.stateOf(voter) !== 'recovering') return false;
+  readonly #asksToDropVotes = (voter: PeerId): boolean => {
+    if (!this.#rules.mayAskToDropVotes || this.#context.stateOf(voter) !== 'recovering')
+      return false;
     return (this.#reports.stateOf(voter) ?? this).promised > this.state.ballot;
   };
 
@@ -365,22 +371,23 @@ export class Agreement implements AgreementState {
    * Timeout for a stuck change. It must be short, because holders can count on only three quarters
    * of a lease.
    */
-  get #silenceMs(): number {
+  get #stuckTimeoutMs(): number {
     return this.#context.options.leaseMs / 3;
   }
 
   /** How long a proposer waits for further promises, beyond those of a quorum. */
-  get #patienceMs(): number {
+  get #promiseWaitMs(): number {
     return Math.ceil(this.#context.options.leaseMs / 12);
   }
 
-  get #isOutOfPatience(): boolean {
-    return this.#context.at.listened >= this.#movedAt + this.#patienceMs;
+  get #isPromiseWaitOver(): boolean {
+    return this.#context.at.listened >= this.#changedAt + this.#promiseWaitMs;
   }
 
   snapshot(listened: number): AgreementSnapshot {
     const { state, promised, isBound, hasAccepted, nextTarget } = this;
-    const quietForMs = state.target === null && nextTarget === null ? 0 : listened - this.#movedAt;
+    const quietForMs =
+      state.target === null && nextTarget === null ? 0 : listened - this.#changedAt;
     return { state, promised, isBound, hasAccepted, nextTarget, quietForMs, floor: this.#floor };
   }
 
@@ -389,6 +396,6 @@ export class Agreement implements AgreementState {
     this.#floor = floor;
     this.hasAccepted = hasAccepted;
     this.nextTarget = nextTarget;
-    this.#movedAt = this.#context.at.listened - quietForMs;
+    this.#changedAt = this.#context.at.listened - quietForMs;
   }
 }

@@ -22,10 +22,10 @@ import {
   type AgreementState,
   type Configuration,
   compareStates,
+  isBootstrapped,
   isFirstState,
-  isFounded,
+  isSameBootstrap,
   isSameEpoch,
-  isSameFounding,
   isSameOptions,
   type MeshState,
 } from '../model/configuration.ts';
@@ -68,10 +68,10 @@ export class Changes {
   /** The peers that have acknowledged the proposal. An acknowledgment outlasts its link. */
   #acknowledged = new Map<PeerId, Incarnation>();
   /** Whether `review` may have work to do. */
-  #isAwake = false;
+  #needsReview = false;
 
-  /** @param wish the desired configuration, from this peer's own options */
-  constructor(parts: ChangeParts, kept: AgreementState, wish: Configuration) {
+  /** @param desired the desired configuration, from this peer's own options */
+  constructor(parts: ChangeParts, kept: AgreementState, desired: Configuration) {
     const { context } = parts;
     const Ids = context.options.fixedIds ? FixedIds : UniqueIds;
     const reports = this.#reports(parts);
@@ -83,12 +83,12 @@ export class Changes {
     const own = {
       kept: () => this.#kept,
       adopt: (state: MeshState) => this.#adopt(state),
-      awaken: () => {
-        this.#isAwake = true;
+      requestReview: () => {
+        this.#needsReview = true;
       },
     };
-    this.ids = new Ids({ ...parts, agreement, reports, ...own }, wish);
-    this.#isAwake = !this.#isUntouched;
+    this.ids = new Ids({ ...parts, agreement, reports, ...own }, desired);
+    this.#needsReview = !this.#isUntouched;
   }
 
   #reports({ context, links, records, voter }: ChangeParts): Reports {
@@ -106,8 +106,8 @@ export class Changes {
         const senders = voter.sessions.withEntries();
         return senders.filter((sender) => !this.#hasAcknowledged(sender)).map(({ peer }) => peer);
       },
-      hasHandedOver: () => records.hasHandedOver,
-      ofVersion2: () => links.oldPeers(),
+      hasHandedOff: () => records.hasHandedOff,
+      version2Peers: () => links.version2Peers(),
       isSaved: (peer) => {
         if (peer === context.options.id) return this.ids.isSaved;
         return links.byPeer.get(peer)?.report?.fixed?.isSaved ?? true;
@@ -140,7 +140,7 @@ export class Changes {
 
   /** Listening time at which `wake` is next due (rule 5.7). */
   get dueAt(): number {
-    return this.#isAwake ? Math.min(this.#agreement.dueAt, this.#proposer.dueAt) : Infinity;
+    return this.#needsReview ? Math.min(this.#agreement.dueAt, this.#proposer.dueAt) : Infinity;
   }
 
   /**
@@ -151,7 +151,7 @@ export class Changes {
   agrees(link: Link): boolean {
     const { report } = link;
     if (report !== null) return compareStates(report, this.state) === 0 || this.#isTwin(report);
-    return link.isOld || isFirstState(this.state);
+    return link.isVersion2 || isFirstState(this.state);
   }
 
   /**
@@ -168,7 +168,7 @@ export class Changes {
   }
 
   onSaved(number: number): void {
-    this.#isAwake = true;
+    this.#needsReview = true;
     this.ids.onSaved(number);
   }
 
@@ -177,25 +177,25 @@ export class Changes {
   }
 
   propose(target: Configuration): void {
-    this.#isAwake = true;
+    this.#needsReview = true;
     this.#proposer.propose(target);
   }
 
   /** Sends STATE on a new link, after HELLO in the first frame (rule 12.2). */
   onLinkUp(link: Link): void {
     if (this.#isUntouched) return;
-    this.#isAwake = true;
+    this.#needsReview = true;
     this.#send(link);
   }
 
   /** Adopts a peer's STATE if it is newer, which spreads proposals and decisions (rule 12.2). */
   onState(link: Link, report: State): void {
-    this.#isAwake = true;
+    this.#needsReview = true;
     link.report = report;
     link.session = report.session;
     if (report.fixed) this.#parts.roles.setRecovering(link, report.fixed.isRecovering);
     // A starting peer reports only its desired configuration, which no peer adopts (rule 16.2).
-    const order = isFounded(report) ? compareStates(report, this.state) : 0;
+    const order = isBootstrapped(report) ? compareStates(report, this.state) : 0;
     if (order > 0) {
       const state = this.ids.stateToAdopt(report);
       if (state === null) return this.#parts.links.close(link.peer, 'mesh');
@@ -214,17 +214,17 @@ export class Changes {
   /** Checks the timeouts, which must wait until all pending input has been read (rule 5.7). */
   wake(): void {
     this.ids.reviewStart();
-    if (!this.#isAwake) return;
+    if (!this.#needsReview) return;
     this.#agreement.wake();
     this.#proposer.wake();
   }
 
   /** Advances the configuration change as far as possible. Called at the end of each step. */
   review(): void {
-    if (!this.#isAwake) return;
+    if (!this.#needsReview) return;
     const agreement = this.#agreement;
     for (;;) {
-      this.ids.proposeWish();
+      this.ids.proposeDesired();
       this.#proposer.review();
       const next = agreement.review();
       if (next === null) break;
@@ -239,9 +239,10 @@ export class Changes {
     this.ids.save();
     this.#publish();
     this.#closeIdleLinks();
-    const isMoving = this.state.target !== null || this.#parts.coordinator.rounds.leases.isKeeping;
+    const isChanging =
+      this.state.target !== null || this.#parts.coordinator.rounds.leases.isKeeping;
     const isAsked = this.#proposer.isWaiting || this.#parts.roles.isRecoveringVoter;
-    this.#isAwake = isMoving || isAsked;
+    this.#needsReview = isChanging || isAsked;
   }
 
   /** Applies a newer state to all parts of the node (rules 12.4 to 12.8). */
@@ -252,19 +253,19 @@ export class Changes {
       this.#agreement.state = state;
       return;
     }
-    this.#leave(before, state);
-    const freed = this.#enter(before, state);
+    this.#leaveState(before, state);
+    const freed = this.#enterState(before, state);
     this.#resume(before, freed);
   }
 
   /** Runs the steps of an adoption that still need the old voters and the old lease. */
-  #leave(before: MeshState, state: MeshState): void {
+  #leaveState(before: MeshState, state: MeshState): void {
     const { coordinator, context, receiveOwn } = this.#parts;
     // These messages belong to this peer's own session, which the new state may end (rule 12.14).
     receiveOwn();
     const { origin: _, ...fields } = state;
     context.emit({ type: 'configuration', ...fields });
-    if (!isSameFounding(state, before)) {
+    if (!isSameBootstrap(state, before)) {
       this.#beforeDecision = null;
       // The two meshes are independent, so the other may have granted the same locks (rule 16.2).
       if (!isSameOptions(state.configuration, before.configuration)) coordinator.loseAll();
@@ -274,7 +275,7 @@ export class Changes {
   }
 
   /** Switches to the new voters and options. @returns the slots that removed voters have freed */
-  #enter(before: MeshState, state: MeshState): readonly number[] {
+  #enterState(before: MeshState, state: MeshState): readonly number[] {
     const { context, links, roles, voter } = this.#parts;
     this.#agreement.adopt(state);
     // An acknowledgment applies to only one proposal (rule 12.6).
@@ -286,7 +287,7 @@ export class Changes {
     voter.setOptions(voterOptions(context.options, state));
     links.onLeaseChanged(oldLeaseMs);
     const hasOtherOptions = !isSameOptions(state.configuration, before.configuration);
-    const isDecision = isSameFounding(state, before) && !isSameEpoch(state, before);
+    const isDecision = isSameBootstrap(state, before) && !isSameEpoch(state, before);
     if (hasOtherOptions || isDecision || state.target !== null) this.#closeVersion2();
     // The roles come last, because a new voter opens its sessions with the new lease (rule 12.14).
     roles.isAdmitted = admits(state, context.options);
@@ -335,7 +336,7 @@ export class Changes {
    * from an earlier state (rule 12.6).
    */
   get #isAcknowledged(): boolean {
-    return this.ids.awaitsAcknowledgement && !this.#parts.coordinator.rounds.leases.isKeeping;
+    return this.ids.awaitsAcknowledgment && !this.#parts.coordinator.rounds.leases.isKeeping;
   }
 
   #hasAcknowledged({ peer, incarnation }: Sender): boolean {
@@ -358,12 +359,12 @@ export class Changes {
   /** Closes the links to version 2 peers, which cannot learn of a change (rule 12.13). */
   #closeVersion2(): void {
     const { links } = this.#parts;
-    for (const peer of links.oldPeers()) links.close(peer, 'version');
+    for (const peer of links.version2Peers()) links.close(peer, 'version');
   }
 
   /** Whether this peer has nothing to report in a STATE. */
   get #isUntouched(): boolean {
-    return !this.ids.hasWish && isFirstState(this.state) && this.#agreement.promised === 0;
+    return !this.ids.hasDesired && isFirstState(this.state) && this.#agreement.promised === 0;
   }
 
   snapshot({ listened, now }: Now): ChangesSnapshot {
@@ -384,6 +385,6 @@ export class Changes {
     this.#published = snapshot.published;
     this.#acknowledged = new Map(snapshot.acknowledged);
     this.ids.restore(snapshot.fixedIds);
-    this.#isAwake ||= snapshot.call !== null;
+    this.#needsReview ||= snapshot.call !== null;
   }
 }

@@ -8,19 +8,19 @@ import type { NodeParts, VoterRoles } from '../links/voter-roles.ts';
 import {
   type AgreementState,
   type Configuration,
+  copyMeshState,
+  isBootstrapped,
   isFirstState,
-  isFounded,
+  isSameBootstrap,
   isSameEpoch,
-  isSameFounding,
   isSameOptions,
   type MeshState,
-  stateIn,
 } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
 import type { State } from '../model/message.ts';
 import type { Agreement, BallotRules, Reports } from './agreement.ts';
 import { Start, type StartSnapshot, type StartWait } from './start.ts';
-import { type Obstacle, Wishes } from './wishes.ts';
+import { DesiredConfigurations, type Obstacle } from './wishes.ts';
 
 export interface FixedIdsParts extends NodeParts {
   readonly roles: VoterRoles;
@@ -30,7 +30,7 @@ export interface FixedIdsParts extends NodeParts {
   readonly kept: () => AgreementState;
   readonly adopt: (state: MeshState) => void;
   /** Makes `Changes` review the agreement at the end of this step. */
-  readonly awaken: () => void;
+  readonly requestReview: () => void;
 }
 
 /** The desired configuration of a peer with fixed ids, and what the peer is waiting for. */
@@ -64,17 +64,17 @@ export interface FixedIdsSnapshot {
   readonly pause: { readonly leases: number; readonly endsAt: number };
 }
 
-const pauseLeasesMax = 8;
+const backoffLeasesMax = 8;
 
 export class FixedIds {
   static readonly ballotRules: BallotRules = {
     // Each voter of the target can then inform a voter that restarts (rule 16.4).
     needsWholeTarget: true,
-    mayAskToDrop: true,
+    mayAskToDropVotes: true,
     // The previous process may already have proposed with the saved ballot (rule 16.8).
     floorOf: ({ promised }) => promised,
     // The clock has passed the ballots that this voter has forgotten (rule 16.8).
-    takeLeastBallot: ({ at, clock }) => clock.tick(at.wall),
+    takeBallotLowerBound: ({ at, clock }) => clock.tick(at.wall),
     // Between two bootstraps, the one with the later change wins (rule 16.2).
     stampOf: (decidedAt) => ({ decidedAt }),
   };
@@ -83,27 +83,27 @@ export class FixedIds {
    * Always true: other peers need the desired configuration, so this peer sends STATE even before
    * any change (rule 16.1).
    */
-  readonly hasWish = true;
+  readonly hasDesired = true;
   readonly #saved: SavedState;
   readonly #parts: FixedIdsParts;
-  readonly #wishes: Wishes;
+  readonly #desiredConfigs: DesiredConfigurations;
   readonly #start: Start;
   /** Whether all sessions with entries have acknowledged the current state (rule 16.12). */
   #isDrained = false;
   /** Backoff that delays the next proposal after an abandoned target (rule 16.3). */
-  #pause = { leases: 0, endsAt: 0 };
+  #backoff = { leases: 0, endsAt: 0 };
   /** Time since which this voter has continuously had a target to propose. */
-  #wishedSince: number | null = null;
+  #proposableSince: number | null = null;
   /**
    * Time before which this voter must not move to a different bootstrap, because a restarted voter
    * may rely on this mesh's proposal to skip its lease wait (rule 16.12).
    */
-  #staysUntil = 0;
+  #staysInMeshUntil = 0;
 
-  constructor(parts: FixedIdsParts, wish: Configuration) {
+  constructor(parts: FixedIdsParts, desired: Configuration) {
     this.#parts = parts;
-    this.#wishes = new Wishes(parts, wish);
-    this.#start = new Start(parts, parts.agreement, this.#wishes);
+    this.#desiredConfigs = new DesiredConfigurations(parts, desired);
+    this.#start = new Start(parts, parts.agreement, this.#desiredConfigs);
     this.#saved = new SavedState(parts.context, this.isInformed ? parts.kept() : null);
   }
 
@@ -115,7 +115,8 @@ export class FixedIds {
   get isStarting(): boolean {
     const { context, roles } = this.#parts;
     return (
-      roles.recovery !== null && (roles.isVoter || this.#wishes.wantsToVote(context.options.id))
+      roles.recovery !== null &&
+      (roles.isVoter || this.#desiredConfigs.wantsToVote(context.options.id))
     );
   }
 
@@ -125,15 +126,17 @@ export class FixedIds {
   }
 
   get isSaved(): boolean {
-    return !this.#saves || this.#saved.has(this.#parts.kept());
+    return !this.#needsStateFile || this.#saved.has(this.#parts.kept());
   }
 
   /** The part of STATE that only peers with fixed ids send. */
   get report(): Pick<State, 'fixed'> {
     const { isSaved, isStarting: isRecovering } = this;
     const isStranded = isRecovering && this.#start.data.isStranded;
-    const wish = this.#wishes.own;
-    return { fixed: { wish, isRecovering, isStranded, isSaved, isDrained: this.#isDrained } };
+    const desired = this.#desiredConfigs.own;
+    return {
+      fixed: { wish: desired, isRecovering, isStranded, isSaved, isDrained: this.#isDrained },
+    };
   }
 
   /** Monotonic time of the next deadline. */
@@ -144,17 +147,17 @@ export class FixedIds {
       const { strandedAt, waitsUntil } = this.#start.data;
       return Math.min(after(roles.recovery.endsAt), after(strandedAt), after(waitsUntil));
     }
-    const isKeptOpen = agreement.state.configuration.members && !this.#wishes.own.members;
-    return isKeptOpen ? after(this.#wishes.staysOpenUntil) : Infinity;
+    const isKeptOpen = agreement.state.configuration.members && !this.#desiredConfigs.own.members;
+    return isKeptOpen ? after(this.#desiredConfigs.staysOpenUntil) : Infinity;
   }
 
   get view(): WishView {
     const { agreement, context, links, roles } = this.#parts;
     const { configuration, target } = agreement.state;
-    const wishes = this.#wishes;
-    const wish = wishes.own;
-    const isMet = target !== null || wishes.has(context.options.id, configuration);
-    const isKeptOpen = !isMet && isSameOptions({ ...wish, members: true }, configuration);
+    const desiredConfigs = this.#desiredConfigs;
+    const desired = desiredConfigs.own;
+    const isMet = target !== null || desiredConfigs.wants(context.options.id, configuration);
+    const isKeptOpen = !isMet && isSameOptions({ ...desired, members: true }, configuration);
     const isExcluded = !configuration.members && !configuration.voters.includes(context.options.id);
     const linked = [...links.byPeer.values()].flatMap(({ peer, report }) => {
       return report?.fixed ? [[peer, report.fixed.wish] as const] : [];
@@ -162,15 +165,15 @@ export class FixedIds {
     const { recovery } = roles;
     const { waitsUntil } = this.#start.data;
     return {
-      wish,
-      wishes: new Map([[context.options.id, wish], ...linked]),
+      wish: desired,
+      wishes: new Map([[context.options.id, desired], ...linked]),
       leaseEndsAt: Math.max(recovery?.isSettled === false ? recovery.endsAt : 0, waitsUntil),
       start: this.isStarting ? this.#start.data.wait : null,
-      obstacle: isMet ? null : wishes.obstacleOf(wishes.shared, configuration),
-      outsiders: isKeptOpen ? wishes.outsidersOf(configuration).sort() : [],
+      obstacle: isMet ? null : desiredConfigs.blockerOf(desiredConfigs.ownAsVoter, configuration),
+      outsiders: isKeptOpen ? desiredConfigs.outsidersOf(configuration).sort() : [],
       exclusion:
-        isExcluded && wishes.wantsToVote(context.options.id)
-          ? wishes.absenceIn(configuration)
+        isExcluded && desiredConfigs.wantsToVote(context.options.id)
+          ? desiredConfigs.absenceBlockerOf(configuration)
           : null,
     };
   }
@@ -179,14 +182,15 @@ export class FixedIds {
    * Whether acknowledgments are needed. A restarted voter that skips its lease wait needs them even
    * for a proposal without a target (rule 16.12).
    */
-  get awaitsAcknowledgement(): boolean {
+  get awaitsAcknowledgment(): boolean {
     return this.#parts.agreement.state.ballot > 0;
   }
 
   /** Returns the state in a newer report, or `null` if this peer must not join that mesh. */
   stateToAdopt(report: State): MeshState | null {
-    const mayAdopt = isSameFounding(report, this.#parts.agreement.state) || this.#mayMoveTo(report);
-    return mayAdopt ? stateIn(report) : null;
+    const mayAdopt =
+      isSameBootstrap(report, this.#parts.agreement.state) || this.#mayMoveTo(report);
+    return mayAdopt ? copyMeshState(report) : null;
   }
 
   /**
@@ -196,12 +200,12 @@ export class FixedIds {
   #mayMoveTo({ configuration, target }: MeshState): boolean {
     const { agreement, context, reports } = this.#parts;
     // A peer from a later bootstrap ignores this mesh's ballots, so it drops no votes (rule 16.12).
-    if (context.at.now < this.#staysUntil && context.stateOf(context.options.id) === 'voting')
+    if (context.at.now < this.#staysInMeshUntil && context.stateOf(context.options.id) === 'voting')
       return false;
     const votesHere = (voter: PeerId): boolean =>
       context.stateOf(voter) === 'voting' &&
       isSameEpoch(reports.stateOf(voter) ?? agreement.state, agreement.state);
-    const lists = [agreement.state.configuration.voters, this.#wishes.own.voters];
+    const lists = [agreement.state.configuration.voters, this.#desiredConfigs.own.voters];
     // Another service must not take over a running mesh, so require an identical voter list.
     if (context.voters.inForce.hasQuorum(votesHere)) {
       return lists.some((voters) => voters.join() === configuration.voters.join());
@@ -214,20 +218,21 @@ export class FixedIds {
   onAdopted(before: MeshState): void {
     const { agreement, context, voter } = this.#parts;
     this.#isDrained = false;
-    this.#wishedSince = null;
+    this.#proposableSince = null;
     const { ballot, configuration } = agreement.state;
-    if (ballot > 0 && configuration.members) this.#staysUntil = context.at.now + voter.leaseMs;
+    if (ballot > 0 && configuration.members)
+      this.#staysInMeshUntil = context.at.now + voter.leaseMs;
     if (isSameEpoch(before, agreement.state)) {
       if (before.target === null || agreement.state.target !== null) return;
       // The target was abandoned. Back off, or a target that only some peers can reach would deny
       // the other peers all locks (rule 16.3).
-      const leases = Math.min(2 * this.#pause.leases || 1, pauseLeasesMax);
-      this.#pause = { leases, endsAt: context.at.now + leases * voter.leaseMs };
+      const leases = Math.min(2 * this.#backoff.leases || 1, backoffLeasesMax);
+      this.#backoff = { leases, endsAt: context.at.now + leases * voter.leaseMs };
       return;
     }
-    this.#pause = { leases: 0, endsAt: context.at.now };
+    this.#backoff = { leases: 0, endsAt: context.at.now };
     this.#start.onEpoch();
-    this.#wishes.staysOpenUntil = context.at.now + voter.leaseMs;
+    this.#desiredConfigs.staysOpenUntil = context.at.now + voter.leaseMs;
   }
 
   /**
@@ -240,9 +245,9 @@ export class FixedIds {
 
   /** Bootstraps a mesh if necessary, and ends the recovery if possible (rules 16.5 to 16.7). */
   reviewStart(): void {
-    const { adopt, agreement, awaken, roles } = this.#parts;
+    const { adopt, agreement, requestReview, roles } = this.#parts;
     const { recovery } = roles;
-    awaken();
+    requestReview();
     if (recovery === null) return;
     let next = this.#start.review(recovery);
     if (next !== 'vote' && next !== 'wait') {
@@ -259,17 +264,17 @@ export class FixedIds {
    * Opens a ballot for the desired configuration once the peers agree on it (rule 16.3). Also
    * updates `#isDrained` (rule 16.12).
    */
-  proposeWish(): void {
+  proposeDesired(): void {
     const { agreement, context, reports } = this.#parts;
     const { ballot, configuration, target } = agreement.state;
     if (target !== null || !agreement.isActive) return;
     this.#isDrained ||= ballot > 0 && reports.unacknowledged().length === 0;
     // Among the voters that are voting, only the first proposes, so that ballots seldom compete.
     const first = configuration.voters.find((voter) => context.stateOf(voter) === 'voting');
-    const proposes = first === context.options.id && context.at.now >= this.#pause.endsAt;
-    this.#wishes.noteOutsiders(configuration);
-    const next = proposes ? this.#wishes.targetAfter(configuration) : null;
-    this.#wishedSince = next === null ? null : (this.#wishedSince ?? context.at.now);
+    const proposes = first === context.options.id && context.at.now >= this.#backoff.endsAt;
+    this.#desiredConfigs.noteOutsiders(configuration);
+    const next = proposes ? this.#desiredConfigs.targetAfter(configuration) : null;
+    this.#proposableSince = next === null ? null : (this.#proposableSince ?? context.at.now);
     if (agreement.nextTarget !== null || next === null) agreement.nextTarget = next;
     else if (next.voters.every(reports.isSaved) && !this.#expectsRestart(next)) {
       agreement.nextTarget = next;
@@ -283,12 +288,13 @@ export class FixedIds {
    */
   #expectsRestart({ voters }: Configuration): boolean {
     const { at, options } = this.#parts.context;
-    if (voters.every((voter) => this.#wishes.has(voter, this.#wishes.own))) return false;
-    return at.now < (this.#wishedSince ?? at.now) + options.leaseMs / 4;
+    if (voters.every((voter) => this.#desiredConfigs.wants(voter, this.#desiredConfigs.own)))
+      return false;
+    return at.now < (this.#proposableSince ?? at.now) + options.leaseMs / 4;
   }
 
   save(): void {
-    if (this.#saves) this.#saved.save(this.#parts.kept());
+    if (this.#needsStateFile) this.#saved.save(this.#parts.kept());
   }
 
   onSaved(number: number): void {
@@ -300,9 +306,10 @@ export class FixedIds {
     const { agreement, links, roles } = this.#parts;
     const { state } = agreement;
     if (state.configuration.members || state.target !== null) return;
-    if (!isFounded(state) || roles.recovery !== null) return;
-    for (const peer of this.#wishes.outsidersOf(state.configuration)) {
-      if (links.byPeer.has(peer) && !this.#wishes.wantsToVote(peer)) links.close(peer, 'members');
+    if (!isBootstrapped(state) || roles.recovery !== null) return;
+    for (const peer of this.#desiredConfigs.outsidersOf(state.configuration)) {
+      if (links.byPeer.has(peer) && !this.#desiredConfigs.wantsToVote(peer))
+        links.close(peer, 'members');
     }
   }
 
@@ -312,11 +319,14 @@ export class FixedIds {
    */
   keepsLinkTo(peer: PeerId): boolean {
     const { id } = this.#parts.context.options;
-    return this.#wishes.own.voters.includes(peer) || !!this.#wishes.of(peer)?.voters.includes(id);
+    return (
+      this.#desiredConfigs.own.voters.includes(peer) ||
+      !!this.#desiredConfigs.of(peer)?.voters.includes(id)
+    );
   }
 
   /** Whether to write the state file. A peer that was never a voter need not (rule 16.9). */
-  get #saves(): boolean {
+  get #needsStateFile(): boolean {
     const { context, roles } = this.#parts;
     if (context.options.durableMark === null || !this.isInformed) return false;
     return roles.isVoter || this.#saved.data.asked !== null;
@@ -327,11 +337,11 @@ export class FixedIds {
     return {
       start: { ...data, strandedAt: data.strandedAt - now, waitsUntil: data.waitsUntil - now },
       saved: { ...this.#saved.data },
-      staysOpenForMs: this.#wishes.staysOpenUntil - now,
+      staysOpenForMs: this.#desiredConfigs.staysOpenUntil - now,
       isDrained: this.#isDrained,
-      staysForMs: this.#staysUntil - now,
-      wishedForMs: this.#wishedSince === null ? null : now - this.#wishedSince,
-      pause: { ...this.#pause, endsAt: this.#pause.endsAt - now },
+      staysForMs: this.#staysInMeshUntil - now,
+      wishedForMs: this.#proposableSince === null ? null : now - this.#proposableSince,
+      pause: { ...this.#backoff, endsAt: this.#backoff.endsAt - now },
     };
   }
 
@@ -345,11 +355,11 @@ export class FixedIds {
       waitsUntil: start.waitsUntil + now,
     };
     this.#saved.data = { ...saved };
-    this.#wishes.staysOpenUntil = staysOpenForMs + now;
-    this.#staysUntil = snapshot.staysForMs + now;
+    this.#desiredConfigs.staysOpenUntil = staysOpenForMs + now;
+    this.#staysInMeshUntil = snapshot.staysForMs + now;
     this.#isDrained = isDrained;
-    this.#wishedSince = wishedForMs === null ? null : now - wishedForMs;
-    this.#pause = { ...pause, endsAt: pause.endsAt + now };
+    this.#proposableSince = wishedForMs === null ? null : now - wishedForMs;
+    this.#backoff = { ...pause, endsAt: pause.endsAt + now };
   }
 }
 
@@ -376,12 +386,12 @@ class SavedState {
 
   has(kept: AgreementState): boolean {
     const { askedNumber, savedNumber } = this.data;
-    return askedNumber === savedNumber && (this.#wasAsked(kept) || this.#canWait(kept));
+    return askedNumber === savedNumber && (this.#wasRequested(kept) || this.#canDeferWrite(kept));
   }
 
   save(kept: AgreementState): void {
-    if (this.#wasAsked(kept)) return;
-    const number = this.#canWait(kept) ? 0 : ++this.data.askedNumber;
+    if (this.#wasRequested(kept)) return;
+    const number = this.#canDeferWrite(kept) ? 0 : ++this.data.askedNumber;
     this.data.asked = kept;
     this.#context.emit({ type: 'save', kept, number });
   }
@@ -390,7 +400,7 @@ class SavedState {
     this.data.savedNumber = Math.max(this.data.savedNumber, number);
   }
 
-  #wasAsked({ state, promised, isBound }: AgreementState): boolean {
+  #wasRequested({ state, promised, isBound }: AgreementState): boolean {
     const { asked } = this.data;
     return asked?.state === state && asked.promised === promised && asked.isBound === isBound;
   }
@@ -399,7 +409,7 @@ class SavedState {
    * Checks whether the write can be deferred. A mesh that has never changed needs no separate
    * write, because the token high-water mark is written before any vote.
    */
-  #canWait({ state, promised }: AgreementState): boolean {
+  #canDeferWrite({ state, promised }: AgreementState): boolean {
     const origin = this.data.asked?.state.origin ?? state.origin;
     const wasFirst = isFirstState(this.data.asked?.state ?? state);
     return promised === 0 && isFirstState(state) && wasFirst && origin === state.origin;

@@ -75,7 +75,7 @@ export class Proposer {
     if (this.#hasEnded(call)) {
       // A removed voter may stop once it has the result, so a quorum must know the epoch first.
       if (this.#context.voters.inForce.hasQuorum(this.#knowsEpoch)) this.#finish(null);
-    } else if (call.ballot === 0 && agreement.state.target === null && !this.#obstacleOf(call)) {
+    } else if (call.ballot === 0 && agreement.state.target === null && !this.#blockerOf(call)) {
       agreement.nextTarget = call.target;
       agreement.open();
       this.#extend(call, agreement.promised);
@@ -86,12 +86,12 @@ export class Proposer {
   wake(): void {
     const call = this.#call;
     if (call === null || this.#context.at.listened < call.deadline) return;
-    const obstacle = this.#hasEnded(call) ? null : this.#obstacleOf(call);
+    const blocker = this.#hasEnded(call) ? null : this.#blockerOf(call);
     const unaware = this.#context.voters.inForce.voters.filter((voter) => !this.#knowsEpoch(voter));
     const peers = this.#hasEnded(call) ? unaware : this.#agreement.awaited();
     this.#agreement.nextTarget = null;
     const mayChange = call.ballot > 0 || this.#agreement.state.target !== null;
-    this.#finish(mayChange || !obstacle ? { reason: 'timeout', peers } : obstacle);
+    this.#finish(mayChange || !blocker ? { reason: 'timeout', peers } : blocker);
   }
 
   /** Checks whether a change was decided or abandoned since the call, or no change is needed. */
@@ -108,13 +108,13 @@ export class Proposer {
    * Returns the reason why the change cannot start yet, or `null`. Joint consensus grants no lock
    * without the target, so a change must not start unless it can finish.
    */
-  #obstacleOf({ target }: ProposalSnapshot): ProposalFailure | null {
+  #blockerOf({ target }: ProposalSnapshot): ProposalFailure | null {
     const { options, stateOf, voters } = this.#context;
-    const old = this.#reports.ofVersion2();
-    if (old.length > 0) return { reason: 'old-version', peers: old };
-    const votes = (voter: PeerId): boolean => stateOf(voter) === 'voting';
-    if (!votes(options.id) || !voters.inForce.hasQuorum(votes)) {
-      return { reason: 'no-quorum', peers: voters.inForce.voters.filter((it) => !votes(it)) };
+    const version2Peers = this.#reports.version2Peers();
+    if (version2Peers.length > 0) return { reason: 'old-version', peers: version2Peers };
+    const isVoting = (voter: PeerId): boolean => stateOf(voter) === 'voting';
+    if (!isVoting(options.id) || !voters.inForce.hasQuorum(isVoting)) {
+      return { reason: 'no-quorum', peers: voters.inForce.voters.filter((it) => !isVoting(it)) };
     }
     if (new Groups(target).hasQuorum(this.#reports.isLinked)) return null;
     return {

@@ -16,7 +16,7 @@ import {
   type Configuration,
   compareStates,
   hashOf,
-  isFounded,
+  isBootstrapped,
   isSameOptions,
   lastChangeOf,
   type MeshState,
@@ -24,7 +24,7 @@ import {
 import type { PeerId } from '../model/ids.ts';
 import type { Recovery } from '../voter/recovery.ts';
 import type { Agreement } from './agreement.ts';
-import type { Wishes } from './wishes.ts';
+import type { DesiredConfigurations } from './wishes.ts';
 
 /**
  * The reason why a peer stays in recovery.
@@ -67,24 +67,24 @@ export interface StartSnapshot {
  */
 const redialMs = 1_500;
 
-const forLease: StartWait = { reason: 'lease', peers: [] };
+const waitForLease: StartWait = { reason: 'lease', peers: [] };
 
 export class Start {
   data: StartSnapshot;
   readonly #parts: NodeParts;
   readonly #agreement: Agreement;
-  readonly #wishes: Wishes;
+  readonly #desiredConfigs: DesiredConfigurations;
 
-  constructor(parts: NodeParts, agreement: Agreement, wishes: Wishes) {
+  constructor(parts: NodeParts, agreement: Agreement, desiredConfigs: DesiredConfigurations) {
     const { at, options } = parts.context;
-    const isInformed = isFounded(agreement.state);
-    const isDialled = options.fixedIds?.listens && wishes.own.voters.length === 1;
-    const aloneMs = isDialled ? Math.min(redialMs, wishes.own.leaseMs) : 0;
+    const isInformed = isBootstrapped(agreement.state);
+    const isDialed = options.fixedIds?.listens && desiredConfigs.own.voters.length === 1;
+    const aloneMs = isDialed ? Math.min(redialMs, desiredConfigs.own.leaseMs) : 0;
     const times = { waitsUntil: at.now + aloneMs, strandedAt: at.now + parts.voter.leaseMs };
     this.#parts = parts;
     this.#agreement = agreement;
-    this.#wishes = wishes;
-    const findings = { hasSeenQuorum: false, isStranded: false, wait: forLease };
+    this.#desiredConfigs = desiredConfigs;
+    const findings = { hasSeenQuorum: false, isStranded: false, wait: waitForLease };
     this.data = { isInformed, startedAt: at.lease, ...times, ballot: 0, ...findings };
   }
 
@@ -104,18 +104,19 @@ export class Start {
     const { now } = this.#parts.context.at;
     const isOver = recovery.isOver(now) && now >= this.data.waitsUntil;
     this.#noteQuorum();
-    const canRun = isFounded(this.#agreement.state) && this.#canRun();
+    const canRun = isBootstrapped(this.#agreement.state) && this.#canRun();
     this.#noteStranded(canRun, isOver);
     if (!isOver) {
-      if (!canRun || !recovery.maySkipLease || !this.#mayAskToDrop()) return this.#stay(forLease);
-      if (this.data.ballot === 0) this.#askToDrop();
-      return this.#areVotesDropped() ? 'vote' : this.#stay(forLease);
+      if (!canRun || !recovery.maySkipLease || !this.#mayAskToDropVotes())
+        return this.#stay(waitForLease);
+      if (this.data.ballot === 0) this.#askToDropVotes();
+      return this.#areVotesDropped() ? 'vote' : this.#stay(waitForLease);
     }
-    const silent = this.#silentVoters(recovery);
-    if (silent !== null) return this.#stay({ reason: 'start-quorum', peers: silent });
+    const unresponsive = this.#unresponsiveVoters(recovery);
+    if (unresponsive !== null) return this.#stay({ reason: 'start-quorum', peers: unresponsive });
     if (canRun) return 'vote';
-    const wait = this.#obstacleToFounding();
-    return wait === null ? this.#foundWish() : this.#stay(wait);
+    const wait = this.#bootstrapBlocker();
+    return wait === null ? this.#bootstrapState() : this.#stay(wait);
   }
 
   /**
@@ -124,21 +125,21 @@ export class Start {
    */
   #noteStranded(canRun: boolean, isOver: boolean): void {
     const { context, voter } = this.#parts;
-    if (canRun || context.voters.all.some(this.#votes))
+    if (canRun || context.voters.all.some(this.#isVoting))
       this.data.strandedAt = context.at.now + voter.leaseMs;
     this.data.isStranded =
-      isOver && isFounded(this.#agreement.state) && context.at.now >= this.data.strandedAt;
+      isOver && isBootstrapped(this.#agreement.state) && context.at.now >= this.data.strandedAt;
   }
 
   /** Returns the desired voters that have not responded, or `null` if enough have (rule 16.5). */
-  #silentVoters(recovery: Recovery): PeerId[] | null {
-    const { own } = this.#wishes;
+  #unresponsiveVoters(recovery: Recovery): PeerId[] | null {
+    const { own } = this.#desiredConfigs;
     const { configuration } = this.#agreement.state;
     // A saved state is enough only if it has the desired configuration. Otherwise, other voters may
     // have bootstrapped that configuration since the state was saved (rule 16.9).
-    const isWished = isSameOptions({ ...configuration, members: own.members }, own);
-    if (this.data.isInformed && isWished) return null;
-    return this.#lackOf(own, (peer) => this.#isHeard(peer, recovery));
+    const isDesired = isSameOptions({ ...configuration, members: own.members }, own);
+    if (this.data.isInformed && isDesired) return null;
+    return this.#missingFromStartQuorum(own, (peer) => this.#isHeard(peer, recovery));
   }
 
   #stay(wait: StartWait): 'wait' {
@@ -146,15 +147,15 @@ export class Start {
     return 'wait';
   }
 
-  get #hasWishedState(): boolean {
+  get #hasDesiredState(): boolean {
     const { configuration, target } = this.#agreement.state;
-    return target === null && isSameOptions(configuration, this.#wishes.own);
+    return target === null && isSameOptions(configuration, this.#desiredConfigs.own);
   }
 
   /** Records whether a quorum is voting, which rules out a full shutdown (rule 16.7). */
   #noteQuorum(): void {
-    if (!isFounded(this.#agreement.state) || this.#hasWishedState) return;
-    this.data.hasSeenQuorum ||= this.#parts.context.voters.inForce.hasQuorum(this.#votes);
+    if (!isBootstrapped(this.#agreement.state) || this.#hasDesiredState) return;
+    this.data.hasSeenQuorum ||= this.#parts.context.voters.inForce.hasQuorum(this.#isVoting);
   }
 
   /**
@@ -163,9 +164,9 @@ export class Start {
    */
   #canRun(): boolean {
     const { all, inForce, target: next } = this.#parts.context.voters;
-    if (this.#hasWishedState || this.data.hasSeenQuorum) return true;
+    if (this.#hasDesiredState || this.data.hasSeenQuorum) return true;
     // A voter that is already voting may need this peer in order to abandon the target.
-    const isTargetUp = next === null || next.hasQuorum(this.#isLinked) || all.some(this.#votes);
+    const isTargetUp = next === null || next.hasQuorum(this.#isLinked) || all.some(this.#isVoting);
     return isTargetUp && inForce.hasQuorum(this.#isLinked);
   }
 
@@ -181,27 +182,34 @@ export class Start {
   }
 
   /** Returns the voters that fail `test`, or `null` if those that pass form a start quorum. */
-  #lackOf(wish: Configuration, test: (voter: PeerId) => boolean): PeerId[] | null {
-    const { quorum, voters } = wish;
+  #missingFromStartQuorum(
+    desired: Configuration,
+    test: (voter: PeerId) => boolean,
+  ): PeerId[] | null {
+    const { quorum, voters } = desired;
     const lacking = voters.filter((voter) => !test(voter));
     const needed = Math.min(quorum, Math.floor(voters.length / 2) + 1);
     return voters.length - lacking.length >= needed ? null : lacking;
   }
 
   /** Returns why a bootstrap could cause split brain, or `null` (rules 16.6 and 16.7). */
-  #obstacleToFounding(): StartWait | null {
+  #bootstrapBlocker(): StartWait | null {
     const { options, voters } = this.#parts.context;
-    const wishes = this.#wishes;
-    const isAnew = isFounded(this.#agreement.state);
+    const desiredConfigs = this.#desiredConfigs;
+    const isRebootstrap = isBootstrapped(this.#agreement.state);
     const missing = voters.all.filter((voter) => !this.#isLinked(voter));
-    const forOthers: StartWait = isAnew ? { reason: 'old-voters', peers: missing } : forLease;
-    const running = isAnew ? voters.all.filter(this.#votes) : [];
+    const waitForOthers: StartWait = isRebootstrap
+      ? { reason: 'old-voters', peers: missing }
+      : waitForLease;
+    const running = isRebootstrap ? voters.all.filter(this.#isVoting) : [];
     if (running.length > 0) return { reason: 'running-voters', peers: running };
-    if ((isAnew && !this.data.isStranded) || !wishes.wantsToVote(options.id)) return forOthers;
+    if ((isRebootstrap && !this.data.isStranded) || !desiredConfigs.wantsToVote(options.id))
+      return waitForOthers;
     // A version 2 peer sends no desired configuration, but links only with the options in force.
     const agrees = (peer: PeerId): boolean =>
-      wishes.has(peer, wishes.own) || (!isAnew && this.#linkTo(peer)?.report === null);
-    const lacking = this.#lackOf(wishes.own, agrees);
+      desiredConfigs.wants(peer, desiredConfigs.own) ||
+      (!isRebootstrap && this.#linkTo(peer)?.report === null);
+    const lacking = this.#missingFromStartQuorum(desiredConfigs.own, agrees);
     if (lacking !== null) {
       const others = lacking.filter(this.#isLinked);
       if (others.length === 0) return { reason: 'start-quorum', peers: lacking };
@@ -212,7 +220,9 @@ export class Start {
     if (rivals.length > 0) return { reason: 'other-wishes', peers: rivals.map(({ peer }) => peer) };
     const isStranded = (peer: PeerId): boolean =>
       peer === options.id || (agrees(peer) && !!this.#linkTo(peer)?.report?.fixed?.isStranded);
-    return isAnew && this.#lackOf(wishes.own, isStranded) !== null ? forOthers : null;
+    return isRebootstrap && this.#missingFromStartQuorum(desiredConfigs.own, isStranded) !== null
+      ? waitForOthers
+      : null;
   }
 
   /**
@@ -220,22 +230,28 @@ export class Start {
    * start quorum for it.
    */
   #isRival({ peer, recovering }: Link): boolean {
-    const wishes = this.#wishes;
-    const wish = wishes.of(peer);
-    if (!recovering || !wish?.voters.includes(peer) || wishes.has(peer, wishes.own)) return false;
-    const mayAgree = (voter: PeerId): boolean => !wishes.of(voter) || wishes.has(voter, wish);
-    return this.#lackOf(wish, mayAgree) === null;
+    const desiredConfigs = this.#desiredConfigs;
+    const desired = desiredConfigs.of(peer);
+    if (
+      !recovering ||
+      !desired?.voters.includes(peer) ||
+      desiredConfigs.wants(peer, desiredConfigs.own)
+    )
+      return false;
+    const mayAgree = (voter: PeerId): boolean =>
+      !desiredConfigs.of(voter) || desiredConfigs.wants(voter, desired);
+    return this.#missingFromStartQuorum(desired, mayAgree) === null;
   }
 
   /**
    * Creates the first state of a new mesh from the desired configuration. Its stamp exceeds every
    * known change, so that a peer from an older mesh cannot replace it (rule 16.2).
    */
-  #foundWish(): MeshState {
+  #bootstrapState(): MeshState {
     const { at, clock } = this.#parts.context;
-    const { own } = this.#wishes;
+    const { own } = this.#desiredConfigs;
     const foundedAt = Math.max(clock.tick(at.wall), lastChangeOf(this.#agreement.state) + 1);
-    const configuration = this.#wishes.withAddresses(own, own);
+    const configuration = this.#desiredConfigs.withAddresses(own, own);
     const stamps = { foundedAt, decidedAt: 0 };
     return { origin: hashOf(own), epoch: 0, configuration, ballot: 0, target: null, ...stamps };
   }
@@ -244,17 +260,17 @@ export class Start {
    * Checks whether this voter may open a ballot to skip its lease wait. Any proposal makes the
    * coordinators drop its forgotten votes (rule 16.12).
    */
-  #mayAskToDrop(): boolean {
+  #mayAskToDropVotes(): boolean {
     const { options, voters } = this.#parts.context;
     const { state } = this.#agreement;
     if (!state.configuration.members || state.target !== null) return false;
     // A version 2 peer may have linked before this process learned of an earlier proposal.
-    if (this.#parts.links.oldPeers().length > 0) return false;
+    if (this.#parts.links.version2Peers().length > 0) return false;
     return voters.has(options.id) && voters.inForce.hasQuorum((it) => !!this.#reportOf(it));
   }
 
   /** Opens a ballot above all reported promises, so it is new regardless of clocks (rule 16.12). */
-  #askToDrop(): void {
+  #askToDropVotes(): void {
     const { all } = this.#parts.context.voters;
     this.#agreement.open(Math.max(...all.map((voter) => this.#reportOf(voter)?.promised ?? 0)));
     this.data.ballot = this.#agreement.promised;
@@ -272,7 +288,7 @@ export class Start {
 
   /** Returns another voter's STATE if that voter is voting and has the same state as this peer. */
   #reportOf(voter: PeerId): Link['report'] {
-    const report = this.#votes(voter) ? this.#linkTo(voter)?.report : null;
+    const report = this.#isVoting(voter) ? this.#linkTo(voter)?.report : null;
     return report && compareStates(report, this.#agreement.state) === 0 ? report : null;
   }
 
@@ -285,7 +301,7 @@ export class Start {
     peer === this.#parts.context.options.id || this.#linkTo(peer) !== undefined;
 
   /** Checks whether another peer is voting, even if this peer may not count votes (rule 16.10). */
-  readonly #votes = (peer: PeerId): boolean => {
+  readonly #isVoting = (peer: PeerId): boolean => {
     const link = this.#linkTo(peer);
     return link !== undefined && link.session !== 0 && !link.recovering;
   };

@@ -5,20 +5,20 @@
  */
 
 import type { VoterRoles } from '../links/voter-roles.ts';
-import { isSameFounding, type MeshState, stateIn } from '../model/configuration.ts';
+import { copyMeshState, isSameBootstrap, type MeshState } from '../model/configuration.ts';
 import type { State } from '../model/message.ts';
 import type { Agreement, BallotRules } from './agreement.ts';
 
 export class UniqueIds {
   static readonly ballotRules: BallotRules = {
     needsWholeTarget: false,
-    mayAskToDrop: false,
+    mayAskToDropVotes: false,
     floorOf: () => 0,
-    takeLeastBallot: () => 0,
+    takeBallotLowerBound: () => 0,
     stampOf: () => ({}),
   };
 
-  readonly hasWish = false;
+  readonly hasDesired = false;
   readonly isInformed = true;
   readonly isSaved = true;
   readonly waitsAlone = false;
@@ -36,16 +36,16 @@ export class UniqueIds {
     return this.#roles.recovery?.endsAt ?? Infinity;
   }
 
-  get awaitsAcknowledgement(): boolean {
+  get awaitsAcknowledgment(): boolean {
     return this.#agreement.state.target !== null;
   }
 
   stateToAdopt(report: State): MeshState | null {
     const { state } = this.#agreement;
-    if (!isSameFounding(report, state)) return null;
+    if (!isSameBootstrap(report, state)) return null;
     // At epoch 0, each peer has its own addresses in its copy of the configuration (rule 12.1).
     const { configuration } = report.epoch === state.epoch ? state : report;
-    return { ...stateIn(report), configuration };
+    return { ...copyMeshState(report), configuration };
   }
 
   reviewRecovery(): void {
@@ -62,7 +62,7 @@ export class UniqueIds {
 
   // With unique ids, there are no startup rules, desired configuration or saved state.
   reviewStart(): void {}
-  proposeWish(): void {}
+  proposeDesired(): void {}
   onAdopted(): void {}
   closeMembers(): void {}
   save(): void {}

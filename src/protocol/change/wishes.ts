@@ -23,7 +23,7 @@ export interface Obstacle {
   readonly peers: readonly PeerId[];
 }
 
-export class Wishes {
+export class DesiredConfigurations {
   readonly own: Configuration;
   /** Time until which `members` stays on, in case a non-voter still needs it (rule 16.10). */
   staysOpenUntil: number;
@@ -45,22 +45,22 @@ export class Wishes {
    * Checks whether a peer wants the given configuration. Ignores `members` for a peer outside its
    * own voter list, which must set that option (rule 16.1).
    */
-  has(peer: PeerId, wish: Configuration): boolean {
+  wants(peer: PeerId, desired: Configuration): boolean {
     const theirs = this.of(peer);
     if (theirs === undefined) return false;
-    const { members } = theirs.voters.includes(peer) ? theirs : wish;
-    return isSameOptions({ ...theirs, members }, wish);
+    const { members } = theirs.voters.includes(peer) ? theirs : desired;
+    return isSameOptions({ ...theirs, members }, desired);
   }
 
   /**
    * This peer's desired configuration as a voter would report it. A peer outside its own voter list
    * takes `members` from a voter whose other options match.
    */
-  get shared(): Configuration {
+  get ownAsVoter(): Configuration {
     const { id } = this.#parts.context.options;
     if (this.wantsToVote(id)) return this.own;
     const ofVoters = this.own.voters.flatMap((voter) => this.of(voter) ?? []);
-    return ofVoters.find((wish) => this.has(id, wish)) ?? this.own;
+    return ofVoters.find((desired) => this.wants(id, desired)) ?? this.own;
   }
 
   /** Checks whether a peer's own options list it as a voter. */
@@ -76,11 +76,15 @@ export class Wishes {
   /** Returns the configuration that should follow `present`, or `null` if no change is due. */
   targetAfter(present: Configuration): Configuration | null {
     const { at } = this.#parts.context;
-    const wishes = this.#linked()
+    const candidates = this.#linked()
       .filter((peer) => this.wantsToVote(peer))
       .flatMap((peer) => this.of(peer) ?? []);
-    const base = [...wishes, present].find((wish) => {
-      return (wish === present ? this.absenceIn(wish) : this.obstacleOf(wish, present)) === null;
+    const base = [...candidates, present].find((desired) => {
+      return (
+        (desired === present
+          ? this.absenceBlockerOf(desired)
+          : this.blockerOf(desired, present)) === null
+      );
     });
     if (base === undefined) return null;
     const staysOpen = present.members && at.now < this.staysOpenUntil;
@@ -98,22 +102,29 @@ export class Wishes {
    * Returns the reason why a desired configuration cannot be proposed, or `null`. Majorities of
    * both the old and the new voters must want it, or the configuration could oscillate (rule 16.3).
    */
-  obstacleOf(wish: Configuration, present: Configuration): Obstacle | null {
-    const { size } = new Set([...present.voters, ...wish.voters]);
-    const areDisjoint = size === present.voters.length + wish.voters.length;
+  blockerOf(desired: Configuration, present: Configuration): Obstacle | null {
+    const { size } = new Set([...present.voters, ...desired.voters]);
+    const areDisjoint = size === present.voters.length + desired.voters.length;
     if (areDisjoint) return { reason: 'no-common-voter', peers: [] };
     if (size > votersMax) return { reason: 'too-many-voters', peers: [] };
-    const lackOf = (reason: Obstacle['reason'], { voters }: Configuration): Obstacle | null => {
-      const peers = voters.filter((voter) => !this.has(voter, wish));
+    const missingMajority = (
+      reason: Obstacle['reason'],
+      { voters }: Configuration,
+    ): Obstacle | null => {
+      const peers = voters.filter((voter) => !this.wants(voter, desired));
       return 2 * peers.length < voters.length ? null : { reason, peers };
     };
-    return lackOf('old-voters', present) ?? lackOf('new-voters', wish) ?? this.absenceIn(wish);
+    return (
+      missingMajority('old-voters', present) ??
+      missingMajority('new-voters', desired) ??
+      this.absenceBlockerOf(desired)
+    );
   }
 
-  absenceIn({ voters }: Configuration): Obstacle | null {
+  absenceBlockerOf({ voters }: Configuration): Obstacle | null {
     const { context, links } = this.#parts;
-    const old = links.oldPeers();
-    if (old.length > 0) return { reason: 'old-version', peers: old };
+    const version2Peers = links.version2Peers();
+    if (version2Peers.length > 0) return { reason: 'old-version', peers: version2Peers };
     const peers = voters.filter((voter) => {
       if (voter === context.options.id) return false;
       const fixed = links.byPeer.get(voter)?.report?.fixed;

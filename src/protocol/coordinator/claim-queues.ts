@@ -8,7 +8,7 @@
 import { Table } from '../collections/table.ts';
 import type { Resource } from '../model/message.ts';
 import { sharedOnly } from '../model/resources.ts';
-import { nextAgainst, Place, Queue, queueOf } from '../queue/queue.ts';
+import { nextConflicting, Place, Queue, queueOf } from '../queue/queue.ts';
 import { type Claim, type ClaimData, isWaiting } from './claim.ts';
 
 const none: readonly Claim[] = [];
@@ -56,7 +56,7 @@ export class ClaimQueues {
   takeHoldersAgainst(claim: Claim): readonly Claim[] {
     let found: Set<Claim> | undefined;
     for (let place = claim.place; place !== null; place = place.sibling) {
-      let last = queueOf(place).lastRankedAgainst(place);
+      let last = queueOf(place).lastRankedConflicting(place);
       if (last === null) continue;
       found ??= new Set();
       if (last.isExclusive) found.add(last.item);
@@ -64,8 +64,8 @@ export class ClaimQueues {
         this.#contended.add(last);
         found.add(last.item);
       }
-      let first = queueOf(place).firstAgainst(place);
-      for (; first?.item.state === 'cached'; first = nextAgainst(first, place)) {
+      let first = queueOf(place).firstConflicting(place);
+      for (; first?.item.state === 'cached'; first = nextConflicting(first, place)) {
         found.add(first.item);
       }
     }
@@ -78,7 +78,7 @@ export class ClaimQueues {
     for (let place = claim.place; place !== null; place = place.sibling) {
       const queue = queueOf(place);
       queue.remove(place);
-      place.leave();
+      place.clearLinks();
       if (queue.size === 0) this.#queues.delete(place.name);
       else hasOthers = true;
     }
@@ -119,9 +119,9 @@ export function equalAhead(claim: Claim): Claim | undefined {
 }
 
 /** Checks whether a held claim conflicts with a waiting claim that is not its follower. */
-export function hasRival(held: Claim): boolean {
+export function hasConflictingWaiter(held: Claim): boolean {
   for (let place = held.place; place !== null; place = place.sibling) {
-    const first = queueOf(place).firstUnrankedAgainst(place);
+    const first = queueOf(place).firstUnrankedConflicting(place);
     if (first !== null && first.item.state !== 'following') return true;
   }
   return false;
@@ -130,8 +130,8 @@ export function hasRival(held: Claim): boolean {
 /** Checks whether a conflicting claim is waiting ahead. `counts` optionally filters the waiters. */
 export function hasWaiterAhead(claim: Claim, counts?: (waiter: Claim) => boolean): boolean {
   for (let place = claim.place; place !== null; place = place.sibling) {
-    let other = queueOf(place).firstUnrankedAgainst(place);
-    for (; other !== null && isAhead(other.item, claim); other = nextAgainst(other, place)) {
+    let other = queueOf(place).firstUnrankedConflicting(place);
+    for (; other !== null && isAhead(other.item, claim); other = nextConflicting(other, place)) {
       if (counts === undefined || counts(other.item)) return true;
     }
   }
@@ -144,7 +144,7 @@ export function nextInLine(claim: Claim): readonly Claim[] {
   for (let place = claim.place; place !== null; place = place.sibling) {
     // An exclusive waiter ahead still blocks every claim that this claim blocks.
     if (place.previousExclusive !== null && isWaiting(place.previousExclusive.item)) continue;
-    let other = place.isExclusive ? place.next : queueOf(place).firstUnrankedAgainst(place);
+    let other = place.isExclusive ? place.next : queueOf(place).firstUnrankedConflicting(place);
     for (; other !== null; other = other.isExclusive ? null : other.next) {
       found ??= [];
       found.push(other.item);

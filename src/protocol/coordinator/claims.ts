@@ -24,7 +24,7 @@ import {
 import {
   ClaimQueues,
   equalAhead,
-  hasRival,
+  hasConflictingWaiter,
   hasWaiterAhead,
   inQueueOrder,
   nextInLine,
@@ -262,7 +262,7 @@ export class Claims {
   }
 
   /** Closes the batches that are due by `now`, and begins a round for each of their followers. */
-  beginBatches(now: number): void {
+  closeBatches(now: number): void {
     const batched = this.#batched;
     for (let due = batched.takeDue(now); due; due = batched.takeDue(now)) this.#beginLine(due);
   }
@@ -333,7 +333,7 @@ export class Claims {
     // The next batch collects its votes while the last claim of this batch holds the lock.
     const next = followerOf(claim);
     if (next && isBatched(next) && !hasTokenLeft(claim)) this.#begin(next);
-    if (hasRival(claim)) round.isContended = true;
+    if (hasConflictingWaiter(claim)) round.isContended = true;
     this.failBlockedTries(claim);
   }
 
@@ -459,8 +459,8 @@ export class Claims {
     claim.lingerMs = 0;
     round.asksForWaiters = claim.contended === 'watched';
     // Remote waiters may be readers. The voters report those that still conflict.
-    round.isContended = next !== undefined || hasRival(claim);
-    this.#rounds.share(round);
+    round.isContended = next !== undefined || hasConflictingWaiter(claim);
+    this.#rounds.downgrade(round);
     if (next !== undefined) this.#begin(next);
   }
 

@@ -85,7 +85,7 @@ export class Coordinator {
       case 'retire':
         return this.claims.retire();
       case 'look':
-        this.claims.beginBatches(Infinity);
+        this.claims.closeBatches(Infinity);
         return this.#queries.ask(call);
       case 'observe':
         return this.#observe(call.name, call.floor);
@@ -252,7 +252,7 @@ export class Coordinator {
   /** Updates the voter states, and begins parked claims once there is a quorum (rule 5.1). */
   onVoterStates(): void {
     const mayAdmit = this.voterStates.update();
-    if (!this.voterStates.isComplete) this.claims.beginBatches(Infinity);
+    if (!this.voterStates.isComplete) this.claims.closeBatches(Infinity);
     if (this.voterStates.hasQuorum) this.claims.admitStalled();
     if (!mayAdmit) return;
     for (const claim of this.claims.all()) if (claim.state === 'parked') this.claims.admit(claim);
@@ -273,9 +273,12 @@ export class Coordinator {
    */
   nextDueAt(busyLagMs: number): number {
     const { claims, leaders, rounds } = this;
-    const silenceAt = Math.min(rounds.unanswered.nextDueAt(), this.#queries.unanswered.nextDueAt());
+    const replyTimeoutAt = Math.min(
+      rounds.unanswered.nextDueAt(),
+      this.#queries.unanswered.nextDueAt(),
+    );
     return Math.min(
-      silenceAt + busyLagMs,
+      replyTimeoutAt + busyLagMs,
       claims.nextDueAt(busyLagMs),
       rounds.retryAt,
       leaders.dueAt,
@@ -287,7 +290,7 @@ export class Coordinator {
     const { now, lease } = this.#context.at;
     if (lease >= this.rounds.lossAt) for (const round of this.rounds.takeLost()) this.#lose(round);
     this.claims.expireCache(now);
-    this.claims.beginBatches(now);
+    this.claims.closeBatches(now);
     if (now >= this.rounds.retryAt) this.rounds.retryOverloaded();
     this.claims.deadlocks.advance();
     this.decideChanged();

@@ -19,10 +19,10 @@ import type { NodeContext } from './node-context.ts';
 import { isDropped } from './round.ts';
 
 /** Maximum number of a holder's claims that one attempt follows. The next one follows others. */
-const onwardsMax = 16;
+const fanOutMax = 16;
 
 /** Maximum number of forwarded probes that this peer remembers. */
-const passedMax = 1_000;
+const forwardedMax = 1_000;
 
 export class Deadlocks {
   readonly #context: NodeContext;
@@ -31,7 +31,7 @@ export class Deadlocks {
   readonly #byHeld = new Table<ClaimId, Set<Claim>>();
   readonly #due = new Deadlines<Claim>(isWaiting);
   /** The latest attempt forwarded for each pair of origin and claim. */
-  readonly #passed = new Table<string, number>();
+  readonly #forwarded = new Table<string, number>();
 
   constructor(context: NodeContext, isHeld: (claim: ClaimId) => boolean) {
     this.#context = context;
@@ -89,8 +89,8 @@ export class Deadlocks {
     if (!chase.isShared && !target.resources.some(isExclusive)) return undefined;
     const blockers = this.#blockersOf(target, chase);
     if (chase.passed < chase.path.length) return this.#confirm(blockers, chase);
-    for (const waiting of this.#onwards(blockers, chase)) {
-      this.#goOn(waiting, chase, this.#hop(voter, target, waiting));
+    for (const waiting of this.#nextClaims(blockers, chase)) {
+      this.#forward(waiting, chase, this.#hop(voter, target, waiting));
     }
     return undefined;
   }
@@ -107,31 +107,34 @@ export class Deadlocks {
   }
 
   /**
-   * Selects the claims from which the probe continues: the origin, and up to `onwardsMax` older
+   * Selects the claims from which the probe continues: the origin, and up to `fanOutMax` older
    * claims. Stealing does not affect age.
    */
-  #onwards(blockers: readonly Claim[], { origin, ticket: than, attempt }: Chase): Claim[] {
+  #nextClaims(
+    blockers: readonly Claim[],
+    { origin, ticket: originTicket, attempt }: Chase,
+  ): Claim[] {
     const { id } = this.#context.options;
     const first = partsOf(origin);
     const back = blockers.filter((it) => it.number === first.number && this.#idOf(it) === origin);
     const older = blockers.filter((claim) => {
       const { ticket, number } = roundOf(claim);
-      if (ticket !== than) return ticket < than;
+      if (ticket !== originTicket) return ticket < originTicket;
       return id === first.peer ? number < first.number : id < first.peer;
     });
-    const from = older.length > onwardsMax ? (attempt * onwardsMax) % older.length : 0;
-    return back.concat([...older.slice(from), ...older.slice(0, from)].slice(0, onwardsMax));
+    const from = older.length > fanOutMax ? (attempt * fanOutMax) % older.length : 0;
+    return back.concat([...older.slice(from), ...older.slice(0, from)].slice(0, fanOutMax));
   }
 
   /** Forwards a probe, or starts the second lap if it has returned to its origin (rule 9.3). */
-  #goOn(waiting: Claim, chase: Chase, next: Hop): void {
+  #forward(waiting: Claim, chase: Chase, next: Hop): void {
     const { origin, ticket, attempt } = chase;
     const path = [...chase.path, next];
     const key = `${origin} ${waiting.number}`;
-    if (path.length > hopsMax || (this.#passed.get(key) ?? -1) >= attempt) return;
-    this.#passed.delete(key);
-    this.#passed.set(key, attempt);
-    this.#passed.keepNewest(passedMax);
+    if (path.length > hopsMax || (this.#forwarded.get(key) ?? -1) >= attempt) return;
+    this.#forwarded.delete(key);
+    this.#forwarded.set(key, attempt);
+    this.#forwarded.keepNewest(forwardedMax);
     const probe = { origin, ticket, attempt, path, passed: path.length };
     if (this.#idOf(waiting) !== origin) this.#probe(waiting, probe);
     else this.#send((path[0] ?? next).voter, waiting, { ...probe, passed: 0 });
@@ -180,11 +183,11 @@ export class Deadlocks {
   }
 
   snapshot(): readonly (readonly [string, number])[] {
-    return [...this.#passed];
+    return [...this.#forwarded];
   }
 
   restore(passed: readonly (readonly [string, number])[]): void {
-    for (const [key, attempt] of passed) this.#passed.set(key, attempt);
+    for (const [key, attempt] of passed) this.#forwarded.set(key, attempt);
   }
 }
 

@@ -6,7 +6,7 @@
  *                    └──────────────────ABORT───────────────────────────────────▶ ended
  */
 
-import { greater, stampsOn } from '../model/clock.ts';
+import { addToStamp, greater } from '../model/clock.ts';
 import type { VoterGroups } from '../model/groups.ts';
 import {
   type ClaimId,
@@ -87,12 +87,12 @@ export function isCommitted({ phase }: Round): boolean {
 }
 
 export function firstToken({ token, span }: Round): Stamp {
-  return stampsOn(token, 1 - span);
+  return addToStamp(token, 1 - span);
 }
 
 /** Returns the most recently granted token, or the first token if none has been granted. */
 export function grantedToken(round: Round): Stamp {
-  return stampsOn(firstToken(round), Math.max(0, round.given - 1));
+  return addToStamp(firstToken(round), Math.max(0, round.given - 1));
 }
 
 /**
@@ -139,7 +139,7 @@ export function withoutPending(vote: CastVote, ended: RoundId, token: Stamp | nu
  * Merges a new vote with the previous vote of the same generation, so that it does not wait again
  * for a round that has already ended (rule 5.2).
  */
-export function renewed(vote: CastVote, before: CastVote | null): CastVote {
+export function mergedVote(vote: CastVote, before: CastVote | null): CastVote {
   const { incarnation, session, generation, token } = vote;
   if (before?.generation !== generation) return vote;
   if (before.session !== session || before.incarnation !== incarnation) return vote;

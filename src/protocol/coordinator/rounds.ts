@@ -7,12 +7,12 @@ import { Deadlines } from '../collections/deadlines.ts';
 import { Table } from '../collections/table.ts';
 import { assert } from '../model/assert.ts';
 import {
+  addToStamp,
   greater,
   type Now,
   nextStamp,
   noStamp,
-  stampsOn,
-  type TicketPlace,
+  type TicketOptions,
 } from '../model/clock.ts';
 import type { VoterGroups } from '../model/groups.ts';
 import {
@@ -40,11 +40,11 @@ import {
   isCommitted,
   isDropped,
   isUnconditional,
+  mergedVote,
   type Phase,
   prepareOf,
   type Round,
   refusal,
-  renewed,
   setAnswer,
 } from './round.ts';
 import { mayTakeNextStamp, spanAfter, ticketPlaceOf } from './tickets.ts';
@@ -79,7 +79,7 @@ export class Rounds {
   readonly endings: Endings;
   readonly unanswered: Unanswered<RoundNumber>;
   readonly #context: NodeContext;
-  #tickets: TicketPlace;
+  #tickets: TicketOptions;
   readonly #byNumber = new Table<RoundNumber, Round>();
   #lastNumber = 0;
   readonly #maxHolds = new Deadlines<Round>(isCommitted);
@@ -147,7 +147,7 @@ export class Rounds {
       maxHoldMs: request.maxHoldMs,
       value: request.value,
       ticket,
-      token: stampsOn(ticket, span - 1),
+      token: addToStamp(ticket, span - 1),
       span,
       given: 0,
       asksForWaiters: lingerMs > 0,
@@ -202,7 +202,7 @@ export class Rounds {
    * Downgrades a round to shared. This peer's own shared rounds stop waiting for it, without
    * needing new votes (rule 8.9).
    */
-  share(round: Round): void {
+  downgrade(round: Round): void {
     round.resources = sharedOnly(round.resources);
     this.prepare(round);
     const id = this.#idOf(round);
@@ -252,7 +252,7 @@ export class Rounds {
     const { incarnation, session } = current;
     const cast = { incarnation, session, generation, token, pending, floor };
     const reply = setAnswer(round, index, 'voted');
-    const vote = this.endings.withoutEnded(renewed(cast, reply.vote));
+    const vote = this.endings.withoutEnded(mergedVote(cast, reply.vote));
     if (!isUnconditional(vote)) this.#watchEndings(round, vote);
     this.endings.setVote(round, reply, vote);
     reply.ahead = vote.pending.length;

@@ -3,7 +3,7 @@
  * (rules 5.1 and 8.1).
  */
 
-import { stampAt, type TicketPlace, ticketLeadMsMax, ticketSlots } from '../model/clock.ts';
+import { stampAt, type TicketOptions, ticketLeadMsMax, ticketSlots } from '../model/clock.ts';
 import { hashOfText } from '../model/hash.ts';
 import type { VoterSet } from '../model/voter-set.ts';
 import type { Claim } from './claim.ts';
@@ -25,7 +25,7 @@ export function spanAfter(usedSpan: number, { voters }: NodeContext): number {
  * Returns this peer's position in each block of stamps, which keeps its tickets distinct from those
  * of all voters and most members (rule 5.1).
  */
-export function ticketPlaceOf({ options, voters }: NodeContext): TicketPlace {
+export function ticketPlaceOf({ options, voters }: NodeContext): TicketOptions {
   const { id, maxClockAheadMs } = options;
   const index = voters.all.indexOf(id);
   const slot = index < 0 ? (hashOfText(id) >>> 0) % ticketSlots : index * slotsPerVoter(voters);
@@ -41,7 +41,7 @@ export function ticketPlaceOf({ options, voters }: NodeContext): TicketPlace {
  */
 export function mayTakeNextStamp(
   { place }: Claim,
-  own: TicketPlace,
+  own: TicketOptions,
   { at, clock, voters }: NodeContext,
 ): boolean {
   const ahead = place?.previous?.item.round;

@@ -5,7 +5,7 @@
  */
 
 import type { Incarnation, RoundNumber, SessionNumber } from '../model/ids.ts';
-import { countMs, freshMs } from '../model/lease-times.ts';
+import { freshMs, voteValidityMs } from '../model/lease-times.ts';
 import type { NodeContext } from './node-context.ts';
 import { isCommitted, isUnconditional, type Round } from './round.ts';
 
@@ -147,7 +147,7 @@ export class VoteLeases {
   /** Discards all echoes when the mesh state changes, because the lease may differ (rule 12.5). */
   forgetEchoes(freed: readonly number[]): void {
     const { options, voters } = this.#context;
-    this.#countMs = countMs(options);
+    this.#countMs = voteValidityMs(options);
     this.#reserveMs = this.#countMs - freshMs(options);
     this.#sessions = voters.slots.map((voter, index) => {
       const current = freed.includes(index) ? undefined : this.currentOf(index);

@@ -2,7 +2,7 @@
 
 import type { Configuration, MeshOptions } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
-import { byAge, type Note, type Wish } from './report.ts';
+import { byAge, type DesiredOptions, type Note } from './report.ts';
 
 /** A voter of the configuration in force, as seen by this peer. */
 export interface Voter {
@@ -51,10 +51,10 @@ export function chooseTarget(electorate: Electorate): MeshOptions | null {
   // Fall back to a draining peer, because its locks still need a voter (rule 13.12).
   const chosen = open.length > 0 ? open : chooseVoters(electorate, 'draining');
   if (chosen.length === 0) return null;
-  const wish = commonWish(chosen) ?? configuration;
+  const desired = majorityOptions(chosen) ?? configuration;
   const hasMoved = voters.some((voter) => voter.hasMoved);
-  if (isSame(chosen, voters) && isSameWish(wish, configuration) && !hasMoved) return null;
-  const { allowSteal, leaseMs, maxClockDrift } = wish;
+  if (isSame(chosen, voters) && isSameOptions(desired, configuration) && !hasMoved) return null;
+  const { allowSteal, leaseMs, maxClockDrift } = desired;
   const ids = chosen.map(({ id }) => id).sort();
   const majority = { quorum: Math.floor(ids.length / 2) + 1, replicas: ids.length };
   return { allowSteal, leaseMs, maxClockDrift, members: true, ...majority, voters: ids };
@@ -67,7 +67,7 @@ export function chooseTarget(electorate: Electorate): MeshOptions | null {
 export function isSettled(electorate: Electorate): boolean {
   const { members, voters } = electorate;
   if (!isSame(chooseVoters(electorate, 'open'), voters)) return false;
-  const spare = members.filter((it) => isCandidate(it.note, 'open') && !isBrief(it));
+  const spare = members.filter((it) => isCandidate(it.note, 'open') && !isUnprovenCommand(it));
   const isComplete = voters.length >= manyVoters || voters.length + spare.length < manyVoters;
   return isComplete && voters.every(({ link, note }) => link === 'up' && note?.phase === 'open');
 }
@@ -83,7 +83,7 @@ function chooseVoters({ members, voters }: Electorate, phase: Note['phase']): re
   const spare = members.filter((it) => isCandidate(it.note, phase) && !it.isUnreachable);
   // Growing needs a proven member, so that two instances that crash early cannot form a quorum.
   const mayBeMany = phase === 'open' && (voters.length > 1 || spare.some((it) => it.isProven));
-  const lasting = spare.filter((it) => !isBrief(it));
+  const lasting = spare.filter((it) => !isUnprovenCommand(it));
   const size = mayBeMany && staying.length + lasting.length >= manyVoters ? manyVoters : 1;
   const linked = staying.filter(({ link }) => link === 'up').sort(byNote);
   // An unresponsive voter stays linked for a lease, and must not get the only vote (rule 13.10).
@@ -108,14 +108,14 @@ function chooseVoters({ members, voters }: Electorate, phase: Note['phase']): re
 }
 
 /** Returns the options that more than half of these voters request, if any. */
-function commonWish(chosen: readonly Chosen[]): Wish | undefined {
-  const wishes = chosen.flatMap(({ note }) => note?.wish ?? []);
-  return wishes.find(
-    (wish) => 2 * wishes.filter((it) => isSameWish(it, wish)).length > chosen.length,
+function majorityOptions(chosen: readonly Chosen[]): DesiredOptions | undefined {
+  const allDesired = chosen.flatMap(({ note }) => note?.wish ?? []);
+  return allDesired.find(
+    (desired) => 2 * allDesired.filter((it) => isSameOptions(it, desired)).length > chosen.length,
   );
 }
 
-function isSameWish(one: Wish, other: Wish): boolean {
+function isSameOptions(one: DesiredOptions, other: DesiredOptions): boolean {
   const isSameTiming = one.leaseMs === other.leaseMs && one.maxClockDrift === other.maxClockDrift;
   return isSameTiming && one.allowSteal === other.allowSteal;
 }
@@ -148,7 +148,7 @@ function closeness(peer: Chosen, others: readonly Chosen[]): number {
  * Returns whether the member is an unproven `lockmesh run`. The mesh does not grow for these,
  * because most commands exit within seconds, and some are killed.
  */
-function isBrief({ isProven, note }: Member): boolean {
+function isUnprovenCommand({ isProven, note }: Member): boolean {
   return note.isCommand === true && !isProven;
 }
 

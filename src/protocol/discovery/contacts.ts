@@ -107,7 +107,7 @@ export class Contacts {
       if (isListed(contact, now) || isHeard(contact, now) || contact.question !== null) continue;
       if (this.#extra.has(contact.address)) continue;
       this.#byAddress.delete(contact.address);
-      if (!own.includes(contact.address) && isUnasked(contact)) missed.push(contact);
+      if (!own.includes(contact.address) && isListedSinceQuery(contact)) missed.push(contact);
     }
     return missed;
   }
@@ -131,7 +131,7 @@ export function isListed({ listedAt }: Contact, now: number): boolean {
  * Returns whether the address was still listed after its last query. If so, only another query can
  * show whether its peer has exited.
  */
-export function isUnasked({ askedAt, listedAt }: Contact): boolean {
+export function isListedSinceQuery({ askedAt, listedAt }: Contact): boolean {
   return askedAt < listedAt;
 }
 

@@ -32,7 +32,7 @@ import { greater, noStamp } from '../model/clock.ts';
 import type { PeerId, Stamp } from '../model/ids.ts';
 import { type Contact, isListed, type Question } from './contacts.ts';
 import type { DiscoveryOptions } from './own-state.ts';
-import { byPlaceInLine, type Report, type Result, showsEnd, type Wait } from './report.ts';
+import { byPlaceInLine, type Report, type Result, showsExit, type Wait } from './report.ts';
 import { delayOpeningUntil } from './step-time.ts';
 import { Survivors } from './survivors.ts';
 
@@ -84,7 +84,7 @@ const asking: Progress = { step: 'wait', wait: { code: 'asking' }, until: Infini
 const namedMax = 3;
 
 /** One bootstrap attempt. Restarting the wait replaces the object, which discards all its state. */
-export class Founding {
+export class Bootstrap {
   readonly #options: DiscoveryOptions;
   /** The serial at the restart or, later, the announcement. Only later queries count. */
   #sinceSerial: number;
@@ -184,18 +184,18 @@ export class Founding {
    * Returns whether a peer is in a different mesh although it has read the announcement. The
    * bootstrap then needs a new announcement (rule 13.17).
    */
-  isDesertedBy(contact: Contact, next: Result): boolean {
+  needsNewAnnouncement(contact: Contact, next: Result): boolean {
     return this.isAnnounced && this.isCurrent(contact) && mustJoin(next);
   }
 
   /** Returns whether the contact may have handed off a vote to an unlisted instance (rule 13.5). */
-  isDisturbedBy(contact: Contact, next: Result, unopened: ReadonlySet<number>): boolean {
+  mayHavePassedVote(contact: Contact, next: Result, unopened: ReadonlySet<number>): boolean {
     if (this.isClear(contact)) return false;
     if (next.kind === 'silent') return true;
     const { report, result } = contact;
     const latest = [report, result?.kind === 'answers' ? result.report : null];
     // A peer that has exited cannot report whether it had a quorum just before.
-    const isLost = latest.some((it) => it && mayHaveVote(it, unopened) && showsEnd(next, it.id));
+    const isLost = latest.some((it) => it && mayHaveVote(it, unopened) && showsExit(next, it.id));
     return this.#begun !== null && isLost;
   }
 
@@ -204,7 +204,7 @@ export class Founding {
    */
   onResult(contact: Contact, { serial, wasListed }: Question, result: Result): void {
     const { address } = contact;
-    if (wasListed) this.#survivors.takeEnded(address, result);
+    if (wasListed) this.#survivors.takeExited(address, result);
     const hasEnded = result.kind === 'refuses' && this.#lacksLastAnswer(contact);
     // The peer exited before its final response, and a list from before its exit may omit its
     // successor (rule 13.17).
@@ -244,7 +244,7 @@ export class Founding {
    * Returns a reason to wait if a listed address that is not clear is unresponsive. Its peer may be
    * paused or partitioned, and may still grant locks (rule 13.5).
    */
-  silenceIn({ contacts, now }: Survey): Wait | null {
+  unresponsiveIn({ contacts, now }: Survey): Wait | null {
     for (const { address, result } of this.#watched(contacts, now)) {
       if (result?.kind !== 'silent') continue;
       const { cause, detail, since } = result;
@@ -268,8 +268,8 @@ export class Founding {
    */
   advance(survey: Survey): Progress {
     if (this.#begun === null) return asking;
-    const calmUntil = this.#begun.at + this.#options.delayMs;
-    if (survey.now < calmUntil) return waitUntil('discovery-delay', calmUntil, survey.now);
+    const delayUntil = this.#begun.at + this.#options.delayMs;
+    if (survey.now < delayUntil) return waitUntil('discovery-delay', delayUntil, survey.now);
     if (this.#announcement === null) return this.#tryToAnnounce(survey);
     return this.#tryToOpen(this.#announcement, survey);
   }

@@ -4,7 +4,7 @@ import { freshMs, longAgo } from './contacts.ts';
 import type { Wait } from './report.ts';
 
 /** Maximum time without a list before a bootstrap's wait restarts. It allows one slow lookup. */
-export const blindMs = 8_000;
+export const listGapMsMax = 8_000;
 
 /**
  * Number of consecutive failures after which lookups slow down. The discovery source may be failing
@@ -20,7 +20,7 @@ export class LookUps {
   /** The error of the latest lookup, if it failed. */
   fault: Wait | null = null;
   /** The bootstrap blocker in the latest list, if any. */
-  obstacle: Wait | null = null;
+  blocker: Wait | null = null;
   #serial = 0;
   #askedAt = longAgo;
   /** Time at which the discovery source last returned a list or "no such name". */
@@ -32,22 +32,22 @@ export class LookUps {
   }
 
   nextAt(usualMs: number): number {
-    const restMs = this.#failures < quickFailuresMax ? 0 : blindMs / 2;
+    const restMs = this.#failures < quickFailuresMax ? 0 : listGapMsMax / 2;
     return this.#askedAt + Math.max(usualMs, restMs);
   }
 
   /** Returns whether this peer has had no list for long enough to miss a voter (rule 13.5). */
-  isBlind(now: number): boolean {
-    return now - this.#answeredAt > blindMs;
+  isListOverdue(now: number): boolean {
+    return now - this.#answeredAt > listGapMsMax;
   }
 
   /**
    * Returns whether the lookups permit a bootstrap. A single failure is tolerated, because an
    * unreliable discovery source would otherwise prevent every bootstrap.
    */
-  allowsFounding(now: number): boolean {
+  allowsBootstrap(now: number): boolean {
     const isStale = this.fault !== null && now - this.#answeredAt > freshMs;
-    return this.obstacle === null && this.listSerial > 0 && !isStale;
+    return this.blocker === null && this.listSerial > 0 && !isStale;
   }
 
   begin(now: number, serial: number): void {
@@ -59,7 +59,7 @@ export class LookUps {
     this.#onAnswer(now);
     this.listSerial = this.#serial;
     this.fault = null;
-    this.obstacle = obstacle ? { code: 'not-listed', obstacle } : null;
+    this.blocker = obstacle ? { code: 'not-listed', obstacle } : null;
   }
 
   /** @param isEmpty whether the source reported "no such name", which counts as a response */
@@ -76,7 +76,7 @@ export class LookUps {
   clear(): void {
     this.listSerial = 0;
     this.fault = null;
-    this.obstacle = null;
+    this.blocker = null;
     this.#askedAt = longAgo;
     this.#answeredAt = longAgo;
   }

@@ -5,7 +5,7 @@
 import { compareStates, type MeshState } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
 import type { DiscoveryOutput, OwnState, ResignReason } from './own-state.ts';
-import { type FoundedMesh, type Report, votersIn } from './report.ts';
+import { type BootstrappedMesh, type Report, votersIn } from './report.ts';
 
 /**
  * Maximum number of former meshes to remember. A peer leaves at most a few per minute, and old
@@ -60,7 +60,10 @@ export class Membership {
   }
 
   /** Joins a mesh only as a member, because a new core has no votes or promises (rule 13.1). */
-  #join(join: Extract<DiscoveryOutput, { mesh: FoundedMesh }>, own: OwnState): DiscoveryOutput[] {
+  #join(
+    join: Extract<DiscoveryOutput, { mesh: BootstrappedMesh }>,
+    own: OwnState,
+  ): DiscoveryOutput[] {
     const { state } = join.mesh;
     if (votersIn(state).includes(this.#id)) return [];
     // From an older state, this peer could advance to a state in which it was a voter.
@@ -80,6 +83,6 @@ export class Membership {
   }
 }
 
-function isNewer(one: FoundedMesh, other: FoundedMesh): boolean {
+function isNewer(one: BootstrappedMesh, other: BootstrappedMesh): boolean {
   return (one.foundedAt - other.foundedAt || one.state.origin - other.state.origin) > 0;
 }

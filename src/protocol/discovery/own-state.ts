@@ -5,7 +5,7 @@
 import type { PeerId, Stamp } from '../model/ids.ts';
 import type { Open, SurvivorEnded } from '../model/input.ts';
 import type { Platform } from './platform.ts';
-import type { FoundedMesh, Note, Report, Result } from './report.ts';
+import type { BootstrappedMesh, Note, Report, Result } from './report.ts';
 
 export interface DiscoveryOptions {
   readonly id: PeerId;
@@ -31,7 +31,7 @@ export interface OwnState {
   readonly phase: Note['phase'];
   /** Whether the peer's socket file is missing and cannot be restored (rule 13.13). */
   readonly isHidden: boolean;
-  readonly mesh: FoundedMesh | null;
+  readonly mesh: BootstrappedMesh | null;
   readonly hasQuorum: boolean;
   /** The core's hybrid clock. */
   readonly clock: Stamp;
@@ -44,7 +44,7 @@ export interface OwnState {
 }
 
 /** The result of one lookup in the discovery source. */
-export interface Answer {
+export interface LookUpResult {
   readonly list: readonly string[];
   /** Addresses that are also queried, but count only if a peer responds there (rule 13.3). */
   readonly extra?: readonly string[] | undefined;
@@ -73,7 +73,7 @@ export type ResignReason = 'founding' | 'pause' | 'newer-mesh' | 'hidden';
 
 export type DiscoveryInput =
   | { readonly type: 'wake' }
-  | ({ readonly type: 'listed' } & Answer)
+  | ({ readonly type: 'listed' } & LookUpResult)
   /** `isEmpty` means that the discovery source reported "no such name". */
   | { readonly type: 'list-failed'; readonly detail: string; readonly isEmpty?: boolean }
   | { readonly type: 'result'; readonly address: string; readonly result: Result }
@@ -89,7 +89,7 @@ export type DiscoveryOutput =
   | { readonly type: 'list' }
   | { readonly type: 'ask'; readonly address: string }
   | { readonly type: 'resign'; readonly reason: ResignReason }
-  | { readonly type: 'join' | 'follow'; readonly mesh: FoundedMesh; readonly clock: Stamp }
+  | { readonly type: 'join' | 'follow'; readonly mesh: BootstrappedMesh; readonly clock: Stamp }
   /** `survivors` were in an earlier mesh, and may have its records (rule 14.7). */
   | {
       readonly type: 'found';

@@ -6,7 +6,7 @@
 
 import type { Contact, Contacts } from './contacts.ts';
 import { byUrgency, dialMs, freeDials, needsDial } from './dials.ts';
-import type { Founding } from './founding.ts';
+import type { Bootstrap } from './founding.ts';
 import type { OwnState } from './own-state.ts';
 import { type Platform, pollMs, quickPollMs } from './platform.ts';
 import type { Role } from './role.ts';
@@ -18,7 +18,7 @@ export interface PacingView {
   readonly own: OwnState;
   readonly role: Role;
   readonly contacts: Pick<Contacts, 'isExtra' | 'list'>;
-  readonly founding: Pick<Founding, 'hasResigned' | 'isAnnounced' | 'needsAnswerOf'>;
+  readonly bootstrap: Pick<Bootstrap, 'hasResigned' | 'isAnnounced' | 'needsAnswerOf'>;
   readonly survivors: Pick<Survivors, 'isAt'>;
   /** The time since this peer was created. */
   readonly ageMs: number;
@@ -47,10 +47,10 @@ export function questionsDue(view: PacingView, contacts: readonly Contact[]): Du
   const extra = contacts.filter((it) => view.contacts.isExtra(it, now));
   // Require a result from every listed address first. Each peer tries to bootstrap until it finds
   // an older one, and hundreds of peers must not all dial concurrently.
-  const isFounder = view.role === 'founding' && listed.every((it) => it.result !== null);
+  const isBootstrapper = view.role === 'founding' && listed.every((it) => it.result !== null);
   // Only one peer per host gathers locks, and each batch of dials takes several event loop turns.
-  const isGathering = view.founding.isAnnounced && view.platform.carriesLocks;
-  return [dueAmong(view, listed, isGathering), dueAmong(view, extra, isFounder)];
+  const isGathering = view.bootstrap.isAnnounced && view.platform.carriesLocks;
+  return [dueAmong(view, listed, isGathering), dueAmong(view, extra, isBootstrapper)];
 }
 
 /** @param isUrgent whether the first dial to each address starts regardless of the dial limit */
@@ -76,7 +76,7 @@ function dueAmong(view: PacingView, contacts: readonly Contact[], isUrgent: bool
  * responses, so they query immediately and often.
  */
 function nextQuestionAt(view: PacingView, contact: Contact): number {
-  const { founding, leavingSerial, own, survivors } = view;
+  const { bootstrap, leavingSerial, own, survivors } = view;
   const { askedAt, result } = contact;
   if (own.phase === 'leaving') {
     if ((result?.serial ?? 0) <= leavingSerial) return askedAt;
@@ -84,9 +84,9 @@ function nextQuestionAt(view: PacingView, contact: Contact): number {
   }
   // Jobs wait for an unlinked survivor's records until its address refuses (rule 14.7).
   if (own.hasQuorum && survivors.isAt(contact.address)) return askedAt + quickPollMs;
-  if (!founding.isAnnounced) return askedAt + questionMs(view);
-  if (founding.needsAnswerOf(contact)) return askedAt;
-  return askedAt + (founding.hasResigned(contact, own.gathered) ? questionMs(view) : quickPollMs);
+  if (!bootstrap.isAnnounced) return askedAt + questionMs(view);
+  if (bootstrap.needsAnswerOf(contact)) return askedAt;
+  return askedAt + (bootstrap.hasResigned(contact, own.gathered) ? questionMs(view) : quickPollMs);
 }
 
 /**
@@ -106,7 +106,7 @@ export function lookUpMs(view: PacingView): number {
   const { ageMs, contacts, own, platform, role } = view;
   if (!view.isPolling) {
     // A member is only waiting to be listed, which becomes less likely over time (rule 13.2).
-    const msMax = view.isUnlistable ? platform.obstacleLookUpMsMax : platform.memberLookUpMsMax;
+    const msMax = view.isUnlistable ? platform.blockerLookUpMsMax : platform.memberLookUpMsMax;
     return Math.min(msMax, pollMs + Math.floor(ageMs / 8));
   }
   const asksAll = role === 'founding' || role === 'searching';

@@ -4,7 +4,7 @@
  * start from its settings and explain their overrides.
  */
 
-import { blindMs } from './look-ups.ts';
+import { listGapMsMax } from './look-ups.ts';
 
 /** Default interval between lookups, and between queries to one address (rule 13.3). */
 export const pollMs = 1_000;
@@ -43,7 +43,7 @@ export interface Platform {
   /** Maximum interval between the lookups of an unlisted member (rule 13.2). */
   readonly memberLookUpMsMax: number;
   /** Maximum interval between the lookups of a member that only an operator can get listed. */
-  readonly obstacleLookUpMsMax: number;
+  readonly blockerLookUpMsMax: number;
   /** Returns the interval between the lookups of a voter, or of a peer without a quorum. */
   lookUpMs(peer: { hasQuorum: boolean; awaitsList: boolean; listed: number }): number;
 }
@@ -62,7 +62,7 @@ export const network: Platform = {
   slowDialsMax: 3,
   dialTimeoutMs: 5_000,
   memberLookUpMsMax: 60_000,
-  obstacleLookUpMsMax: 60_000,
+  blockerLookUpMsMax: 60_000,
   lookUpMs: () => pollMs,
 };
 
@@ -72,7 +72,7 @@ const pollMsPerPeer = 20;
 /**
  * Single-host mode. Each peer has a socket file while it runs, so the list is exact (rule 13.13).
  */
-export const folder: Platform = {
+export const singleHost: Platform = {
   ...network,
   hasUnlistedPeers: false,
   hasFirewalls: false,
@@ -91,11 +91,11 @@ export const folder: Platform = {
   // A dial takes four event-loop turns of a busy process.
   dialTimeoutMs: 15_000,
   lookUpMs: ({ hasQuorum, listed }) =>
-    Math.min(blindMs / 2, Math.max(hasQuorum ? pollMs : quickPollMs, pollMsPerPeer * listed)),
+    Math.min(listGapMsMax / 2, Math.max(hasQuorum ? pollMs : quickPollMs, pollMsPerPeer * listed)),
 };
 
 /** Lookup interval when no list is urgently needed, because each lookup loads the API server. */
-const calmPollMs = 5_000;
+const slowPollMs = 5_000;
 
 /** Kubernetes. The API server lists every pod that has a `podIP`, untruncated (rule 13.18). */
 export const kubernetes: Platform = {
@@ -105,8 +105,8 @@ export const kubernetes: Platform = {
   // A pod may run long before it is listed. Without a vote, it cannot endanger a bootstrap.
   votesUnlisted: false,
   // A closing voter may be waiting for this member to find its own address.
-  memberLookUpMsMax: calmPollMs,
+  memberLookUpMsMax: slowPollMs,
   // Hundreds of workers may run outside the selector.
-  obstacleLookUpMsMax: Infinity,
-  lookUpMs: ({ awaitsList }) => (awaitsList ? pollMs : calmPollMs),
+  blockerLookUpMsMax: Infinity,
+  lookUpMs: ({ awaitsList }) => (awaitsList ? pollMs : slowPollMs),
 };

@@ -4,7 +4,7 @@
  * in order.
  */
 
-import type { Answer } from './own-state.ts';
+import type { LookUpResult } from './own-state.ts';
 
 /**
  * The API's view of a pod that has not terminated. Each time comes from the wall clock of the
@@ -54,7 +54,7 @@ export const requestMsMax = 60_000;
 /** How long after a container restart the restart can explain a refused connection. */
 const bootMsMax = 60_000;
 
-export function judgePods(pods: readonly Pod[], reader: PodReader): Answer {
+export function evaluatePods(pods: readonly Pod[], reader: PodReader): LookUpResult {
   const own = reader.pod;
   const listed = listedOf(pods);
   const list = [...listed];
@@ -75,7 +75,7 @@ export function judgePods(pods: readonly Pod[], reader: PodReader): Answer {
     terminating: whereAll((pod) => pod.deletedAt !== undefined),
     zone: own?.zone,
     lacksPort: own?.container === null,
-    replacesAllVoters: own?.container === null && hasAllPorts(own.workload, pods),
+    replacesAllVoters: own?.container === null && ownsAllPodsWithPort(own.workload, pods),
   };
 }
 
@@ -106,7 +106,7 @@ function isBooting({ container, startedAt = -Infinity }: Pod, reader: PodReader)
  * Returns whether this workload owns all the long-running pods that declare the port. None would
  * remain after a rolling update that drops the port.
  */
-function hasAllPorts(workload: string | undefined, pods: readonly Pod[]): boolean {
+function ownsAllPodsWithPort(workload: string | undefined, pods: readonly Pod[]): boolean {
   const lasting = pods.filter((pod) => pod.container !== null && pod.workload !== undefined);
   return lasting.length > 0 && lasting.every((pod) => pod.workload === workload);
 }

@@ -7,7 +7,7 @@ import type { MeshOptions, MeshState } from '../model/configuration.ts';
 import type { PeerId, Stamp } from '../model/ids.ts';
 
 /** The mesh options that a rolling update may change. */
-export type Wish = Pick<MeshOptions, 'allowSteal' | 'leaseMs' | 'maxClockDrift'>;
+export type DesiredOptions = Pick<MeshOptions, 'allowSteal' | 'leaseMs' | 'maxClockDrift'>;
 
 export interface Instance {
   readonly id: PeerId;
@@ -25,7 +25,7 @@ export interface Note extends Instance {
   readonly zone: string;
   /** The sender's machine, if `zone` comes from the platform (rule 13.20). */
   readonly machine?: string | undefined;
-  readonly wish: Wish;
+  readonly wish: DesiredOptions;
   /** `draining` after `close()` or the pod's deletion, and `leaving` once the work has finished. */
   readonly phase: 'open' | 'draining' | 'leaving';
   /**
@@ -46,7 +46,7 @@ export interface Note extends Instance {
   readonly settledEpoch?: number | undefined;
 }
 
-export interface FoundedMesh {
+export interface BootstrappedMesh {
   /** Time of the bootstrap, on the bootstrapping peer's wall clock. */
   readonly foundedAt: number;
   readonly state: MeshState;
@@ -61,7 +61,7 @@ export interface LastQuorum {
 
 /** A discovery report. A peer sends one as its query, and receives one as the response. */
 export interface Report extends Instance {
-  readonly mesh: FoundedMesh | null;
+  readonly mesh: BootstrappedMesh | null;
   readonly hasQuorum: boolean;
   /** `null` if the peer has never had a quorum. Earlier versions omit this field and the next. */
   readonly lastQuorum?: LastQuorum | null | undefined;
@@ -122,7 +122,7 @@ export type Result =
   | { readonly kind: 'silent'; readonly detail: string; readonly cause?: string | undefined };
 
 /** Returns whether the result shows that the peer `of` no longer runs at the address. */
-export function showsEnd(result: Result, of: PeerId): boolean {
+export function showsExit(result: Result, of: PeerId): boolean {
   return result.kind === 'answers' ? result.report.id !== of : result.kind === 'refuses';
 }
 

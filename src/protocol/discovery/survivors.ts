@@ -1,7 +1,7 @@
 /** Tracks the peers of earlier meshes, which may have records for a new mesh (rule 14.7). */
 
 import type { PeerId } from '../model/ids.ts';
-import { type Result, showsEnd } from './report.ts';
+import { type Result, showsExit } from './report.ts';
 
 export class Survivors {
   /** Each survivor's address, or `null` if its port is in use. */
@@ -23,11 +23,11 @@ export class Survivors {
    * Removes and returns the survivors that a query result shows to have exited. The new mesh would
    * otherwise wait a lease for their records.
    */
-  takeEnded(address: string, result: Result): readonly PeerId[] {
-    const ended = this.ids.filter(
-      (id) => this.#addresses.get(id) === address && showsEnd(result, id),
+  takeExited(address: string, result: Result): readonly PeerId[] {
+    const exited = this.ids.filter(
+      (id) => this.#addresses.get(id) === address && showsExit(result, id),
     );
-    for (const id of ended) this.#addresses.delete(id);
-    return ended;
+    for (const id of exited) this.#addresses.delete(id);
+    return exited;
   }
 }

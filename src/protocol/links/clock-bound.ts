@@ -23,7 +23,7 @@ export class ClockBound {
   readonly #options: CoreOptions;
   readonly #voters: VoterSet;
   /** The clock value in each voter's latest frame, even if that frame closed the link. */
-  shown: Map<PeerId, Stamp> = new Map();
+  latestClocks: Map<PeerId, Stamp> = new Map();
 
   constructor(options: CoreOptions, voters: VoterSet) {
     this.#voters = voters;
@@ -35,33 +35,37 @@ export class ClockBound {
    * only if N − q + 1 voters are within the bound, because no token beyond the bound can then have
    * been granted (rule 7.6).
    */
-  judge({ peer, theirs, ours, wall }: ClocksSeen): ClockAhead | undefined {
+  check({ peer, theirs, ours, wall }: ClocksSeen): ClockAhead | undefined {
     const { id, maxClockAheadMs } = this.#options;
     const near = stampAfter(stampAt(wall), maxClockAheadMs);
     if (greater(theirs, ours) <= near) return undefined;
-    const reached = this.#reachedByMost(ours);
+    const reached = this.#majorityClock(ours);
     const bound = reached > near ? stampAfter(reached, maxClockAheadMs) : near;
     if (theirs > bound) return { type: 'clock-ahead', peer, aheadMs: aheadMs(theirs, wall) };
     if (ours <= bound) return undefined;
-    const isWithin = (voter: PeerId): boolean => (this.shown.get(voter) ?? Infinity) <= bound;
-    if (!this.#voters.inForce.meetsEachQuorum(isWithin)) return undefined;
+    const isWithin = (voter: PeerId): boolean =>
+      (this.latestClocks.get(voter) ?? Infinity) <= bound;
+    if (!this.#voters.inForce.intersectsEveryQuorum(isWithin)) return undefined;
     return { type: 'clock-ahead', peer: id, aheadMs: aheadMs(ours, wall) };
   }
 
   /**
-   * Records a voter's clock. Call it before `judge`, since the sender counts toward the majority.
+   * Records a voter's clock. Call it before `check`, since the sender counts toward the majority.
    */
   remember(voter: PeerId, clock: Stamp): void {
     if (!this.#voters.has(voter)) return;
-    if (this.shown.set(voter, clock).size <= this.#voters.all.length) return;
-    for (const peer of this.shown.keys()) if (!this.#voters.has(peer)) this.shown.delete(peer);
+    if (this.latestClocks.set(voter, clock).size <= this.#voters.all.length) return;
+    for (const peer of this.latestClocks.keys())
+      if (!this.#voters.has(peer)) this.latestClocks.delete(peer);
   }
 
   /** Returns the greatest clock value that more than half of the voters have reached. */
-  #reachedByMost(ours: Stamp): Stamp {
+  #majorityClock(ours: Stamp): Stamp {
     const { id } = this.#options;
     const { voters } = this.#voters.inForce;
-    const clocks = voters.map((voter) => (voter === id ? ours : this.shown.get(voter)) ?? noStamp);
+    const clocks = voters.map(
+      (voter) => (voter === id ? ours : this.latestClocks.get(voter)) ?? noStamp,
+    );
     return clocks.sort((a, b) => b - a)[Math.floor(voters.length / 2)] ?? noStamp;
   }
 }

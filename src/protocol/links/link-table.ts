@@ -61,14 +61,14 @@ export class LinkTable {
    * Returns the linked version 2 peers. They cannot acknowledge a proposal, so they block
    * configuration changes (rule 12.13).
    */
-  oldPeers(): PeerId[] {
-    return [...this.byPeer.values()].filter(({ isOld }) => isOld).map(({ peer }) => peer);
+  version2Peers(): PeerId[] {
+    return [...this.byPeer.values()].filter(({ isVersion2 }) => isVersion2).map(({ peer }) => peer);
   }
 
   /** Returns whether record messages can reach a peer, which may be this one (rule 14.10). */
   takesRecords(peer: PeerId): boolean {
     const link = this.byPeer.get(peer);
-    return peer === this.#context.options.id || (link?.greeted === true && !link.isOld);
+    return peer === this.#context.options.id || (link?.greeted === true && !link.isVersion2);
   }
 
   /**
@@ -129,7 +129,7 @@ export class LinkTable {
    * peer's HELLO: STATE may precede it (rule 12.2), and OFFER is the first reply to it.
    */
   postState(link: Link, message: State | Offer): void {
-    if (!link.isOld) this.#queue(link, message);
+    if (!link.isVersion2) this.#queue(link, message);
   }
 
   /**
@@ -165,7 +165,7 @@ export class LinkTable {
   receive(peer: PeerId, frame: Frame): Link | undefined {
     const link = this.byPeer.get(peer);
     if (link === undefined) return undefined;
-    const fault = this.#screen(link, frame);
+    const fault = this.#validate(link, frame);
     if (fault !== undefined) {
       this.close(peer, fault);
       return undefined;
@@ -180,13 +180,13 @@ export class LinkTable {
    *
    * @returns the reason to close the link, if any
    */
-  #screen(link: Link, frame: Frame): UnlinkReason | undefined {
+  #validate(link: Link, frame: Frame): UnlinkReason | undefined {
     if (frame.sequence !== link.sequenceReceived + 1) return 'sequence';
     const { at, clock, emit } = this.#context;
     const { peer } = link;
     const clocks = { peer, theirs: frame.clock, ours: clock.last, wall: at.wall };
     this.#clockBound.remember(peer, frame.clock);
-    const ahead = this.#clockBound.judge(clocks);
+    const ahead = this.#clockBound.check(clocks);
     if (ahead !== undefined) emit(ahead);
     if (ahead?.peer === peer) return 'clock-ahead';
     if (frame.echo > at.lease) return 'echo';
@@ -232,7 +232,7 @@ export class LinkTable {
     const { at, options } = this.#context;
     if (at.now < this.dueAt) return;
     for (const link of this.byPeer.values()) {
-      if (link.silentAt(options.leaseMs) <= at.listened) this.close(link.peer, 'silent');
+      if (link.unresponsiveAt(options.leaseMs) <= at.listened) this.close(link.peer, 'silent');
       else if (link.keepAliveAt(options.leaseMs) <= at.now) this.#sendEarly(link);
     }
     this.#updateDueAt();
@@ -242,8 +242,8 @@ export class LinkTable {
     const { at, options } = this.#context;
     this.dueAt = Infinity;
     for (const link of this.byPeer.values()) {
-      const silentAt = link.silentAt(options.leaseMs) + at.now - at.listened;
-      this.dueAt = Math.min(this.dueAt, link.keepAliveAt(options.leaseMs), silentAt);
+      const unresponsiveAt = link.unresponsiveAt(options.leaseMs) + at.now - at.listened;
+      this.dueAt = Math.min(this.dueAt, link.keepAliveAt(options.leaseMs), unresponsiveAt);
     }
   }
 
@@ -261,7 +261,7 @@ export class LinkTable {
   snapshot(at: Now): LinksSnapshot {
     const links = [...this.byPeer.values()].map((link) => link.snapshot(at));
     const unsent = this.#unsent.map(({ peer }) => peer);
-    const clocksShown = [...this.#clockBound.shown];
+    const clocksShown = [...this.#clockBound.latestClocks];
     return {
       links,
       unsent,
@@ -272,7 +272,7 @@ export class LinkTable {
   }
 
   restore({ links, unsent, isHeldBack, dueInMs, clocksShown }: LinksSnapshot): void {
-    this.#clockBound.shown = new Map(clocksShown);
+    this.#clockBound.latestClocks = new Map(clocksShown);
     for (const saved of links) this.byPeer.set(saved.peer, Link.restore(saved, this.#context.at));
     this.#unsent = unsent.flatMap((peer) => this.byPeer.get(peer) ?? []);
     this.#isHeldBack = isHeldBack;

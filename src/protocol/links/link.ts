@@ -19,14 +19,14 @@ import {
 import { leadSlackMs } from '../model/lease-clock.ts';
 import type { Frame, Hop, Message, State, Vote } from '../model/message.ts';
 import { sizeOf } from '../model/record.ts';
-import { bytesOfSight } from '../voter/views.ts';
+import { bytesOfRoundInfo } from '../voter/views.ts';
 import { carriesRecords, delayedBy } from './record-ages.ts';
 
 /** Maximum time between frames, because proxies and firewalls drop idle connections (rule 6.2). */
 const idleMsMax = 3_000;
 
 /** Number of messages at the end of the outbox to search for a VOTE that a newer one replaces. */
-const recentMax = 4;
+const voteSearchMax = 4;
 
 /** Maximum estimated size of a frame's messages. The remaining messages wait for a later frame. */
 export const frameBytesMax: number = 256 * 1_024;
@@ -93,12 +93,12 @@ export interface LinkSnapshot extends LinkState {
 export class Link extends LinkState {
   #outbox: Message[] = [];
   /** Number of messages sent since the outbox was last empty. */
-  #left = 0;
+  #sentCount = 0;
   /** The position of each round's COMMIT, counted since the outbox was last empty. */
   readonly #commits = new Table<RoundNumber, number>();
 
   /** Whether the link uses wire version 2, which has no STATE or records (rules 12.13, 14.10). */
-  get isOld(): boolean {
+  get isVersion2(): boolean {
     return this.version < 3;
   }
 
@@ -119,7 +119,7 @@ export class Link extends LinkState {
     return this.greeted && this.stampReceived - this.echoSent >= leaseMs / 12;
   }
 
-  silentAt(leaseMs: number): number {
+  unresponsiveAt(leaseMs: number): number {
     return this.freshAt + Math.max(leaseMs, this.oldLeaseMs);
   }
 
@@ -129,7 +129,8 @@ export class Link extends LinkState {
    */
   queue(message: Message): void {
     let at = -1;
-    if (message.type === 'commit') this.#commits.set(message.round, this.#left + this.unsentCount);
+    if (message.type === 'commit')
+      this.#commits.set(message.round, this.#sentCount + this.unsentCount);
     // A RELEASE must not overtake a PREPARE of its round by replacing the COMMIT (rule 8.6).
     if (message.type === 'prepare') this.#commits.delete(message.round);
     // A RELEASE must not overtake a YIELD either, or the voter would give the released lock to the
@@ -137,7 +138,7 @@ export class Link extends LinkState {
     if (message.type === 'yield') this.#commits.clear();
     if (message.type === 'inquire') this.echoLimits.push(this.stampReceived);
     if (message.type === 'contended' || message.type === 'revoke') this.isUrgent = true;
-    if (message.type === 'release') at = (this.#commits.get(message.round) ?? -1) - this.#left;
+    if (message.type === 'release') at = (this.#commits.get(message.round) ?? -1) - this.#sentCount;
     if (message.type === 'vote') at = this.#olderVoteAt(message);
     if (at < 0) this.#outbox.push(message);
     else this.#outbox[at] = message;
@@ -145,7 +146,7 @@ export class Link extends LinkState {
 
   #olderVoteAt({ round, generation }: Vote): number {
     const last = this.#outbox.length - 1;
-    for (let at = last; at >= 0 && at > last - recentMax; at--) {
+    for (let at = last; at >= 0 && at > last - voteSearchMax; at--) {
       const other = this.#outbox[at];
       if (other?.type !== 'vote' || other.round !== round) continue;
       return other.generation === generation ? at : -1;
@@ -162,7 +163,7 @@ export class Link extends LinkState {
     // Estimate this frame's send time from the gap between its stamp and the previous stamp
     // (rule 14.8). That gap is too small if the sender's clocks were stopped, so also use the fact
     // that a frame cannot have been sent before the stamp that it echoes.
-    const byStamps = this.stampLeftAt + (stamp - this.stampReceived) * rateMax(drift);
+    const byStamps = this.stampLeftAt + (stamp - this.stampReceived) * clockRateRatioMax(drift);
     this.stampLeftAt = Math.min(now, Math.max(byStamps, now - (lease - echo)));
     this.sequenceReceived = sequence;
     if (stamp > this.stampReceived) this.stampReceived = stamp;
@@ -200,11 +201,11 @@ export class Link extends LinkState {
     const messages = this.#outbox;
     const count = countInFrame(messages);
     if (count < messages.length) {
-      this.#left += count;
+      this.#sentCount += count;
       return messages.splice(0, count);
     }
     this.#outbox = [];
-    this.#left = 0;
+    this.#sentCount = 0;
     this.isUrgent = false;
     this.#commits.clear();
     return messages;
@@ -238,7 +239,7 @@ export class Link extends LinkState {
  * Returns the maximum ratio between two clock rates, rounded up to a multiple of 1/4,096 so that
  * floating-point sums stay exact.
  */
-function rateMax(drift: number): number {
+function clockRateRatioMax(drift: number): number {
   return Math.ceil(4_096 / (1 - drift)) / 4_096;
 }
 
@@ -284,7 +285,7 @@ export function bytesOf(message: Message): number {
     case 'look':
       return 3 * (message.name?.length ?? 0) + 32;
     case 'view':
-      return message.sights.reduce((sum, sight) => sum + bytesOfSight(sight), 32);
+      return message.sights.reduce((sum, sight) => sum + bytesOfRoundInfo(sight), 32);
     case 'probe':
     case 'chase':
       return message.path.reduce((sum, hop) => sum + bytesOfHop(hop), 128);

@@ -6,9 +6,9 @@
 import type { Message } from '../model/message.ts';
 import type { StoredRecord } from '../model/record.ts';
 
-type Carrier = Extract<Message, { type: 'write' | 'record' | 'copy' }>;
+type MessageWithRecords = Extract<Message, { type: 'write' | 'record' | 'copy' }>;
 
-export function carriesRecords(message: Message): message is Carrier {
+export function carriesRecords(message: Message): message is MessageWithRecords {
   return message.type === 'write' || message.type === 'record' || message.type === 'copy';
 }
 

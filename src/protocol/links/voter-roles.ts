@@ -87,7 +87,7 @@ export class VoterRoles {
     const { incarnation } = context.options;
     const session = this.#openSession(remote);
     const recovering = this.isRecoveringVoter;
-    this.recovery?.agree(remote.peer, context.at.now);
+    this.recovery?.onLinked(remote.peer, context.at.now);
     return links.add(remote, { type: 'hello', incarnation, session, recovering });
   }
 
@@ -104,7 +104,7 @@ export class VoterRoles {
   followVoterSet(before: readonly PeerId[]): void {
     const { coordinator, context, links, voter } = this.#parts;
     this.hasChanged = true;
-    this.recovery?.follow({ ...context.options, leaseMs: voter.leaseMs }, context.voters, before);
+    this.recovery?.onState({ ...context.options, leaseMs: voter.leaseMs }, context.voters, before);
     if (context.voters.has(this.#self.peer) === this.isVoter) return;
     this.isVoter = !this.isVoter;
     if (!this.isVoter) {
@@ -189,7 +189,7 @@ export class VoterRoles {
   onOptionsDiffer(input: OptionsDiffer): void {
     const { precedence } = this;
     if (this.recovery === null || precedence === null) return;
-    this.recovery.differ(input);
+    this.recovery.onOptionsDiffer(input);
     if (input.precedence === null) return;
     if (mustGiveWay({ ...this.#self, precedence }, { ...input, precedence: input.precedence })) {
       this.recovery.giveWay(input, this.#parts.context.at.now);

@@ -30,7 +30,7 @@ export const ticketSlots = 32;
  */
 export const ticketLeadMsMax = 2_000;
 
-export interface TicketPlace {
+export interface TicketOptions {
   /** Offset of this peer's stamp within each block, from 0 to `ticketSlots` - 1. */
   readonly slot: number;
   /** Maximum lead over the wall clock at which this peer still skips stamps. */
@@ -58,7 +58,7 @@ export function nextStamp(after: Stamp): Stamp {
   return stamp(after + 1);
 }
 
-export function stampsOn(from: Stamp, count: number): Stamp {
+export function addToStamp(from: Stamp, count: number): Stamp {
   return stamp(from + count);
 }
 
@@ -90,11 +90,11 @@ export class HybridClock {
    * `tick` if the clock is far ahead of the wall clock, because taking over 128 blocks per
    * millisecond would increase that lead without bound.
    */
-  takeTicket(wall: WallMs, { slot, leadMsMax }: TicketPlace): Stamp {
+  takeTicket(wall: WallMs, { slot, leadMsMax }: TicketOptions): Stamp {
     const least = stampAt(wall);
     if (this.#last >= stampAfter(least, leadMsMax)) return this.tick(wall);
-    const nextRun = stamp(this.#last - (this.#last % ticketSlots) + ticketSlots);
-    this.#last = stamp(greater(nextRun, least) + slot);
+    const nextBlock = stamp(this.#last - (this.#last % ticketSlots) + ticketSlots);
+    this.#last = stamp(greater(nextBlock, least) + slot);
     return this.#last;
   }
 

@@ -73,17 +73,17 @@ export function firstState(options: MeshOptions, addresses?: readonly string[]):
 }
 
 /** Copies only the `MeshState` fields from a message or an output. */
-export function stateIn(holder: MeshState): MeshState {
-  const { origin, epoch, configuration, ballot, target, foundedAt, decidedAt = 0 } = holder;
+export function copyMeshState(source: MeshState): MeshState {
+  const { origin, epoch, configuration, ballot, target, foundedAt, decidedAt = 0 } = source;
   const state = { origin, epoch, configuration, ballot, target };
   return foundedAt === undefined ? state : { ...state, foundedAt, decidedAt };
 }
 
-export function isFounded({ foundedAt }: MeshState): boolean {
+export function isBootstrapped({ foundedAt }: MeshState): boolean {
   return foundedAt !== 0;
 }
 
-export function isSameFounding(one: MeshState, other: MeshState): boolean {
+export function isSameBootstrap(one: MeshState, other: MeshState): boolean {
   if (one.foundedAt !== other.foundedAt) return false;
   return one.foundedAt === undefined || one.origin === other.origin;
 }
@@ -94,7 +94,7 @@ export function isSameFounding(one: MeshState, other: MeshState): boolean {
  */
 export function isSameEpoch(one: MeshState, other: MeshState): boolean {
   if (one.epoch !== other.epoch) return false;
-  return isSameFounding(one, other) || (one.epoch === 0 && one.origin === other.origin);
+  return isSameBootstrap(one, other) || (one.epoch === 0 && one.origin === other.origin);
 }
 
 /** Returns the stamp of the latest bootstrap, decision or proposal. */
@@ -109,9 +109,9 @@ export function isFirstState({ epoch, ballot }: MeshState): boolean {
 
 /** Returns a positive number if `one` is newer, and 0 for equal states (rules 12.2, 16.2). */
 export function compareStates(one: MeshState, other: MeshState): number {
-  if (isSameFounding(one, other)) return one.epoch - other.epoch || one.ballot - other.ballot;
-  const byFounding = (one.foundedAt ?? 0) - (other.foundedAt ?? 0) || one.origin - other.origin;
-  return lastChangeOf(one) - lastChangeOf(other) || byFounding;
+  if (isSameBootstrap(one, other)) return one.epoch - other.epoch || one.ballot - other.ballot;
+  const byBootstrap = (one.foundedAt ?? 0) - (other.foundedAt ?? 0) || one.origin - other.origin;
+  return lastChangeOf(one) - lastChangeOf(other) || byBootstrap;
 }
 
 /** Hashes the mesh options. Addresses are excluded because they may differ by peer (rule 12.2). */

@@ -9,7 +9,7 @@ import type { PeerId } from './ids.ts';
 import type { Resource } from './message.ts';
 import type { MeshOptions } from './options.ts';
 
-export type Division = Pick<MeshOptions, 'voters' | 'replicas' | 'quorum'>;
+export type QuorumOptions = Pick<MeshOptions, 'voters' | 'replicas' | 'quorum'>;
 
 /** The voters that decide on a resource. */
 export interface Group {
@@ -35,7 +35,7 @@ export class Groups {
   readonly voters: readonly PeerId[];
   /** The group of all voters, or `null` if different names have different groups. */
   readonly whole: Group | null;
-  readonly #division: Division;
+  readonly #quorumOptions: QuorumOptions;
   readonly #slots: readonly number[];
   readonly #hashes: readonly number[];
   /** Scratch arrays for `groupOf`, reused to reduce allocations per claim. */
@@ -43,10 +43,13 @@ export class Groups {
   readonly #chosen: number[] = [];
 
   /** @param slots each voter's slot, which defaults to its position in `voters` */
-  constructor(division: Division, slots: readonly number[] = [...division.voters.keys()]) {
-    const { replicas, voters } = division;
+  constructor(
+    quorumOptions: QuorumOptions,
+    slots: readonly number[] = [...quorumOptions.voters.keys()],
+  ) {
+    const { replicas, voters } = quorumOptions;
     this.voters = voters;
-    this.#division = division;
+    this.#quorumOptions = quorumOptions;
     this.#slots = slots;
     this.#hashes = voters.map(hashOfText);
     this.whole = replicas >= voters.length ? this.#groupAt([...voters.keys()]) : null;
@@ -54,17 +57,17 @@ export class Groups {
 
   /** Whether one vote grants a lock, so that only one voter may know its token (rule 10.3). */
   get decidesAlone(): boolean {
-    return this.#division.replicas === 1;
+    return this.#quorumOptions.replicas === 1;
   }
 
   /** Returns whether enough voters pass `test` to guarantee a quorum in every group (rule 10.3). */
   hasQuorum(test: (voter: PeerId) => boolean): boolean {
-    return this.voters.filter(test).length >= votersForAll(this.#division);
+    return this.voters.filter(test).length >= quorumOfAllGroups(this.#quorumOptions);
   }
 
   /** Returns whether every quorum of every group includes a voter that passes `test`. */
-  meetsEachQuorum(test: (voter: PeerId) => boolean): boolean {
-    return this.voters.filter(test).length > this.voters.length - this.#division.quorum;
+  intersectsEveryQuorum(test: (voter: PeerId) => boolean): boolean {
+    return this.voters.filter(test).length > this.voters.length - this.#quorumOptions.quorum;
   }
 
   groupsOf(resources: readonly Resource[]): Group[] {
@@ -83,12 +86,12 @@ export class Groups {
 
   groupOf(name: string): Group {
     if (this.whole !== null) return this.whole;
-    const { replicas } = this.#division;
+    const { replicas } = this.#quorumOptions;
     const hash = hashOfText(name);
     const weights = this.#weights;
     const chosen = this.#chosen;
     for (let position = 0; position < this.#hashes.length; position++) {
-      const weight = mixed(hash ^ (this.#hashes[position] ?? 0));
+      const weight = fmix32(hash ^ (this.#hashes[position] ?? 0));
       // If weights are equal, the smaller id stays ahead.
       let at = Math.min(position, replicas);
       for (; at > 0 && (weights[at - 1] ?? 0) < weight; at--) {
@@ -105,17 +108,17 @@ export class Groups {
     let mask = 0;
     for (const position of positions) mask |= 1 << position;
     const indexes = this.#slots.filter((_, position) => ((mask >>> position) & 1) === 1);
-    return { mask, indexes, quorum: this.#division.quorum };
+    return { mask, indexes, quorum: this.#quorumOptions.quorum };
   }
 }
 
 /** Returns the number of voters that guarantees a quorum in every group (rule 10.3). */
-export function votersForAll({ voters, replicas, quorum }: Division): number {
+export function quorumOfAllGroups({ voters, replicas, quorum }: QuorumOptions): number {
   return voters.length - replicas + quorum;
 }
 
 /** Applies the MurmurHash3 finalizer (Appleby, 2011): each input bit affects every output bit. */
-function mixed(hash: number): number {
+function fmix32(hash: number): number {
   let bits = hash;
   bits = Math.imul(bits ^ (bits >>> 16), 0x85ebca6b);
   bits = Math.imul(bits ^ (bits >>> 13), 0xc2b2ae35);

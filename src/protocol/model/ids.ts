@@ -47,37 +47,39 @@ export type WallMs = Branded<number, 'WallMs'>;
 export const peerIdLengthMax = 64;
 
 /** Maximum length of each base-36 number in a round ID. */
-const spellingMax = 11;
+const base36LengthMax = 11;
 
-export const roundIdLengthMax: number = peerIdLengthMax + 2 * (1 + spellingMax);
+export const roundIdLengthMax: number = peerIdLengthMax + 2 * (1 + base36LengthMax);
 
 /** Bit flags for where a character is allowed: in a peer ID, or in a base-36 number. */
 const inPeerId = 1;
-const inSpelling = 2;
+const inBase36 = 2;
 
 /** The flags for each character code. A lookup table is faster than a regular expression. */
 const characters: Uint8Array = new Uint8Array(128);
 for (const [text, uses] of [
   ['ABCDEFGHIJKLMNOPQRSTUVWXYZ_.-', inPeerId],
-  ['abcdefghijklmnopqrstuvwxyz0123456789', inPeerId + inSpelling],
+  ['abcdefghijklmnopqrstuvwxyz0123456789', inPeerId + inBase36],
 ] as const) {
   for (const character of text) characters[character.charCodeAt(0)] = uses;
 }
 
 export function isPeerId(text: unknown): text is PeerId {
   if (typeof text !== 'string') return false;
-  return text.length <= peerIdLengthMax && runOf(inPeerId, text, 0) === text.length && text !== '';
+  return (
+    text.length <= peerIdLengthMax && countAllowed(inPeerId, text, 0) === text.length && text !== ''
+  );
 }
 
 export function isRoundId(text: unknown): text is RoundId {
   if (typeof text !== 'string' || text.length > roundIdLengthMax) return false;
-  const first = runOf(inPeerId, text, 0);
-  const second = first + 1 + runOf(inSpelling, text, first + 1);
-  const third = second + 1 + runOf(inSpelling, text, second + 1);
+  const first = countAllowed(inPeerId, text, 0);
+  const second = first + 1 + countAllowed(inBase36, text, first + 1);
+  const third = second + 1 + countAllowed(inBase36, text, second + 1);
   return (
     isBetween(1, first, peerIdLengthMax) &&
-    isBetween(1, second - first - 1, spellingMax) &&
-    isBetween(1, third - second - 1, spellingMax) &&
+    isBetween(1, second - first - 1, base36LengthMax) &&
+    isBetween(1, third - second - 1, base36LengthMax) &&
     text.charCodeAt(first) === slash &&
     text.charCodeAt(second) === slash &&
     third === text.length
@@ -87,7 +89,7 @@ export function isRoundId(text: unknown): text is RoundId {
 const slash = 47;
 
 /** Counts the consecutive characters that have the flag `use`, starting at index `from`. */
-function runOf(use: number, text: string, from: number): number {
+function countAllowed(use: number, text: string, from: number): number {
   let at = from;
   while (at < text.length && ((characters[text.charCodeAt(at)] ?? 0) & use) !== 0) at++;
   return at - from;
@@ -148,20 +150,20 @@ export function later<Moment extends TimeMs | LeaseTimeMs>(moment: Moment, ms: n
 }
 
 export function roundId(peer: PeerId, of: Incarnation, number: RoundNumber): RoundId {
-  return `${peer}/${spellingOf(of)}/${number.toString(36)}` as RoundId;
+  return `${peer}/${toBase36(of)}/${number.toString(36)}` as RoundId;
 }
 
 /** Caches incarnations in base 36, because that conversion is the slowest part of `roundId`. */
-const spelled = new Map<Incarnation, string>();
-const spelledMax = 64;
+const base36Cache = new Map<Incarnation, string>();
+const base36CacheMax = 64;
 
-function spellingOf(of: Incarnation): string {
-  const known = spelled.get(of);
+function toBase36(of: Incarnation): string {
+  const known = base36Cache.get(of);
   if (known !== undefined) return known;
-  if (spelled.size === spelledMax) spelled.clear();
-  const spelling = of.toString(36);
-  spelled.set(of, spelling);
-  return spelling;
+  if (base36Cache.size === base36CacheMax) base36Cache.clear();
+  const base36 = of.toString(36);
+  base36Cache.set(of, base36);
+  return base36;
 }
 
 export function partsOf(id: RoundId): {

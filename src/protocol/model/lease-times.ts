@@ -12,18 +12,18 @@ const timerSlackMsMax = 50;
  * Returns how long a vote counts after the echoed stamp: one lease period, minus margins for clock
  * drift, an undetected suspension, and a delay of the timer that reports the loss (rule 6.4).
  */
-export function countMs({ leaseMs, maxClockDrift }: Lease): number {
+export function voteValidityMs({ leaseMs, maxClockDrift }: Lease): number {
   const timerSlackMs = Math.min(timerSlackMsMax, leaseMs / 20);
   return Math.floor(leaseMs * (1 - maxClockDrift) - leadSlackMs - timerSlackMs);
 }
 
 /**
  * Returns how long a vote is fresh after the echoed stamp (rule 5.10). This is less than half of
- * `countMs`, so a new holder's votes outlast the fresh votes of any competing round. Version 3
+ * `voteValidityMs`, so a new holder's votes outlast the fresh votes of any competing round. Version 3
  * peers rely on this value.
  */
 export function freshMs(lease: Lease): number {
-  return Math.floor(0.4 * countMs(lease));
+  return Math.floor(0.4 * voteValidityMs(lease));
 }
 
 /**

@@ -25,7 +25,7 @@ export class ListeningClock {
   }
 
   /** Records that the peer was busy or paused for `ms` milliseconds. */
-  passBusy(ms: number): void {
+  addBusyTime(ms: number): void {
     const countedMs = Math.min(ms, this.#countedMsMax - this.countedMs);
     this.countedMs += countedMs;
     this.busyLagMs += ms - countedMs;

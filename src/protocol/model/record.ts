@@ -66,12 +66,12 @@ export interface DatedRecord extends RecordVersion, RecordContent {
   readonly writtenAt: number;
 }
 
-export function dated(record: StoredRecord, now: number): DatedRecord {
+export function toDatedRecord(record: StoredRecord, now: number): DatedRecord {
   const { token, serial, value, keepMs, isHistory } = record;
   return { token, serial, value, keepMs, isHistory, writtenAt: now - record.ageMs };
 }
 
-export function aged(record: DatedRecord, now: number): StoredRecord {
+export function toStoredRecord(record: DatedRecord, now: number): StoredRecord {
   const { token, serial, value, keepMs, isHistory } = record;
   return { token, serial, value, keepMs, isHistory, ageMs: now - record.writtenAt };
 }

@@ -7,13 +7,13 @@
  */
 
 import { assert } from './assert.ts';
-import { type Division, type Group, Groups, type VoterGroups } from './groups.ts';
+import { type Group, Groups, type QuorumOptions, type VoterGroups } from './groups.ts';
 import type { PeerId } from './ids.ts';
 import type { Resource } from './message.ts';
 
-export interface Divisions {
-  readonly configuration: Division;
-  readonly target: Division | null;
+export interface JointQuorumOptions {
+  readonly configuration: QuorumOptions;
+  readonly target: QuorumOptions | null;
 }
 
 /** The peer in each slot; `null` for a free slot. */
@@ -21,11 +21,11 @@ export type Slots = readonly (PeerId | null)[];
 
 export class VoterSet {
   #slots: Slots;
-  #placed: Placed;
+  #layout: GroupLayout;
 
-  constructor(divisions: Divisions, slots: Slots = []) {
-    this.#slots = withVoters(slots, divisions);
-    this.#placed = place(divisions, this.#slots);
+  constructor(jointOptions: JointQuorumOptions, slots: Slots = []) {
+    this.#slots = withVoters(slots, jointOptions);
+    this.#layout = layoutOf(jointOptions, this.#slots);
   }
 
   /**
@@ -33,28 +33,31 @@ export class VoterSet {
    * @param isCounted whether a removed voter may still send votes, in which case it keeps its slot
    * @returns the slots whose voter was removed
    */
-  change(divisions: Divisions, isCounted: (peer: PeerId) => boolean): readonly number[] {
+  change(
+    jointOptions: JointQuorumOptions,
+    isCounted: (peer: PeerId) => boolean,
+  ): readonly number[] {
     const before = this.#slots;
-    const voters = votersOf(divisions);
+    const voters = votersOf(jointOptions);
     const kept = before.map((peer) =>
       peer && (voters.includes(peer) || isCounted(peer)) ? peer : null,
     );
-    this.#slots = withVoters(kept, divisions);
-    this.#placed = place(divisions, this.#slots);
+    this.#slots = withVoters(kept, jointOptions);
+    this.#layout = layoutOf(jointOptions, this.#slots);
     return [...before.keys()].filter((slot) => before[slot] !== kept[slot]);
   }
 
   get inForce(): Groups {
-    return this.#placed.inForce;
+    return this.#layout.inForce;
   }
 
   get target(): Groups | null {
-    return this.#placed.target;
+    return this.#layout.target;
   }
 
   /** The voters of both configurations, sorted. */
   get all(): readonly PeerId[] {
-    return this.#placed.all;
+    return this.#layout.all;
   }
 
   get slots(): Slots {
@@ -63,7 +66,7 @@ export class VoterSet {
 
   /** The groups that all rounds share, or `null` if a round's groups depend on its names. */
   get whole(): VoterGroups | null {
-    return this.#placed.whole;
+    return this.#layout.whole;
   }
 
   /**
@@ -102,7 +105,7 @@ export class VoterSet {
 
   groupsOf(resources: readonly Resource[]): VoterGroups {
     if (this.whole !== null) return this.whole;
-    return joined(this.inForce.groupsOf(resources), this.target?.groupsOf(resources));
+    return mergeGroups(this.inForce.groupsOf(resources), this.target?.groupsOf(resources));
   }
 
   votersOf(name: string): readonly PeerId[] {
@@ -111,34 +114,34 @@ export class VoterSet {
   }
 }
 
-interface Placed {
+interface GroupLayout {
   readonly inForce: Groups;
   readonly target: Groups | null;
   readonly all: readonly PeerId[];
   readonly whole: VoterGroups | null;
 }
 
-function place(divisions: Divisions, slots: Slots): Placed {
-  const groupsOf = (division: Division): Groups =>
+function layoutOf(jointOptions: JointQuorumOptions, slots: Slots): GroupLayout {
+  const groupsOf = (quorumOptions: QuorumOptions): Groups =>
     new Groups(
-      division,
-      division.voters.map((voter) => slots.indexOf(voter)),
+      quorumOptions,
+      quorumOptions.voters.map((voter) => slots.indexOf(voter)),
     );
-  const inForce = groupsOf(divisions.configuration);
-  const target = divisions.target && groupsOf(divisions.target);
+  const inForce = groupsOf(jointOptions.configuration);
+  const target = jointOptions.target && groupsOf(jointOptions.target);
   const next = (target ?? inForce).whole;
-  const whole = inForce.whole && next && joined([inForce.whole], [next]);
-  return { inForce, target, all: target ? votersOf(divisions).sort() : inForce.voters, whole };
+  const whole = inForce.whole && next && mergeGroups([inForce.whole], [next]);
+  return { inForce, target, all: target ? votersOf(jointOptions).sort() : inForce.voters, whole };
 }
 
-function votersOf({ configuration, target }: Divisions): PeerId[] {
+function votersOf({ configuration, target }: JointQuorumOptions): PeerId[] {
   return [...new Set([...configuration.voters, ...(target?.voters ?? [])])];
 }
 
 /** Returns a copy of `slots` in which each new voter has taken the first free slot. */
-function withVoters(slots: Slots, divisions: Divisions): Slots {
+function withVoters(slots: Slots, jointOptions: JointQuorumOptions): Slots {
   const result = [...slots];
-  for (const voter of votersOf(divisions)) {
+  for (const voter of votersOf(jointOptions)) {
     if (result.includes(voter)) continue;
     const free = result.indexOf(null);
     result[free < 0 ? result.length : free] = voter;
@@ -147,7 +150,7 @@ function withVoters(slots: Slots, divisions: Divisions): Slots {
 }
 
 /** Merges a round's groups from both configurations, without duplicates. */
-function joined(inForce: readonly Group[], target: readonly Group[] = []): VoterGroups {
+function mergeGroups(inForce: readonly Group[], target: readonly Group[] = []): VoterGroups {
   const added = target.filter((group) => !inForce.some((other) => isSameGroup(group, other)));
   const groups = added.length === 0 ? inForce : [...inForce, ...added];
   const [first] = groups;

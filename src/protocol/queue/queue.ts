@@ -45,7 +45,7 @@ export class Place<Item> {
    * Clears the links of a removed place. Otherwise a dead place in the garbage collector's old
    * generation would keep all later places alive (see table.ts).
    */
-  leave(): void {
+  clearLinks(): void {
     this.previous = null;
     this.next = null;
     this.previousExclusive = null;
@@ -78,19 +78,19 @@ export class Queue<Item> {
    * Returns the first place whose mode conflicts with `place`. The result may be `place` itself, or
    * a place behind it.
    */
-  firstAgainst(place: Pick<Place<Item>, 'isExclusive'>): Place<Item> | null {
+  firstConflicting(place: Pick<Place<Item>, 'isExclusive'>): Place<Item> | null {
     return place.isExclusive ? this.first : this.firstExclusive;
   }
 
   /** Returns the last ranked place whose mode conflicts with `place`. */
-  lastRankedAgainst(place: Place<Item>): Place<Item> | null {
+  lastRankedConflicting(place: Place<Item>): Place<Item> | null {
     return place.isExclusive ? this.#lastRanked : this.#lastRankedExclusive;
   }
 
   /** Returns the first unranked place whose mode conflicts with `place`. */
-  firstUnrankedAgainst(place: Place<Item>): Place<Item> | null {
-    const last = this.lastRankedAgainst(place);
-    return last === null ? this.firstAgainst(place) : nextAgainst(last, place);
+  firstUnrankedConflicting(place: Place<Item>): Place<Item> | null {
+    const last = this.lastRankedConflicting(place);
+    return last === null ? this.firstConflicting(place) : nextConflicting(last, place);
   }
 
   /** Inserts an unranked place by its priority. */
@@ -210,7 +210,7 @@ export class Queue<Item> {
  * Returns the next place after `other` whose mode conflicts with `place`. `other` must also
  * conflict with `place`.
  */
-export function nextAgainst<Item>(other: Place<Item>, place: Place<Item>): Place<Item> | null {
+export function nextConflicting<Item>(other: Place<Item>, place: Place<Item>): Place<Item> | null {
   return place.isExclusive ? other.next : other.nextExclusive;
 }
 

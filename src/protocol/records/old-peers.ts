@@ -10,7 +10,7 @@ import type { PeerId } from '../model/ids.ts';
 /** How much longer each version 2 peer may hold locks, or Infinity if it may still be running. */
 export type OldPeersSnapshot = readonly (readonly [PeerId, inMs: number])[];
 
-export class OldPeers {
+export class Version2Peers {
   readonly #context: NodeContext;
   readonly #until = new Map<PeerId, number>();
 
@@ -19,7 +19,7 @@ export class OldPeers {
   }
 
   /** Whether any version 2 peer is running or may still hold a lock. */
-  get isAny(): boolean {
+  get mayHoldLocks(): boolean {
     for (const until of this.#until.values()) if (until > this.#context.at.now) return true;
     return false;
   }
@@ -28,9 +28,9 @@ export class OldPeers {
     return this.#until.get(peer) === Infinity;
   }
 
-  onHello({ peer, isOld }: Link): void {
-    if (isOld) this.#until.set(peer, Infinity);
-    else this.#end(peer);
+  onHello({ peer, isVersion2 }: Link): void {
+    if (isVersion2) this.#until.set(peer, Infinity);
+    else this.#startExpiry(peer);
   }
 
   /**
@@ -38,10 +38,10 @@ export class OldPeers {
    * version 2 until it relinks with a later version.
    */
   onUnlinked(peer: PeerId): void {
-    if (!this.#context.voters.has(peer)) this.#end(peer);
+    if (!this.#context.voters.has(peer)) this.#startExpiry(peer);
   }
 
-  #end(peer: PeerId): void {
+  #startExpiry(peer: PeerId): void {
     if (!this.has(peer)) return;
     this.expire();
     this.#until.set(peer, this.#context.at.now + this.#context.options.leaseMs);

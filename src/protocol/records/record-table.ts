@@ -15,23 +15,23 @@ import { greater, noStamp } from '../model/clock.ts';
 import type { Stamp } from '../model/ids.ts';
 import { defaultLimits } from '../model/options.ts';
 import {
-  aged,
   compareVersions,
   type DatedRecord,
-  dated,
   newer,
   type RecordContent,
   type RecordSlot,
   type StoredRecord,
   sizeOf,
+  toDatedRecord,
+  toStoredRecord,
 } from '../model/record.ts';
-import type { OldPeers } from './old-peers.ts';
+import type { Version2Peers } from './old-peers.ts';
 
 /** The components that the record modules share (protocol section 14). */
 export interface RecordParts extends NodeParts {
   readonly roles: VoterRoles;
   readonly table: RecordTable;
-  readonly oldPeers: OldPeers;
+  readonly version2Peers: Version2Peers;
 }
 
 interface Slot {
@@ -117,7 +117,7 @@ export class RecordTable {
     const slot = this.#find(name);
     if (slot === undefined) return undefined;
     const { promised, record } = slot;
-    return { name, promised, record: record && aged(record, this.#context.at.now) };
+    return { name, promised, record: record && toStoredRecord(record, this.#context.at.now) };
   }
 
   all(): RecordSlot[] {
@@ -176,7 +176,7 @@ export class RecordTable {
   merge({ name, promised, record }: RecordSlot): void {
     const { at, options } = this.#context;
     const slot = this.#revive(name);
-    const next = newer(slot.record, record && dated(record, at.now));
+    const next = newer(slot.record, record && toDatedRecord(record, at.now));
     slot.isSure &&= compareVersions(next, slot.record) === 0;
     this.#count(slot, -1);
     slot.record = next;
@@ -211,7 +211,7 @@ export class RecordTable {
     const slot = this.#find(name);
     if (slot === undefined) return;
     if (compareVersions(record, slot.record) > 0) slot.isSure = false;
-    else slot.record = newer(slot.record, dated(record, this.#context.at.now));
+    else slot.record = newer(slot.record, toDatedRecord(record, this.#context.at.now));
   }
 
   /** Returns whether any record written before `time` is still within its retention time. */
@@ -302,7 +302,7 @@ export class RecordTable {
   snapshot(now: number): SlotSnapshot[] {
     const saved = ({ expiresAt, record, ...slot }: Slot): SlotSnapshot => {
       const expiresInMs = this.#live.has(slot.name) ? expiresAt - now : null;
-      return { ...slot, record: record && aged(record, now), expiresInMs };
+      return { ...slot, record: record && toStoredRecord(record, now), expiresInMs };
     };
     return [...this.#history.values(), ...this.#live.values()].map(saved);
   }
@@ -311,7 +311,7 @@ export class RecordTable {
     const { now } = this.#context.at;
     for (const { expiresInMs, record, ...saved } of slots) {
       const expiresAt = now + (expiresInMs ?? 0);
-      const slot = { ...saved, record: record && dated(record, now), expiresAt };
+      const slot = { ...saved, record: record && toDatedRecord(record, now), expiresAt };
       if (expiresInMs === null) this.#addHistory(slot);
       else this.#add(slot);
     }

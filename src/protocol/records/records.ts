@@ -16,7 +16,7 @@ import type { ClaimId, Incarnation, PeerId } from '../model/ids.ts';
 import type { RecordCall } from '../model/input.ts';
 import type { Read, RecordAnswer, RecordMessage, Write } from '../model/message.ts';
 import type { RecordSlot } from '../model/record.ts';
-import { OldPeers, type OldPeersSnapshot } from './old-peers.ts';
+import { type OldPeersSnapshot, Version2Peers } from './old-peers.ts';
 import { type OpenPeek, Peeks } from './peeks.ts';
 import { type RecordParts, RecordTable, type SlotSnapshot } from './record-table.ts';
 import { Requests, type RequestsSnapshot } from './requests.ts';
@@ -35,7 +35,7 @@ export interface RecordsSnapshot {
 }
 
 /** Maximum number of backup peers, which a voter needs if one vote decides (rule 14.7). */
-const heirsMax = 2;
+const backupsMax = 2;
 
 export class Records {
   /** Whether this peer knows that the mesh uses records. */
@@ -49,13 +49,13 @@ export class Records {
    * If one vote decides: the unlinked voters, each with the incarnation that stored the records.
    * Used to detect a restart that may have lost records (rule 14.13).
    */
-  #keepers = new Map<PeerId, Incarnation>();
+  #unlinkedVoters = new Map<PeerId, Incarnation>();
   /** The copying in progress; `null` once this peer has all the records that it must store. */
   #restoration: Restoration | null;
 
   constructor(node: NodeParts & { readonly roles: VoterRoles }) {
     this.table = new RecordTable(node.context, (name) => node.voter.table.queues.has(name));
-    this.#parts = { ...node, table: this.table, oldPeers: new OldPeers(node.context) };
+    this.#parts = { ...node, table: this.table, version2Peers: new Version2Peers(node.context) };
     this.#requests = new Requests(this.#parts);
     this.#peeks = new Peeks(this.#parts);
     this.#transfers = new Transfers(this.#parts);
@@ -79,19 +79,19 @@ export class Records {
   }
 
   get hasOldPeer(): boolean {
-    return this.#parts.oldPeers.isAny;
+    return this.#parts.version2Peers.mayHoldLocks;
   }
 
   /**
    * Whether the record handoff is done or unnecessary, so that this voter may accept the target
    * configuration (rule 14.6).
    */
-  get hasHandedOver(): boolean {
-    return !this.isInUse || (this.#restoration === null && this.#transfers.hasHandedOver);
+  get hasHandedOff(): boolean {
+    return !this.isInUse || (this.#restoration === null && this.#transfers.hasHandedOff);
   }
 
   onCall(call: RecordCall): void {
-    this.#use(true);
+    this.#markInUse(true);
     if (call.type === 'peek') return this.#peeks.begin(call, ++this.#requests.lastNumber);
     if (call.type !== 'inherit') return this.#requests.begin(call);
     // After a clock reset, drop the slots whose tokens exceed the new clock (rule 7.6).
@@ -113,7 +113,7 @@ export class Records {
 
   onMessage(peer: PeerId, message: RecordMessage): void {
     const { context } = this.#parts;
-    this.#use(message.type === 'offer' && message.isFirst);
+    this.#markInUse(message.type === 'offer' && message.isFirst);
     switch (message.type) {
       case 'read':
       case 'write':
@@ -130,7 +130,7 @@ export class Records {
         if (message.ends !== null) this.#restoration?.onCopy(peer, message.ends);
         return context.post(peer, { type: 'copied' });
       case 'copied':
-        this.#keepers.delete(peer);
+        this.#unlinkedVoters.delete(peer);
         return this.#transfers.onCopied(peer);
       default:
         return unreachable(message);
@@ -139,16 +139,16 @@ export class Records {
 
   /** Sends OFFER before SETTLED, so that a voter knows of the records when its recovery ends. */
   beforeHello(link: Link): void {
-    this.#parts.oldPeers.onHello(link);
+    this.#parts.version2Peers.onHello(link);
     if (this.isInUse) this.#parts.links.postState(link, { type: 'offer', isFirst: false });
   }
 
   afterHello({ incarnation, peer, recovering }: Link): void {
     if (!this.isInUse) return;
     this.#requests.askAgain(peer);
-    const hasRestarted = (this.#keepers.get(peer) ?? incarnation) !== incarnation;
+    const hasRestarted = (this.#unlinkedVoters.get(peer) ?? incarnation) !== incarnation;
     if (hasRestarted && recovering) return;
-    this.#keepers.delete(peer);
+    this.#unlinkedVoters.delete(peer);
     // The restarted voter cannot know that it recovered without this peer's copy, so this peer
     // reports the possible loss (rule 14.13).
     if (hasRestarted && this.table.hasRecordBefore(Infinity)) {
@@ -158,10 +158,10 @@ export class Records {
 
   onUnlinked({ incarnation, peer }: Link): void {
     const { voters } = this.#parts.context;
-    this.#parts.oldPeers.onUnlinked(peer);
+    this.#parts.version2Peers.onUnlinked(peer);
     if (!this.isInUse) return;
-    if (voters.decidesAlone && voters.has(peer) && !this.#keepers.has(peer)) {
-      this.#keepers.set(peer, incarnation);
+    if (voters.decidesAlone && voters.has(peer) && !this.#unlinkedVoters.has(peer)) {
+      this.#unlinkedVoters.set(peer, incarnation);
     }
     this.#requests.onUnlinked(peer);
     this.#transfers.onUnlinked(peer);
@@ -177,8 +177,8 @@ export class Records {
       if (this.isInUse) context.emit({ type: 'records', state: 'copying', missing: [] });
     }
     if (!this.isInUse) return;
-    for (const peer of this.#keepers.keys())
-      if (!context.voters.has(peer)) this.#keepers.delete(peer);
+    for (const peer of this.#unlinkedVoters.keys())
+      if (!context.voters.has(peer)) this.#unlinkedVoters.delete(peer);
     this.#transfers.onState();
     this.#requests.onState();
     this.review();
@@ -189,13 +189,13 @@ export class Records {
     const { options, voters } = this.#parts.context;
     this.table.expire();
     this.#peeks.expire();
-    this.#parts.oldPeers.expire();
+    this.#parts.version2Peers.expire();
     this.#requests.reviewStalled();
     const missing = this.#restoration?.review() ?? null;
     if (missing !== null) this.#complete(missing);
     if (this.#restoration !== null || !voters.inForce.voters.includes(options.id)) return;
     if (voters.target !== null) this.#transfers.serve(voters.target.voters);
-    else if (voters.decidesAlone) this.#transfers.serve(this.#heirs());
+    else if (voters.decidesAlone) this.#transfers.serve(this.#backups());
   }
 
   #complete(missing: readonly PeerId[], isFirst: boolean = false): void {
@@ -213,7 +213,7 @@ export class Records {
    *
    * @param isFirst whether this is the mesh's first use of records
    */
-  #use(isFirst: boolean): void {
+  #markInUse(isFirst: boolean): void {
     if (this.isInUse) return;
     const { context, roles } = this.#parts;
     this.isInUse = true;
@@ -234,11 +234,11 @@ export class Records {
    * a write. The holder repeats an unanswered request when it receives OFFER.
    */
   #serve(peer: PeerId, message: Read | Write): void {
-    const { context, oldPeers, roles } = this.#parts;
+    const { context, version2Peers, roles } = this.#parts;
     const { name, request } = message;
     const written = message.type === 'write' ? message.record : null;
     const promised = message.type === 'write' ? message.record.token : message.token;
-    const outcome = this.#take({ name, promised, record: written });
+    const outcome = this.#store({ name, promised, record: written });
     if (!roles.isVoter || this.#restoration !== null) return;
     if (request === 0) return;
     const isRead = outcome === 'ok' && written === null;
@@ -249,12 +249,12 @@ export class Records {
       request,
       outcome: isCopy ? 'copy' : outcome,
       record,
-      hasOldPeer: oldPeers.isAny,
+      hasOldPeer: version2Peers.mayHoldLocks,
     });
-    if (outcome === 'ok' && message.type === 'write') this.#passOn(peer, message);
+    if (outcome === 'ok' && message.type === 'write') this.#forwardToBackups(peer, message);
   }
 
-  #take(slot: RecordSlot): RecordAnswer['outcome'] {
+  #store(slot: RecordSlot): RecordAnswer['outcome'] {
     if (slot.promised === noStamp) return 'ok';
     // A holder that was paused must not write after its successor has read (rule 14.3).
     if (slot.promised < this.table.promiseOf(slot.name)) return 'stale';
@@ -267,28 +267,28 @@ export class Records {
    * Forwards a write to the backup peers. A write that must be retained is sent immediately,
    * because this voter may crash during the work that follows it (rule 14.7).
    */
-  #passOn(writer: PeerId, write: Write): void {
+  #forwardToBackups(writer: PeerId, write: Write): void {
     const { context } = this.#parts;
     if (!context.voters.decidesAlone) return;
-    for (const heir of this.#heirs()) {
-      if (heir === writer || !this.#parts.links.canDateRecords(heir)) continue;
-      context.post(heir, { ...write, request: 0 });
-      if (write.record.keepMs > 0) context.sendAtOnce(heir);
+    for (const backup of this.#backups()) {
+      if (backup === writer || !this.#parts.links.canDateRecords(backup)) continue;
+      context.post(backup, { ...write, request: 0 });
+      if (write.record.keepMs > 0) context.sendAtOnce(backup);
     }
   }
 
-  #heirs(): PeerId[] {
-    return this.#parts.links.recordTakers(heirsMax);
+  #backups(): PeerId[] {
+    return this.#parts.links.recordTakers(backupsMax);
   }
 
   snapshot(now: number): RecordsSnapshot {
     return {
       isInUse: this.isInUse,
       slots: this.table.snapshot(now),
-      oldPeers: this.#parts.oldPeers.snapshot(now),
+      oldPeers: this.#parts.version2Peers.snapshot(now),
       requests: this.#requests.snapshot(now),
       peeks: this.#peeks.snapshot(now),
-      keepers: [...this.#keepers].sort(),
+      keepers: [...this.#unlinkedVoters].sort(),
       transfers: this.#transfers.snapshot(),
       restoration: this.#restoration?.snapshot(now) ?? null,
     };
@@ -297,10 +297,10 @@ export class Records {
   restore(snapshot: RecordsSnapshot): void {
     this.isInUse = snapshot.isInUse;
     this.table.restore(snapshot.slots);
-    this.#parts.oldPeers.restore(snapshot.oldPeers);
+    this.#parts.version2Peers.restore(snapshot.oldPeers);
     this.#requests.restore(snapshot.requests);
     this.#peeks.restore(snapshot.peeks);
-    this.#keepers = new Map(snapshot.keepers);
+    this.#unlinkedVoters = new Map(snapshot.keepers);
     this.#transfers.restore(snapshot.transfers);
     this.#restoration = snapshot.restoration && new Restoration(this.#parts);
     if (snapshot.restoration !== null) this.#restoration?.restore(snapshot.restoration);

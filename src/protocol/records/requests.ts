@@ -16,13 +16,13 @@ import type { ReadRecord, WriteRecord } from '../model/input.ts';
 import type { RecordAnswer } from '../model/message.ts';
 import type { Recorded } from '../model/output.ts';
 import {
-  aged,
   compareVersions,
   type DatedRecord,
-  dated,
   newer,
   type RecordVersion,
   type StoredRecord,
+  toDatedRecord,
+  toStoredRecord,
 } from '../model/record.ts';
 import { isExclusive } from '../model/resources.ts';
 import type { RecordParts } from './record-table.ts';
@@ -80,7 +80,7 @@ export class Requests {
     const isShared = call.type === 'read' && !held.resources.some(isExclusive);
     const token = isShared ? noStamp : grantedToken(held.round);
     const own = call.type === 'read' && table.get(name)?.record;
-    const record = own ? dated(own, context.at.now) : null;
+    const record = own ? toDatedRecord(own, context.at.now) : null;
     const request: Request = {
       claim,
       name,
@@ -117,7 +117,10 @@ export class Requests {
     const version =
       record && outcome === 'ok' ? { token: record.token, serial: record.serial } : null;
     request.answers = [...request.answers, { voter, isFull: outcome === 'full', version }];
-    request.record = newer(request.record, record && dated(record, this.#parts.context.at.now));
+    request.record = newer(
+      request.record,
+      record && toDatedRecord(record, this.#parts.context.at.now),
+    );
     request.hasOldPeer ||= answer.hasOldPeer;
     this.#review(request);
   }
@@ -173,17 +176,17 @@ export class Requests {
     if (!this.#parts.links.takesRecords(voter)) return;
     if (phase === 'read' || record === null) post(voter, { type: 'read', request, name, token });
     else if (this.#parts.links.canDateRecords(voter)) {
-      post(voter, { type: 'write', request, name, record: aged(record, at.now) });
+      post(voter, { type: 'write', request, name, record: toStoredRecord(record, at.now) });
     }
   }
 
   #review(request: Request): void {
     const { answers, name, phase, record, token } = request;
-    const { context, oldPeers } = this.#parts;
+    const { context, version2Peers } = this.#parts;
     const { groups } = context.voters.groupsOf([{ name, mode: 'exclusive' }]);
     const counted = answers.filter(({ isFull, voter }) => !isFull && this.#counts(voter));
     if (!this.#isQuorum(groups, counted)) {
-      if (counted.length === answers.length && !oldPeers.isAny) return;
+      if (counted.length === answers.length && !version2Peers.mayHoldLocks) return;
       if (answers.some(({ voter }) => !this.#counts(voter))) this.#stalled.add(request);
       const failure = groups.map((group) => this.#failureIn(group, request)).find(Boolean);
       if (failure) this.#finish(request, failure);
@@ -199,9 +202,9 @@ export class Requests {
 
   /** Returns why a group cannot provide a quorum, or `null` if the request should keep waiting. */
   #failureIn(group: Group, { answers }: Request): 'full' | 'old-voters' | null {
-    const { context, oldPeers } = this.#parts;
+    const { context, version2Peers } = this.#parts;
     const voters = group.indexes.map((index) => context.voters.voterAt(index));
-    const hasOld = voters.some((voter) => oldPeers.has(voter));
+    const hasOld = voters.some((voter) => version2Peers.has(voter));
     const isFull = (peer: PeerId): boolean => answers.some((it) => it.voter === peer && it.isFull);
     // Do not count on a recovering voter if the group has a version 2 peer, whose lock could end
     // while the request waits (rule 14.10).
@@ -227,18 +230,19 @@ export class Requests {
   }
 
   #finish(request: Request, outcome: Recorded['outcome']): void {
-    const { context, oldPeers, table } = this.#parts;
+    const { context, version2Peers, table } = this.#parts;
     const { claim, name } = request;
     this.drop(claim);
-    const record = outcome === 'ok' && request.record ? aged(request.record, context.at.now) : null;
+    const record =
+      outcome === 'ok' && request.record ? toStoredRecord(request.record, context.at.now) : null;
     if (record !== null) table.learn(name, record);
-    const hasOldPeer = request.hasOldPeer || oldPeers.isAny;
+    const hasOldPeer = request.hasOldPeer || version2Peers.mayHoldLocks;
     context.emit({ type: 'recorded', claim, outcome, record, hasOldPeer });
   }
 
   snapshot(now: number): RequestsSnapshot {
     const open = [...this.#byClaim.values()].map(({ record, ...request }) => {
-      return { ...request, record: record && aged(record, now) };
+      return { ...request, record: record && toStoredRecord(record, now) };
     });
     return { lastNumber: this.lastNumber, open };
   }
@@ -246,7 +250,10 @@ export class Requests {
   restore({ lastNumber, open }: RequestsSnapshot): void {
     this.lastNumber = lastNumber;
     for (const { record, ...saved } of open) {
-      const request = { ...saved, record: record && dated(record, this.#parts.context.at.now) };
+      const request = {
+        ...saved,
+        record: record && toDatedRecord(record, this.#parts.context.at.now),
+      };
       this.#byClaim.set(request.claim, request);
       this.#byNumber.set(request.number, request);
       this.#stalled.add(request);

@@ -97,7 +97,7 @@ export class Restoration {
     const hasFailed = (voter: PeerId): boolean =>
       voter === context.options.id || this.#copies.get(voter) === 'partial';
     const failed = inForce.voters.filter(hasFailed);
-    if (failed.length < 2 || inForce.meetsEachQuorum((voter) => !hasFailed(voter))) return [];
+    if (failed.length < 2 || inForce.intersectsEveryQuorum((voter) => !hasFailed(voter))) return [];
     // Exclude a cold start, in which the first voters are complete immediately and all records are
     // new.
     const isRestart =
@@ -107,7 +107,7 @@ export class Restoration {
 
   /** Returns whether every quorum includes a voter whose complete copy has arrived. */
   #isCovered(groups: Groups | null): boolean {
-    return groups?.meetsEachQuorum((voter) => this.#copies.get(voter) === 'complete') ?? true;
+    return groups?.intersectsEveryQuorum((voter) => this.#copies.get(voter) === 'complete') ?? true;
   }
 
   /**
@@ -115,13 +115,15 @@ export class Restoration {
    * no other voter needs to have this voter's records.
    */
   #sources(): PeerId[] {
-    const { context, oldPeers } = this.#parts;
+    const { context, version2Peers } = this.#parts;
     const others = context.voters.decidesAlone ? this.#parts.links.recordTakers() : [];
     // A bootstrapping peer has forgotten no write, so it must not wait for a voter that was added
     // later and has exited.
     const voters = context.options.discovery?.gathers ? [] : context.voters.all;
     const all = new Set([...voters, ...this.#survivors, ...others]);
-    return [...all].filter((peer) => peer !== context.options.id && !oldPeers.has(peer)).sort();
+    return [...all]
+      .filter((peer) => peer !== context.options.id && !version2Peers.has(peer))
+      .sort();
   }
 
   #ask(peer: PeerId): void {

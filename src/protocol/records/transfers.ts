@@ -39,7 +39,7 @@ export class Transfers {
    * Whether a quorum of the target configuration has every record that this voter had when it
    * entered joint consensus.
    */
-  get hasHandedOver(): boolean {
+  get hasHandedOff(): boolean {
     const { options, voters } = this.#parts.context;
     const has = (it: PeerId): boolean => this.#served.has(it) && !this.#running.has(it);
     return voters.target?.hasQuorum((voter) => voter === options.id || has(voter)) ?? false;

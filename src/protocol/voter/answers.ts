@@ -13,9 +13,9 @@ import { queueOf } from '../queue/queue.ts';
 import {
   conflictsAhead,
   conflictsBehind,
+  hasEntryBehind,
   isBlocked,
   isFirst,
-  isFollowed,
   rankedAhead,
 } from './conflicts.ts';
 import { DurableMark } from './durable-mark.ts';
@@ -57,7 +57,7 @@ export class Answers {
   readonly #table: QueueTable;
   readonly #context: AnswersContext;
   /** The non-blocking claims that the voter may still have to refuse, across all queues. */
-  readonly #tries = new Set<Entry>();
+  readonly #nonBlocking = new Set<Entry>();
   readonly #toReview: Entry[] = [];
 
   constructor(options: CoreOptions, table: QueueTable, context: AnswersContext) {
@@ -143,18 +143,18 @@ export class Answers {
   /** Tracks a non-blocking claim that `refuseBehind` may have to refuse later. */
   watchTry(entry: Entry): void {
     if (!isTrying(entry) || !entry.isKept || (isRanked(entry) && isFirst(entry))) return;
-    this.#tries.add(entry);
+    this.#nonBlocking.add(entry);
     for (let place = entry.place; place !== null; place = place.sibling) {
       const queue = queueOf(place);
-      queue.tries ??= new Set();
-      queue.tries.add(entry);
+      queue.nonBlocking ??= new Set();
+      queue.nonBlocking.add(entry);
     }
   }
 
   unwatchTry(entry: Entry): void {
-    if (!this.#tries.delete(entry)) return;
+    if (!this.#nonBlocking.delete(entry)) return;
     for (let place = entry.place; place !== null; place = place.sibling) {
-      queueOf(place).tries?.delete(entry);
+      queueOf(place).nonBlocking?.delete(entry);
     }
   }
 
@@ -166,12 +166,14 @@ export class Answers {
     for (let place = entry.place; place !== null && isHeld(entry); place = place.sibling) {
       queueOf(place).isUnheld = false;
     }
-    if (this.recovering || this.#tries.size === 0 || !isFollowed(entry)) return;
+    if (this.recovering || this.#nonBlocking.size === 0 || !hasEntryBehind(entry)) return;
     const graph = new WaitGraph();
     if (!isHeld(entry) && !graph.waitsForHolder(entry)) return;
-    for (const waiter of this.#triesNear(entry).filter((other) => graph.waitsForHolder(other))) {
+    for (const waiter of this.#nonBlockingNear(entry).filter((other) =>
+      graph.waitsForHolder(other),
+    )) {
       // Check again: the claim may have waited only for a claim that this loop has refused.
-      if (this.#tries.has(waiter) && this.#mustRefuse(waiter)) this.#refuse(waiter, now);
+      if (this.#nonBlocking.has(waiter) && this.#mustRefuse(waiter)) this.#refuse(waiter, now);
     }
   }
 
@@ -179,13 +181,13 @@ export class Answers {
    * Returns the non-blocking claims that `entry` may affect: those in its own queues, or all of
    * them if a different entry connects these queues to others.
    */
-  #triesNear(entry: Entry): readonly Entry[] {
-    const itself = entry.resources.length > 1 ? 1 : 0;
+  #nonBlockingNear(entry: Entry): readonly Entry[] {
+    const ownCount = entry.resources.length > 1 ? 1 : 0;
     const found: Entry[] = [];
     for (let place = entry.place; place !== null; place = place.sibling) {
-      const { joint, tries } = queueOf(place);
-      if (joint > itself) return [...this.#tries];
-      if (tries !== null) found.push(...tries);
+      const { multiResourceCount, nonBlocking } = queueOf(place);
+      if (multiResourceCount > ownCount) return [...this.#nonBlocking];
+      if (nonBlocking !== null) found.push(...nonBlocking);
     }
     return found;
   }

@@ -1,15 +1,15 @@
 /** Searches a voter's queues for the entries that conflict with a given entry. */
 
-import { nextAgainst, type Place, queueOf } from '../queue/queue.ts';
+import { nextConflicting, type Place, queueOf } from '../queue/queue.ts';
 import {
   type Entry,
   type EntryPlace,
-  inListOrder,
   isAhead,
   isCommitted,
   isRanked,
   isStealing,
   notice,
+  sortedByPosition,
   wasSent,
 } from './entry.ts';
 
@@ -18,7 +18,7 @@ const none: readonly Entry[] = [];
 /** Returns whether no conflicting entry is ahead. */
 export function isFirst(entry: Entry): boolean {
   for (let place = entry.place; place !== null; place = place.sibling) {
-    const first = queueOf(place).firstAgainst(place);
+    const first = queueOf(place).firstConflicting(place);
     if (first !== null && isAhead(first.item, entry)) return false;
   }
   return true;
@@ -27,14 +27,14 @@ export function isFirst(entry: Entry): boolean {
 /** Returns whether an unranked conflicting entry is ahead of this unranked entry (rule 4.2). */
 export function isBlocked(entry: Entry): boolean {
   for (let place = entry.place; place !== null; place = place.sibling) {
-    const first = queueOf(place).firstUnrankedAgainst(place);
+    const first = queueOf(place).firstUnrankedConflicting(place);
     if (first !== null && first !== place && isAhead(first.item, entry)) return true;
   }
   return false;
 }
 
 /** Returns whether any entry, conflicting or not, is behind. */
-export function isFollowed(entry: Entry): boolean {
+export function hasEntryBehind(entry: Entry): boolean {
   for (let place = entry.place; place !== null; place = place.sibling) {
     if (place.next !== null) return true;
   }
@@ -55,13 +55,13 @@ export function conflictsAhead(entry: Entry, max: number): readonly Entry[] {
   const found: Entry[] = [];
   const isLone = entry.place?.sibling === null;
   for (let place = entry.place; place !== null; place = place.sibling) {
-    let other = queueOf(place).firstAgainst(place);
+    let other = queueOf(place).firstConflicting(place);
     while (other !== null && found.length < max && isAhead(other.item, entry)) {
       if (isLone || !found.includes(other.item)) found.push(other.item);
-      other = nextAgainst(other, place);
+      other = nextConflicting(other, place);
     }
   }
-  return isLone ? found : inListOrder(found);
+  return isLone ? found : sortedByPosition(found);
 }
 
 /**
@@ -76,12 +76,12 @@ export function rankedAhead(
   const rank = isRanked(entry) ? entry.generation : Number.POSITIVE_INFINITY;
   let found: Set<Entry> | undefined;
   for (let place = entry.place; place !== null; place = place.sibling) {
-    let other = queueOf(place).firstAgainst(place);
+    let other = queueOf(place).firstConflicting(place);
     while (other !== null && found?.size !== max) {
       const { generation } = other.item;
       if (generation === 0 || generation >= rank) break;
       if (test(other.item, entry)) found = (found ?? new Set<Entry>()).add(other.item);
-      other = nextAgainst(other, place);
+      other = nextConflicting(other, place);
     }
   }
   return found === undefined ? none : [...found];
@@ -105,7 +105,7 @@ export function* stealingBehind(entry: Entry): IterableIterator<Entry> {
  * works for an entry that has just been removed.
  */
 export function conflictsBehind(entry: Entry, lookAhead: number): readonly Entry[] {
-  if (!isFollowed(entry)) return none;
+  if (!hasEntryBehind(entry)) return none;
   const found: Entry[] = [];
   const isInquired = wasSent(entry, notice.inquire);
   for (let place = entry.place; place !== null; place = place.sibling) {
@@ -113,13 +113,15 @@ export function conflictsBehind(entry: Entry, lookAhead: number): readonly Entry
     else addBehindShared(place, lookAhead, found);
     if (isInquired) addHoldersBehind(place, found);
   }
-  return entry.place?.sibling === null && !isInquired ? found : inListOrder([...new Set(found)]);
+  return entry.place?.sibling === null && !isInquired
+    ? found
+    : sortedByPosition([...new Set(found)]);
 }
 
 /** Adds the holders behind, which may have a vote even beyond `lookAhead` (rule 4.10). */
 function addHoldersBehind(place: EntryPlace, found: Entry[]): void {
   let other = place.isExclusive ? place.next : exclusiveBehind(place);
-  for (; other !== null && isRanked(other.item); other = nextAgainst(other, place)) {
+  for (; other !== null && isRanked(other.item); other = nextConflicting(other, place)) {
     if (isCommitted(other.item)) found.push(other.item);
   }
 }

@@ -122,9 +122,9 @@ export class Entry {
 /** A voter's queue for one resource. */
 export class EntryQueue extends Queue<Entry> {
   /** Number of entries that are also in other queues. */
-  joint = 0;
+  multiResourceCount = 0;
   /** Non-blocking claims that the voter may still have to refuse. */
-  tries: Set<Entry> | null = null;
+  nonBlocking: Set<Entry> | null = null;
   /** Whether a search found no holder in this queue, and no entry has become a holder since. */
   isUnheld = false;
   /** Committed entries that may be cached and have not been sent CONTENDED yet (rule 8.3). */
@@ -181,7 +181,7 @@ export function isAhead(one: Entry, other: Entry): boolean {
   return one.round < other.round;
 }
 
-export function inListOrder(entries: readonly Entry[]): readonly Entry[] {
+export function sortedByPosition(entries: readonly Entry[]): readonly Entry[] {
   return entries.length < 2 ? entries : entries.toSorted((a, b) => (isAhead(a, b) ? -1 : 1));
 }
 

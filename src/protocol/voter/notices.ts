@@ -13,14 +13,14 @@ import type { TimeMs } from '../model/ids.ts';
 import { isBefore } from '../model/resources.ts';
 import { queueOf } from '../queue/queue.ts';
 import type { Answers } from './answers.ts';
-import { isContended, isFirst, isFollowed, rankedAhead, stealingBehind } from './conflicts.ts';
+import { hasEntryBehind, isContended, isFirst, rankedAhead, stealingBehind } from './conflicts.ts';
 import {
   type Entry,
-  inListOrder,
   isCommitted,
   isRanked,
   isStealing,
   notice,
+  sortedByPosition,
   wasSent,
 } from './entry.ts';
 import type { Post, Sessions } from './sessions.ts';
@@ -41,14 +41,14 @@ export class Notices {
     const ticket = entry.patience === 'steal' ? -Infinity : entry.ticket;
     let found: Set<Entry> | undefined;
     for (let place = entry.place; place !== null; place = place.sibling) {
-      let other = queueOf(place).lastRankedAgainst(place);
+      let other = queueOf(place).lastRankedConflicting(place);
       while (other !== null && other.ticketMax >= ticket) {
         if (needsInquire(other.item, entry)) found = (found ?? new Set<Entry>()).add(other.item);
         if (place.isExclusive) other.ticketMax = ticket;
         other = place.isExclusive ? other.previous : other.previousExclusive;
       }
     }
-    if (found !== undefined) for (const other of inListOrder([...found])) this.inquire(other);
+    if (found !== undefined) for (const other of sortedByPosition([...found])) this.inquire(other);
   }
 
   /**
@@ -56,7 +56,7 @@ export class Notices {
    * its lock if another voter crashes (rule 4.5).
    */
   inquireForHolder(holder: Entry): void {
-    for (const other of inListOrder(rankedAhead(holder, yieldsToHolder))) this.inquire(other);
+    for (const other of sortedByPosition(rankedAhead(holder, yieldsToHolder))) this.inquire(other);
   }
 
   inquire(entry: Entry): void {
@@ -85,14 +85,14 @@ export class Notices {
   revokeAhead(entry: Entry): void {
     if (!isStealing(entry) || entry.recordedBy !== null) return;
     // Revoke the waiters before the holder. Otherwise, a waiter would briefly get the lock.
-    const ahead = inListOrder(rankedAhead(entry, needsRevoke));
+    const ahead = sortedByPosition(rankedAhead(entry, needsRevoke));
     for (const other of ahead.toReversed()) this.#revoke(other, entry);
   }
 
   /** Sends CONTENDED and REVOKE to a committed round, if the entries behind it require them. */
   notifyHolder(entry: Entry, now: TimeMs): void {
     this.watchCacheable(entry);
-    if (!isCommitted(entry) || !isFollowed(entry)) return;
+    if (!isCommitted(entry) || !hasEntryBehind(entry)) return;
     if (needsContended(entry) && isContended(entry)) this.#sendContended(entry);
     for (const stealing of stealingBehind(entry)) {
       if (wasSent(entry, notice.revoke)) return;
@@ -136,7 +136,7 @@ function takeCacheableAhead(entry: Entry): readonly Entry[] {
       if (needsContended(at.item)) found.add(at.item);
     }
   }
-  return inListOrder([...found]);
+  return sortedByPosition([...found]);
 }
 
 function needsInquire(entry: Entry, behind: Entry): boolean {

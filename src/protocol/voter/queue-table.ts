@@ -8,7 +8,14 @@ import { sharedOnly } from '../model/resources.ts';
 import { queueOf } from '../queue/queue.ts';
 import { addBehindExclusive, conflictsBehind } from './conflicts.ts';
 import { type EndedBucket, EndedFloors } from './ended-floors.ts';
-import { type Entry, EntryPlace, EntryQueue, inListOrder, isAhead, isRanked } from './entry.ts';
+import {
+  type Entry,
+  EntryPlace,
+  EntryQueue,
+  isAhead,
+  isRanked,
+  sortedByPosition,
+} from './entry.ts';
 
 /** The floors and the last generation, as part of `Node.snapshot`. */
 export interface QueueTableSnapshot {
@@ -42,7 +49,7 @@ export class QueueTable {
     this.size += 1;
     for (const resource of entry.resources) {
       const queue = this.queues.get(resource.name) ?? this.#open(resource.name);
-      if (entry.resources.length > 1) queue.joint += 1;
+      if (entry.resources.length > 1) queue.multiResourceCount += 1;
       entry.place = new EntryPlace(entry, resource, entry.place);
       queue.add(entry.place);
       // Only a restored entry is ranked already.
@@ -80,7 +87,7 @@ export class QueueTable {
       addBehindExclusive(place, this.#lookAhead, found);
     }
     entry.resources = sharedOnly(entry.resources);
-    return inListOrder([...new Set(found)]);
+    return sortedByPosition([...new Set(found)]);
   }
 
   /**
@@ -94,12 +101,12 @@ export class QueueTable {
       const queue = queueOf(place);
       queue.remove(place);
       queue.cacheable?.delete(entry);
-      if (entry.resources.length > 1) queue.joint -= 1;
+      if (entry.resources.length > 1) queue.multiResourceCount -= 1;
       if (queue.size === 0) this.queues.delete(place.name);
       if (token !== null) this.#raiseFloors(place, token);
     }
     const behind = conflictsBehind(entry, this.#lookAhead);
-    for (let place = entry.place; place !== null; place = place.sibling) place.leave();
+    for (let place = entry.place; place !== null; place = place.sibling) place.clearLinks();
     return behind;
   }
 

@@ -73,11 +73,11 @@ export class Recovery {
 
   static start(options: CoreOptions, voters: VoterSet, now: TimeMs): Recovery {
     const { discovery, id, leaseMs, setBackFrom: from } = options;
-    const founderMs = discovery?.gathers ? Infinity : 0;
+    const bootstrapperMs = discovery?.gathers ? Infinity : 0;
     return new Recovery({
       unsettled: needsLease(options, voters) ? null : voters.all.filter((voter) => voter !== id),
       gathered: discovery?.gathers ? [] : null,
-      endsAt: later(now, discovery?.isFounder ? founderMs : leaseMs),
+      endsAt: later(now, discovery?.isFounder ? bootstrapperMs : leaseMs),
       setBack: from === undefined ? null : { from, isCovered: false, received: [], since: null },
       longestLeaseMs: leaseMs,
       rivals: [],
@@ -118,26 +118,26 @@ export class Recovery {
    * Updates the lease and the voters to wait for, after this peer has adopted a new state. `before`
    * is the previous voter list (rules 12.8 and 16.11).
    */
-  follow(options: CoreOptions, voters: VoterSet, before: readonly PeerId[]): void {
+  onState(options: CoreOptions, voters: VoterSet, before: readonly PeerId[]): void {
     const { unsettled } = this.#state;
     const isUnsettled = (voter: PeerId) => unsettled?.includes(voter) || !before.includes(voter);
-    this.#lastAtLeast(options.leaseMs);
-    const isVoid = unsettled === null || needsLease(options, voters);
-    this.#state.unsettled = isVoid ? null : voters.all.filter(isUnsettled);
+    this.#extendToLease(options.leaseMs);
+    const isLeaseRequired = unsettled === null || needsLease(options, voters);
+    this.#state.unsettled = isLeaseRequired ? null : voters.all.filter(isUnsettled);
   }
 
   /**
    * Extends recovery to cover the lease of a peer that was refused for incompatible options,
    * because that peer may still count forgotten votes.
    */
-  differ({ leaseMs }: OptionsDiffer): void {
-    this.#lastAtLeast(leaseMs);
+  onOptionsDiffer({ leaseMs }: OptionsDiffer): void {
+    this.#extendToLease(leaseMs);
     this.#state.hasRefused = true;
     // That peer is not linked, and cannot send SETTLED.
     this.#state.unsettled = null;
   }
 
-  #lastAtLeast(leaseMs: number): void {
+  #extendToLease(leaseMs: number): void {
     const longerMs = Math.max(0, leaseMs - this.#state.longestLeaseMs);
     this.#state.longestLeaseMs += longerMs;
     this.#state.endsAt = later(this.#state.endsAt, longerMs);
@@ -150,7 +150,7 @@ export class Recovery {
   }
 
   /** Records that `peer` has linked, which shows that its mesh options are now compatible. */
-  agree(peer: PeerId, now: TimeMs): void {
+  onLinked(peer: PeerId, now: TimeMs): void {
     const state = this.#state;
     if (!state.rivals.includes(peer)) return;
     state.rivals = state.rivals.filter((rival) => rival !== peer);
@@ -176,7 +176,7 @@ export class Recovery {
     const counts = since !== null && echo >= since && !recovering;
     if (counts && !received.includes(peer)) received = [...received, peer];
     const covers = (of: Groups | null) =>
-      of?.meetsEachQuorum((it) => received.includes(it)) ?? true;
+      of?.intersectsEveryQuorum((it) => received.includes(it)) ?? true;
     isCovered ||= covers(voters.inForce) && covers(voters.target);
     this.#state.setBack = { from, isCovered, received, since: since ?? lease };
   }

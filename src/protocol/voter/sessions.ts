@@ -129,11 +129,11 @@ export class Sessions {
    */
   staleAt(sender: Sender): TimeMs {
     const { expiresAt, leaseMs } = this.#sessionOf(sender);
-    return this.isOld(sender) ? never : later(expiresAt, this.#staleMs - leaseMs);
+    return this.isVersion2(sender) ? never : later(expiresAt, this.#staleMs - leaseMs);
   }
 
   /** Returns whether the session's links use wire version 2. */
-  isOld(sender: Sender): boolean {
+  isVersion2(sender: Sender): boolean {
     return this.#sessionOf(sender).version < 3;
   }
 

@@ -20,7 +20,7 @@ export function viewsOf(entries: Iterable<Entry>, asked: Look, now: TimeMs): rea
   let isCut = false;
   for (const entry of entries) {
     const info = infoOf(entry, asked, now);
-    const more = bytesOfSight(info);
+    const more = bytesOfRoundInfo(info);
     names += info.resources.length;
     bytes += more;
     isCut = names > namesMax || bytes > allBytesMax;
@@ -40,7 +40,7 @@ export function viewsOf(entries: Iterable<Entry>, asked: Look, now: TimeMs): rea
 }
 
 /** Returns an upper estimate of a round's encoded size in a VIEW, in bytes. */
-export function bytesOfSight({ resources }: RoundInfo): number {
+export function bytesOfRoundInfo({ resources }: RoundInfo): number {
   return resources.reduce((sum, { name }) => sum + 3 * name.length + 6, 128);
 }
 

@@ -42,13 +42,13 @@ import type { DurableMarkSnapshot } from './durable-mark.ts';
 import {
   Entry,
   type EntrySnapshot,
-  inListOrder,
   isCommitted,
   isRanked,
   isStealing,
   isYielding,
   never,
   notice,
+  sortedByPosition,
   wasSent,
 } from './entry.ts';
 import { LeaderReports, type ObserversSnapshot } from './leader-reports.ts';
@@ -175,13 +175,13 @@ export class Voter {
       this.#prepareAgain(known, message, now);
       return;
     }
-    const { asksForWaiters, isStealRecorded } = decodeLingers(message);
-    const entry = new Entry(from, this.#allowed(message));
-    entry.mayBeCached = asksForWaiters;
+    const { wantsContended, isStealRecorded } = decodeLingers(message);
+    const entry = new Entry(from, this.#applyAllowSteal(message));
+    entry.mayBeCached = wantsContended;
     // A committed round is never refused, because its lock is held anyway.
     if (!message.committed && !this.#makeRoom(entry, now)) {
       this.table.add(entry);
-      this.#turnAway(entry, now);
+      this.#refuseAsFull(entry, now);
       this.table.remove(entry, null);
       return;
     }
@@ -307,7 +307,7 @@ export class Voter {
   /** Sends the votes that waited for the state file to cover `mark` (rule 7.5). */
   onPersisted(mark: Stamp, now: TimeMs): void {
     if (!this.#answers.mark.raise(mark)) return;
-    const waiting = inListOrder([...this.#answers.uncovered]);
+    const waiting = sortedByPosition([...this.#answers.uncovered]);
     this.#answers.uncovered.clear();
     for (const entry of waiting) if (!hasVote(entry)) this.#answers.update(entry, now);
   }
@@ -318,7 +318,7 @@ export class Voter {
     this.#answers.recovering = false;
     this.table.leastFloor = floor;
     this.#answers.mark.startFrom(floor);
-    for (const entry of inListOrder([...this.sessions.entries()])) {
+    for (const entry of sortedByPosition([...this.sessions.entries()])) {
       this.#answers.update(entry, now);
       this.#answers.watchTry(entry);
     }
@@ -338,9 +338,9 @@ export class Voter {
     // Only a YIELD clears INQUIRE.
     entry.notices &= notice.inquire;
     if (message.committed && isDowngrade(entry, message)) this.#downgrade(entry, now);
-    const { asksForWaiters, isStealRecorded } = decodeLingers(message);
-    const hasHolderNow = entry.mayBeCached && !asksForWaiters && isCommitted(entry);
-    entry.mayBeCached = asksForWaiters;
+    const { wantsContended, isStealRecorded } = decodeLingers(message);
+    const hasHolderNow = entry.mayBeCached && !wantsContended && isCommitted(entry);
+    entry.mayBeCached = wantsContended;
     if (isStealRecorded) this.#startSteal(entry);
     if (message.committed) this.#commit(entry, now);
     if (hasHolderNow) this.#answers.refuseBehind(entry, now);
@@ -383,7 +383,7 @@ export class Voter {
   }
 
   /** Treats a stealing claim as an ordinary waiting claim unless `allowSteal` is set. */
-  #allowed(message: Prepare): Prepare {
+  #applyAllowSteal(message: Prepare): Prepare {
     if (message.patience !== 'steal' || this.#options.allowSteal) return message;
     return { ...message, patience: 'wait' };
   }
@@ -393,8 +393,8 @@ export class Voter {
    * version 2 peer may never report this, so the voter assumes it after half a lease.
    */
   #delaySteal(entry: Entry, now: TimeMs): void {
-    const isOld = entry.peer !== this.#options.id && this.sessions.isOld(entry);
-    entry.recordedBy ??= isOld ? later(now, Math.ceil(this.#options.leaseMs / 2)) : never;
+    const isVersion2 = entry.peer !== this.#options.id && this.sessions.isVersion2(entry);
+    entry.recordedBy ??= isVersion2 ? later(now, Math.ceil(this.#options.leaseMs / 2)) : never;
     this.#unrecorded.add(entry);
     this.#expireBy(entry.recordedBy);
   }
@@ -451,14 +451,14 @@ export class Voter {
     });
     if (full.some((last) => isRanked(last) || !isBefore(entry, last))) return false;
     for (const last of new Set(full)) {
-      this.#turnAway(last, now);
+      this.#refuseAsFull(last, now);
       this.#answers.review(this.#end(last, null), noStamp, now);
     }
     return true;
   }
 
   /** Refuses an entry as `overloaded`, or as `busy` if it is non-blocking and would wait. */
-  #turnAway(entry: Entry, now: TimeMs): void {
+  #refuseAsFull(entry: Entry, now: TimeMs): void {
     const reason = entry.patience === 'try' && !isFirst(entry) ? 'busy' : 'overloaded';
     const holders = reason === 'busy' ? holdersAhead(entry, now) : [];
     this.#post(entry, { type: 'refuse', round: entry.round, reason, holders });
@@ -476,7 +476,9 @@ export class Voter {
   }
 
   snapshot(now: TimeMs): VoterSnapshot {
-    const entries = inListOrder([...this.sessions.entries()]).map((entry) => entry.snapshot(now));
+    const entries = sortedByPosition([...this.sessions.entries()]).map((entry) =>
+      entry.snapshot(now),
+    );
     return {
       sessions: this.sessions.snapshot(now),
       table: { entries, ...this.table.snapshot() },
@@ -513,9 +515,9 @@ export class Voter {
  * it reports that a quorum has recorded the round (rule 8.8). For all other rounds, it requests
  * CONTENDED (rule 8.3).
  */
-function decodeLingers(message: Prepare): { asksForWaiters: boolean; isStealRecorded: boolean } {
+function decodeLingers(message: Prepare): { wantsContended: boolean; isStealRecorded: boolean } {
   const isStealRecorded = message.lingers && message.patience === 'steal' && !message.committed;
-  return { asksForWaiters: message.lingers && !isStealRecorded, isStealRecorded };
+  return { wantsContended: message.lingers && !isStealRecorded, isStealRecorded };
 }
 
 function isVia({ peer, incarnation, round }: Entry, hop: Hop): boolean {

@@ -4,7 +4,7 @@
  */
 
 import { isBefore } from '../model/resources.ts';
-import { nextAgainst, type Place, queueOf } from '../queue/queue.ts';
+import { nextConflicting, type Place, queueOf } from '../queue/queue.ts';
 import {
   type Entry,
   type EntryPlace,
@@ -33,7 +33,7 @@ export class WaitGraph {
    */
   waitsForHolder(entry: Entry): boolean {
     const { place } = entry;
-    if (place === null || queueOf(place).joint > 0) return this.#findsHolder(entry);
+    if (place === null || queueOf(place).multiResourceCount > 0) return this.#findsHolder(entry);
     // Without this cached result, each non-blocking writer would scan all readers that are not yet
     // known to hold the lock.
     if (queueOf(place).isUnheld) return false;
@@ -95,13 +95,13 @@ export class WaitGraph {
     const queue = queueOf(place);
     const visited = place.isExclusive ? this.#last : this.#lastExclusive;
     const last = visited.get(queue);
-    let other = last === undefined ? queue.firstAgainst(place) : nextAgainst(last, place);
+    let other = last === undefined ? queue.firstConflicting(place) : nextConflicting(last, place);
     while (other !== null && (isRanked(other.item) || isAhead(other.item, place.item))) {
       yield other.item;
       visited.set(queue, other);
       // If no entry is also in another queue, the remaining waiters lead to no new holder.
-      if (!needsAllWaiters && queue.joint === 0 && !isRanked(other.item)) return;
-      other = nextAgainst(other, place);
+      if (!needsAllWaiters && queue.multiResourceCount === 0 && !isRanked(other.item)) return;
+      other = nextConflicting(other, place);
     }
   }
 }

@@ -52,7 +52,7 @@ const holdersMax = 64;
 const ageMsMax = 2 ** 50;
 
 /** Maximum number of names that are checked for duplicates pairwise. Longer lists use a set. */
-const comparedMax = 8;
+const pairwiseMax = 8;
 
 const count = integer(Number, 0);
 const flag = oneOf<boolean>(false, true);
@@ -109,7 +109,7 @@ const leader: Field<Leading | null> = {
   },
 };
 
-const sight = tuple<RoundInfo>('view', {
+const roundInfo = tuple<RoundInfo>('view', {
   peer,
   incarnation,
   round,
@@ -119,7 +119,7 @@ const sight = tuple<RoundInfo>('view', {
   token: stamp,
   isStealing: flag,
 });
-const sights = list(sight, roundsMax);
+const roundInfos = list(roundInfo, roundsMax);
 
 const names = list(text(nameBytesMax), hopNamesMax);
 const hop = { peer, incarnation, round, via: round, voter: peer, holds: names, wants: names };
@@ -279,21 +279,21 @@ function writeRoundAndToken(message: MessageOf<'commit' | 'release'>, to: FieldS
 function readView(from: FieldSource): MessageOf<'view'> {
   const number = look.read(from, 'view: look');
   const flags = from.integer('view: flags', 0, 3);
-  const seen = sights.read(from, 'view: sights');
+  const seen = roundInfos.read(from, 'view: sights');
   return { type: 'view', look: number, sights: seen, isLast: flags % 2 === 1, isCut: flags >= 2 };
 }
 
 function writeView(message: MessageOf<'view'>, to: FieldSink): void {
   to.integer(message.look);
   to.integer((message.isLast ? 1 : 0) + (message.isCut ? 2 : 0));
-  sights.write(message.sights, to);
+  roundInfos.write(message.sights, to);
 }
 
 function readResources(from: FieldSource, label: string): readonly Resource[] {
   const size = from.array(label, 1, namesMax);
   const resources = [readResource(from, label)];
   if (size <= 1) return resources;
-  const seen = size > comparedMax ? new Set(resources.map((each) => each.name)) : undefined;
+  const seen = size > pairwiseMax ? new Set(resources.map((each) => each.name)) : undefined;
   for (let left = size - 1; left > 0 && from.fault === undefined; left--) {
     const resource = readResource(from, label);
     const isRepeat = seen?.has(resource.name) ?? resources.some((r) => r.name === resource.name);

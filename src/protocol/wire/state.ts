@@ -68,13 +68,13 @@ export function readState(from: FieldSource): State {
   const target = hasTarget ? readConfiguration(from) : null;
   const { size } = new Set([...configuration.voters, ...(target?.voters ?? [])]);
   if (size > votersMax) from.refuse('state: voters', `at most ${votersMax}`, String(size));
-  const marks = {
+  const progressFlags = {
     isBound: (flags & 1) !== 0,
     hasAccepted: (flags & 2) !== 0,
     hasAcknowledged: (flags & 4) !== 0,
   };
   const state = { origin, epoch, configuration, ballot, target };
-  return { type: 'state', ...state, promised, ...marks, session, ...readFixed(from) };
+  return { type: 'state', ...state, promised, ...progressFlags, session, ...readFixed(from) };
 }
 
 function readFixed(from: FieldSource): Pick<State, 'fixed' | 'foundedAt' | 'decidedAt'> {

@@ -16,14 +16,14 @@ import { describeClaim, describeCore } from './wording.ts';
  */
 function beganLater(older: Claim, { core, askedIn }: Claim): boolean {
   return (
-    older.preparedIn > askedIn && core.meshesSince(older.askedIn).some((mesh) => mesh.isDivided)
+    older.preparedIn > askedIn && core.meshesSince(older.askedIn).some((mesh) => mesh.isSharded)
   );
 }
 
 export class Answers extends Checker {
   watch(model: MeshModel): void {
     model.granted.push((claim, { round }) => this.#onGranted(claim, round));
-    model.unasked.push((core, output) => this.#onUnasked(core, output));
+    model.unexpectedResult.push((core, output) => this.#onUnasked(core, output));
   }
 
   #onGranted(claim: Claim, round: RoundNumber): void {

@@ -15,21 +15,21 @@ const notIdle = 'the mesh should be idle, but';
 
 export class AtRest extends Checker {
   /** When each core last closed its link to each peer as unresponsive, in virtual time. */
-  readonly #silent = new WeakMap<CoreView, Map<PeerId, number>>();
+  readonly #unresponsiveAt = new WeakMap<CoreView, Map<PeerId, number>>();
 
   watch(model: MeshModel): void {
     model.rested.push(() => this.#check());
     model.unlinked.push((core, { peer, reason }) => {
       if (reason !== 'silent') return;
-      const silent = this.#silent.get(core) ?? new Map<PeerId, number>();
-      this.#silent.set(core, silent.set(peer, this.model.world.nowMs));
+      const closedAt = this.#unresponsiveAt.get(core) ?? new Map<PeerId, number>();
+      this.#unresponsiveAt.set(core, closedAt.set(peer, this.model.world.nowMs));
     });
   }
 
   #check(): void {
     const cores: CoreView[] = [];
     for (const host of this.model.world.hosts.values()) {
-      const core = this.model.present.get(host);
+      const core = this.model.currentCores.get(host);
       if (!host.isUp || core === undefined) continue;
       cores.push(core);
       this.#checkSizes(core);
@@ -95,14 +95,14 @@ export class AtRest extends Checker {
     const link = core.links.get(other.core.peer);
     // The link is still being set up, because no HELLO has arrived.
     if (link === undefined || link.greetedIn > core.steps) return false;
-    if (!other.links.has(core.core.peer) && this.#hasJustLeft(other, core)) return false;
+    if (!other.links.has(core.core.peer) && this.#hasJustUnlinked(other, core)) return false;
     const who = `${notIdle} ${describeCore(core)}`;
     if (link.incarnation !== other.core.incarnation) {
       this.violate(
         `${who} still has a stale connection to ${describeCore(other)}, ` +
           'left over from before that peer restarted',
       );
-    } else if (link.recovers) {
+    } else if (link.isRecovering) {
       this.violate(`${who} still considers ${describeCore(other)} to be recovering`);
     } else if (!other.links.has(core.core.peer)) {
       this.violate(
@@ -117,8 +117,8 @@ export class AtRest extends Checker {
    * not know yet. If messages take a tenth of a lease, even a healthy link can go half a lease
    * without traffic.
    */
-  #hasJustLeft(core: CoreView, other: CoreView): boolean {
-    const leftAtMs = this.#silent.get(core)?.get(other.core.peer);
+  #hasJustUnlinked(core: CoreView, other: CoreView): boolean {
+    const leftAtMs = this.#unresponsiveAt.get(core)?.get(other.core.peer);
     return leftAtMs !== undefined && this.model.world.nowMs - leftAtMs < core.mesh.leaseMs / 4;
   }
 }

@@ -10,15 +10,15 @@ import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 
 /** Number of steps between size checks. */
-const lookSteps = 64;
+const sizeCheckSteps = 64;
 
 /** Number of steps at one instant that indicates an infinite loop. No real burst has this many. */
-const stepsAtOnceMax = 500_000;
+const stepsPerInstantMax = 500_000;
 
 export class Bounds extends Checker {
   #steps = 0;
   #instantUs = -1;
-  #stepsAtOnce = 0;
+  #stepsThisInstant = 0;
 
   watch(model: MeshModel): void {
     model.stepped.push((core) => this.#onStepped(core));
@@ -37,17 +37,17 @@ export class Bounds extends Checker {
     const { nowUs } = this.model.world.kernel;
     if (nowUs !== this.#instantUs) {
       this.#instantUs = nowUs;
-      this.#stepsAtOnce = 0;
+      this.#stepsThisInstant = 0;
     }
-    this.#stepsAtOnce += 1;
-    if (this.#stepsAtOnce === stepsAtOnceMax) {
+    this.#stepsThisInstant += 1;
+    if (this.#stepsThisInstant === stepsPerInstantMax) {
       this.violate(
-        `possible infinite loop: ${stepsAtOnceMax} steps ran without virtual time advancing. ` +
+        `possible infinite loop: ${stepsPerInstantMax} steps ran without virtual time advancing. ` +
           `The last step ran on ${describeCore(core)}`,
       );
     }
     this.#steps += 1;
-    if (this.#steps % lookSteps === 0) this.#checkSizes(core, core.core.sizes);
+    if (this.#steps % sizeCheckSteps === 0) this.#checkSizes(core, core.core.sizes);
   }
 
   #checkSizes(core: CoreView, sizes: NodeSizes): void {
@@ -78,12 +78,12 @@ export class Bounds extends Checker {
 
   /** Checks that an empty frame is sent only on an idle link, or if an echo is due (rule 6.2). */
   #onKeptAlive(core: CoreView, { peer, sentAt, echoed, receivedStamp }: LinkView): void {
-    const silentMs = core.time.now - sentAt;
+    const idleMs = core.time.now - sentAt;
     const dueMs = Math.min(Math.floor(core.mesh.leaseMs / 6), 3_000);
-    if (silentMs >= dueMs || receivedStamp - echoed >= core.mesh.leaseMs / 12) return;
+    if (idleMs >= dueMs || receivedStamp - echoed >= core.mesh.leaseMs / 12) return;
     const who = `${describeCore(core)} sent a keep-alive to peer ${peer}`;
     this.violate(
-      `${who} too early: ${silentMs} ms after its previous message, instead of ${dueMs} ms`,
+      `${who} too early: ${idleMs} ms after its previous message, instead of ${dueMs} ms`,
     );
   }
 }

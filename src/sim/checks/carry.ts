@@ -14,21 +14,24 @@ const roundingMs = 0.001;
 
 export class Carry extends Checker {
   /** The claims that each process's previous core had when it stopped. */
-  readonly #left = new WeakMap<CoreView['process'], Map<ClaimId, Claim>>();
+  readonly #previousClaims = new WeakMap<CoreView['process'], Map<ClaimId, Claim>>();
   /** The claims whose `validForMs` was measured in that core's last step. */
   readonly #measured = new WeakSet<Claim>();
   readonly #processes = new Map<PeerId, CoreView['process']>();
 
   watch(model: MeshModel): void {
     model.begun.push(({ core, process }) => this.#processes.set(core.peer, process));
-    model.gone.push(({ claims, looks, process, steppedUs }) => {
-      for (const claim of looks.after) this.#measured.add(claim);
+    model.gone.push(({ claims, sampler, process, steppedUs }) => {
+      for (const claim of sampler.after) this.#measured.add(claim);
       // The claims are known to be valid only if the core has just run a step. Each step ends the
       // invalid ones, which the `lost-is-final` check verifies.
-      this.#left.set(process, new Map(steppedUs === model.world.kernel.nowUs ? claims : []));
+      this.#previousClaims.set(
+        process,
+        new Map(steppedUs === model.world.kernel.nowUs ? claims : []),
+      );
     });
     model.carried.push((claim, _token, isOrphan) => {
-      const old = this.#left.get(claim.core.process)?.get(claim.asked.claim);
+      const old = this.#previousClaims.get(claim.core.process)?.get(claim.asked.claim);
       const fault =
         faultOf(claim, old) ??
         this.#faultOfDeadline(claim, old) ??
@@ -66,17 +69,17 @@ function faultOf(claim: Claim, old: Claim | undefined): string | null {
   if (claim.core.steps > 1)
     return 'this happened too late, after the peer had started taking part in that mesh';
   if (old?.state !== 'held') return 'the peer did not hold the lock in the previous mesh';
-  if (termsOf(claim) !== termsOf(old))
-    return `it changed from (${termsOf(old)}) to (${termsOf(claim)})`;
-  const gainMs = endOf(claim) - endOf(old);
+  if (describeLock(claim) !== describeLock(old))
+    return `it changed from (${describeLock(old)}) to (${describeLock(claim)})`;
+  const gainMs = maxHoldExpiryOf(claim) - maxHoldExpiryOf(old);
   return gainMs > 0 ? `its maxHold was wrongly extended by ${gainMs} ms` : null;
 }
 
-function termsOf({ asked, grant }: Claim): string {
+function describeLock({ asked, grant }: Claim): string {
   return `${describeNames(asked.resources)}, token ${grant?.token}, value ${asked.value}`;
 }
 
-function endOf({ asked, grant }: Claim): number {
+function maxHoldExpiryOf({ asked, grant }: Claim): number {
   return (grant?.time.now ?? 0) + asked.maxHoldMs;
 }
 

@@ -41,7 +41,7 @@ const bySizes: Readonly<Record<string, ChangeGoal>> = {
 
 export function watchChangeGoals(model: MeshModel, reach: Reach): void {
   /** The goal that a crash of each core would reach, according to its latest STATE. */
-  const atDeath = new WeakMap<CoreView, ChangeGoal>();
+  const goalOnCrash = new WeakMap<CoreView, ChangeGoal>();
   model.adopting.push((core, state) => onAdopting(core, state, reach));
   model.granted.push(({ mesh }) => {
     if (mesh.target !== null) reach('a claim was granted in joint');
@@ -55,14 +55,14 @@ export function watchChangeGoals(model: MeshModel, reach: Reach): void {
   });
   model.sent.push((core, _link, message) => {
     if (message.type !== 'state') return;
-    atDeath.delete(core);
+    goalOnCrash.delete(core);
     if (message.promised > message.ballot)
-      atDeath.set(core, 'a voter crashed after it had promised');
-    if (message.hasAccepted) atDeath.set(core, 'a voter crashed after it had accepted');
+      goalOnCrash.set(core, 'a voter crashed after it had promised');
+    if (message.hasAccepted) goalOnCrash.set(core, 'a voter crashed after it had accepted');
   });
   model.gone.push((core) => {
     if (core.process.isAlive) return;
-    const goal = atDeath.get(core);
+    const goal = goalOnCrash.get(core);
     if (goal !== undefined) reach(goal);
     if (core.mesh.target?.voters.includes(core.core.peer))
       reach('a voter of the target crashed in joint');

@@ -5,7 +5,7 @@
  */
 
 import { conflicts } from '../../protocol/model/resources.ts';
-import { agedOf, type ClaimSpan, ClaimSpans, isOlder } from '../model/claim-spans.ts';
+import { type ClaimSpan, ClaimSpans, claimAgeOf, isOlder } from '../model/claim-spans.ts';
 import type { CoreView } from '../model/core-view.ts';
 import type { MeshModel } from '../model/mesh-model.ts';
 import type { Host } from '../world/host.ts';
@@ -14,7 +14,7 @@ import { type OnViolation, Violation } from './checker.ts';
 import { describeClaim } from './wording.ts';
 
 /** Interval between searches for cycles. */
-const lookMs = 20;
+const searchIntervalMs = 20;
 
 /** How late a timer may fire. */
 const timerMs = 2;
@@ -23,7 +23,7 @@ const timerMs = 2;
  * Maximum number of waiting claims whose callers hold locks. With more, a probe may need further
  * attempts (rule 9.3), so the check is skipped.
  */
-const boundMax = 16;
+const holdingWaitersMax = 16;
 
 interface ProgressSetup {
   readonly onViolation: OnViolation;
@@ -45,22 +45,22 @@ export function watchDeadlockProgress(setup: ProgressSetup, model: MeshModel): v
   let cycles = new Map<ClaimSpan, Cycle>();
   let nextMs = 0;
   model.stepped.push(({ mesh: { limits } }) => {
-    if (spans.bound.size === 0 || world.nowMs < nextMs) return;
-    nextMs = world.nowMs + lookMs;
+    if (spans.nestedWaiters.size === 0 || world.nowMs < nextMs) return;
+    nextMs = world.nowMs + searchIntervalMs;
     const before = cycles;
     cycles = new Map();
     // A full voter records no more claims, and a probe searches at most 1,000 rounds (rule 9.2).
     const claimsMax = Math.min(limits.waitersMax, limits.entriesMax, 1_000);
-    if (spans.bound.size > boundMax || spans.all.size > claimsMax) return;
+    if (spans.nestedWaiters.size > holdingWaitersMax || spans.all.size > claimsMax) return;
     const links = [...world.network.links()];
     const isBlocked = links.some(({ isHeld, tap }) => isHeld || tap !== null);
     // Ignore hosts that were added later, unless they are instances of a deployment.
     const staying = [...world.hosts.values()].filter((host) => {
       return !host.isGone && (host.instance !== null || first.includes(host));
     });
-    if (isBlocked || isFaulty() || !areWell(staying, model)) return;
+    if (isBlocked || isFaulty() || !areHealthy(staying, model)) return;
     const delayMs = links.reduce((most, link) => Math.max(most, slowestMs(link.latency)), 0);
-    for (const youngest of spans.bound) {
+    for (const youngest of spans.nestedWaiters) {
       const claims = cycleOf(youngest, spans);
       if (claims === null) continue;
       const known = before.get(youngest);
@@ -82,8 +82,8 @@ export function watchDeadlockProgress(setup: ProgressSetup, model: MeshModel): v
  * Returns whether all peers run without delays, are fully linked, and are neither in recovery nor
  * in joint consensus.
  */
-function areWell(hosts: readonly Host[], { present }: MeshModel): boolean {
-  const cores = hosts.flatMap((host) => (host.isUp ? (present.get(host) ?? []) : []));
+function areHealthy(hosts: readonly Host[], { currentCores }: MeshModel): boolean {
+  const cores = hosts.flatMap((host) => (host.isUp ? (currentCores.get(host) ?? []) : []));
   if (cores.length < hosts.length) return false;
   return cores.every((core) => {
     if (core.mesh.target !== null) return false;
@@ -96,7 +96,7 @@ function areWell(hosts: readonly Host[], { present }: MeshModel): boolean {
 function areLinked({ isVoter, links, steps }: CoreView, { core, ...other }: CoreView): boolean {
   if (!isVoter && !other.isVoter) return true;
   const link = links.get(core.peer);
-  if (link === undefined || link.greetedIn > steps || link.recovers) return false;
+  if (link === undefined || link.greetedIn > steps || link.isRecovering) return false;
   return link.incarnation === core.incarnation;
 }
 
@@ -106,37 +106,37 @@ function areLinked({ isVoter, links, steps }: CoreView, { core, ...other }: Core
  */
 function cycleOf(youngest: ClaimSpan, spans: ClaimSpans): readonly ClaimSpan[] | null {
   const passed = new Set([youngest]);
-  const goOn = (waiter: ClaimSpan): readonly ClaimSpan[] | null => {
-    for (const [held, way] of awaited(waiter, spans)) {
-      for (const next of spans.bound) {
+  const search = (waiter: ClaimSpan): readonly ClaimSpan[] | null => {
+    for (const [held, path] of awaited(waiter, spans)) {
+      for (const next of spans.nestedWaiters) {
         if (!isHeldBy(held, next)) continue;
-        if (next === youngest) return way;
-        if (passed.has(next) || isOlder(agedOf(next), agedOf(youngest)) !== true) continue;
+        if (next === youngest) return path;
+        if (passed.has(next) || isOlder(claimAgeOf(next), claimAgeOf(youngest)) !== true) continue;
         passed.add(next);
-        const rest = goOn(next);
-        if (rest !== null) return [...way, ...rest];
+        const rest = search(next);
+        if (rest !== null) return [...path, ...rest];
       }
     }
     return null;
   };
-  return goOn(youngest);
+  return search(youngest);
 }
 
-type Way = readonly ClaimSpan[];
+type WaitPath = readonly ClaimSpan[];
 
 /** Returns the held claims that block a waiter, each with the path of waiters that leads to it. */
-function awaited(waiter: ClaimSpan, { all }: ClaimSpans): ReadonlyMap<ClaimSpan, Way> {
-  const held = new Map<ClaimSpan, Way>();
-  const before = new Map<ClaimSpan, Way>([[waiter, [waiter]]]);
-  for (const [one, way] of before) {
+function awaited(waiter: ClaimSpan, { all }: ClaimSpans): ReadonlyMap<ClaimSpan, WaitPath> {
+  const held = new Map<ClaimSpan, WaitPath>();
+  const before = new Map<ClaimSpan, WaitPath>([[waiter, [waiter]]]);
+  for (const [one, path] of before) {
     if (one.claim.asked.patience === 'steal') continue;
     for (const other of all) {
       const { state, asked } = other.claim;
       if (other.endedAt !== Number.POSITIVE_INFINITY || other === one) continue;
       if (!conflicts(asked.resources, one.resources)) continue;
-      if (state === 'held') held.set(other, held.get(other) ?? way);
-      else if (isOlder(agedOf(other), agedOf(one)) === true && !before.has(other)) {
-        before.set(other, [...way, other]);
+      if (state === 'held') held.set(other, held.get(other) ?? path);
+      else if (isOlder(claimAgeOf(other), claimAgeOf(one)) === true && !before.has(other)) {
+        before.set(other, [...path, other]);
       }
     }
   }

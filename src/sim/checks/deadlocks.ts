@@ -8,25 +8,25 @@ import { type PeerId, partsOf, type RoundNumber, roundId } from '../../protocol/
 import type { Hop, Resource } from '../../protocol/model/message.ts';
 import { conflicts } from '../../protocol/model/resources.ts';
 import {
-  type Aged,
-  agedOf,
-  both,
+  blockingSpanOf,
+  type ClaimAge,
   type ClaimSpan,
   ClaimSpans,
+  claimAgeOf,
+  intersect,
   isEmpty,
   isOlder,
-  keptOut,
   type Span,
   waitOf,
 } from '../model/claim-spans.ts';
 import type { Claim } from '../model/core-view.ts';
 import type { MeshModel } from '../model/mesh-model.ts';
-import { aroundAt, type Search, Searches, undecidedAt } from '../model/searches.ts';
+import { firstLapEndOf, type Search, Searches, undecidedAt } from '../model/searches.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
 /** A waiter that may be queued between a claim and a holder, as far as a voter knows. */
-interface Between extends Aged {
+interface IntermediateWaiter extends ClaimAge {
   readonly resources: readonly Resource[];
   readonly steals: boolean;
 }
@@ -61,15 +61,15 @@ export class Deadlocks extends Checker {
   }
 
   #onFailed(claim: Claim, cycle: readonly Hop[]): void {
-    const why = this.#whyNone(claim, cycle);
+    const why = this.#whyNoDeadlock(claim, cycle);
     if (why !== null) {
-      const way = cycle.map(
+      const hops = cycle.map(
         ({ peer, round, via }) =>
           `peer ${peer} (round ${via} is blocking, round ${round} is waiting)`,
       );
       this.violate(
         `false deadlock: ${describeClaim(claim)} failed with a deadlock error, but ${why}. ` +
-          `Reported cycle: ${way.join('; ')}`,
+          `Reported cycle: ${hops.join('; ')}`,
       );
     }
     const { core, asked } = claim;
@@ -78,21 +78,21 @@ export class Deadlocks extends Checker {
   }
 
   /** Returns why `cycle` was not a real deadlock, or `null` if it was one. */
-  #whyNone(claim: Claim, cycle: readonly Hop[]): string | null {
+  #whyNoDeadlock(claim: Claim, cycle: readonly Hop[]): string | null {
     const origin = this.#spans.of(claim);
     const last = cycle.at(-1);
     if (origin === undefined || last?.round !== claim.number)
       return 'the reported cycle does not end at this claim';
     const { peer, incarnation } = claim.core.core;
     const searches = this.#searches.of(roundId(peer, incarnation, claim.number));
-    const aroundAts = searches.map((search) => aroundAt(search, cycle));
-    const since = aroundAts.length === 0 ? 0 : Math.min(...aroundAts);
-    let during = both(waitOf(origin), { from: since, to: this.#spans.now });
+    const firstLapEnds = searches.map((search) => firstLapEndOf(search, cycle));
+    const since = firstLapEnds.length === 0 ? 0 : Math.min(...firstLapEnds);
+    let during = intersect(waitOf(origin), { from: since, to: this.#spans.now });
     let waiter = origin;
     for (const hop of cycle) {
       const next: ClaimSpan | undefined = hop === last ? origin : this.#find(hop, hop.round);
       if (next === undefined) return `peer ${hop.peer} has no claim for round ${hop.round}`;
-      const isYounger = next !== origin && isOlder(agedOf(next), agedOf(origin)) === false;
+      const isYounger = next !== origin && isOlder(claimAgeOf(next), claimAgeOf(origin)) === false;
       if (isYounger)
         return `a newer claim should have failed instead (${describeClaim(next.claim)})`;
       const inBetween = hop.via === hop.round;
@@ -102,10 +102,10 @@ export class Deadlocks extends Checker {
           `peer ${hop.peer} was not holding the lock from round ${hop.via} ` +
           `while it was waiting in round ${hop.round}`
         );
-      during = both(during, waitOf(next));
+      during = intersect(during, waitOf(next));
       const known = this.#known(hop.voter, searches, during);
-      const kept = keptOutBy(waiter, target, known);
-      during = both(during, inBetween ? { ...kept, from: 0 } : kept);
+      const kept = blockedSpan(waiter, target, known);
+      during = intersect(during, inBetween ? { ...kept, from: 0 } : kept);
       if (isEmpty(during))
         return (
           'the claims in the cycle were never all blocked at the same time ' +
@@ -117,18 +117,20 @@ export class Deadlocks extends Checker {
   }
 
   /** Returns the waiters known to a voter, either now or during the probe's second lap. */
-  #known(voter: PeerId, searches: readonly Search[], during: Span): readonly Between[] {
-    const present = [...this.model.present.values()].filter((each) => each.core.peer === voter);
+  #known(voter: PeerId, searches: readonly Search[], during: Span): readonly IntermediateWaiter[] {
+    const present = [...this.model.currentCores.values()].filter(
+      (each) => each.core.peer === voter,
+    );
     const kept = present.flatMap(undecidedAt);
     const before = searches.flatMap((search) => search.kept.get(voter) ?? none);
     const entries = new Set([...before, ...kept]);
-    const others = [...entries].map(({ id, resources, ticket, patience }): Between => {
+    const others = [...entries].map(({ id, resources, ticket, patience }): IntermediateWaiter => {
       const { peer: of, number: round } = partsOf(id);
       return { peer: of, number: round, ticket, resources, steals: patience === 'steal' };
     });
     // A voter knows the claims of its own peer without a message.
     const own = [...this.#spans.all].filter((span) => span.peer === voter && waits(span, during));
-    return [...others, ...own.map(betweenOf)];
+    return [...others, ...own.map(intermediateOf)];
   }
 
   /** Finds a claim by its round. If `holder` is given, its caller must hold that claim. */
@@ -146,12 +148,16 @@ export class Deadlocks extends Checker {
 }
 
 /** Returns the interval in which `target` blocked a waiter, directly or through waiters ahead. */
-function keptOutBy(waiter: ClaimSpan, target: ClaimSpan, known: readonly Between[]): Span {
+function blockedSpan(
+  waiter: ClaimSpan,
+  target: ClaimSpan,
+  known: readonly IntermediateWaiter[],
+): Span {
   let widest: Span = { from: 0, to: -1 };
-  const before = new Set([betweenOf(waiter)]);
+  const before = new Set([intermediateOf(waiter)]);
   for (const one of before) {
     if (one.steals) continue;
-    const kept = keptOut(one.resources, target);
+    const kept = blockingSpanOf(one.resources, target);
     if (kept.to > widest.to) widest = kept;
     for (const other of known) {
       const isBefore = isOlder(other, one) !== false && !before.has(other);
@@ -162,12 +168,12 @@ function keptOutBy(waiter: ClaimSpan, target: ClaimSpan, known: readonly Between
 }
 
 function waits(span: ClaimSpan, during: Span): boolean {
-  return !isEmpty(both(waitOf(span), during));
+  return !isEmpty(intersect(waitOf(span), during));
 }
 
-function betweenOf(span: ClaimSpan): Between {
+function intermediateOf(span: ClaimSpan): IntermediateWaiter {
   const { resources, claim } = span;
-  return { ...agedOf(span), resources, steals: claim.asked.patience === 'steal' };
+  return { ...claimAgeOf(span), resources, steals: claim.asked.patience === 'steal' };
 }
 
 const none: readonly never[] = Object.freeze([]);

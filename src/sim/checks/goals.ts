@@ -98,9 +98,9 @@ export class Goals {
   readonly #model: MeshModel;
   readonly #reached = new Set<Goal>();
   /** The claims that conflicted with a held claim when they were requested. */
-  readonly #behind = new WeakSet<Claim>();
+  readonly #blockedByHolder = new WeakSet<Claim>();
   /** Cores that have lost a quorum. */
-  readonly #bereft = new WeakSet<CoreView>();
+  readonly #lostQuorum = new WeakSet<CoreView>();
 
   constructor(model: MeshModel) {
     this.#model = model;
@@ -110,7 +110,7 @@ export class Goals {
     });
     model.gone.push((core) => this.#onGone(core));
     model.asked.push((claim) => {
-      if (isAny(model.claims.rivals(claim, 'held'))) this.#behind.add(claim);
+      if (isAny(model.claims.rivals(claim, 'held'))) this.#blockedByHolder.add(claim);
     });
     model.granted.push((claim) => this.#onGranted(claim));
     model.failed.push((_claim, { failure }) => {
@@ -191,7 +191,7 @@ export class Goals {
     if (isAny(claims.rivals(claim, 'waiting'))) {
       this.#reach('a claim was granted while another waited');
     }
-    if (this.#behind.has(claim)) {
+    if (this.#blockedByHolder.has(claim)) {
       this.#reach('a claim was granted after it had waited for a holder');
     }
     if (!core.isVoter) this.#reach('a claim was granted to a peer that does not vote');
@@ -213,27 +213,27 @@ export class Goals {
       return;
     }
     this.#reach('a claim was lost by its lease');
-    if (core.hamperedUs < core.steppedUs) return;
+    if (core.stalledUs < core.steppedUs) return;
     this.#reach('a holder went on after its lease and found it lost');
     this.#model.world.effects.count('processes paused past their lease');
   }
 
   #onDeadlock(cycle: readonly Hop[]): void {
-    const cores = [...this.#model.present.values()];
-    const ways = cycle.map(({ peer, round, via }) => {
+    const cores = [...this.#model.currentCores.values()];
+    const hops = cycle.map(({ peer, round, via }) => {
       const core = cores.find((each) => each.core.peer === peer);
       return { core, target: core?.byNumber.get(via), isBetween: round === via };
     });
-    const size = ways.filter(({ isBetween }) => !isBetween).length;
-    const roles = new Set(ways.map(({ core }) => core?.isVoter));
-    const isShared = ways.some(({ target }) => {
+    const size = hops.filter(({ isBetween: isIntermediate }) => !isIntermediate).length;
+    const roles = new Set(hops.map(({ core }) => core?.isVoter));
+    const isShared = hops.some(({ target }) => {
       return (
         target?.state === 'held' && target.asked.resources.some(({ mode }) => mode === 'shared')
       );
     });
     if (size === 2) this.#reach('a deadlock of two was broken');
     if (size > 2) this.#reach('a deadlock of three or more was broken');
-    if (size < ways.length) this.#reach('a deadlock through one who held nothing was broken');
+    if (size < hops.length) this.#reach('a deadlock through one who held nothing was broken');
     if (roles.size > 1) this.#reach('a deadlock across voters and members was broken');
     if (isShared) this.#reach('a deadlock with shared holders was broken');
   }
@@ -261,10 +261,10 @@ export class Goals {
 
   #onQuorum(core: CoreView, present: boolean): void {
     if (present) {
-      if (this.#bereft.has(core)) this.#reach('a quorum came back');
+      if (this.#lostQuorum.has(core)) this.#reach('a quorum came back');
       return;
     }
-    this.#bereft.add(core);
+    this.#lostQuorum.add(core);
     this.#reach('a quorum was lost');
   }
 
@@ -318,8 +318,8 @@ export class Goals {
 /** Returns whether any claim matches the predicate. Stops at the first match. */
 function isAny(
   claims: Iterable<Claim>,
-  isOfThese: (claim: Claim) => boolean = () => true,
+  predicate: (claim: Claim) => boolean = () => true,
 ): boolean {
-  for (const claim of claims) if (isOfThese(claim)) return true;
+  for (const claim of claims) if (predicate(claim)) return true;
   return false;
 }

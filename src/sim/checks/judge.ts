@@ -5,7 +5,7 @@
 
 import type { MeshOptions } from '../../protocol/model/configuration.ts';
 import type { Fault, FaultStep, PlanMesh } from '../faults/fault.ts';
-import { quietKinds } from '../faults/fault-catalogue.ts';
+import { nonPartitioningKinds } from '../faults/fault-catalogue.ts';
 import { MeshModel } from '../model/mesh-model.ts';
 import type { Host } from '../world/host.ts';
 import type { World } from '../world/world.ts';
@@ -30,7 +30,7 @@ const fencedChecks: ReadonlySet<string> = new Set(['tokens']);
 /** The checks that rely on the discovery assumption (section 13). */
 const oneMeshChecks: readonly string[] = ['exclusion', 'one-mesh', 'tokens', 'told-first'];
 
-interface JudgeSetup {
+interface CheckRunnerSetup {
   readonly world: World;
   readonly mesh: PlanMesh;
   /** The scheduled faults. */
@@ -42,24 +42,24 @@ interface JudgeSetup {
   onViolation(violation: Violation): void;
 }
 
-export class Judge {
-  readonly #setup: JudgeSetup;
+export class CheckRunner {
+  readonly #setup: CheckRunnerSetup;
   readonly model: MeshModel;
   readonly #goals: Goals;
-  readonly #made: Fault[];
+  readonly #faults: Fault[];
   /** The weakest options that any peer has used, which determine whether the assumptions hold. */
-  #weakest: Pick<JudgeSetup, 'maxClockDrift' | 'mesh'>;
-  #isTimeless = false;
-  #twoMeshesUntilMs = 0;
+  #weakest: Pick<CheckRunnerSetup, 'maxClockDrift' | 'mesh'>;
+  #hasFrozenClock = false;
+  #splitBrainUntilMs = 0;
 
-  constructor(setup: JudgeSetup) {
+  constructor(setup: CheckRunnerSetup) {
     const { world, steps } = setup;
     this.#setup = setup;
     this.#weakest = setup;
-    this.#made = steps.map(({ act }) => act);
+    this.#faults = steps.map(({ act }) => act);
     const model = new MeshModel(world);
     const onViolation = (violation: Violation): void => {
-      if (this.#isPromised(violation.check)) setup.onViolation(violation);
+      if (this.#isGuaranteed(violation.check)) setup.onViolation(violation);
     };
     this.model = model;
     startCheckers(model, onViolation);
@@ -75,7 +75,7 @@ export class Judge {
 
   /** Records a fault that the scenario has injected. */
   note(act: Fault): void {
-    this.#made.push(act);
+    this.#faults.push(act);
   }
 
   /** Records the options with which a host restarts. */
@@ -90,11 +90,11 @@ export class Judge {
 
   /** Records that a clock was frozen, which disables the checks in `timedChecks`. */
   noteFrozen(): void {
-    this.#isTimeless = true;
+    this.#hasFrozenClock = true;
   }
 
   allowTwoMeshes(untilMs: number): void {
-    this.#twoMeshesUntilMs = untilMs;
+    this.#splitBrainUntilMs = untilMs;
   }
 
   checkAtRest(): void {
@@ -105,14 +105,14 @@ export class Judge {
     this.model.onDeath(host);
   }
 
-  #isPromised(check: string): boolean {
-    const mayHaveTwo = this.#setup.world.nowMs < this.#twoMeshesUntilMs;
-    if (mayHaveTwo && oneMeshChecks.includes(check)) return false;
+  #isGuaranteed(check: string): boolean {
+    const allowsSplitBrain = this.#setup.world.nowMs < this.#splitBrainUntilMs;
+    if (allowsSplitBrain && oneMeshChecks.includes(check)) return false;
     const isTimed = timedChecks.has(check);
     if (!isTimed && !fencedChecks.has(check)) return true;
     const { mesh, maxClockDrift } = this.#weakest;
-    const { isExclusive, isFenced } = assumptionsOf(mesh, this.#made, maxClockDrift);
-    return isTimed ? isExclusive && !this.#isTimeless : isFenced;
+    const { isExclusive, isFenced } = assumptionsOf(mesh, this.#faults, maxClockDrift);
+    return isTimed ? isExclusive && !this.#hasFrozenClock : isFenced;
   }
 }
 
@@ -129,12 +129,17 @@ function assumptionsOf(
   maxClockDrift: number,
 ): Assumptions {
   const kinds = faults.map((fault) => fault.do);
-  const isSingle = !kinds.includes('duplicate') || kinds.every((kind) => quietKinds.has(kind));
+  const hasUniqueIds =
+    !kinds.includes('duplicate') || kinds.every((kind) => nonPartitioningKinds.has(kind));
   // Simulated clocks always drift slightly, and that alone must not disable the checks.
   const bound = kinds.includes('drift') ? maxClockDrift : Math.max(maxClockDrift, 0.01);
-  const isExclusive = isSingle && rateRatio(mesh, faults) >= 1 - bound && sleepIsSeen(faults);
-  const keepsMarks = mesh.hasDisk && !faults.some(wipes);
-  return { isExclusive, isFenced: isSingle && (keepsMarks || wallsAgree(mesh, faults)) };
+  const isExclusive =
+    hasUniqueIds && rateRatio(mesh, faults) >= 1 - bound && areSuspensionsDetectable(faults);
+  const keepsStateFiles = mesh.hasDisk && !faults.some(wipes);
+  return {
+    isExclusive,
+    isFenced: hasUniqueIds && (keepsStateFiles || wallClocksAgree(mesh, faults)),
+  };
 }
 
 function wipes(fault: Fault): boolean {
@@ -145,7 +150,7 @@ function wipes(fault: Fault): boolean {
  * Returns whether every suspension can be detected. A peer detects a suspension from its wall clock
  * (rule 6.7), which does not work if that clock is also set back.
  */
-function sleepIsSeen(faults: readonly Fault[]): boolean {
+function areSuspensionsDetectable(faults: readonly Fault[]): boolean {
   const isSetBack = faults.some((fault) => {
     return fault.do === 'strobe' || (fault.do === 'jump' && fault.ms < 0);
   });
@@ -162,7 +167,7 @@ function rateRatio(mesh: PlanMesh, faults: readonly Fault[]): number {
 }
 
 /** Returns whether wall clocks stay within a lease of each other and are never set back. */
-function wallsAgree(mesh: PlanMesh, faults: readonly Fault[]): boolean {
+function wallClocksAgree(mesh: PlanMesh, faults: readonly Fault[]): boolean {
   const least = mesh.clocks.map(({ offsetMs }) => offsetMs);
   const most = [...least];
   for (const fault of faults) {

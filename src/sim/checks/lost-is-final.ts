@@ -16,19 +16,20 @@ export class LostIsFinal extends Checker {
   }
 
   #check(core: CoreView): void {
-    const { before, after } = core.looks;
+    const { before, after } = core.sampler;
     for (const claim of before) {
       const { overdueMs } = claim;
       if (overdueMs < 0 || !core.held.has(claim)) continue;
-      this.#object(claim, `had expired ${overdueMs} ms earlier`);
+      this.#reportMissedLoss(claim, `had expired ${overdueMs} ms earlier`);
     }
-    for (const claim of after) if (claim.validForMs <= 0) this.#object(claim, 'had expired');
+    for (const claim of after)
+      if (claim.validForMs <= 0) this.#reportMissedLoss(claim, 'had expired');
   }
 
-  #object(claim: Claim, was: string): void {
+  #reportMissedLoss(claim: Claim, expiry: string): void {
     const { core, validForMs } = claim;
     this.violate(
-      `node ${core.host.name} did not report a claim as lost, even though the claim ${was}. ` +
+      `node ${core.host.name} did not report a claim as lost, even though the claim ${expiry}. ` +
         `Affected claim: ${describeClaim(claim)}. Remaining validity: ${validForMs} ms ` +
         `(${describeClocks(core.host)})`,
     );

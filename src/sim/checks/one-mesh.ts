@@ -66,13 +66,13 @@ export class OneMesh extends Checker {
     });
   }
 
-  #checkOpening(founder: CoreView, gathered: ReadonlySet<string>): void {
+  #checkOpening(bootstrapper: CoreView, gathered: ReadonlySet<string>): void {
     for (const { core, held } of this.#carriers) {
       for (const claim of held) {
         const isKnown = gathered.has(`${core.peer} ${claim.grant?.token}`);
         if (isKnown || !core.holds(claim.asked.claim)) continue;
         this.violate(
-          `${describeCore(founder)} bootstrapped a new mesh without carrying over a lock ` +
+          `${describeCore(bootstrapper)} bootstrapped a new mesh without carrying over a lock ` +
             `that is still held: ${describeClaim(claim)}`,
         );
       }

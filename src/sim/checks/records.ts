@@ -39,7 +39,7 @@ interface Request {
 }
 
 /** A READ or WRITE that a voter received at the time `at` on its monotonic clock. */
-interface Question {
+interface VoterRequest {
   readonly name: string;
   readonly token: number;
   readonly at: number;
@@ -52,9 +52,9 @@ export class Records extends Checker {
   readonly #registers = new Map<string, Register>();
   readonly #requests = new WeakMap<Claim, Request>();
   /** The unanswered READs and WRITEs on each link, by request number. */
-  readonly #questions = new WeakMap<LinkView, Map<number, Question>>();
+  readonly #voterRequests = new WeakMap<LinkView, Map<number, VoterRequest>>();
   /** For each voter and name, the acknowledged request with the greatest token. */
-  readonly #promises = new WeakMap<CoreView, Map<string, Question>>();
+  readonly #promises = new WeakMap<CoreView, Map<string, VoterRequest>>();
 
   watch(model: MeshModel): void {
     model.recording.push((core, call) => this.#onCall(core, call));
@@ -125,15 +125,15 @@ export class Records extends Checker {
   #onReceived(core: CoreView, link: LinkView, message: Message): void {
     if (message.type !== 'read' && message.type !== 'write') return;
     const { name, request } = message;
-    const questions = this.#questions.get(link) ?? new Map<number, Question>();
-    this.#questions.set(link, questions);
+    const voterRequests = this.#voterRequests.get(link) ?? new Map<number, VoterRequest>();
+    this.#voterRequests.set(link, voterRequests);
     const { token } = message.type === 'read' ? message : message.record;
     // A forwarded write gets no response, and a shared reader gets no promise.
-    if (request === 0 || token === 0 || questions.has(request)) return;
+    if (request === 0 || token === 0 || voterRequests.has(request)) return;
     const last = this.#promises.get(core)?.get(name);
     const at = core.time.now;
     const promised = last && at - last.at < core.mesh.leaseMs ? last.token : 0;
-    questions.set(request, { name, token, at, promised });
+    voterRequests.set(request, { name, token, at, promised });
   }
 
   #onSent(core: CoreView, link: LinkView, message: Message): void {
@@ -147,19 +147,19 @@ export class Records extends Checker {
     if (this.#registers.size === 0)
       this.violate(`${sends}, although no peer has read or written a record`);
     if (message.type !== 'record') return;
-    const question = this.#questions.get(link)?.get(message.request);
-    this.#questions.get(link)?.delete(message.request);
-    if (question === undefined || ['stale', 'full'].includes(message.outcome)) return;
-    const { name, promised, token } = question;
+    const voterRequest = this.#voterRequests.get(link)?.get(message.request);
+    this.#voterRequests.get(link)?.delete(message.request);
+    if (voterRequest === undefined || ['stale', 'full'].includes(message.outcome)) return;
+    const { name, promised, token } = voterRequest;
     if (token < promised) {
       this.violate(
         `${describeCore(core)} accepted token ${token} for ${name} in a reply to ` +
           `peer ${link.peer}, breaking its promise to reject tokens below ${promised}`,
       );
     }
-    const promises = this.#promises.get(core) ?? new Map<string, Question>();
+    const promises = this.#promises.get(core) ?? new Map<string, VoterRequest>();
     this.#promises.set(core, promises);
-    if (token >= (promises.get(name)?.token ?? 0)) promises.set(name, question);
+    if (token >= (promises.get(name)?.token ?? 0)) promises.set(name, voterRequest);
   }
 }
 

@@ -38,7 +38,7 @@ interface Period {
 
 export class Survival extends Checker {
   /** When a core or a link was last unhealthy, in true time. */
-  readonly #troubledAt = new WeakMap<CoreView | LinkView, number>();
+  readonly #unhealthyAt = new WeakMap<CoreView | LinkView, number>();
   /** The newest echo received on each link. */
   readonly #echoes = new WeakMap<LinkView, number>();
   readonly #writingSince = new WeakMap<CoreView, number>();
@@ -47,12 +47,13 @@ export class Survival extends Checker {
   watch(model: MeshModel): void {
     model.linked.push((core, link) => this.#onLinked(core, link));
     model.adopting.push((core, state) => {
-      if (isOtherMesh(core.mesh, state) || !admits(state, core.core.peer)) this.#trouble(core);
+      if (isOtherMesh(core.mesh, state) || !admits(state, core.core.peer))
+        this.#markUnhealthy(core);
       this.#periods.set(core, [...(this.#periods.get(core) ?? []), this.#periodOf(core)]);
     });
     model.emitted.push((core, output) => {
       if (output.type === 'voter' && output.voter === core.core.peer && !core.hasChangedRole)
-        this.#trouble(core);
+        this.#markUnhealthy(core);
       if (output.type !== 'persist' || this.#writingSince.has(core)) return;
       this.#writingSince.set(core, model.world.nowMs);
     });
@@ -72,7 +73,7 @@ export class Survival extends Checker {
     if (isAdded && !last.linked.includes(link.peer)) {
       last.linked.push(link.peer);
       this.#echoes.set(link, last.endedLeaseMs);
-    } else this.#trouble(link);
+    } else this.#markUnhealthy(link);
   }
 
   #periodOf(core: CoreView): Period {
@@ -83,20 +84,20 @@ export class Survival extends Checker {
   }
 
   #onStep(core: CoreView, input: Input): void {
-    if (input.type === 'flush' && input.full !== undefined) this.#trouble(core);
+    if (input.type === 'flush' && input.full !== undefined) this.#markUnhealthy(core);
     if (input.type === 'persisted') {
-      if (this.#isWritingLate(core)) this.#trouble(core);
+      if (this.#isWritingLate(core)) this.#markUnhealthy(core);
       this.#writingSince.delete(core);
     }
     const link = input.type === 'frame' ? core.links.get(input.peer) : undefined;
     if (input.type !== 'frame' || link === undefined) return;
-    if (this.#isLate(core, link)) this.#trouble(link);
+    if (this.#isLate(core, link)) this.#markUnhealthy(link);
     if (input.frame.echo > 0) this.#echoes.set(link, input.frame.echo);
   }
 
   #check(claim: Claim): void {
     const { asked, core } = claim;
-    if (!this.#wasCalm(core, core)) return;
+    if (!this.#stayedHealthy(core, core)) return;
     const present = this.#periodOf(core);
     const recent = (this.#periods.get(core) ?? []).filter(({ endedAtMs, mesh }) => {
       return present.endedAtMs - endedAtMs <= healthyFor * mesh.ofVoter.leaseMs;
@@ -120,10 +121,10 @@ export class Survival extends Checker {
     if (!admits(holder.mesh, holder.core.peer)) return false;
     if (voter === holder.core.peer) return this.#votes(holder);
     const link = holder.links.get(voter);
-    if (link === undefined || this.#isLate(holder, link) || !this.#wasCalm(link, holder)) {
+    if (link === undefined || this.#isLate(holder, link) || !this.#stayedHealthy(link, holder)) {
       return false;
     }
-    return [...this.model.present.values()].some((other) => {
+    return [...this.model.currentCores.values()].some((other) => {
       const { peer, incarnation } = other.core;
       return peer === voter && incarnation === link.incarnation && this.#votes(other);
     });
@@ -132,7 +133,9 @@ export class Survival extends Checker {
   #votes(core: CoreView): boolean {
     // A member votes as soon as it learns that it is a voter.
     return (
-      (core.isVoting || !core.isVoter) && !this.#isWritingLate(core) && this.#wasCalm(core, core)
+      (core.isVoting || !core.isVoter) &&
+      !this.#isWritingLate(core) &&
+      this.#stayedHealthy(core, core)
     );
   }
 
@@ -145,12 +148,12 @@ export class Survival extends Checker {
     return this.model.world.nowMs - since > writeMax * core.mesh.leaseMs;
   }
 
-  #wasCalm(part: CoreView | LinkView, { mesh }: CoreView): boolean {
-    const troubledAt = this.#troubledAt.get(part) ?? -Infinity;
-    return this.model.world.nowMs - troubledAt > healthyFor * mesh.leaseMs;
+  #stayedHealthy(part: CoreView | LinkView, { mesh }: CoreView): boolean {
+    const unhealthyAt = this.#unhealthyAt.get(part) ?? -Infinity;
+    return this.model.world.nowMs - unhealthyAt > healthyFor * mesh.leaseMs;
   }
 
-  #trouble(part: CoreView | LinkView): void {
-    this.#troubledAt.set(part, this.model.world.nowMs);
+  #markUnhealthy(part: CoreView | LinkView): void {
+    this.#unhealthyAt.set(part, this.model.world.nowMs);
   }
 }

@@ -21,7 +21,7 @@ export class Takeover extends Checker {
           `but ${peer} is still running`,
       );
     };
-    model.taken.push((core, input) => {
+    model.inputApplied.push((core, input) => {
       if (input.type === 'peer-ended') requireExit(core, input.peer, 'freed the locks');
       if (input.type !== 'renew') return;
       for (const peer of input.exited) requireExit(core, peer, 'renewed the votes');

@@ -14,20 +14,20 @@ import { describeClaim, describeCore, msOf } from './wording.ts';
  * A name's grant with the greatest token. It has few fields, because up to two of these are kept
  * for every name that was ever locked.
  */
-interface Greatest {
+interface GreatestGrant {
   readonly token: Stamp;
   readonly core: CoreView;
   readonly claim: ClaimId;
   readonly atUs: number;
 }
 
-interface OnName {
-  any: Greatest;
-  exclusive: Greatest | null;
+interface GreatestGrants {
+  any: GreatestGrant;
+  exclusive: GreatestGrant | null;
 }
 
 export class Tokens extends Checker {
-  readonly #names = new Map<string, OnName>();
+  readonly #names = new Map<string, GreatestGrants>();
 
   watch(model: MeshModel): void {
     model.granted.push((claim, { token }) => this.#check(claim, token));
@@ -58,7 +58,7 @@ export class Tokens extends Checker {
   }
 }
 
-function describeGrant(name: string, { core, claim, atUs, token }: Greatest): string {
+function describeGrant(name: string, { core, claim, atUs, token }: GreatestGrant): string {
   const what = `${describeCore(core)}'s claim ${claim} on ${name}`;
   return `${what}, granted at ${msOf(atUs)} ms with token ${token}`;
 }

@@ -31,14 +31,14 @@ export class ToldFirst extends Checker {
 
   watch(model: MeshModel): void {
     model.granted.push((claim) => this.#onGranted(claim));
-    model.lost.push((claim) => this.#expect(claim));
+    model.lost.push((claim) => this.#expectNotification(claim));
     // If the application still holds a lock from a discarded core, that lock must be carried over
     // (rule 13.17) or reported as lost.
     model.gone.push(({ held, host: { peer }, origin }) => {
       const locks =
         peer && origin !== null ? peerParts.get(peer)?.calls.grants.held.values() : null;
       const known = new Set([...(locks ?? [])].map(({ claim }) => claim));
-      for (const claim of held) if (known.has(claim.asked.claim)) this.#expect(claim);
+      for (const claim of held) if (known.has(claim.asked.claim)) this.#expectNotification(claim);
     });
     model.carried.push(({ core }, token) => this.#pending.get(core.host)?.delete(token));
     model.stepped.push((_core, seen) => this.#onStepped(seen));
@@ -79,8 +79,8 @@ export class ToldFirst extends Checker {
     for (const rival of this.model.claims.rivals(claim, 'held')) {
       // A rival that is still valid is reported by the `exclusion` check.
       if (rival.core.core.holds(rival.asked.claim)) continue;
-      const { host, hamperedUs, steppedUs } = rival.core;
-      if (hamperedUs >= steppedUs || !host.machine.isPrompt) continue;
+      const { host, stalledUs, steppedUs } = rival.core;
+      if (stalledUs >= steppedUs || !host.machine.isPrompt) continue;
       this.violate(
         `${describeClaim(claim)}, replaced ${describeClaim(rival)}. The previous holder was ` +
           'not notified in time that it had lost the lock, even though its process was running. ' +
@@ -104,8 +104,8 @@ export class ToldFirst extends Checker {
     if (claim === undefined) return void this.#notifiedEarly.add(token);
     pending?.delete(token);
     if (!lock.held && lock.signal.aborted) return;
-    const odd = lock.held ? 'lock.held is still true' : 'lock.signal was not aborted';
-    this.violate(`${describeClaim(claim)}, was reported as lost, but ${odd}`);
+    const problem = lock.held ? 'lock.held is still true' : 'lock.signal was not aborted';
+    this.violate(`${describeClaim(claim)}, was reported as lost, but ${problem}`);
   }
 
   #isReleased(claim: Claim): boolean {
@@ -115,7 +115,7 @@ export class ToldFirst extends Checker {
     return ![...lock.owner.held.values()].some((other) => other.claim === lock.claim);
   }
 
-  #expect(claim: Claim): void {
+  #expectNotification(claim: Claim): void {
     const { core, grant } = claim;
     const { peer } = core.host;
     if (peer === null || grant === null || this.#notifiedEarly.has(grant.token)) return;

@@ -25,8 +25,8 @@ export function describeNames(resources: readonly Resource[]): string {
 
 /** Describes a host's clock readings, and whether the host is paused. */
 export function describeClocks({ machine }: Host): string {
-  const stands = machine.isPaused ? ', paused' : '';
-  return `monotonic clock ${machine.monotonicMs()} ms, wall clock ${machine.wallMs()} ms${stands}`;
+  const pausedSuffix = machine.isPaused ? ', paused' : '';
+  return `monotonic clock ${machine.monotonicMs()} ms, wall clock ${machine.wallMs()} ms${pausedSuffix}`;
 }
 
 /** Converts microseconds to milliseconds. */

@@ -6,7 +6,7 @@ import type { Lock, LockMode } from '../../peer/api/lock.ts';
 import { knownOptions, numberOf, refuse } from '../refusals.ts';
 import type { Sim } from '../scenario/sim.ts';
 import { requireFastCheck } from './fast-check-version.ts';
-import { type LockCommand, type LockSubject, Player, peers } from './lock-player.ts';
+import { type LockCommand, type LockSubject, Player, peerSubject } from './lock-player.ts';
 
 /** Options for {@link lockCommands}. */
 export interface LockCommandsOptions {
@@ -126,7 +126,7 @@ export class LockScript {
    * @throws {Error} at the first result that the model does not allow
    */
   async run<Held = Lock>(sim: Sim, subject?: LockSubject<Held>): Promise<void> {
-    const player = subject === undefined ? new Player(sim, peers) : new Player(sim, subject);
+    const player = subject === undefined ? new Player(sim, peerSubject) : new Player(sim, subject);
     for (const [index, command] of this.commands.entries()) await player.play(command, index);
   }
 

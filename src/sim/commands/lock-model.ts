@@ -37,7 +37,7 @@ export class LockModel {
   /** Time until which votes may be missing, because a voter has recently left or returned. */
   #unsettledUntilMs = 0;
   /** For each name, the time until which a failed steal may still revoke a held lock. */
-  readonly #wantedUntilMs = new Map<string, number>();
+  readonly #stealPendingUntilMs = new Map<string, number>();
 
   constructor(setup: LockModelSetup) {
     this.#setup = setup;
@@ -56,9 +56,9 @@ export class LockModel {
 
   /** Returns the possible outcomes of a non-blocking attempt. */
   allowed(attempt: Attempt, nowMs: number): ReadonlySet<AttemptOutcome> {
-    const rivals = this.#known(nowMs).filter((holder) => areRivals(holder, attempt));
+    const rivals = this.#possibleHolders(nowMs).filter((holder) => areRivals(holder, attempt));
     if (!this.#hasQuorum(attempt.node)) {
-      const isPossible = this.#reached(attempt.node) >= this.#setup.quorum;
+      const isPossible = this.#reachableCount(attempt.node) >= this.#setup.quorum;
       const isHeld = rivals.some(({ doubtUntilMs }) => doubtUntilMs === null);
       return new Set(['failed', 'taken', ...(isPossible && !isHeld ? ['granted' as const] : [])]);
     }
@@ -93,14 +93,14 @@ export class LockModel {
   /** Returns the possible outcomes of a steal that waits for longer than a lease. */
   allowedToSteal(node: number, nowMs: number): ReadonlySet<AttemptOutcome> {
     if (this.#hasQuorum(node) && nowMs >= this.#unsettledUntilMs) return new Set(['granted']);
-    const isPossible = this.#reached(node) >= this.#setup.quorum;
+    const isPossible = this.#reachableCount(node) >= this.#setup.quorum;
     return new Set(['failed', 'taken', ...(isPossible ? ['granted' as const] : [])]);
   }
 
   /** Records a failed steal, which may still cause the holder to lose the lock. */
-  stoleInVain({ name }: Attempt, nowMs: number): void {
-    this.#wantedUntilMs.set(name, nowMs + 3 * this.#setup.leaseMs);
-    for (const holder of this.#known(nowMs)) {
+  recordFailedSteal({ name }: Attempt, nowMs: number): void {
+    this.#stealPendingUntilMs.set(name, nowMs + 3 * this.#setup.leaseMs);
+    for (const holder of this.#possibleHolders(nowMs)) {
       if (holder.name === name && !holder.isOrphan) this.#doubt(holder, nowMs);
     }
   }
@@ -148,28 +148,28 @@ export class LockModel {
   crash(node: number, nowMs: number): void {
     this.#down.add(node);
     for (const holder of this.#holders) if (holder.node === node) this.#orphan(holder, nowMs);
-    this.#change(nowMs);
+    this.#onTopologyChange(nowMs);
   }
 
   restart(node: number, nowMs: number): void {
     this.#down.delete(node);
-    this.#change(nowMs);
+    this.#onTopologyChange(nowMs);
   }
 
   isolate(node: number, nowMs: number): void {
     this.#cutOff.add(node);
-    this.#change(nowMs);
+    this.#onTopologyChange(nowMs);
   }
 
   /** Records that all nodes are up and connected. */
   heal(nowMs: number): void {
     this.#cutOff.clear();
     this.#down.clear();
-    this.#change(nowMs);
+    this.#onTopologyChange(nowMs);
   }
 
   #find(node: number, name: string, nowMs: number): Holder | undefined {
-    return this.#known(nowMs).find((each) => {
+    return this.#possibleHolders(nowMs).find((each) => {
       return each.node === node && each.name === name && !each.isOrphan;
     });
   }
@@ -178,7 +178,7 @@ export class LockModel {
    * Returns the possible holders. A holder whose doubt has expired is dropped, unless it is not an
    * orphan and has a quorum. In that case, it stays until `confirm` or `lose` resolves the doubt.
    */
-  #known(nowMs: number): readonly Holder[] {
+  #possibleHolders(nowMs: number): readonly Holder[] {
     this.#holders = this.#holders.filter(({ node, doubtUntilMs, isOrphan }) => {
       if (doubtUntilMs === null || doubtUntilMs >= nowMs) return true;
       return !isOrphan && this.#hasQuorum(node);
@@ -188,7 +188,7 @@ export class LockModel {
 
   /** Puts a holder in doubt while voters may still remember a failed steal of its name. */
   #doubt(holder: Holder, nowMs: number): void {
-    const untilMs = this.#wantedUntilMs.get(holder.name) ?? 0;
+    const untilMs = this.#stealPendingUntilMs.get(holder.name) ?? 0;
     if (untilMs <= nowMs) return;
     const hasQuorum = this.#hasQuorum(holder.node);
     const doubtUntilMs = hasQuorum ? untilMs : Number.POSITIVE_INFINITY;
@@ -200,9 +200,9 @@ export class LockModel {
     holder.doubtUntilMs ??= nowMs + 2 * this.#setup.leaseMs;
   }
 
-  #change(nowMs: number): void {
+  #onTopologyChange(nowMs: number): void {
     const { leaseMs } = this.#setup;
-    this.#known(nowMs);
+    this.#possibleHolders(nowMs);
     this.#unsettledUntilMs = nowMs + 3 * leaseMs;
     for (const holder of this.#holders) {
       if (holder.isOrphan) continue;
@@ -218,7 +218,7 @@ export class LockModel {
   /** Returns whether a node reaches a quorum for every name, rather than for only some or none. */
   #hasQuorum(node: number): boolean {
     const { nodeCount, quorum, replicas } = this.#setup;
-    return this.#reached(node) >= nodeCount - replicas + quorum;
+    return this.#reachableCount(node) >= nodeCount - replicas + quorum;
   }
 
   /**
@@ -227,11 +227,11 @@ export class LockModel {
    */
   #keepsOthersOut(node: number): boolean {
     const { quorum, replicas } = this.#setup;
-    return this.#reached(node) > replicas - quorum;
+    return this.#reachableCount(node) > replicas - quorum;
   }
 
   /** Returns the number of nodes that a node can reach, including itself. */
-  #reached(node: number): number {
+  #reachableCount(node: number): number {
     if (this.#down.has(node)) return 0;
     if (this.#cutOff.has(node)) return 1;
     return this.#setup.nodeCount - new Set([...this.#down, ...this.#cutOff]).size;

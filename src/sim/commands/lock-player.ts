@@ -63,7 +63,7 @@ export interface LockSubject<Held> {
 }
 
 /** The default subject: the peers themselves. */
-export const peers: LockSubject<Lock> = {
+export const peerSubject: LockSubject<Lock> = {
   isHeld: ({ held }) => held,
   release: (lock) => lock.release(),
   tryAcquire: ({ peer }, name, mode) => peer.tryAcquire(name, { mode }),
@@ -86,10 +86,10 @@ export const peers: LockSubject<Lock> = {
 const restMs = 1_000;
 
 /** Steal timeout, in lease periods: enough for all leases to expire and all voters to recover. */
-const leasesToSteal = 4;
+const stealTimeoutLeases = 4;
 
 /** A held lock and the index of the node that holds it. */
-interface InHand<Held> extends One<Held> {
+interface HeldLock<Held> extends One<Held> {
   readonly node: number;
 }
 
@@ -99,7 +99,7 @@ export class Player<Held> {
   readonly #subject: LockSubject<Held>;
   readonly #model: LockModel;
   readonly #stealMs: number;
-  #held: InHand<Held>[] = [];
+  #held: HeldLock<Held>[] = [];
 
   constructor(sim: Sim, subject: LockSubject<Held>) {
     const nodeCount = sim.nodes.length;
@@ -107,7 +107,7 @@ export class Player<Held> {
     this.#sim = sim;
     this.#subject = subject;
     this.#model = new LockModel({ nodeCount, quorum, replicas, leaseMs: lease });
-    this.#stealMs = leasesToSteal * lease;
+    this.#stealMs = stealTimeoutLeases * lease;
   }
 
   async play(command: LockCommand, index: number): Promise<void> {
@@ -115,7 +115,7 @@ export class Player<Held> {
     this.#sim.log(line);
     await this.#perform(command, line);
     await this.#sim.sleep(restMs);
-    this.#look(line);
+    this.#checkHolders(line);
   }
 
   async #perform(command: LockCommand, line: string): Promise<void> {
@@ -155,7 +155,7 @@ export class Player<Held> {
     line: string,
   ): Promise<void> {
     const attempt = { node, name, isShared: mode === 'shared' };
-    if (!this.#model.isUp(node) || this.#inHand(node, name) !== undefined) return;
+    if (!this.#model.isUp(node) || this.#findHeld(node, name) !== undefined) return;
     const allowed = this.#model.allowed(attempt, this.#sim.now);
     const host = this.#sim.node(node);
     const held = await this.#try(() => this.#subject.tryAcquire(host, name, mode), allowed, line);
@@ -166,9 +166,9 @@ export class Player<Held> {
     { node, names, mode }: LockCommand & { readonly do: 'acquire-any' },
     line: string,
   ): Promise<void> {
-    const isInHand = names.some((name) => this.#inHand(node, name) !== undefined);
+    const isAlreadyHeld = names.some((name) => this.#findHeld(node, name) !== undefined);
     const tryAny = this.#subject.tryAcquireAny?.bind(this.#subject);
-    if (!this.#model.isUp(node) || isInHand || tryAny === undefined) return;
+    if (!this.#model.isUp(node) || isAlreadyHeld || tryAny === undefined) return;
     const attempts = names.map((name) => ({ node, name, isShared: mode === 'shared' }));
     const allowed = this.#model.allowedOfAny(attempts, this.#sim.now);
     const host = this.#sim.node(node);
@@ -190,14 +190,14 @@ export class Player<Held> {
     line: string,
   ): Promise<void> {
     const attempt = { node, name, isShared: false };
-    if (!this.#model.isUp(node) || this.#inHand(node, name) !== undefined) return;
+    if (!this.#model.isUp(node) || this.#findHeld(node, name) !== undefined) return;
     const steal = this.#subject.steal?.bind(this.#subject);
     if (steal === undefined) return;
     const allowed = this.#model.allowedToSteal(node, this.#sim.now);
     const host = this.#sim.node(node);
     const held = await this.#try(() => steal(host, name, this.#stealMs), allowed, line);
     if (held !== null) this.#grant(attempt, held);
-    else this.#model.stoleInVain(attempt, this.#sim.now);
+    else this.#model.recordFailedSteal(attempt, this.#sim.now);
   }
 
   /** Makes a call, and returns its lock. Throws if the model does not allow the outcome. */
@@ -218,32 +218,32 @@ export class Player<Held> {
   }
 
   async #downgrade(which: number): Promise<void> {
-    const inHand = this.#held[which % this.#held.length];
-    if (inHand === undefined || this.#subject.downgrade === undefined) return;
+    const heldLock = this.#held[which % this.#held.length];
+    if (heldLock === undefined || this.#subject.downgrade === undefined) return;
     try {
-      await this.#subject.downgrade(inHand.held);
-      this.#model.downgrade(inHand.node, inHand.name, this.#sim.now);
+      await this.#subject.downgrade(heldLock.held);
+      this.#model.downgrade(heldLock.node, heldLock.name, this.#sim.now);
     } catch (error) {
-      // After this command, `#look` checks whether the model allows the loss.
+      // After this command, `#checkHolders` checks whether the model allows the loss.
       if (!(error instanceof LockLostError)) throw error;
     }
   }
 
   async #release(which: number): Promise<void> {
-    const inHand = this.#held[which % this.#held.length];
-    if (inHand === undefined) return;
-    this.#drop(inHand);
-    await this.#subject.release(inHand.held);
-    this.#model.release(inHand.node, inHand.name, this.#sim.now);
+    const heldLock = this.#held[which % this.#held.length];
+    if (heldLock === undefined) return;
+    this.#drop(heldLock);
+    await this.#subject.release(heldLock.held);
+    this.#model.release(heldLock.node, heldLock.name, this.#sim.now);
   }
 
   /** Checks that each holder's view of its lock agrees with the model. */
-  #look(line: string): void {
+  #checkHolders(line: string): void {
     const { now } = this.#sim;
-    for (const inHand of this.#held) {
-      const { node, name, held } = inHand;
+    for (const heldLock of this.#held) {
+      const { node, name, held } = heldLock;
       if (!this.#model.isUp(node)) {
-        this.#drop(inHand);
+        this.#drop(heldLock);
         continue;
       }
       const expected = this.#model.holds(node, name, now);
@@ -257,17 +257,17 @@ export class Player<Held> {
       if (isHeld) this.#model.confirm(node, name, now);
       else {
         this.#model.lose(node, name, now);
-        this.#drop(inHand);
+        this.#drop(heldLock);
       }
     }
   }
 
-  #inHand(node: number, name: string): InHand<Held> | undefined {
+  #findHeld(node: number, name: string): HeldLock<Held> | undefined {
     return this.#held.find((each) => each.node === node && each.name === name);
   }
 
-  #drop(inHand: InHand<Held>): void {
-    this.#held = this.#held.filter((each) => each !== inHand);
+  #drop(heldLock: HeldLock<Held>): void {
+    this.#held = this.#held.filter((each) => each !== heldLock);
   }
 }
 

@@ -1,6 +1,6 @@
 /** Generates the random plans that `simPlan` returns. */
 
-import { drawMesh, type MeshWishes } from '../faults/draw-mesh.ts';
+import { type DesiredMesh, drawMesh } from '../faults/draw-mesh.ts';
 import type { FaultKind, PlanMesh } from '../faults/fault.ts';
 import {
   aimed,
@@ -37,7 +37,7 @@ const strategies: Readonly<Record<StrategyName, Strategy | null>> = {
 };
 
 /** Options for `simPlan`. Omitted options are chosen at random, based on the seed. */
-export interface DrawOptions extends MeshWishes {
+export interface DrawOptions extends DesiredMesh {
   /**
    * The kinds of faults to allow. An empty array disables faults.
    *
@@ -68,8 +68,8 @@ function requireDrawOptions(options: unknown): asserts options is DrawOptions {
       const names = checks.map(([known]) => known).join(', ');
       throw planError(`unknown option ${show(name)}. Valid options: ${names}`);
     }
-    const [, wanted, isRight] = check;
-    if (isRight(value)) continue;
+    const [, wanted, isValid] = check;
+    if (isValid(value)) continue;
     if (name !== 'strategy') refuse(name, wanted, value);
     throw planError(`unknown strategy ${show(value)}. Use ${wanted}`);
   }
@@ -97,10 +97,12 @@ function isStrategy(value: unknown): boolean {
 }
 
 /** The actions in a plan that are not faults. */
-const acts: ReadonlySet<string> = new Set<Act['do']>(['acquire', 'look']);
+const clientActions: ReadonlySet<string> = new Set<Act['do']>(['acquire', 'look']);
 
 function isKind(value: unknown): boolean {
-  return typeof value === 'string' && !acts.has(value) && Object.hasOwn(actFields(1), value);
+  return (
+    typeof value === 'string' && !clientActions.has(value) && Object.hasOwn(actFields(1), value)
+  );
 }
 
 function refuse(what: string, wanted: string, value: unknown): never {
@@ -116,14 +118,14 @@ function show(value: unknown): string {
 }
 
 /** Length of the window in which a plan's steps begin, in lease periods. */
-const leases = 6;
+const windowLeases = 6;
 
 /** @throws `TypeError` for invalid options */
 export function drawPlan(seed: number, options: DrawOptions): Plan {
   requireDrawOptions(options);
   const { faults: kinds = swarm().kinds, hasClients = true, strategy: name } = options;
   const mesh = drawMesh(seed, options);
-  const forMs = leases * mesh.leaseMs;
+  const forMs = windowLeases * mesh.leaseMs;
   const strategy = name && strategies[name];
   const faults = strategy === null ? [] : drawFaultSteps({ forMs, kinds, strategy }, seed, mesh);
   const steps = [...(hasClients ? drawClaims(seed, mesh) : []), ...faults];
@@ -131,20 +133,20 @@ export function drawPlan(seed: number, options: DrawOptions): Plan {
 }
 
 function drawClaims(seed: number, { clocks, leaseMs }: PlanMesh): readonly PlanStep[] {
-  const chance = Stream.of(seed, 'plan/claims');
-  return Array.from({ length: chance.between(4, 20) }, () => {
+  const random = Stream.of(seed, 'plan/claims');
+  return Array.from({ length: random.between(4, 20) }, () => {
     const act: Operation = {
       do: 'acquire',
-      host: chance.below(clocks.length),
-      names: [chance.pick(['x', 'x', 'y'])],
-      mode: chance.chance(0.3) ? 'shared' : 'exclusive',
-      patience: chance.chance(0.3) ? 'try' : 'wait',
-      holdMs: chance.below(leaseMs),
+      host: random.below(clocks.length),
+      names: [random.pick(['x', 'x', 'y'])],
+      mode: random.chance(0.3) ? 'shared' : 'exclusive',
+      patience: random.chance(0.3) ? 'try' : 'wait',
+      holdMs: random.below(leaseMs),
       timeoutMs: 0,
       giveUpMs: 0,
       maxHoldMs: 0,
       lingerMs: 0,
     };
-    return { when: { atMs: chance.below(leases * leaseMs) }, act };
+    return { when: { atMs: random.below(windowLeases * leaseMs) }, act };
   });
 }

@@ -54,7 +54,7 @@ function planOf(value: unknown): Plan {
   const healAtMs = ms(plan.healAtMs, 'healAtMs');
   const list = anyList(plan.steps, 'steps');
   if (list.length > stepsMax) reject('steps', `a list of at most ${stepsMax} steps`, list.length);
-  const step = stepAmong(mesh.clocks.length);
+  const step = stepReader(mesh.clocks.length);
   const steps = list.map((each, at) => step(each, `steps[${at}]`));
   return { version, seed, mesh, healAtMs, steps };
 }
@@ -91,7 +91,7 @@ function meshOf(given: Partial<Record<keyof PlanMesh, unknown>>): PlanMesh {
   );
 }
 
-function stepAmong(hostCount: number): Reader<PlanStep> {
+function stepReader(hostCount: number): Reader<PlanStep> {
   const host = nullable(whole(0, hostCount - 1));
   const atPoint = exactly({ point: oneOf(...pointNames), host, nth: whole(1, 1_000_000) });
   const atTime = exactly({ atMs: ms });

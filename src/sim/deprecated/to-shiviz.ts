@@ -2,7 +2,7 @@
 
 import { printable } from '../../peer/api/printable.ts';
 import { kindOf, titleOf } from '../trace/describe-event.ts';
-import { isOfPeer, type Trace } from '../trace/trace-event.ts';
+import { isPeerEvent, type Trace } from '../trace/trace-event.ts';
 
 const header = '(?<host>\\S*) (?<clock>{.*})\\n(?<event>.*)';
 
@@ -17,7 +17,7 @@ export function traceToShiviz(trace: Trace): string {
   // ShiViz allows no gaps in a vector clock, so hidden events must not be counted. For each
   // process, this maps a count of all events to the count of shown events.
   const shown = new Map<string, number[]>();
-  for (const event of trace.filter(isOfPeer)) {
+  for (const event of trace.filter(isPeerEvent)) {
     if (kindOf(event) === 'quiet') continue;
     const own = shown.get(event.process) ?? [0];
     const before = own.at(-1) ?? 0;

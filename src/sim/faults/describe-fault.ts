@@ -7,7 +7,7 @@ export function describeStep({ when, act }: FaultStep, name: Name): string {
 }
 
 /** Returns the indices of the hosts that a fault affects. */
-export function hostsHurtBy(fault: Fault): readonly number[] {
+export function hostsAffectedBy(fault: Fault): readonly number[] {
   if ('host' in fault) return [fault.host];
   if ('order' in fault) return fault.order;
   if ('from' in fault) return [fault.from, fault.to];
@@ -60,7 +60,7 @@ export function describeFault(fault: Fault, name: Name): string {
     case 'misfit':
       return `a peer with different mesh-wide options tries to connect${lasting}`;
     default:
-      return describeCut(fault, name);
+      return describeNetworkFault(fault, name);
   }
 }
 
@@ -73,12 +73,12 @@ function every({ everyMs }: { readonly everyMs: number }): string {
   return `every ${everyMs} ms`;
 }
 
-type Cut = Extract<
+type NetworkFault = Extract<
   Fault,
   { readonly do: 'hold' | 'reset' | 'half-open' | 'refuse' | 'lag' | 'hostile' | 'partition' }
 >;
 
-function describeCut(fault: Cut, name: Name): string {
+function describeNetworkFault(fault: NetworkFault, name: Name): string {
   const lasting = duration(fault, 'for');
   switch (fault.do) {
     case 'hold':
@@ -95,8 +95,8 @@ function describeCut(fault: Cut, name: Name): string {
     case 'refuse':
       return `connections between ${name(fault.a)} and ${name(fault.b)} are refused${lasting}`;
     case 'lag': {
-      const much = `${fault.factor}x the usual latency, plus ${fault.extraMs} ms`;
-      return `traffic from ${name(fault.from)} to ${name(fault.to)} is slow${lasting} (${much})`;
+      const amount = `${fault.factor}x the usual latency, plus ${fault.extraMs} ms`;
+      return `traffic from ${name(fault.from)} to ${name(fault.to)} is slow${lasting} (${amount})`;
     }
     case 'hostile': {
       const often = `${fault.ppm / 10_000}% of the messages from ${name(fault.from)} to`;

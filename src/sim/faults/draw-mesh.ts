@@ -12,31 +12,31 @@ import { Stream, weighted } from '../world/random.ts';
 import type { PlanLimits, PlanMesh } from './fault.ts';
 
 /** Mesh settings chosen by the caller. Omitted settings are chosen at random. */
-export interface MeshWishes {
+export interface DesiredMesh {
   readonly voters?: number | undefined;
   readonly members?: number | undefined;
   readonly leaseMs?: number | undefined;
   readonly hasDisk?: boolean | undefined;
 }
 
-export function drawMesh(seed: number, wishes: MeshWishes): PlanMesh {
-  const chance = Stream.of(seed, 'plan/mesh');
-  const voters = drawVoters(chance);
-  const members = weighted(chance, [
+export function drawMesh(seed: number, desired: DesiredMesh): PlanMesh {
+  const random = Stream.of(seed, 'plan/mesh');
+  const voters = drawVoters(random);
+  const members = weighted(random, [
     [8, 0],
     [2, 1],
     [1, 2],
   ] as const);
-  const leaseMs = drawLeaseMs(chance);
-  const hasDisk = chance.chance(0.35);
-  const isWarm = chance.chance(0.85);
-  const mesh = { voters, members, leaseMs, hasDisk, ...given(wishes) };
+  const leaseMs = drawLeaseMs(random);
+  const hasDisk = random.chance(0.35);
+  const isWarm = random.chance(0.85);
+  const mesh = { voters, members, leaseMs, hasDisk, ...given(desired) };
   const latency = drawLatency(Stream.of(seed, 'plan/latency'), mesh.leaseMs);
   const hosts = mesh.voters + mesh.members;
   return {
     ...mesh,
-    ...drawDeciders(chance, Stream.of(seed, 'plan/groups'), mesh.voters),
-    prepareTimeoutMs: drawPrepareTimeoutMs(chance, mesh.leaseMs, latency),
+    ...drawQuorumAndReplicas(random, Stream.of(seed, 'plan/groups'), mesh.voters),
+    prepareTimeoutMs: drawPrepareTimeoutMs(random, mesh.leaseMs, latency),
     isWarm,
     latency,
     clocks: drawClocks(Stream.of(seed, 'plan/clocks'), hosts, mesh),
@@ -44,7 +44,7 @@ export function drawMesh(seed: number, wishes: MeshWishes): PlanMesh {
   };
 }
 
-function given({ voters, members, leaseMs, hasDisk }: MeshWishes): Partial<PlanMesh> {
+function given({ voters, members, leaseMs, hasDisk }: DesiredMesh): Partial<PlanMesh> {
   return {
     ...(voters === undefined ? {} : { voters }),
     ...(members === undefined ? {} : { members }),
@@ -54,8 +54,8 @@ function given({ voters, members, leaseMs, hasDisk }: MeshWishes): Partial<PlanM
 }
 
 /** Draws 2 to 7 voters, usually 3 or 5 as in production. */
-function drawVoters(chance: Stream): number {
-  return weighted(chance, [
+function drawVoters(random: Stream): number {
+  return weighted(random, [
     [1, 2],
     [9, 3],
     [3, 4],
@@ -66,29 +66,29 @@ function drawVoters(chance: Stream): number {
 }
 
 /** Draws the quorum and `replicas`. With four or more voters, each name often uses a subset. */
-function drawDeciders(
-  chance: Stream,
+function drawQuorumAndReplicas(
+  random: Stream,
   groups: Stream,
   voters: number,
 ): Pick<PlanMesh, 'quorum' | 'replicas'> {
-  const quorum = drawQuorum(chance, voters);
+  const quorum = drawQuorum(random, voters);
   if (!groups.chance(voters > 3 ? 0.5 : 0.05) || voters < 2) return { quorum };
   const replicas = groups.pick([1, 3, 3, 3, 3, 3, 3, 5].filter((count) => count < voters));
   return { quorum: drawQuorum(groups, replicas), replicas };
 }
 
-function drawQuorum(chance: Stream, voters: number): number {
+function drawQuorum(random: Stream, voters: number): number {
   const majority = Math.floor(voters / 2) + 1;
-  return weighted(chance, [
+  return weighted(random, [
     [12, majority],
     [2, voters],
-    [2, chance.between(majority, voters)],
+    [2, random.between(majority, voters)],
   ]);
 }
 
 /** Draws a lease of 0.1 s to 10 s. Most are about 1 s, so that a short run has many events. */
-function drawLeaseMs(chance: Stream): number {
-  return weighted(chance, [
+function drawLeaseMs(random: Stream): number {
+  return weighted(random, [
     [1, 100],
     [2, 250],
     [3, 500],
@@ -100,7 +100,7 @@ function drawLeaseMs(chance: Stream): number {
 }
 
 /** Draws a latency that is low enough for several round trips per lease. */
-function drawLatency(chance: Stream, leaseMs: number): Latency {
+function drawLatency(random: Stream, leaseMs: number): Latency {
   const some: readonly Latency[] = [
     latencies.loopback,
     latencies.local,
@@ -108,18 +108,18 @@ function drawLatency(chance: Stream, leaseMs: number): Latency {
     latencies.region,
     latencies.world,
     latencies.jittery,
-    { kind: 'constant', us: chance.between(100, 20_000) },
-    { kind: 'uniform', leastUs: 100, mostUs: chance.between(1_000, 40_000) },
-    { kind: 'exponential', leastUs: 100, meanUs: chance.between(100, 4_000) },
-    { kind: 'log-normal', medianUs: chance.between(200, 3_000) },
-    { kind: 'bimodal', usualUs: chance.between(100, 2_000), rareUs: chance.between(5_000, 60_000) },
+    { kind: 'constant', us: random.between(100, 20_000) },
+    { kind: 'uniform', leastUs: 100, mostUs: random.between(1_000, 40_000) },
+    { kind: 'exponential', leastUs: 100, meanUs: random.between(100, 4_000) },
+    { kind: 'log-normal', medianUs: random.between(200, 3_000) },
+    { kind: 'bimodal', usualUs: random.between(100, 2_000), rareUs: random.between(5_000, 60_000) },
   ];
-  return chance.pick(some.filter((latency) => slowestMs(latency) * 8 <= leaseMs));
+  return random.pick(some.filter((latency) => slowestMs(latency) * 8 <= leaseMs));
 }
 
 /** Draws a timeout that is less than half a lease, but long enough for a few round trips. */
-function drawPrepareTimeoutMs(chance: Stream, leaseMs: number, latency: Latency): number {
-  const share = chance.pick([0.05, 0.1, 0.2, 0.2, 0.3, 0.45]);
+function drawPrepareTimeoutMs(random: Stream, leaseMs: number, latency: Latency): number {
+  const share = random.pick([0.05, 0.1, 0.2, 0.2, 0.3, 0.45]);
   const least = Math.max(10, Math.ceil(3 * slowestMs(latency)));
   return Math.min(Math.max(least, Math.floor(leaseMs * share)), Math.ceil(leaseMs / 2) - 1);
 }
@@ -129,7 +129,7 @@ function drawPrepareTimeoutMs(chance: Stream, leaseMs: number, latency: Latency)
  * files, and by less than `maxClockAhead` with them. See wall-clocks.ts.
  */
 function drawClocks(
-  chance: Stream,
+  random: Stream,
   hosts: number,
   { leaseMs, hasDisk }: { readonly leaseMs: number; readonly hasDisk: boolean },
 ): readonly ClockSetting[] {
@@ -142,25 +142,25 @@ function drawClocks(
     { offsetMs: withinMs, driftPpm: driftPpmMax },
     hasDisk ? { offsetMs: 60_000, driftPpm: 500 } : { offsetMs: 5, driftPpm: driftPpmMax },
   ];
-  const spread = chance.pick(spreads);
+  const spread = random.pick(spreads);
   const most = hasDisk ? spread.offsetMs : Math.min(spread.offsetMs, withinMs);
   // Extreme clocks test the safety margins.
-  const isExtreme = chance.chance(0.3);
+  const isExtreme = random.chance(0.3);
   return Array.from({ length: hosts }, () => {
-    if (!isExtreme) return drawClock({ ...spread, offsetMs: most }, chance);
+    if (!isExtreme) return drawClock({ ...spread, offsetMs: most }, random);
     const { driftPpm } = spread;
     // `0 - most` avoids −0, which JSON cannot store.
-    const offsetMs = chance.pick([0 - most, 0, most]);
-    return { offsetMs, driftPpm: chance.pick([0 - driftPpm, driftPpm]) };
+    const offsetMs = random.pick([0 - most, 0, most]);
+    return { offsetMs, driftPpm: random.pick([0 - driftPpm, driftPpm]) };
   });
 }
 
-function drawLimits(chance: Stream, hosts: number): PlanLimits {
+function drawLimits(random: Stream, hosts: number): PlanLimits {
   return {
-    endingsMax: chance.pick([1, 4, 1_000, 1_000]),
-    idleResourcesMax: chance.pick([1, 2, 1_000, 1_000]),
-    lookAhead: chance.pick([1, 2, 8, 8]),
+    endingsMax: random.pick([1, 4, 1_000, 1_000]),
+    idleResourcesMax: random.pick([1, 2, 1_000, 1_000]),
+    lookAhead: random.pick([1, 2, 8, 8]),
     // Leave room for one claim per host, because no guarantee covers a rejected claim.
-    waitersMax: chance.pick([hosts + 1, 1_000, 1_000, 1_000]),
+    waitersMax: random.pick([hosts + 1, 1_000, 1_000, 1_000]),
   };
 }

@@ -22,7 +22,7 @@ export interface FaultsSetup {
 type GuestFault = Fault & { do: 'duplicate' | 'join' | 'misfit' };
 
 /** Time for which an added member holds each lock, and waits before its next attempt. */
-const stayMs = 20;
+const intervalMs = 20;
 
 /** Starts the extra process. Returns a function that stops it if it is still running. */
 export function addGuest(fault: GuestFault, setup: FaultsSetup): () => void {
@@ -43,7 +43,7 @@ export function addGuest(fault: GuestFault, setup: FaultsSetup): () => void {
 }
 
 function leave(host: Host, fault: GuestFault, { world, onDeath }: FaultsSetup): void {
-  if (fault.do === 'misfit' && host.peer?.status().voters.every(isOut) === true) {
+  if (fault.do === 'misfit' && host.peer?.status().voters.every(isUnreachable) === true) {
     world.effects.count('peers refused for their options');
   }
   if (!host.process.isAlive) return;
@@ -55,7 +55,7 @@ function leave(host: Host, fault: GuestFault, { world, onDeath }: FaultsSetup): 
   onDeath(host);
 }
 
-function isOut({ state }: { readonly state: string }): boolean {
+function isUnreachable({ state }: { readonly state: string }): boolean {
   return state === 'unreachable';
 }
 
@@ -63,7 +63,7 @@ function isOut({ state }: { readonly state: string }): boolean {
 async function takeLocks(host: Host, peer: Peer): Promise<void> {
   const rest = (): Promise<void> => {
     return new Promise((resolve) => {
-      host.process.sleep(stayMs, () => resolve());
+      host.process.sleep(intervalMs, () => resolve());
     });
   };
   while (host.isUp) {

@@ -32,28 +32,34 @@ const hostFaults: readonly FaultVariant[] = [
   variant('stop', (sampler, { host }) => {
     return { do: 'stop', host, drainMs: 1 + sampler.leases(0, 0.5), forMs: sampler.downTime() };
   }),
-  variant('pause', (sampler, { host }) => ({ do: 'pause', host, forMs: sampler.spell() })),
+  variant('pause', (sampler, { host }) => ({ do: 'pause', host, forMs: sampler.duration() })),
   // A suspension voids the guarantees if a wall clock is also set back (rule 6.7).
   variant('suspend', (sampler, { host }) => {
     if (sampler.wallClocks.mayGoBack) return null;
-    const isLong = sampler.chance.chance(0.2);
-    return { do: 'suspend', host, forMs: isLong ? sampler.leases(2, 6) : sampler.spell() };
+    const isLong = sampler.random.chance(0.2);
+    return { do: 'suspend', host, forMs: isLong ? sampler.leases(2, 6) : sampler.duration() };
   }),
   variant('slow', (sampler, { host }) => {
-    const turnUs = sampler.chance.between(50, sampler.mesh.leaseMs * 5);
-    return { do: 'slow', host, turnUs, forMs: sampler.spell() };
+    const turnUs = sampler.random.between(50, sampler.mesh.leaseMs * 5);
+    return { do: 'slow', host, turnUs, forMs: sampler.duration() };
   }),
   jump((ms) => ms > 0),
   jump((ms) => ms < 0),
   variant('strobe', (sampler, { host }) => {
-    const ms = sampler.wallClocks.mayGoBack ? sampler.wallClocks.jump(host, sampler.chance) : null;
+    const ms = sampler.wallClocks.mayGoBack ? sampler.wallClocks.jump(host, sampler.random) : null;
     if (ms === null) return null;
-    return { do: 'strobe', host, ms, everyMs: sampler.leases(0.05, 0.5), forMs: sampler.spell() };
+    return {
+      do: 'strobe',
+      host,
+      ms,
+      everyMs: sampler.leases(0.05, 0.5),
+      forMs: sampler.duration(),
+    };
   }),
-  variant('drift', ({ chance }, { host }) => {
-    const isExtreme = chance.chance(0.5);
-    const ppm = isExtreme ? driftPpmMax : chance.between(0, driftPpmMax);
-    return { do: 'drift', host, ppm: chance.pick([0 - ppm, ppm]) };
+  variant('drift', ({ random }, { host }) => {
+    const isExtreme = random.chance(0.5);
+    const ppm = isExtreme ? driftPpmMax : random.between(0, driftPpmMax);
+    return { do: 'drift', host, ppm: random.pick([0 - ppm, ppm]) };
   }),
   variant('disk', (sampler, { host }) => disk(sampler, { host, extraMs: 0, fails: true })),
   variant('disk', (sampler, { host }) => {
@@ -63,18 +69,18 @@ const hostFaults: readonly FaultVariant[] = [
 
 function crash(how: Partial<Pick<Crash, 'network' | 'disk'>>): FaultVariant {
   return variant('crash', (sampler, { host }) => {
-    const { chance, mesh } = sampler;
+    const { random, mesh } = sampler;
     if (how.disk !== undefined && !mesh.hasDisk) return null;
-    const network = chance.pick(['reset', 'reset', 'reset, tail lost', 'silent'] as const);
-    const last = chance.pick(['last write kept', 'last write lost'] as const);
+    const network = random.pick(['reset', 'reset', 'reset, tail lost', 'silent'] as const);
+    const last = random.pick(['last write kept', 'last write lost'] as const);
     const lost = mesh.hasDisk ? last : 'last write kept';
     return { do: 'crash', host, network, disk: lost, ...how, forMs: sampler.downTime() };
   });
 }
 
-function jump(isSuch: (ms: number) => boolean): FaultVariant {
-  return variant('jump', ({ wallClocks, chance }, { host }) => {
-    const ms = wallClocks.jump(host, chance, isSuch);
+function jump(accepts: (ms: number) => boolean): FaultVariant {
+  return variant('jump', ({ wallClocks, random }, { host }) => {
+    const ms = wallClocks.jump(host, random, accepts);
     return ms === null ? null : { do: 'jump', host, ms };
   });
 }
@@ -85,7 +91,7 @@ function disk(
 ): Fault | null {
   // Members keep nothing on disk.
   if (!sampler.mesh.hasDisk || how.host >= sampler.mesh.voters) return null;
-  return { do: 'disk', ...how, forMs: sampler.spell() };
+  return { do: 'disk', ...how, forMs: sampler.duration() };
 }
 
 const mishaps: readonly Mishap[] = [
@@ -110,14 +116,14 @@ export const shapes: readonly Shape[] = [
 
 const linkFaults: readonly FaultVariant[] = [
   variant('hold', (sampler, { host, other }) => {
-    const [from, to] = sampler.chance.shuffled([host, other]);
+    const [from, to] = sampler.random.shuffled([host, other]);
     if (from === undefined || to === undefined) return null;
-    return { do: 'hold', from, to, forMs: sampler.spell() };
+    return { do: 'hold', from, to, forMs: sampler.duration() };
   }),
   variant('reset', (_, { host, other }) => ({ do: 'reset', a: host, b: other, toldMs: [0, 0] })),
   variant('reset', (sampler, { host, other }) => {
     const late = 1 + sampler.leases(0, 0.6);
-    const toldMs = sampler.chance.chance(0.5) ? ([0, late] as const) : ([late, 0] as const);
+    const toldMs = sampler.random.chance(0.5) ? ([0, late] as const) : ([late, 0] as const);
     return { do: 'reset', a: host, b: other, toldMs };
   }),
   variant('half-open', (_, { host, other }) => ({
@@ -126,18 +132,18 @@ const linkFaults: readonly FaultVariant[] = [
     b: other,
     told: 'none',
   })),
-  variant('half-open', ({ chance }, { host, other }) => {
-    return { do: 'half-open', a: host, b: other, told: chance.pick(['a', 'b']) };
+  variant('half-open', ({ random }, { host, other }) => {
+    return { do: 'half-open', a: host, b: other, told: random.pick(['a', 'b']) };
   }),
   variant('storm', (_, { host }) => ({ do: 'storm', host })),
   variant('refuse', (sampler, { host, other }) => ({
     do: 'refuse',
     a: host,
     b: other,
-    forMs: sampler.spell(),
+    forMs: sampler.duration(),
   })),
   variant('lag', (sampler, { host, other }) => {
-    const factor = sampler.chance.pick([2, 10, 100, 1_000]);
+    const factor = sampler.random.pick([2, 10, 100, 1_000]);
     return { ...lag(sampler, host, other), factor };
   }),
   variant('lag', (sampler, { host, other }) => {
@@ -146,39 +152,46 @@ const linkFaults: readonly FaultVariant[] = [
   ...mishaps.map(hostile),
   ...shapes.map(partition),
   variant('partition', (sampler) => ({
-    ...divide(sampler, sampler.chance.pick(shapes.filter((shape) => shape !== 'swizzle'))),
+    ...drawPartition(sampler, sampler.random.pick(shapes.filter((shape) => shape !== 'swizzle'))),
     periodMs: 1 + sampler.leases(0.05, 1),
     forMs: sampler.leases(1, 4),
   })),
   variant('partition', (sampler) => ({
-    ...divide(sampler, sampler.chance.pick(shapes)),
+    ...drawPartition(sampler, sampler.random.pick(shapes)),
     breaks: true,
   })),
 ];
 
 function lag(sampler: FaultSampler, host: number, other: number): Fault & { do: 'lag' } {
-  const isBack = sampler.chance.chance(0.5);
+  const isBack = sampler.random.chance(0.5);
   const [from, to] = isBack ? [other, host] : [host, other];
-  return { do: 'lag', from, to, factor: 1, extraMs: 0, forMs: sampler.spell() + sampler.spell() };
+  return {
+    do: 'lag',
+    from,
+    to,
+    factor: 1,
+    extraMs: 0,
+    forMs: sampler.duration() + sampler.duration(),
+  };
 }
 
 function hostile(mishap: Mishap): FaultVariant {
   return variant('hostile', (sampler, { host, other }) => {
-    const ppm = sampler.chance.pick([10_000, 50_000, 200_000]);
-    const isBack = sampler.chance.chance(0.5);
+    const ppm = sampler.random.pick([10_000, 50_000, 200_000]);
+    const isBack = sampler.random.chance(0.5);
     const [from, to] = isBack ? [other, host] : [host, other];
-    return { do: 'hostile', from, to, mishap, ppm, forMs: sampler.spell() + sampler.spell() };
+    return { do: 'hostile', from, to, mishap, ppm, forMs: sampler.duration() + sampler.duration() };
   });
 }
 
 function partition(shape: Shape): FaultVariant {
-  return variant('partition', (sampler) => divide(sampler, shape));
+  return variant('partition', (sampler) => drawPartition(sampler, shape));
 }
 
-function divide(sampler: FaultSampler, shape: Shape): Fault & { do: 'partition' } {
-  const order = sampler.chance.shuffled(sampler.hosts());
-  const breaks = sampler.chance.chance(0.3);
-  return { do: 'partition', shape, order, breaks, periodMs: 0, forMs: sampler.spell() };
+function drawPartition(sampler: FaultSampler, shape: Shape): Fault & { do: 'partition' } {
+  const order = sampler.random.shuffled(sampler.hosts());
+  const breaks = sampler.random.chance(0.3);
+  return { do: 'partition', shape, order, breaks, periodMs: 0, forMs: sampler.duration() };
 }
 
 const guestFaults: readonly FaultVariant[] = [
@@ -200,7 +213,7 @@ export const faultCatalogue: readonly FaultVariant[] = Object.freeze([
 ]);
 
 /** The fault kinds that never partition the mesh, so that a duplicate id is always detected. */
-export const quietKinds: ReadonlySet<FaultKind> = new Set([
+export const nonPartitioningKinds: ReadonlySet<FaultKind> = new Set([
   'disk',
   'drift',
   'duplicate',

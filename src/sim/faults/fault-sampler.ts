@@ -8,7 +8,7 @@ interface FaultSamplerSetup {
   readonly mesh: PlanMesh;
   /** End of the window in which faults are injected. */
   readonly healAtMs: number;
-  readonly chance: Stream;
+  readonly random: Stream;
 }
 
 /** The target of a fault: a host, and the other end of one of its links. */
@@ -20,14 +20,14 @@ export interface Target {
 export class FaultSampler {
   readonly mesh: PlanMesh;
   readonly healAtMs: number;
-  readonly chance: Stream;
+  readonly random: Stream;
   readonly wallClocks: WallClocks;
 
-  constructor({ mesh, healAtMs, chance }: FaultSamplerSetup) {
+  constructor({ mesh, healAtMs, random }: FaultSamplerSetup) {
     this.mesh = mesh;
     this.healAtMs = healAtMs;
-    this.chance = chance;
-    this.wallClocks = new WallClocks(mesh, chance.chance(0.5));
+    this.random = random;
+    this.wallClocks = new WallClocks(mesh, random.chance(0.5));
   }
 
   get hostCount(): number {
@@ -41,11 +41,11 @@ export class FaultSampler {
 
   /** Draws a host. Voters are more likely, because the other peers depend on them. */
   host(): number {
-    return this.chance.chance(0.7) ? this.voter() : this.chance.below(this.hostCount);
+    return this.random.chance(0.7) ? this.voter() : this.random.below(this.hostCount);
   }
 
   voter(): number {
-    return this.chance.below(this.mesh.voters);
+    return this.random.below(this.mesh.voters);
   }
 
   /** Draws a different host that `host` may link with. Returns `host` if there is none. */
@@ -54,7 +54,7 @@ export class FaultSampler {
     const others = this.hosts().filter((other) => {
       return other !== host && (host < voters || other < voters);
     });
-    return others.length === 0 ? host : this.chance.pick(others);
+    return others.length === 0 ? host : this.random.pick(others);
   }
 
   target(host: number = this.host()): Target {
@@ -63,29 +63,29 @@ export class FaultSampler {
 
   /** Draws a time before `healAtMs`. */
   moment(): number {
-    return this.chance.below(Math.max(1, this.healAtMs));
+    return this.random.below(Math.max(1, this.healAtMs));
   }
 
   /** Draws a duration of `least` to `most` lease periods, in milliseconds. */
   leases(least: number, most: number): number {
     const { leaseMs } = this.mesh;
-    return this.chance.between(Math.floor(least * leaseMs), Math.floor(most * leaseMs));
+    return this.random.between(Math.floor(least * leaseMs), Math.floor(most * leaseMs));
   }
 
   /**
    * Draws a fault duration. Most are short or close to a protocol timeout: half a lease for a
    * handshake, and one lease for an unresponsive link or a session.
    */
-  spell(): number {
-    const { chance } = this;
-    if (chance.chance(0.3)) return this.leases(0.01, 0.3);
-    if (chance.chance(0.4)) return this.leases(0.4, 0.7);
-    if (chance.chance(0.7)) return this.leases(0.9, 1.4);
+  duration(): number {
+    const { random } = this;
+    if (random.chance(0.3)) return this.leases(0.01, 0.3);
+    if (random.chance(0.4)) return this.leases(0.4, 0.7);
+    if (random.chance(0.7)) return this.leases(0.9, 1.4);
     return this.leases(1.4, 3);
   }
 
   /** Draws how long a process stays down. Most processes restart almost immediately. */
   downTime(): number {
-    return this.chance.chance(0.6) ? this.chance.between(0, 40) : this.spell();
+    return this.random.chance(0.6) ? this.random.between(0, 40) : this.duration();
   }
 }

@@ -2,7 +2,7 @@
 
 import type { Host } from '../world/host.ts';
 import type { Kernel } from '../world/kernel.ts';
-import type { Passing, Points } from '../world/point.ts';
+import type { PointEvent, Points } from '../world/point.ts';
 import type { Fault, FaultStep, When } from './fault.ts';
 import type { Faults } from './faults.ts';
 
@@ -61,7 +61,7 @@ export class FaultSteps {
     });
   }
 
-  #isAt(when: When | undefined, { host }: Passing): boolean {
+  #isAt(when: When | undefined, { host }: PointEvent): boolean {
     if (when === undefined || 'atMs' in when) return false;
     return when.host === null || this.#setup.hosts[when.host] === host;
   }

@@ -4,13 +4,13 @@
  */
 
 import type { Host } from '../world/host.ts';
-import { describeFault, hostsHurtBy } from './describe-fault.ts';
+import { describeFault, hostsAffectedBy } from './describe-fault.ts';
 import { addGuest, type FaultsSetup } from './extra-processes.ts';
 import type { Fault } from './fault.ts';
 import { NetworkFaults } from './network-faults.ts';
 
 /** Minimum time for which a fault counts as active, even if it is instantaneous. */
-const aftermathMs = 500;
+const activeMinMs = 500;
 
 /** Delay before the simulated supervisor restarts a peer that failed to start. */
 const restartMs = 1_000;
@@ -20,7 +20,7 @@ export class Faults {
   readonly #network: NetworkFaults;
   readonly #active = new Set<() => void>();
   /** The hosts to start as soon as they have stopped. */
-  readonly #wanted = new Set<Host>();
+  readonly #pendingStarts = new Set<Host>();
   #lastUntilUs = 0;
   #isFrozen = false;
 
@@ -34,7 +34,7 @@ export class Faults {
     });
   }
 
-  /** Whether a fault is active, or began within the last `aftermathMs`. */
+  /** Whether a fault is active, or began within the last `activeMinMs`. */
   get isActive(): boolean {
     return this.#active.size > 0 || this.#lastUntilUs > this.#setup.world.kernel.nowUs;
   }
@@ -58,7 +58,7 @@ export class Faults {
     kernel.noteMicrotasks();
     const isOver = this.#report(fault);
     const end = fault.do === 'stop' ? this.#stop(fault, turn) : this.#begin(fault);
-    this.#lastUntilUs = Math.max(this.#lastUntilUs, kernel.nowUs + aftermathMs * 1_000);
+    this.#lastUntilUs = Math.max(this.#lastUntilUs, kernel.nowUs + activeMinMs * 1_000);
     if (end === null) {
       isOver();
       return () => {};
@@ -98,7 +98,7 @@ export class Faults {
         host.disk.fault = null;
         host.disk.extraUs = 0;
       }
-      this.#want(host);
+      this.#startWhenStopped(host);
     }
   }
 
@@ -116,14 +116,14 @@ export class Faults {
   #report(fault: Fault): () => void {
     return this.#setup.world.onFault(() => {
       const what = describeFault(fault, (index) => this.#host(index).name);
-      const hosts = hostsHurtBy(fault).map((index) => this.#host(index));
+      const hosts = hostsAffectedBy(fault).map((index) => this.#host(index));
       return { what, hosts, lasts: 'forMs' in fault };
     });
   }
 
   /** Starts a host now, or as soon as it has stopped. */
-  #want(host: Host): void {
-    this.#wanted.add(host);
+  #startWhenStopped(host: Host): void {
+    this.#pendingStarts.add(host);
     if (!host.process.isAlive) this.start(host);
   }
 
@@ -193,24 +193,24 @@ export class Faults {
           machine.turnCostUs = 0;
         };
       case 'disk':
-        return disk === null ? null : this.#spoilDisk(disk, fault);
+        return disk === null ? null : this.#impairDisk(disk, fault);
     }
   }
 
   #stop(fault: Fault & { do: 'stop' }, turn?: () => Promise<void>): (() => void) | null {
     const host = this.#host(fault.host);
     if (!host.isRunning) return null;
-    this.#wanted.delete(host);
+    this.#pendingStarts.delete(host);
     const onStopped = (): void => {
       if (host.process.isAlive) return;
       this.#setup.onDeath(host);
-      if (this.#wanted.has(host)) this.start(host);
+      if (this.#pendingStarts.has(host)) this.start(host);
     };
     void host.stop(fault.drainMs, turn).then(onStopped);
-    return () => this.#want(host);
+    return () => this.#startWhenStopped(host);
   }
 
-  #spoilDisk(
+  #impairDisk(
     disk: NonNullable<Host['disk']>,
     { fails, extraMs }: Fault & { do: 'disk' },
   ): () => void {

@@ -5,7 +5,7 @@
 
 import { type Stream, type Weighted, weighted } from '../world/random.ts';
 import type { Fault, FaultKind } from './fault.ts';
-import { type FaultVariant, faultCatalogue, quietKinds } from './fault-catalogue.ts';
+import { type FaultVariant, faultCatalogue, nonPartitioningKinds } from './fault-catalogue.ts';
 import type { FaultSampler, Target } from './fault-sampler.ts';
 
 /** Maximum number of draws to find a fault that applies to the mesh. */
@@ -23,12 +23,14 @@ export class Menu {
    *
    * @param allowed the kinds that the menu may contain, or `null` for all kinds
    */
-  static drawn(chance: Stream, allowed: ReadonlySet<FaultKind> | null): Menu {
+  static drawn(random: Stream, allowed: ReadonlySet<FaultKind> | null): Menu {
     // Peers reliably refuse a duplicate id only if no fault partitions the mesh (section 1).
-    const isQuiet = chance.chance(0.06);
+    const isNonPartitioning = random.chance(0.06);
     const items = faultCatalogue.map((variant): Weighted<FaultVariant> => {
-      const weight = chance.chance(isQuiet ? 0.8 : 0.5) ? chance.between(1, 100) : 0;
-      const isLeftOut = isQuiet ? !quietKinds.has(variant.kind) : variant.kind === 'duplicate';
+      const weight = random.chance(isNonPartitioning ? 0.8 : 0.5) ? random.between(1, 100) : 0;
+      const isLeftOut = isNonPartitioning
+        ? !nonPartitioningKinds.has(variant.kind)
+        : variant.kind === 'duplicate';
       return [isLeftOut || allowed?.has(variant.kind) === false ? 0 : weight, variant];
     });
     return new Menu(items.filter(([weight]) => weight > 0));
@@ -48,7 +50,7 @@ export class Menu {
   fault(sampler: FaultSampler, target: Target = sampler.target()): Fault | null {
     if (this.#items.length === 0) return null;
     for (let tries = 0; tries < triesMax; tries += 1) {
-      const fault = weighted(sampler.chance, this.#items).draw(sampler, target);
+      const fault = weighted(sampler.random, this.#items).draw(sampler, target);
       if (fault !== null) return fault;
     }
     return null;

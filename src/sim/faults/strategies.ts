@@ -12,12 +12,12 @@ export type Strategy = (sampler: FaultSampler, menu: Menu) => readonly FaultStep
 
 /** Schedules random faults at uniformly distributed times. */
 export const uniform: Strategy = (sampler, menu) => {
-  const { chance } = sampler;
+  const { random } = sampler;
   // Some runs get too many faults to make progress. Their grants must still be correct.
-  const count = weighted(chance, [
-    [4, chance.between(1, 4)],
-    [4, chance.between(5, 12)],
-    [1, chance.between(20, 40)],
+  const count = weighted(random, [
+    [4, random.between(1, 4)],
+    [4, random.between(5, 12)],
+    [1, random.between(20, 40)],
   ]);
   const steps: FaultStep[] = [];
   for (let at = 0; at < count; at += 1) {
@@ -29,33 +29,33 @@ export const uniform: Strategy = (sampler, menu) => {
 
 /** Pauses or isolates holders for longer than their lease, and then lets them continue. */
 export const stalls: Strategy = (sampler) => {
-  const { chance } = sampler;
-  return Array.from({ length: chance.between(2, 8) }, (): FaultStep => {
+  const { random } = sampler;
+  return Array.from({ length: random.between(2, 8) }, (): FaultStep => {
     const host = sampler.host();
-    return { when: momentOf(sampler, host), act: stallOf(sampler, host) };
+    return { when: drawTrigger(sampler, host), act: stallOf(sampler, host) };
   });
 };
 
 /** Draws a trigger: either a random time, or one of the host's grants. */
-function momentOf(sampler: FaultSampler, host: number): When {
-  const { chance } = sampler;
-  if (chance.chance(0.6)) return { atMs: sampler.moment() };
-  return { point: 'all votes in', host, nth: chance.between(1, chance.chance(0.7) ? 5 : 100) };
+function drawTrigger(sampler: FaultSampler, host: number): When {
+  const { random } = sampler;
+  if (random.chance(0.6)) return { atMs: sampler.moment() };
+  return { point: 'all votes in', host, nth: random.between(1, random.chance(0.7) ? 5 : 100) };
 }
 
 function stallOf(sampler: FaultSampler, host: number): Fault {
-  const { chance } = sampler;
-  const forMs = sampler.leases(1.05, chance.chance(0.7) ? 2 : 4);
-  if (chance.chance(0.6)) return { do: 'pause', host, forMs };
-  if (chance.chance(0.4)) return { do: 'suspend', host, forMs };
+  const { random } = sampler;
+  const forMs = sampler.leases(1.05, random.chance(0.7) ? 2 : 4);
+  if (random.chance(0.6)) return { do: 'pause', host, forMs };
+  if (random.chance(0.4)) return { do: 'suspend', host, forMs };
   const rest = sampler.hosts().filter((other) => other !== host);
-  const order = [host, ...chance.shuffled(rest)];
-  const breaks = chance.chance(0.5);
+  const order = [host, ...random.shuffled(rest)];
+  const breaks = random.chance(0.5);
   return { do: 'partition', shape: 'isolate', order, breaks, periodMs: 0, forMs };
 }
 
 /** The protocol events that can trigger a fault, with their weights. */
-const stakes: readonly Weighted<Point>[] = [
+const triggerPoints: readonly Weighted<Point>[] = [
   [6, 'commit sent'],
   [4, 'commit delivered'],
   [5, 'all votes in'],
@@ -104,23 +104,23 @@ const aimable: ReadonlySet<FaultKind> = new Set([
 
 /** Draws a protocol event as a trigger, either on `host` or on any host. */
 function aim(sampler: FaultSampler, host: number): When {
-  const { chance } = sampler;
-  const point = weighted(chance, stakes);
-  const nth = chance.chance(0.6) ? chance.between(1, 3) : chance.between(1, 12);
-  return { point, host: chance.chance(0.8) ? host : null, nth };
+  const { random } = sampler;
+  const point = weighted(random, triggerPoints);
+  const nth = random.chance(0.6) ? random.between(1, 3) : random.between(1, 12);
+  return { point, host: random.chance(0.8) ? host : null, nth };
 }
 
 /** Triggers faults on protocol events, for example just after a COMMIT is sent. */
 export const aimed: Strategy = (sampler, menu) => {
-  const { chance } = sampler;
+  const { random } = sampler;
   const choice = menu.only(aimable);
   const steps: FaultStep[] = [];
-  const count = chance.between(1, 8);
+  const count = random.between(1, 8);
   for (let at = 0; at < count; at += 1) {
     const target = sampler.target();
     const when = aim(sampler, target.host);
     // The fault often affects the other end of the link instead of the host with the event.
-    const affected = chance.chance(0.6) ? target : { host: target.other, other: target.host };
+    const affected = random.chance(0.6) ? target : { host: target.other, other: target.host };
     const act = choice.fault(sampler, affected);
     if (act !== null) steps.push({ when, act });
   }
@@ -129,26 +129,26 @@ export const aimed: Strategy = (sampler, menu) => {
 
 /** Schedules consecutive or overlapping partitions of random shapes, and a few other faults. */
 export const partitions: Strategy = (sampler, menu) => {
-  const { chance, healAtMs } = sampler;
+  const { random, healAtMs } = sampler;
   const steps: FaultStep[] = [];
-  const some = chance.shuffled(shapes).slice(0, chance.between(1, 3));
+  const some = random.shuffled(shapes).slice(0, random.between(1, 3));
   let atMs = sampler.leases(0, 0.5);
   while (atMs < healAtMs && steps.length < 8) {
-    const shape = chance.pick(some);
-    const forMs = shape === 'swizzle' ? sampler.leases(1, 4) : sampler.spell();
-    const flaps = shape !== 'swizzle' && chance.chance(0.2);
+    const shape = random.pick(some);
+    const forMs = shape === 'swizzle' ? sampler.leases(1, 4) : sampler.duration();
+    const flaps = shape !== 'swizzle' && random.chance(0.2);
     const act = {
       do: 'partition',
       shape,
-      order: chance.shuffled(sampler.hosts()),
+      order: random.shuffled(sampler.hosts()),
       forMs,
-      breaks: chance.chance(0.3),
+      breaks: random.chance(0.3),
       periodMs: flaps ? 1 + sampler.leases(0.05, 0.6) : 0,
     } as const;
     steps.push({ when: { atMs }, act });
-    atMs += chance.chance(0.7) ? forMs + sampler.leases(0, 1) : sampler.leases(0, 0.5);
+    atMs += random.chance(0.7) ? forMs + sampler.leases(0, 1) : sampler.leases(0, 0.5);
   }
-  for (let count = chance.between(0, 3); count > 0; count -= 1) {
+  for (let count = random.between(0, 3); count > 0; count -= 1) {
     const act = menu.fault(sampler);
     if (act !== null) steps.push({ when: { atMs: sampler.moment() }, act });
   }
@@ -156,7 +156,7 @@ export const partitions: Strategy = (sampler, menu) => {
 };
 
 /** The latency multiplier for each priority class. */
-const classes = [1, 1, 3, 10, 30, 100, 300, 1_000];
+const latencyFactors = [1, 1, 3, 10, 30, 100, 300, 1_000];
 
 /**
  * Gives each link direction a random priority, which determines its speed. At a few random points,
@@ -165,22 +165,24 @@ const classes = [1, 1, 3, 10, 30, 100, 300, 1_000];
  * Based on probabilistic concurrency testing (Burckhardt et al., 2010).
  */
 export const priorities: Strategy = (sampler) => {
-  const { chance } = sampler;
+  const { random } = sampler;
   const { latency, leaseMs } = sampler.mesh;
   const usualMs = delayUs(latency, 0x8000_0000) / 1_000;
   // A link with a delay of half a lease is as bad as a broken link.
-  const bearable = classes.filter((factor) => factor === 1 || factor * usualMs < leaseMs / 2);
+  const usableFactors = latencyFactors.filter(
+    (factor) => factor === 1 || factor * usualMs < leaseMs / 2,
+  );
   const steps = directionsOf(sampler.mesh).flatMap(([from, to]): FaultStep[] => {
-    const factor = chance.pick(bearable);
+    const factor = random.pick(usableFactors);
     if (factor === 1) return [];
-    const extraMs = chance.chance(0.2) ? sampler.leases(0, 0.2) : 0;
+    const extraMs = random.chance(0.2) ? sampler.leases(0, 0.2) : 0;
     const act = { do: 'lag', from, to, factor, extraMs, forMs: sampler.healAtMs } as const;
     return [{ when: { atMs: 0 }, act }];
   });
-  const changes = chance.between(1, 3);
+  const changes = random.between(1, 3);
   for (let at = 0; at < changes; at += 1) {
     const host = sampler.host();
-    const when = chance.chance(0.8) ? aim(sampler, host) : { atMs: sampler.moment() };
+    const when = random.chance(0.8) ? aim(sampler, host) : { atMs: sampler.moment() };
     steps.push({ when, act: demotion(sampler, host) });
   }
   return steps;
@@ -188,11 +190,11 @@ export const priorities: Strategy = (sampler) => {
 
 /** Draws a fault that makes one direction or one host the slowest. */
 function demotion(sampler: FaultSampler, host: number): Fault {
-  const { chance } = sampler;
-  const [from = host, to = host] = chance.shuffled([host, sampler.peerOf(host)]);
+  const { random } = sampler;
+  const [from = host, to = host] = random.shuffled([host, sampler.peerOf(host)]);
   const forMs = sampler.leases(0.3, 1.6);
-  if (chance.chance(0.5)) return { do: 'hold', from, to, forMs };
-  if (chance.chance(0.5)) return { do: 'pause', host, forMs };
+  if (random.chance(0.5)) return { do: 'hold', from, to, forMs };
+  if (random.chance(0.5)) return { do: 'pause', host, forMs };
   return { do: 'lag', from, to, factor: 1, extraMs: 1 + sampler.leases(0.1, 0.45), forMs };
 }
 
@@ -208,9 +210,9 @@ function directionsOf({ voters, members }: PlanMesh): readonly (readonly [number
 
 /** Crashes voters while links are slow or one-way, so that some peers learn of a restart late. */
 export const slowLinks: Strategy = (sampler, menu) => {
-  const { chance } = sampler;
+  const { random } = sampler;
   const steps: FaultStep[] = [];
-  for (let count = chance.between(0, 3); count > 0; count -= 1) {
+  for (let count = random.between(0, 3); count > 0; count -= 1) {
     const from = sampler.host();
     const extraMs = sampler.leases(0.02, 0.45);
     const lag = { do: 'lag', from, to: sampler.peerOf(from), factor: 1, extraMs } as const;
@@ -219,23 +221,23 @@ export const slowLinks: Strategy = (sampler, menu) => {
       act: { ...lag, forMs: sampler.leases(0.5, 4) },
     });
   }
-  for (let count = chance.between(1, 3); count > 0; count -= 1) {
+  for (let count = random.between(1, 3); count > 0; count -= 1) {
     const atMs = sampler.moment();
     const host = sampler.voter();
-    const network = chance.pick(['reset', 'reset, tail lost', 'silent'] as const);
+    const network = random.pick(['reset', 'reset, tail lost', 'silent'] as const);
     const act = { do: 'crash', host, network, disk: 'last write kept' } as const;
     steps.push({ when: { atMs }, act: { ...act, forMs: sampler.downTime() } });
     // Sometimes a second voter crashes at about the same time.
-    if (chance.chance(0.3)) {
-      const when = { atMs: atMs + chance.between(0, 20) };
+    if (random.chance(0.3)) {
+      const when = { atMs: atMs + random.between(0, 20) };
       steps.push({ when, act: { ...act, host: sampler.voter(), forMs: sampler.downTime() } });
     }
     for (const other of sampler.hosts()) {
       if (other === host) continue;
-      const forMs = sampler.spell();
-      const when = { atMs: Math.max(0, atMs - chance.between(0, 20)) };
-      const canSend = chance.chance(0.5);
-      const canReceive = chance.chance(0.5);
+      const forMs = sampler.duration();
+      const when = { atMs: Math.max(0, atMs - random.between(0, 20)) };
+      const canSend = random.chance(0.5);
+      const canReceive = random.chance(0.5);
       if (!canSend) steps.push({ when, act: { do: 'hold', from: host, to: other, forMs } });
       if (!canReceive) steps.push({ when, act: { do: 'hold', from: other, to: host, forMs } });
     }

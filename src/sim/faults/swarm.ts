@@ -4,7 +4,7 @@ import { describeValue } from '../../peer/api/words.ts';
 import { booleanOf, knownOptions, msOf, refuse } from '../refusals.ts';
 import { Stream, type Weighted, weighted } from '../world/random.ts';
 import type { FaultKind, FaultStep, PlanMesh } from './fault.ts';
-import { quietKinds } from './fault-catalogue.ts';
+import { nonPartitioningKinds } from './fault-catalogue.ts';
 import { FaultSampler } from './fault-sampler.ts';
 import { Menu } from './menu.ts';
 import {
@@ -143,11 +143,11 @@ export function isSwarm(value: unknown): value is Swarm {
 }
 
 /** The kinds that require state files: disk faults, and `strobe`, which sets a clock back. */
-const ofDisks: readonly SimFaultKind[] = ['disk', 'strobe'];
+const stateFileKinds: readonly SimFaultKind[] = ['disk', 'strobe'];
 
 /** Returns whether every kind in a swarm requires voters with a disk. */
 export function needsDisks({ kinds }: Swarm): boolean {
-  return kinds.length > 0 && kinds.every((kind) => ofDisks.includes(kind));
+  return kinds.length > 0 && kinds.every((kind) => stateFileKinds.includes(kind));
 }
 
 const strategies: readonly Weighted<Strategy>[] = [
@@ -164,20 +164,20 @@ const triesMax = 16;
 
 const guestKinds: readonly FaultKind[] = ['duplicate', 'join', 'misfit'];
 
-interface FaultWishes extends Omit<Swarm, 'kinds'> {
+interface DesiredFaults extends Omit<Swarm, 'kinds'> {
   readonly kinds: readonly FaultKind[];
   readonly strategy?: Strategy | undefined;
 }
 
 /** Draws the fault steps for a seed and a mesh. */
 export function drawFaultSteps(
-  { forMs, guests, kinds, strategy }: FaultWishes,
+  { forMs, guests, kinds, strategy }: DesiredFaults,
   seed: number,
   mesh: PlanMesh,
 ): readonly FaultStep[] {
   const allowed = new Set(guests ? [...kinds, ...guestKinds] : kinds);
   const draw = (place: Strategy, stream: string, menu: Menu): readonly FaultStep[] => {
-    const sampler = new FaultSampler({ mesh, healAtMs: forMs, chance: Stream.of(seed, stream) });
+    const sampler = new FaultSampler({ mesh, healAtMs: forMs, random: Stream.of(seed, stream) });
     return place(sampler, menu).filter(({ act }) => allowed.has(act.do));
   };
   const menu = Menu.drawn(Stream.of(seed, 'swarm/menu'), allowed);
@@ -191,6 +191,7 @@ export function drawFaultSteps(
     faults = draw(uniform, `swarm/rest/${tries}`, Menu.of(allowed));
   }
   // Peers refuse a duplicate id only while they are linked to the first process (section 1).
-  const isQuiet = mesh.isWarm && faults.every(({ act }) => quietKinds.has(act.do));
-  return isQuiet ? faults : faults.filter(({ act }) => act.do !== 'duplicate');
+  const allowsDuplicate =
+    mesh.isWarm && faults.every(({ act }) => nonPartitioningKinds.has(act.do));
+  return allowsDuplicate ? faults : faults.filter(({ act }) => act.do !== 'duplicate');
 }

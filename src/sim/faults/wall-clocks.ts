@@ -10,7 +10,7 @@ import type { Stream } from '../world/random.ts';
 import type { PlanMesh } from './fault.ts';
 
 /** Maximum clock skew with state files: `maxClockAhead`, minus a margin for other clock errors. */
-const apartMaxMs = 3_570_000;
+const skewMaxMs = 3_570_000;
 
 /** Size of the one-hour jump, minus a margin for other clock errors. */
 const hourMs = 3_480_000;
@@ -35,21 +35,21 @@ export class WallClocks {
   }
 
   /** Draws and records a jump that satisfies the assumptions, or returns `null` if none does. */
-  jump(host: number, chance: Stream, isSuch: (ms: number) => boolean = () => true): number | null {
+  jump(host: number, random: Stream, accepts: (ms: number) => boolean = () => true): number | null {
     const { leaseMs, hasDisk } = this.#mesh;
     const sizes = hasDisk
-      ? [chance.between(1, leaseMs), 2 * leaseMs, 90_000, hourMs]
-      : [chance.between(1, leaseMs), chance.between(1, 1 + (leaseMs >> 2))];
-    const jumps = chance.shuffled(sizes).flatMap((ms) => chance.shuffled([-ms, ms]));
-    return jumps.find((ms) => isSuch(ms) && this.set(host, ms)) ?? null;
+      ? [random.between(1, leaseMs), 2 * leaseMs, 90_000, hourMs]
+      : [random.between(1, leaseMs), random.between(1, 1 + (leaseMs >> 2))];
+    const jumps = random.shuffled(sizes).flatMap((ms) => random.shuffled([-ms, ms]));
+    return jumps.find((ms) => accepts(ms) && this.tryJump(host, ms)) ?? null;
   }
 
   /** Records a jump of a host's clock and returns `true`, unless it violates the assumptions. */
-  set(host: number, ms: number): boolean {
+  tryJump(host: number, ms: number): boolean {
     if (ms < 0 && !this.#mayGoBack) return false;
     const least = (this.#least[host] ?? 0) + Math.min(ms, 0);
     const most = (this.#most[host] ?? 0) + Math.max(ms, 0);
-    const allowedMs = this.#mesh.hasDisk ? apartMaxMs : this.#mesh.leaseMs - 1;
+    const allowedMs = this.#mesh.hasDisk ? skewMaxMs : this.#mesh.leaseMs - 1;
     const lowest = Math.min(0, least, ...this.#least);
     const highest = Math.max(0, most, ...this.#most);
     if (highest - lowest > allowedMs) return false;

@@ -37,7 +37,7 @@ export function guardedNames(): readonly GuardedName[] {
   return [
     ...clocks(),
     ...waits(),
-    ...chance(),
+    ...randomness(),
     ...network(),
     ...otherThreads(),
     ...files(),
@@ -66,7 +66,7 @@ function waits(): readonly GuardedName[] {
 
 const timerNames = ['setTimeout', 'setInterval', 'setImmediate'];
 
-function chance(): readonly GuardedName[] {
+function randomness(): readonly GuardedName[] {
   const instead = 'use sim.random, or the random() function passed to your program';
   return [
     ...named(Math, { prefix: 'Math.', instead }, ['random']),

@@ -115,8 +115,9 @@ function patchAll(): readonly Patch[] {
 function unpatchAll(): void {
   for (const { owner, property, before, guard } of patches.toReversed()) {
     // If something else has replaced the guard, such as a test's fake, leave it in place.
-    const found = Object.getOwnPropertyDescriptor(owner, property);
-    if ((found?.get ?? found?.value) === guard) Object.defineProperty(owner, property, before);
+    const descriptor = Object.getOwnPropertyDescriptor(owner, property);
+    if ((descriptor?.get ?? descriptor?.value) === guard)
+      Object.defineProperty(owner, property, before);
   }
   patches = [];
   syncBuiltinESMExports();
@@ -124,10 +125,10 @@ function unpatchAll(): void {
 
 /** Replaces an own or inherited property of `object` with a guard. */
 function patch(object: object, property: string, guard: Callable): Patch {
-  const [owner, found] = ownPropertyOf(object, property);
-  const original = originals.get(found.value);
-  const before = original === undefined ? found : { ...found, value: original };
-  const { enumerable = false } = found;
+  const [owner, descriptor] = ownPropertyOf(object, property);
+  const original = originals.get(descriptor.value);
+  const before = original === undefined ? descriptor : { ...descriptor, value: original };
+  const { enumerable = false } = descriptor;
   const writable = true;
   Object.defineProperty(owner, property, {
     value: guard,
@@ -166,8 +167,8 @@ function patchTimeOrigin(): readonly Patch[] {
 function ownPropertyOf(object: object, property: string): readonly [object, PropertyDescriptor] {
   let owner: object | null = object;
   while (owner !== null) {
-    const found = Object.getOwnPropertyDescriptor(owner, property);
-    if (found !== undefined) return [owner, found];
+    const descriptor = Object.getOwnPropertyDescriptor(owner, property);
+    if (descriptor !== undefined) return [owner, descriptor];
     owner = Object.getPrototypeOf(owner);
   }
   throw new Error(
@@ -180,7 +181,7 @@ function guardOf(original: Callable, call: RefusedCall): Callable {
   return guardWith(original, {
     apply: function apply(target, self, args): unknown {
       const isLog = call.label === 'fs.write' && isCallable(args.at(-1));
-      if (isLog && runs.getStore() !== undefined) return writeAtOnce(args);
+      if (isLog && runs.getStore() !== undefined) return writeSynchronously(args);
       refuseInRun(call, apply);
       return Reflect.apply(target, self, args);
     },
@@ -216,7 +217,7 @@ function catching(original: Callable): Callable {
  * Replaces `fs.write`, which pino logs with. Writes synchronously and calls back in the same event
  * loop turn, so that the callback does not depend on real time.
  */
-function writeAtOnce(args: readonly unknown[]): void {
+function writeSynchronously(args: readonly unknown[]): void {
   const callback = args.at(-1) as Callable;
   for (;;) {
     try {
@@ -290,11 +291,11 @@ function unguarded<T>(newTarget: T, target: Callable): T | Callable {
   return newTarget === guards.get(target) ? target : newTarget;
 }
 
-/** @param below the function that was called. The stack trace starts at its caller. */
-function refuseInRun(call: RefusedCall, below: Callable): void {
+/** @param callee the function that was called. The stack trace starts at its caller. */
+function refuseInRun(call: RefusedCall, callee: Callable): void {
   const run = runs.getStore();
   if (run === undefined) return;
-  const error = new RealWorldError(call, below);
+  const error = new RealWorldError(call, callee);
   run.onViolation?.(error);
   throw error;
 }

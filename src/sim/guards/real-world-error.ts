@@ -1,6 +1,6 @@
 /** The error for a call that uses real time, randomness or I/O in a simulated run. */
 
-import { firstPlace } from '../call-site.ts';
+import { firstLocation } from '../call-site.ts';
 
 /** A blocked call, and what to use instead. */
 export interface RefusedCall {
@@ -30,15 +30,15 @@ export class RealWorldError extends Error {
 
   /**
    * @internal
-   * @param below the function that was called. The stack trace starts at its caller.
+   * @param callee the function that was called. The stack trace starts at its caller.
    */
-  constructor({ label, instead }: RefusedCall, below: (...args: never[]) => unknown) {
-    const callSite = placeAbove(below);
+  constructor({ label, instead }: RefusedCall, callee: (...args: never[]) => unknown) {
+    const callSite = callSiteOf(callee);
     const place = callSite === null ? byNode : `called at ${callSite}`;
     super(`Cannot call ${label} in a simulation: ${instead} (${place})`);
     this.call = label;
     this.callSite = callSite;
-    Error.captureStackTrace(this, below);
+    Error.captureStackTrace(this, callee);
   }
 }
 
@@ -48,11 +48,11 @@ const byNode = 'the call came from Node itself, possibly while loading a dynamic
 /** Enough stack frames to get past Node and libraries to the user's code. */
 const framesMax = 40;
 
-function placeAbove(below: (...args: never[]) => unknown): string | null {
+function callSiteOf(callee: (...args: never[]) => unknown): string | null {
   const before = Error.stackTraceLimit;
   const trace: { stack?: unknown } = {};
   Error.stackTraceLimit = framesMax;
-  Error.captureStackTrace(trace, below);
+  Error.captureStackTrace(trace, callee);
   Error.stackTraceLimit = before;
-  return firstPlace(trace.stack);
+  return firstLocation(trace.stack);
 }

@@ -3,7 +3,7 @@
 import { booleanOf, knownOptions, numberOf } from '../refusals.ts';
 import { fittingModel, type HistoryModel, rulesOf } from './lock-rules.ts';
 import { Minimizer } from './minimize.ts';
-import { partsOf } from './moves.ts';
+import { partitionsOf } from './moves.ts';
 import { requireOperations } from './ndjson.ts';
 import type { HistoryOperation } from './operation.ts';
 import { Search } from './search.ts';
@@ -61,7 +61,7 @@ export function checkHistory(
   const budget = { left };
   const summary = { model: rules.name, operations: history.length };
   let reason: string | undefined;
-  for (const part of partsOf(history, rules)) {
+  for (const part of partitionsOf(history, rules)) {
     let moves = searchesAll ? part : sweep(part, rules);
     if (moves.length === 0) continue;
     // Only a search may declare a history illegal. If the conflicting moves from the sweep turn out

@@ -7,7 +7,7 @@ import type { LockRules } from './lock-rules.ts';
 import type { Move, Want } from './moves.ts';
 
 /** The reason why a move is illegal, and the grants that are responsible. */
-export interface Obstacle {
+export interface Blocker {
   readonly reason: 'taken' | 'token' | 'held already' | 'not held' | 'still held' | 'free';
   readonly grants: readonly Move[];
 }
@@ -59,7 +59,7 @@ export class LockTable {
     switch (move.kind) {
       case 'grant':
         if (at >= 0 || this.#isTaken(move, held)) return null;
-        if (this.#tokensInWay(move, done).length > 0) return null;
+        if (this.#blockingGrants(move, done).length > 0) return null;
         return this.#rules.excludes ? insert(held, move) : held;
       case 'end':
         return at < 0 ? null : held.toSpliced(at, 1);
@@ -75,7 +75,7 @@ export class LockTable {
   }
 
   /** Explains why `after` returned `null`. */
-  obstacle(move: Move, held: readonly Move[], done: readonly Move[]): Obstacle {
+  blocker(move: Move, held: readonly Move[], done: readonly Move[]): Blocker {
     const own = held.filter(({ hold }) => hold === move.hold);
     if (move.kind === 'gone') return { reason: 'still held', grants: own };
     if (move.kind === 'refuse') {
@@ -86,7 +86,7 @@ export class LockTable {
     if (own.length > 0) return { reason: 'held already', grants: own };
     return this.#isTaken(move, held)
       ? { reason: 'taken', grants: held.filter((each) => conflict(each, move)) }
-      : { reason: 'token', grants: this.#tokensInWay(move, done) };
+      : { reason: 'token', grants: this.#blockingGrants(move, done) };
   }
 
   /** Whether the move would exceed the capacity of any of its names. */
@@ -102,7 +102,7 @@ export class LockTable {
   }
 
   /** Returns the earlier conflicting grants whose tokens are not smaller than that of `grant`. */
-  #tokensInWay(grant: Move, done: readonly Move[]): readonly Move[] {
+  #blockingGrants(grant: Move, done: readonly Move[]): readonly Move[] {
     const { token } = grant;
     if (token === null) return [];
     const found = done.filter(

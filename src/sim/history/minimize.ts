@@ -30,8 +30,8 @@ export class Minimizer {
 
   /** Drops unrelated holds first. Then drops halves, quarters, and so on, down to single holds. */
   #dropHolds(): void {
-    const { move, held, obstacle } = this.stuck;
-    const related = holdsOf([move, ...held, ...obstacle.grants]);
+    const { move, held, blocker } = this.stuck;
+    const related = holdsOf([move, ...held, ...blocker.grants]);
     this.#tryDrop(({ hold }) => !related.has(hold));
     const holds = [...holdsOf(this.moves)];
     for (let size = Math.ceil(holds.length / 2); holds.length > 1; size = Math.max(1, size >> 1)) {

@@ -60,10 +60,10 @@ export function isCertain(move: Move): boolean {
  *
  * @throws {HistoryError} if the model does not support an operation
  */
-export function partsOf(history: readonly HistoryOperation[], rules: LockRules): Move[][] {
-  const moves = withoutIdleGuesses(movesOf(history, rules), rules);
+export function partitionsOf(history: readonly HistoryOperation[], rules: LockRules): Move[][] {
+  const moves = withoutUnusedGrants(movesOf(history, rules), rules);
   const holdCount = splitHolds(moves, rules);
-  takeModesOfGrants(moves);
+  copyGrantModes(moves);
   // Union-find over the holds: each hold is merged with the first hold on each of its names.
   const parents = Array.from({ length: holdCount }, (_, hold) => hold);
   const rootOf = (hold: number): number => {
@@ -92,9 +92,9 @@ function movesOf(history: readonly HistoryOperation[], rules: LockRules): readon
   for (const [index, operation] of history.entries()) {
     const kind = kindOf(operation, rules);
     if (kind === null) continue;
-    const misfit = misfitOf(operation, rules);
-    if (misfit !== null) {
-      const what = `operation ${index + 1} ${misfit}`;
+    const unsupported = unsupportedReasonOf(operation, rules);
+    if (unsupported !== null) {
+      const what = `operation ${index + 1} ${unsupported}`;
       throw new HistoryError(`Cannot check history against the ${rules.name} model: ${what}`);
     }
     const weigh = (): readonly Want[] =>
@@ -135,7 +135,7 @@ function kindOf({ op, result }: HistoryOperation, rules: LockRules): MoveKind | 
   return op === 'downgrade' ? 'share' : 'end';
 }
 
-function misfitOf(operation: HistoryOperation, rules: LockRules): string | null {
+function unsupportedReasonOf(operation: HistoryOperation, rules: LockRules): string | null {
   const { permits = 1, token } = operation;
   if (permits > 1 && !rules.name.startsWith('semaphore')) {
     return `takes ${permits} permits, which requires the semaphore:N model`;
@@ -152,7 +152,7 @@ function misfitOf(operation: HistoryOperation, rules: LockRules): string | null 
  * Drops each grant with an unknown result if its hold has no other kind of move. Such a grant
  * matters only in strict mode, where it can be the reason for a denied request.
  */
-function withoutIdleGuesses(moves: readonly Move[], { isStrict }: LockRules): readonly Move[] {
+function withoutUnusedGrants(moves: readonly Move[], { isStrict }: LockRules): readonly Move[] {
   if (isStrict || moves.every(isCertain)) return moves;
   const known = new Set<number>();
   for (const move of moves) if (move.kind !== 'grant' || isCertain(move)) known.add(move.hold);
@@ -201,7 +201,7 @@ function splitHolds(moves: readonly Move[], { isStrict }: LockRules): number {
  * what was granted, whichever mode it specifies. If a hold has several grants, those moves count as
  * exclusive.
  */
-function takeModesOfGrants(moves: readonly Move[]): void {
+function copyGrantModes(moves: readonly Move[]): void {
   const grants = new Map<number, Move | null>();
   for (const move of moves) {
     if (move.kind === 'grant') grants.set(move.hold, grants.has(move.hold) ? null : move);

@@ -41,8 +41,8 @@ export function readOperations(lines: readonly JsonLine[]): HistoryOperation[] {
     const where = `Cannot read history: line ${number}`;
     const parsed = parseLine(text);
     if (!parsed.ok) throw new HistoryError(`${where} ${parsed.problem}`);
-    const fault = faultOf(parsed.value);
-    if (fault !== null) throw new HistoryError(`${where}: ${fault}`);
+    const problem = problemOf(parsed.value);
+    if (problem !== null) throw new HistoryError(`${where}: ${problem}`);
     return [parsed.value as HistoryOperation];
   });
 }
@@ -69,74 +69,74 @@ export function requireOperations(
   act: 'check' | 'export' = 'check',
 ): void {
   for (const [index, operation] of history.entries()) {
-    const fault = faultOf(operation);
-    if (fault === null) continue;
-    throw new HistoryError(`Cannot ${act} history: operation ${index + 1}: ${fault}`);
+    const problem = problemOf(operation);
+    if (problem === null) continue;
+    throw new HistoryError(`Cannot ${act} history: operation ${index + 1}: ${problem}`);
   }
 }
 
 /** Returns the reason why `value` is not a valid operation, or `null` if it is valid. */
-function faultOf(value: unknown): string | null {
+function problemOf(value: unknown): string | null {
   if (!isRecord(value)) return `must be an object, received ${showValue(value)}`;
   const { client, hold, op, permits, token } = value;
-  if (typeof client !== 'string') return wanted('client', 'a string', client);
+  if (typeof client !== 'string') return mustBe('client', 'a string', client);
   if (!isAct(op)) return `${invalid('op', op)}. Valid values: ${acts.join(', ')}`;
-  if (hold !== undefined && typeof hold !== 'string') return wanted('hold', 'a string', hold);
+  if (hold !== undefined && typeof hold !== 'string') return mustBe('hold', 'a string', hold);
   if (permits !== undefined && !(Number.isSafeInteger(permits) && Number(permits) >= 1)) {
-    return wanted('permits', 'an integer of at least 1', permits);
+    return mustBe('permits', 'an integer of at least 1', permits);
   }
   // JSON.parse rounds greater numbers, so two different tokens could become equal.
   if (token !== undefined && !Number.isSafeInteger(token)) {
-    return wanted('token', 'an integer no greater than 2^53 - 1', token);
+    return mustBe('token', 'an integer no greater than 2^53 - 1', token);
   }
-  return faultOfNames(value) ?? faultOfTimes(value) ?? faultOfResult(value, op);
+  return problemOfNames(value) ?? problemOfTimes(value) ?? problemOfResult(value, op);
 }
 
-function faultOfNames({ names, mode }: Record<string, unknown>): string | null {
-  if (!isMode(mode)) return wanted('mode', 'exclusive or shared', mode);
+function problemOfNames({ names, mode }: Record<string, unknown>): string | null {
+  if (!isMode(mode)) return mustBe('mode', 'exclusive or shared', mode);
   const what = 'a non-empty array of strings or { name, mode } objects';
-  if (!Array.isArray(names) || names.length === 0) return wanted('names', what, names);
+  if (!Array.isArray(names) || names.length === 0) return mustBe('names', what, names);
   if (names.length === 1 && typeof names[0] === 'string') return null;
   const seen = new Set<string>();
   for (const each of names) {
     const name: unknown = isRecord(each) ? each.name : each;
-    if (typeof name !== 'string') return wanted('names', what, names);
+    if (typeof name !== 'string') return mustBe('names', what, names);
     if (isRecord(each) && !isMode(each.mode)) {
-      return wanted('mode', 'exclusive or shared', each.mode);
+      return mustBe('mode', 'exclusive or shared', each.mode);
     }
-    if (seen.has(name)) return wanted('names', 'unique', names);
+    if (seen.has(name)) return mustBe('names', 'unique', names);
     seen.add(name);
   }
   return null;
 }
 
-function faultOfTimes({ call, return: returned }: Record<string, unknown>): string | null {
-  if (!isTime(call)) return wanted('call', 'a number', call);
+function problemOfTimes({ call, return: returned }: Record<string, unknown>): string | null {
+  if (!isTime(call)) return mustBe('call', 'a number', call);
   if (returned === null) return null;
-  if (!isTime(returned)) return wanted('return', 'a number or null', returned);
+  if (!isTime(returned)) return mustBe('return', 'a number or null', returned);
   return returned < call
-    ? wanted('return', `at least ${call} (the time of the call)`, returned)
+    ? mustBe('return', `at least ${call} (the time of the call)`, returned)
     : null;
 }
 
-function faultOfResult(
+function problemOfResult(
   { result, return: returned, token }: Record<string, unknown>,
   op: HistoryAct,
 ): string | null {
-  const lawful: readonly unknown[] = resultsOf[op];
-  if (!lawful.includes(result)) {
-    return `${invalid('result', result)}. Valid values for op "${op}": ${lawful.join(', ')}`;
+  const validResults: readonly unknown[] = resultsOf[op];
+  if (!validResults.includes(result)) {
+    return `${invalid('result', result)}. Valid values for op "${op}": ${validResults.join(', ')}`;
   }
   if (returned === null && result !== 'unknown') {
-    return wanted('result', '"unknown" when "return" is null', result);
+    return mustBe('result', '"unknown" when "return" is null', result);
   }
   const isGrant = result === 'ok' && (op === 'acquire' || op === 'try');
   return token === undefined || isGrant
     ? null
-    : wanted('token', 'omitted unless the lock was granted', token);
+    : mustBe('token', 'omitted unless the lock was granted', token);
 }
 
-function wanted(field: string, what: string, received: unknown): string {
+function mustBe(field: string, what: string, received: unknown): string {
   return `${field} must be ${what}, received ${showValue(received)}`;
 }
 

@@ -28,7 +28,7 @@ import { callbackOf, isRecord } from '../../peer/options/checks.ts';
 import { peerMethods, peerParts } from '../../peer/peer-parts.ts';
 import { bindMethods } from '../../peer/runtime/bind-methods.ts';
 import { knownOptions } from '../refusals.ts';
-import { type HeldOf, RecordedLock } from './recorded-lock.ts';
+import { type HoldFields, RecordedLock } from './recorded-lock.ts';
 import type { HistoryRecorder } from './recorder.ts';
 
 /** Options for {@link recordPeer}. */
@@ -69,7 +69,7 @@ export function recordPeer(
   return new RecordedPeer(peer, recorder, options.client ?? peer.id);
 }
 
-type Names = HeldOf['names'];
+type Names = HoldFields['names'];
 
 class RecordedPeer extends CheckedEmitter implements Peer {
   readonly locks: Locks;

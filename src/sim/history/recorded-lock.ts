@@ -6,13 +6,13 @@ import type { HistoryName } from './operation.ts';
 import type { HistoryRecorder, RecordedHold } from './recorder.ts';
 
 /** The fields that all operations on one lock share. */
-export interface HeldOf {
+export interface HoldFields {
   readonly client: string;
   readonly names: readonly (string | HistoryName)[];
   readonly hold: string;
 }
 
-interface Asked extends HeldOf {
+interface Asked extends HoldFields {
   /** The time at which the lock was requested. */
   readonly calledAt: number;
 }
@@ -20,7 +20,7 @@ interface Asked extends HeldOf {
 export class RecordedLock implements Lock, RecordedHold {
   readonly client: string;
   readonly #lock: Lock;
-  readonly #of: HeldOf;
+  readonly #fields: HoldFields;
   readonly #recorder: HistoryRecorder;
   /** The last time at which the lock was certainly held or, failing that, the request time. */
   #heldAt: number;
@@ -29,16 +29,16 @@ export class RecordedLock implements Lock, RecordedHold {
   constructor(lock: Lock, { calledAt, ...of }: Asked, recorder: HistoryRecorder) {
     this.client = of.client;
     this.#lock = lock;
-    this.#of = of;
+    this.#fields = of;
     this.#recorder = recorder;
     const before = recorder.now();
     // The lock may be lost before its holder receives it.
     this.#heldAt = lock.held ? before : calledAt;
     bindMethods<Lock>(this, ['release']);
-    if (lock.signal.aborted) this.#end();
+    if (lock.signal.aborted) this.#recordLoss();
     else {
       recorder.begin(this);
-      lock.signal.addEventListener('abort', () => this.#end(), { once: true });
+      lock.signal.addEventListener('abort', () => this.#recordLoss(), { once: true });
     }
   }
 
@@ -62,7 +62,7 @@ export class RecordedLock implements Lock, RecordedHold {
   get held(): boolean {
     if (this.#isOver) return this.#lock.held;
     const before = this.#recorder.now();
-    const called = this.#recorder.call({ ...this.#of, op: 'look' });
+    const called = this.#recorder.call({ ...this.#fields, op: 'look' });
     const { held } = this.#lock;
     called.answer(held ? 'held' : 'gone');
     if (held) this.#heldAt = before;
@@ -92,14 +92,14 @@ export class RecordedLock implements Lock, RecordedHold {
   async downgrade(): Promise<void> {
     if (this.#isOver || this.mode === 'shared') return await this.#lock.downgrade();
     const before = this.#recorder.now();
-    const called = this.#recorder.call({ ...this.#of, op: 'downgrade' });
+    const called = this.#recorder.call({ ...this.#fields, op: 'downgrade' });
     try {
       await this.#lock.downgrade();
       called.answer('ok');
       this.#heldAt = before;
     } catch (error) {
       called.answer('gone');
-      this.#end();
+      this.#recordLoss();
       throw error;
     }
   }
@@ -107,14 +107,14 @@ export class RecordedLock implements Lock, RecordedHold {
   async release(): Promise<void> {
     if (this.#isOver) return await this.#lock.release();
     // Record the call first: the lock must be held at that time, even if the process pauses here.
-    const called = this.#recorder.call({ ...this.#of, op: 'release' });
+    const called = this.#recorder.call({ ...this.#fields, op: 'release' });
     // The lease may have expired even though the signal has not aborted yet.
     if (!this.#lock.held) {
       called.cancel();
-      this.#end();
+      this.#recordLoss();
       return await this.#lock.release();
     }
-    this.#over();
+    this.#unregister();
     const released = this.#lock.release();
     called.answer('ok');
     await released;
@@ -135,16 +135,16 @@ export class RecordedLock implements Lock, RecordedHold {
 
   /** Records that the holder's process has exited. */
   die(): void {
-    this.#end(false);
+    this.#recordLoss(false);
   }
 
-  #end(isKnown = true): void {
+  #recordLoss(isKnown = true): void {
     if (this.#isOver) return;
-    this.#over();
-    this.#recorder.lost(this.#of, this.#heldAt, isKnown);
+    this.#unregister();
+    this.#recorder.lost(this.#fields, this.#heldAt, isKnown);
   }
 
-  #over(): void {
+  #unregister(): void {
     this.#isOver = true;
     this.#recorder.end(this);
   }

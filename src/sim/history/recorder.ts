@@ -50,7 +50,7 @@ export class HistoryRecorder {
   readonly #options: HistoryRecorderOptions;
   readonly #history: (HistoryOperation | null)[] = [];
   readonly #holds = new Set<RecordedHold>();
-  #numbers = 0;
+  #holdCount = 0;
 
   /**
    * Creates a recorder with an empty history.
@@ -60,8 +60,8 @@ export class HistoryRecorder {
   constructor(options: HistoryRecorderOptions) {
     if (typeof options?.now !== 'function') {
       const what = `options.now must be a function, received ${showValue(options?.now)}`;
-      const mend = 'Pass { now: () => Number(process.hrtime.bigint()) }';
-      throw new HistoryError(`Cannot record history: ${what}. ${mend}`);
+      const fix = 'Pass { now: () => Number(process.hrtime.bigint()) }';
+      throw new HistoryError(`Cannot record history: ${what}. ${fix}`);
     }
     // Skip the unknown-option check for clocks such as `performance` or a `SimProcess`, which have
     // other members.
@@ -135,8 +135,8 @@ export class HistoryRecorder {
 
   /** Returns a new, unique hold id. @internal */
   nextHold(client: string): string {
-    this.#numbers += 1;
-    return `${client}.${this.#numbers}`;
+    this.#holdCount += 1;
+    return `${client}.${this.#holdCount}`;
   }
 
   /** Registers a held lock, and inspects the other locks on the same names. @internal */

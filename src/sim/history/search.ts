@@ -12,7 +12,7 @@
  */
 
 import type { LockRules } from './lock-rules.ts';
-import { insert, isNeededBefore, LockTable, type Obstacle } from './lock-table.ts';
+import { type Blocker, insert, isNeededBefore, LockTable } from './lock-table.ts';
 import { isCertain, type Move } from './moves.ts';
 
 /** A move that fits no legal order, and the state of one configuration in which it failed. */
@@ -20,7 +20,7 @@ export interface Stuck {
   readonly found: 'none';
   readonly move: Move;
   readonly held: readonly Move[];
-  readonly obstacle: Obstacle;
+  readonly blocker: Blocker;
 }
 
 export type SearchResult =
@@ -81,32 +81,32 @@ export class Search {
 
   /** Returns the configurations in which `move` has happened, or `null` if the budget is spent. */
   #place(move: Move): readonly Configuration[] | null {
-    const ways = this.#waysTo(move);
+    const predecessors = this.#predecessorsOf(move);
     const [only, another] = this.#configurations;
-    if (only === undefined || another !== undefined || ways.length > 0)
-      return this.#branch(move, ways);
+    if (only === undefined || another !== undefined || predecessors.length > 0)
+      return this.#branch(move, predecessors);
     // Fast path for the usual case, in which there is only one possibility. It uses no budget.
-    const after = this.#make(move, this.#read(only));
+    const after = this.#apply(move, this.#applyReads(only));
     return after === null ? [] : [after];
   }
 
-  /** Tries every order of every subset of `ways` before `move`. */
-  #branch(move: Move, ways: readonly Move[]): readonly Configuration[] | null {
+  /** Tries every order of every subset of `predecessors` before `move`. */
+  #branch(move: Move, predecessors: readonly Move[]): readonly Configuration[] | null {
     const placed: Configuration[] = [];
     const placedKeys = new Set<string>();
     const seenKeys = new Set<string>();
-    const stack = this.#configurations.map((each) => this.#read(each)).reverse();
+    const stack = this.#configurations.map((each) => this.#applyReads(each)).reverse();
     for (let at = stack.pop(); at !== undefined; at = stack.pop()) {
-      const last = this.#make(move, at);
+      const last = this.#apply(move, at);
       if (last !== null && addNew(placedKeys, last)) {
         if (!this.#spend()) return null;
         placed.push(last);
       }
       if (last === at) continue;
-      for (const way of ways) {
-        const after = this.#make(way, at);
+      for (const predecessor of predecessors) {
+        const after = this.#apply(predecessor, at);
         if (after === null || after === at) continue;
-        const reached = this.#read(after);
+        const reached = this.#applyReads(after);
         if (!addNew(seenKeys, reached)) continue;
         if (!this.#spend()) return null;
         stack.push(reached);
@@ -116,34 +116,34 @@ export class Search {
   }
 
   /** Returns the open writes that may have to precede `move`, directly or transitively. */
-  #waysTo(move: Move): readonly Move[] {
+  #predecessorsOf(move: Move): readonly Move[] {
     const rest = new Set(this.#openWrites);
     for (const read of this.#openReads) rest.add(read);
     rest.delete(move);
-    const ways: Move[] = [];
+    const predecessors: Move[] = [];
     const reached = [move];
     for (let from = reached.pop(); from !== undefined; from = reached.pop()) {
       for (const each of rest) {
         if (!isNeededBefore(each, from, this.#rules)) continue;
         rest.delete(each);
         reached.push(each);
-        if (!isRead(each)) ways.push(each);
+        if (!isRead(each)) predecessors.push(each);
       }
     }
-    return ways;
+    return predecessors;
   }
 
   /** Applies a move. Returns `from` if the move has already happened, or `null` if illegal. */
-  #make(move: Move, from: Configuration): Configuration | null {
+  #apply(move: Move, from: Configuration): Configuration | null {
     if (from.done.includes(move)) return from;
     const held = this.#table.after(move, from.held, from.done);
     return held === null ? null : { done: insert(from.done, move), held };
   }
 
   /** Applies all open reads that are legal. */
-  #read(from: Configuration): Configuration {
+  #applyReads(from: Configuration): Configuration {
     let at = from;
-    for (const move of this.#openReads) at = this.#make(move, at) ?? at;
+    for (const move of this.#openReads) at = this.#apply(move, at) ?? at;
     return at;
   }
 
@@ -166,7 +166,7 @@ export class Search {
     const { done, held } = this.#configurations.reduce((best, each) => {
       return each.done.length > best.done.length ? each : best;
     });
-    return { found: 'none', move, held, obstacle: this.#table.obstacle(move, held, done) };
+    return { found: 'none', move, held, blocker: this.#table.blocker(move, held, done) };
   }
 }
 

@@ -16,7 +16,7 @@ import { groupBy } from './maps.ts';
 import { isCertain, type Move } from './moves.ts';
 
 /** The interval that a hold covers in every legal order. */
-interface Stretch {
+interface Interval {
   readonly grant: Move;
   readonly moves: readonly Move[];
   readonly from: number;
@@ -30,17 +30,17 @@ interface Stretch {
 export function sweep(moves: readonly Move[], rules: LockRules): readonly Move[] {
   if (!rules.excludes) return sweepTokens(moves);
   if (rules.isStrict) return moves;
-  const stretches: Stretch[] = [];
+  const intervals: Interval[] = [];
   for (const own of groupBy(moves, ({ hold }) => hold)) {
-    const stretch = stretchOf(own);
-    if (stretch === 'unclear') return moves;
-    if (stretch === 'impossible') return own;
-    stretches.push(stretch);
+    const interval = intervalOf(own);
+    if (interval === 'unclear') return moves;
+    if (interval === 'impossible') return own;
+    intervals.push(interval);
   }
-  return findClash(stretches, rules).flatMap((stretch) => stretch.moves);
+  return findConflict(intervals, rules).flatMap((interval) => interval.moves);
 }
 
-function stretchOf(moves: readonly Move[]): Stretch | 'unclear' | 'impossible' {
+function intervalOf(moves: readonly Move[]): Interval | 'unclear' | 'impossible' {
   const grant = moves.find(({ kind }) => kind === 'grant');
   const end = moves.find(({ kind }) => kind === 'end');
   if (grant === undefined || !isCertain(grant)) return 'unclear';
@@ -60,44 +60,47 @@ function stretchOf(moves: readonly Move[]): Stretch | 'unclear' | 'impossible' {
 }
 
 /** Returns the first intervals that exceed a name's capacity, or whose tokens do not increase. */
-function findClash(stretches: readonly Stretch[], { capacity }: LockRules): readonly Stretch[] {
-  const names: { readonly held: Set<Stretch>; weight: number }[] = [];
-  const tokens = new Highest<Stretch>();
-  const release = (stretch: Stretch): void => {
-    for (const { name, weight } of stretch.grant.wants) {
+function findConflict(
+  intervals: readonly Interval[],
+  { capacity }: LockRules,
+): readonly Interval[] {
+  const names: { readonly held: Set<Interval>; weight: number }[] = [];
+  const tokens = new Highest<Interval>();
+  const release = (interval: Interval): void => {
+    for (const { name, weight } of interval.grant.wants) {
       const use = names[name];
-      if (use?.held.delete(stretch)) use.weight -= weight;
+      if (use?.held.delete(interval)) use.weight -= weight;
     }
   };
-  const ends = stretches.filter(({ from, to }) => from < to && Number.isFinite(to));
+  const ends = intervals.filter(({ from, to }) => from < to && Number.isFinite(to));
   ends.sort((one, other) => one.to - other.to);
   let ended = 0;
-  for (const stretch of stretches.toSorted(compareBegins)) {
-    for (let end = ends[ended]; end !== undefined && end.to <= stretch.from; end = ends[++ended]) {
+  for (const interval of intervals.toSorted(compareStarts)) {
+    for (let end = ends[ended]; end !== undefined && end.to <= interval.from; end = ends[++ended]) {
       release(end);
     }
-    const { wants, token } = stretch.grant;
+    const { wants, token } = interval.grant;
     for (const want of wants) {
       const use = names[want.name] ?? { held: new Set(), weight: 0 };
       names[want.name] = use;
-      use.held.add(stretch);
+      use.held.add(interval);
       use.weight += want.weight;
       if (use.weight > capacity) return [...use.held];
       if (token === null) continue;
       const rival = tokens.rivalOf(want);
-      if (rival !== undefined && rival.rank >= token) return [rival.item, stretch];
-      tokens.add(want, { item: stretch, rank: token });
+      if (rival !== undefined && rival.rank >= token) return [rival.item, interval];
+      tokens.add(want, { item: interval, rank: token });
     }
-    if (stretch.from === stretch.to) release(stretch);
+    if (interval.from === interval.to) release(interval);
   }
   return [];
 }
 
 /** Orders intervals by start time. In a tie, zero-length ones go first, then smaller tokens. */
-function compareBegins(one: Stretch, other: Stretch): number {
+function compareStarts(one: Interval, other: Interval): number {
   if (one.from !== other.from) return one.from - other.from;
-  const isBrief = one.from === one.to;
-  if (isBrief !== (other.from === other.to)) return isBrief ? -1 : 1;
+  const isZeroLength = one.from === one.to;
+  if (isZeroLength !== (other.from === other.to)) return isZeroLength ? -1 : 1;
   return (one.grant.token ?? 0) - (other.grant.token ?? 0);
 }
 

@@ -87,11 +87,11 @@ export function explain(
   return { verdict: 'illegal', model, operations: history.length, ...details };
 }
 
-function reasonFor(history: readonly HistoryOperation[], { move, obstacle }: Stuck): string {
+function reasonFor(history: readonly HistoryOperation[], { move, blocker }: Stuck): string {
   // Use the past tense, because the grant with the higher token may have been released since.
-  const verb = obstacle.reason === 'token' ? 'had already acquired' : undefined;
-  const who = obstacle.grants.map((grant) => describeHolder(history, grant, verb)).join(' and ');
-  switch (obstacle.reason) {
+  const verb = blocker.reason === 'token' ? 'had already acquired' : undefined;
+  const who = blocker.grants.map((grant) => describeHolder(history, grant, verb)).join(' and ');
+  switch (blocker.reason) {
     case 'taken':
       return `the lock was granted, but ${who}`;
     case 'held already':
@@ -140,6 +140,6 @@ function describeOperation(history: readonly HistoryOperation[], index: number):
   const many = permits === undefined ? '' : ` × ${permits}`;
   const which = hold === undefined ? '' : ` as ${hold}`;
   const when = `${call} to ${operation.return ?? 'no return'}`;
-  const came = token === undefined ? result : `${result}, token ${token}`;
-  return `${index + 1}: ${client} ${op} ${what.join(', ')}${many}${which} (${when}): ${came}`;
+  const outcome = token === undefined ? result : `${result}, token ${token}`;
+  return `${index + 1}: ${client} ${op} ${what.join(', ')}${many}${which} (${when}): ${outcome}`;
 }

@@ -83,7 +83,7 @@ export class ClaimIndex {
     const { resources } = claim.asked;
     const known = resources.length > 1 ? new Set<Claim>() : null;
     for (const { name, mode } of resources) {
-      for (const rivals of this.#against(name, mode)) {
+      for (const rivals of this.#conflicting(name, mode)) {
         for (const other of rivals[state]) {
           if (other === claim || !other.core.process.isAlive || known?.has(other)) continue;
           known?.add(other);
@@ -96,7 +96,7 @@ export class ClaimIndex {
   /** Yields the older waiting claims of the same core that conflict with `claim`. */
   *olderWaiting(claim: Claim): IterableIterator<Claim> {
     for (const { name, mode } of claim.asked.resources) {
-      for (const { waiting } of this.#against(name, mode)) {
+      for (const { waiting } of this.#conflicting(name, mode)) {
         for (const other of waiting) {
           if (other === claim || other.core !== claim.core) continue;
           // A core's claims are in request order, so its remaining claims are younger.
@@ -119,7 +119,7 @@ export class ClaimIndex {
   }
 
   /** Returns the claims on `name` that conflict with `mode`. */
-  #against(name: string, mode: Mode): readonly ByState[] {
+  #conflicting(name: string, mode: Mode): readonly ByState[] {
     const on = this.#names.get(name);
     if (on === undefined) return none;
     return mode === 'shared' ? [on.exclusive] : [on.exclusive, on.shared];
@@ -139,7 +139,7 @@ function openOn({ exclusive, shared }: OnName): number {
 }
 
 /** Yields the other waiting alternatives of a claim. They end when the claim is granted. */
-export function* othersThan({ asked, core }: Claim): IterableIterator<Claim> {
+export function* otherAlternativesOf({ asked, core }: Claim): IterableIterator<Claim> {
   for (const id of asked.alternatives ?? []) {
     const other = core.claims.get(id);
     if (other?.state === 'waiting' && id !== asked.claim) yield other;

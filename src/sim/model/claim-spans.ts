@@ -38,7 +38,7 @@ export class ClaimSpans {
   /** All waiting and held claims, and some ended claims. */
   readonly all: Set<ClaimSpan> = new Set();
   /** The waiting claims whose callers hold other locks (`holding`). */
-  readonly bound: Set<ClaimSpan> = new Set();
+  readonly nestedWaiters: Set<ClaimSpan> = new Set();
   readonly #byClaim = new WeakMap<Claim, ClaimSpan>();
   /** The ended claims in `all`, oldest first. */
   readonly #ended: ClaimSpan[] = [];
@@ -62,7 +62,7 @@ export class ClaimSpans {
     });
     model.stepped.push((core, { step: { input } }) => {
       if (input.type === 'downgrade') this.#onShared(core.claims.get(input.claim));
-      if (this.bound.size === 0 && this.#ended.length > 0) this.#forget(this.#ended.length);
+      if (this.nestedWaiters.size === 0 && this.#ended.length > 0) this.#forget(this.#ended.length);
       this.#now += 1;
     });
   }
@@ -90,14 +90,14 @@ export class ClaimSpans {
     };
     this.#byClaim.set(claim, span);
     this.all.add(span);
-    if (asked.holding !== undefined && asked.holding.length > 0) this.bound.add(span);
+    if (asked.holding !== undefined && asked.holding.length > 0) this.nestedWaiters.add(span);
   }
 
   #onHeld(claim: Claim): void {
     const span = this.of(claim);
     if (span === undefined) return;
     span.grantedAt = this.#now;
-    this.bound.delete(span);
+    this.nestedWaiters.delete(span);
   }
 
   #onShared(claim: Claim | undefined): void {
@@ -110,7 +110,7 @@ export class ClaimSpans {
     const span = this.of(claim);
     if (span === undefined) return;
     span.endedAt = this.#now;
-    this.bound.delete(span);
+    this.nestedWaiters.delete(span);
     if (this.#ended.push(span) > endedMax) this.#forget(endedMax >> 1);
   }
 
@@ -126,14 +126,14 @@ export function waitOf({ askedAt, grantedAt, endedAt }: ClaimSpan): Span {
 }
 
 /** Returns the interval in which `held` blocked `resources`, which is empty without a conflict. */
-export function keptOut(resources: readonly Resource[], held: ClaimSpan): Span {
+export function blockingSpanOf(resources: readonly Resource[], held: ClaimSpan): Span {
   const { grantedAt: from, sharedAt, endedAt } = held;
   if (conflicts(resources, sharedOnly(held.resources))) return { from, to: endedAt };
   const isExclusiveConflict = conflicts(resources, held.resources);
   return { from, to: isExclusiveConflict ? Math.min(sharedAt, endedAt) : -1 };
 }
 
-export function both(one: Span, other: Span): Span {
+export function intersect(one: Span, other: Span): Span {
   return { from: Math.max(one.from, other.from), to: Math.min(one.to, other.to) };
 }
 
@@ -143,19 +143,19 @@ export function isEmpty({ from, to }: Span): boolean {
 }
 
 /** The fields that determine a claim's age. Stealing does not affect the age (rule 9.3). */
-export interface Aged {
+export interface ClaimAge {
   readonly peer: PeerId;
   readonly ticket: Stamp | null;
   /** If two claims have the same peer and ticket, the older claim has the smaller number. */
   readonly number: number;
 }
 
-export function agedOf({ peer, ticket, claim: { number } }: ClaimSpan): Aged {
+export function claimAgeOf({ peer, ticket, claim: { number } }: ClaimSpan): ClaimAge {
   return { peer, ticket, number };
 }
 
 /** Whether `one` is older than `than`, or `null` if either ticket is unknown. */
-export function isOlder(one: Aged, than: Aged): boolean | null {
+export function isOlder(one: ClaimAge, than: ClaimAge): boolean | null {
   if (one.ticket === null || than.ticket === null) return null;
   if (one.ticket === than.ticket && one.peer === than.peer) return one.number < than.number;
   return isBefore(

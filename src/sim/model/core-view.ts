@@ -18,7 +18,7 @@ import type { Live, Message, State } from '../../protocol/model/message.ts';
 import type { Output, VoterState } from '../../protocol/model/output.ts';
 import type { Host } from '../world/host.ts';
 import { EntriesKept } from './entries-kept.ts';
-import { HeldLooks } from './held-looks.ts';
+import { ValiditySampler } from './held-looks.ts';
 import type { KeptSession } from './kept-entry.ts';
 import { decidesOn, factsOf, type KnownState, type MeshFacts } from './mesh-facts.ts';
 
@@ -63,11 +63,11 @@ export interface LinkView {
   /** The session that this core keeps for the remote peer, or `null` if it is not a voter. */
   session: KeptSession | null;
   /** The last session number that the remote peer sent, or 0 from a member (see rule 16.10). */
-  named: SessionNumber;
+  remoteSession: SessionNumber;
   /** The newest local stamp that the remote peer has echoed. */
   echo: number;
   /** Whether the remote peer has reported that it is a voter in recovery. */
-  recovers: boolean;
+  isRecovering: boolean;
   /** The time at which the last frame was sent or, before that, at which the link opened. */
   sentAt: number;
   /** The stamp that was echoed in the last frame sent. */
@@ -113,7 +113,7 @@ export class CoreView {
   /** The latest step after which all of the core's outboxes were empty. */
   sentAllIn = 0;
   /** Like `sentAllIn`, but the core also had a link, so its STATE reflected all earlier steps. */
-  shownAllIn = 0;
+  reportedAllIn = 0;
   /** Whether an earlier core ran on the same host. */
   readonly isRestarted: boolean;
   /** The id of the mesh's bootstrap. `null` with fixed voters, or if the core has no mesh. */
@@ -123,7 +123,7 @@ export class CoreView {
   readonly byNumber: Map<RoundNumber, Claim> = new Map();
   readonly held: Set<Claim> = new Set();
   /** The sampler that selects which held claims are checked after each step. */
-  readonly looks: HeldLooks<Claim>;
+  readonly sampler: ValiditySampler<Claim>;
   /** The last released claim of each round that may be cached, until RELEASE is sent (rule 8.2). */
   readonly lingering: Map<RoundNumber, Claim> = new Map();
   readonly entries: EntriesKept;
@@ -138,13 +138,13 @@ export class CoreView {
   /** Number of steps that the core has begun. */
   steps = 0;
   /** Peak number of concurrent claims and cached locks. */
-  claimsMost = 0;
+  peakClaims = 0;
   /** The greatest hybrid clock stamp that the core has sent or received. */
   clock = 0;
   /** The time of the last step, in the simulation's true time. */
   steppedUs = 0;
   /** The last time at which the core held a lock on a paused, slow or backlogged machine. */
-  hamperedUs: number = Number.NEGATIVE_INFINITY;
+  stalledUs: number = Number.NEGATIVE_INFINITY;
   /** A lower bound for the lease clock of the core (rule 6.7). */
   leaseMs: number;
   /** The clock readings at the last step. */
@@ -164,11 +164,11 @@ export class CoreView {
     this.entries = new EntriesKept(mesh.ofVoter.leaseMs);
     this.time = time;
     this.leaseMs = time.now;
-    this.looks = new HeldLooks<Claim>(this);
+    this.sampler = new ValiditySampler<Claim>(this);
   }
 
   /** Advances the clocks. Returns a lower bound for the advance of the lease clock. */
-  pass(time: Time): number {
+  advanceClocks(time: Time): number {
     const gainedMs = time.wall - this.time.wall - (time.now - this.time.now);
     const passedMs = time.now - this.time.now + Math.max(0, gainedMs - unnoticedMs);
     this.steps += 1;
@@ -189,7 +189,7 @@ export class CoreView {
   }
 
   /** Looks ahead at a step's outputs and records what they imply, before the input is applied. */
-  foresee(outputs: readonly Output[]): void {
+  previewOutputs(outputs: readonly Output[]): void {
     this.mayVote = this.isVoting;
     let { mesh } = this;
     for (const output of outputs) {
@@ -225,7 +225,7 @@ export class CoreView {
   open(claim: Claim): void {
     const { number, before } = claim;
     this.byNumber.set(number, claim);
-    this.claimsMost = Math.max(this.claimsMost, this.claims.size + this.lingering.size);
+    this.peakClaims = Math.max(this.peakClaims, this.claims.size + this.lingering.size);
     if (before !== null) this.lingering.delete(number);
   }
 

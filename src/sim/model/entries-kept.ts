@@ -33,7 +33,7 @@ export class EntriesKept {
   /** Number of entries that ended because a LIVE omitted them. */
   endedByLive = 0;
   /** Peak number of concurrent entries for a single name. */
-  mostOnName = 0;
+  peakPerName = 0;
   #leaseMs: number;
   readonly #sessions = new Set<KeptSession>();
   /** The entries with a known place in the queue, by mode and name. */
@@ -89,7 +89,7 @@ export class EntriesKept {
   }
 
   /** Makes the sessions of an exited process expire now (rule 13.16). */
-  cutShort(peer: PeerId, now: TimeMs): void {
+  expireNow(peer: PeerId, now: TimeMs): void {
     for (const session of this.#sessions) if (session.peer === peer) session.expiresAt = now;
     this.#expiryAt = now;
   }
@@ -121,9 +121,9 @@ export class EntriesKept {
         maxHoldMs,
         patience,
         ticket,
-        isSure: false,
+        isConfirmed: false,
         generation: unvoted,
-        returned: unvoted,
+        yielded: unvoted,
         after: none,
         committedAt: null,
         isFirst: false,
@@ -131,7 +131,7 @@ export class EntriesKept {
       session.entries.set(round, entry);
       for (const { name } of resources) {
         addTo(this.#byName, name, entry);
-        this.mostOnName = Math.max(this.mostOnName, this.#byName.get(name)?.size ?? 0);
+        this.peakPerName = Math.max(this.peakPerName, this.#byName.get(name)?.size ?? 0);
       }
     }
     if (committed) entry.committedAt ??= now;
@@ -184,17 +184,17 @@ export class EntriesKept {
     }
   }
 
-  giveBack(session: KeptSession, { round, generation: given }: Yield): void {
+  yieldVote(session: KeptSession, { round, generation: given }: Yield): void {
     const entry = session.entries.get(round);
     if (entry === undefined || entry.generation > given) return;
     this.#displace(entry);
-    entry.returned = given;
+    entry.yielded = given;
   }
 
   /** Marks an entry as confirmed, because QUEUED proves that the voter has it. */
   queue(session: KeptSession, { round }: Queued): void {
     const entry = session.entries.get(round);
-    if (entry !== undefined) entry.isSure = true;
+    if (entry !== undefined) entry.isConfirmed = true;
   }
 
   /** Handles a REFUSE that the voter sends. The voter keeps the entry only if it voted for it. */
@@ -203,8 +203,8 @@ export class EntriesKept {
     if (entry?.generation !== unvoted) return;
     // The voter may still have the entry if a committed PREPARE or a YIELD arrived before the
     // REFUSE was sent.
-    if (entry.patience === 'try' && (entry.committedAt !== null || entry.returned !== unvoted)) {
-      entry.isSure = false;
+    if (entry.patience === 'try' && (entry.committedAt !== null || entry.yielded !== unvoted)) {
+      entry.isConfirmed = false;
       return;
     }
     session.entries.delete(round);
@@ -217,10 +217,10 @@ export class EntriesKept {
 
   /** Records a vote. Returns false if the coordinator yielded it before the voter sent it. */
   vote(entry: KeptEntry, { generation: given, after }: Vote): boolean {
-    if (given <= entry.returned) return false;
+    if (given <= entry.yielded) return false;
     entry.generation = given;
     entry.after = after;
-    entry.isSure = true;
+    entry.isConfirmed = true;
     this.#place(entry);
     return true;
   }

@@ -8,7 +8,7 @@ import type { WatchedCore } from '../../peer/runtime/runtime.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 
 /** The fields of a claim that this file uses. */
-interface Looked {
+interface SampledClaim {
   readonly asked: { readonly claim: ClaimId };
   validForMs: number;
   overdueMs: number;
@@ -23,11 +23,11 @@ interface Holder<Claim> {
 }
 
 /** Maximum number of held claims for a full check after each step. Also the sample size. */
-const fewMax = 64;
+const sampleSize = 64;
 
 const nothing: readonly never[] = Object.freeze([]);
 
-export class HeldLooks<Claim extends Looked> {
+export class ValiditySampler<Claim extends SampledClaim> {
   readonly #core: Holder<Claim>;
   /** The claims that were checked after the previous step. Their `overdueMs` is up to date. */
   before: Iterable<Claim> = nothing;
@@ -35,7 +35,7 @@ export class HeldLooks<Claim extends Looked> {
   after: Iterable<Claim> = nothing;
   #granted: Claim[] = [];
   /** The position of the rotating sample. */
-  #turn: Iterator<Claim> | null = null;
+  #cursor: Iterator<Claim> | null = null;
   /** The time of the next full check, on the lease clock. */
   #allDueMs = Number.NEGATIVE_INFINITY;
 
@@ -44,23 +44,23 @@ export class HeldLooks<Claim extends Looked> {
   }
 
   /** Begins a step, `ms` after the previous step on the lease clock. */
-  pass(ms: number): void {
+  beginStep(ms: number): void {
     this.before = this.after;
     for (const claim of this.before) claim.overdueMs = ms - claim.validForMs;
   }
 
   /** Adds a claim that the current step has granted. */
   add(claim: Claim): void {
-    if (this.#core.held.size > fewMax) this.#granted.push(claim);
+    if (this.#core.held.size > sampleSize) this.#granted.push(claim);
   }
 
   /** Makes the next check include all claims. */
-  lookAtAll(): void {
+  scheduleFullCheck(): void {
     this.#allDueMs = Number.NEGATIVE_INFINITY;
   }
 
   /** Reads the remaining validity of the selected claims at the end of a step. */
-  look(): void {
+  sample(): void {
     const { core, held } = this.#core;
     this.after = held.size === 0 ? nothing : this.#next();
     for (const claim of this.after) claim.validForMs = core.validForMs(claim.asked.claim);
@@ -72,16 +72,16 @@ export class HeldLooks<Claim extends Looked> {
     if (granted.length > 0) this.#granted = [];
     // This set is not a copy, so it will include claims that the next step grants, although they
     // have not been checked yet.
-    if (held.size <= fewMax) return held;
+    if (held.size <= sampleSize) return held;
     if (leaseMs >= this.#allDueMs) {
       this.#allDueMs = leaseMs + mesh.leaseMs / 4;
       return held;
     }
     const some = granted.filter((claim) => held.has(claim));
-    for (let count = 0; count < fewMax; count += 1) {
-      this.#turn ??= held.values();
-      const { done, value } = this.#turn.next();
-      if (done === true) this.#turn = null;
+    for (let count = 0; count < sampleSize; count += 1) {
+      this.#cursor ??= held.values();
+      const { done, value } = this.#cursor.next();
+      if (done === true) this.#cursor = null;
       else some.push(value);
     }
     return some;

@@ -30,12 +30,12 @@ export interface KeptEntry {
   readonly ticket: Stamp;
   readonly maxHoldMs: number;
   /** Whether a message from the voter has confirmed that it has this entry. */
-  isSure: boolean;
+  isConfirmed: boolean;
   committedAt: TimeMs | null;
   /** The generation of the latest vote; 0 before the first vote and after a YIELD. */
   generation: Generation;
   /** The latest generation that the coordinator has yielded. */
-  returned: Generation;
+  yielded: Generation;
   /** The rounds that the latest vote waits for. */
   after: readonly RoundId[];
   /** Whether the entry was committed in recovery. Such entries are ahead of all others. */

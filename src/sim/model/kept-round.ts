@@ -10,13 +10,13 @@ export function mayLinger({ state, asked }: Claim): boolean {
 }
 
 /** Whether the step that releases a held claim hands off its round to another claim (rule 5.9). */
-export function isPassedOn({ number, state }: Claim, outputs: readonly Output[]): boolean {
+export function isHandedOff({ number, state }: Claim, outputs: readonly Output[]): boolean {
   if (state !== 'held') return false;
   return outputs.some((output) => output.type === 'granted' && output.round === number);
 }
 
 /** Returns the claim whose cached round a new claim reuses immediately, or `null` if none. */
-export function roundAgainOf(
+export function cachedClaimOf(
   core: CoreView,
   { claim }: Acquire,
   outputs: readonly Output[],

@@ -46,7 +46,7 @@ export interface MeshFacts extends OwnFacts, KnownState {
   /** Returns all voters in the name's groups. */
   readonly votersOf: (name: string) => readonly PeerId[];
   /** Whether each name uses only a subset of the voters (`replicas`). */
-  readonly isDivided: boolean;
+  readonly isSharded: boolean;
   readonly allowSteal: boolean;
   /** The lease that a coordinator and its links use. */
   readonly leaseMs: number;
@@ -97,20 +97,20 @@ export function factsOf(own: OwnFacts & Partial<KnownState>, state: KnownState):
     voters: unionOf(sides),
     groupsOf,
     votersOf: (name) => unionOf(groupsOf(name)),
-    isDivided: sides.some(({ replicas, voters }) => replicas < voters.length),
+    isSharded: sides.some(({ replicas, voters }) => replicas < voters.length),
     allowSteal: sides.every(({ allowSteal }) => allowSteal),
   };
 }
 
 /** Returns a positive number if `one` is newer, and 0 for equal states (rules 12.2 and 16.2). */
 export function compareKnown(one: KnownState, other: KnownState): number {
-  const byFounding = compareFoundings(one, other);
-  if (byFounding === 0) return one.epoch - other.epoch || one.ballot - other.ballot;
-  return changedAt(one) - changedAt(other) || byFounding;
+  const byBootstrap = compareBootstraps(one, other);
+  if (byBootstrap === 0) return one.epoch - other.epoch || one.ballot - other.ballot;
+  return changedAt(one) - changedAt(other) || byBootstrap;
 }
 
 /** Orders two states by their bootstraps. Returns 0 if the bootstrap is the same or unknown. */
-export function compareFoundings(one: KnownState, other: KnownState): number {
+export function compareBootstraps(one: KnownState, other: KnownState): number {
   if (one.foundedAt === undefined || other.foundedAt === undefined) return 0;
   if (one.foundedAt !== other.foundedAt) return one.foundedAt - other.foundedAt;
   return one.origin === undefined || other.origin === undefined ? 0 : one.origin - other.origin;
@@ -135,7 +135,7 @@ export function isAlike(one: KnownState, other: KnownState): boolean {
 
 /** Whether a peer loses its locks when it moves from one state to the other (rule 16.2). */
 export function isOtherMesh(one: KnownState, other: KnownState): boolean {
-  if (compareFoundings(one, other) === 0) return false;
+  if (compareBootstraps(one, other) === 0) return false;
   return !isSameOptions(one.configuration, other.configuration);
 }
 

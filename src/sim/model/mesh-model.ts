@@ -20,10 +20,10 @@ import type { Message, State } from '../../protocol/model/message.ts';
 import type { Failed, Granted, Lost, Output, SendFrame } from '../../protocol/model/output.ts';
 import type { Host } from '../world/host.ts';
 import type { SeenStep, World, WorldListener } from '../world/world.ts';
-import { ClaimIndex, othersThan } from './claim-index.ts';
+import { ClaimIndex, otherAlternativesOf } from './claim-index.ts';
 import { type Claim, CoreView, type LinkView } from './core-view.ts';
 import type { KeptSession } from './kept-entry.ts';
-import { isPassedOn, mayLinger, roundAgainOf } from './kept-round.ts';
+import { cachedClaimOf, isHandedOff, mayLinger } from './kept-round.ts';
 import { compareKnown, factsOf, firstFactsOf, isAlike, type KnownState } from './mesh-facts.ts';
 import { ModelEvents } from './model-events.ts';
 import { isUnlinkOf, receive } from './receiving.ts';
@@ -34,7 +34,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
   /** The cores that hold a lock. */
   readonly holders: Set<CoreView> = new Set();
   /** The latest core of each host. */
-  readonly present: Map<Host, CoreView> = new Map();
+  readonly currentCores: Map<Host, CoreView> = new Map();
 
   readonly #cores = new Map<WatchedCore, CoreView>();
   /** Hosts on which a core has begun. */
@@ -56,34 +56,34 @@ export class MeshModel extends ModelEvents implements WorldListener {
     const core = this.#core?.core === seen.core ? this.#core : this.#coreOf(seen);
     this.#core = core;
     const { input, time, outputs } = seen.step;
-    const passedMs = core.pass(time);
-    core.looks.pass(passedMs);
+    const passedMs = core.advanceClocks(time);
+    core.sampler.beginStep(passedMs);
     // Sessions expire only on `wake`, so even a late frame can still renew the lease (rule 5.7).
     if (core.isVoter && input.type === 'wake') this.#expire(core, time.now);
-    core.foresee(outputs);
+    core.previewOutputs(outputs);
     for (const notify of this.stepping) notify(core, outputs);
     this.#consider(core);
     if (input.type === 'frame') this.#receiveFrame(core, input, outputs);
-    else this.#take(core, input, outputs);
-    for (const notify of this.taken) notify(core, input);
+    else this.#applyInput(core, input, outputs);
+    for (const notify of this.inputApplied) notify(core, input);
     this.#consider(core);
     for (const output of outputs) {
       if (output.type === 'configuration') this.#adopt(core, output);
-      this.#apply(core, output);
+      this.#applyOutput(core, output);
       if (output.type === 'configuration' || output.type === 'unlink') this.#consider(core);
     }
     core.steppedUs = this.world.kernel.nowUs;
-    core.looks.look();
+    core.sampler.sample();
     for (const notify of this.stepped) notify(core, seen);
     if (!hasSentAll(input)) return;
     core.sentAllIn = core.steps;
-    if (core.links.size > 0) core.shownAllIn = core.steps;
+    if (core.links.size > 0) core.reportedAllIn = core.steps;
   }
 
   /** Records which holders are on a paused, slow or backlogged machine. */
   onTurn(): void {
     for (const core of this.holders) {
-      if (!core.host.machine.isPrompt) core.hamperedUs = this.world.kernel.nowUs;
+      if (!core.host.machine.isPrompt) core.stalledUs = this.world.kernel.nowUs;
     }
     for (const notify of this.turned) notify();
   }
@@ -96,14 +96,14 @@ export class MeshModel extends ModelEvents implements WorldListener {
 
   /** Removes a host's core after its process has exited. */
   onDeath(host: Host): void {
-    const core = this.present.get(host);
+    const core = this.currentCores.get(host);
     if (core?.process.isAlive === false) this.#close(core);
   }
 
   #coreOf({ host, core, step: { time } }: SeenStep): CoreView {
     const known = this.#cores.get(core);
     if (known !== undefined) return known;
-    const before = this.present.get(host);
+    const before = this.currentCores.get(host);
     if (before !== undefined) this.#close(before);
     const start = this.#starts.get(core);
     if (start === undefined)
@@ -121,7 +121,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
     const view = new CoreView(host, core, at);
     this.#started.add(host);
     this.#cores.set(core, view);
-    this.present.set(host, view);
+    this.currentCores.set(host, view);
     for (const notify of this.begun) notify(view);
     return view;
   }
@@ -134,7 +134,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
     core.held.clear();
     this.holders.delete(core);
     this.#cores.delete(core.core);
-    if (this.present.get(core.host) === core) this.present.delete(core.host);
+    if (this.currentCores.get(core.host) === core) this.currentCores.delete(core.host);
     if (this.#core === core) this.#core = null;
   }
 
@@ -163,19 +163,23 @@ export class MeshModel extends ModelEvents implements WorldListener {
     }
   }
 
-  #take(core: CoreView, input: Exclude<Input, FrameArrived>, outputs: readonly Output[]): void {
+  #applyInput(
+    core: CoreView,
+    input: Exclude<Input, FrameArrived>,
+    outputs: readonly Output[],
+  ): void {
     switch (input.type) {
       case 'acquire':
-        return void this.#ask(core, input, roundAgainOf(core, input, outputs));
+        return void this.#ask(core, input, cachedClaimOf(core, input, outputs));
       case 'carry':
         for (const lock of input.locks) this.#carry(core, lock);
         return;
       case 'peer-ended':
-        return core.entries.cutShort(input.peer, core.time.now);
+        return core.entries.expireNow(input.peer, core.time.now);
       case 'release': {
         const claim = core.claims.get(input.claim);
         if (claim === undefined) return;
-        this.#end(claim, mayLinger(claim) || isPassedOn(claim, outputs));
+        this.#end(claim, mayLinger(claim) || isHandedOff(claim, outputs));
         for (const notify of this.released) notify(claim);
         return;
       }
@@ -241,7 +245,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
     claim.state = 'held';
     claim.grant = { token, atUs: this.world.kernel.nowUs, time: core.time };
     core.held.add(claim);
-    core.looks.add(claim);
+    core.sampler.add(claim);
     this.holders.add(core);
   }
 
@@ -263,9 +267,9 @@ export class MeshModel extends ModelEvents implements WorldListener {
       version,
       report: null,
       session: core.isVoter ? core.entries.link(input, core.time.now) : null,
-      named: sessionNumber(0),
+      remoteSession: sessionNumber(0),
       echo: 0,
-      recovers: false,
+      isRecovering: false,
       sentAt: core.time.now,
       echoed: 0,
       receivedStamp: 0,
@@ -285,8 +289,8 @@ export class MeshModel extends ModelEvents implements WorldListener {
     link.echo = Math.max(link.echo, frame.echo);
     const [first] = frame.messages;
     if (first?.type === 'hello') {
-      link.named = first.session;
-      link.recovers = first.recovering;
+      link.remoteSession = first.session;
+      link.isRecovering = first.recovering;
       link.greetedIn = core.steps;
     }
     for (const notify of this.framed) notify(core, link, frame);
@@ -294,7 +298,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
       if (message.type === 'state') {
         link.report = message;
         if (!mayBeOlder(message, core, outputs)) this.#adopt(core, message);
-        link.named = message.session;
+        link.remoteSession = message.session;
       }
       receive(core, link, message);
       for (const notify of this.received) notify(core, link, message);
@@ -302,14 +306,14 @@ export class MeshModel extends ModelEvents implements WorldListener {
     }
   }
 
-  #apply(core: CoreView, output: Output): void {
+  #applyOutput(core: CoreView, output: Output): void {
     switch (output.type) {
       case 'frame':
         return this.#send(core, output);
       case 'granted':
       case 'failed':
       case 'lost':
-        return this.#answer(core, output);
+        return this.#applyResult(core, output);
       case 'unlink':
         core.links.delete(output.peer);
         if (output.reason === 'silent') this.world.effects.count('links closed as silent');
@@ -323,17 +327,17 @@ export class MeshModel extends ModelEvents implements WorldListener {
     for (const notify of this.emitted) notify(core, output);
   }
 
-  #answer(core: CoreView, output: Granted | Failed | Lost): void {
+  #applyResult(core: CoreView, output: Granted | Failed | Lost): void {
     const claim = core.claims.get(output.claim);
     if (claim === undefined || (claim.state === 'held') !== (output.type === 'lost')) {
-      for (const notify of this.unasked) notify(core, output);
+      for (const notify of this.unexpectedResult) notify(core, output);
       return;
     }
     if (output.type === 'granted') {
       core.giveRound(claim, output.round);
       this.#hold(claim, output.token);
       for (const notify of this.granted) notify(claim, output);
-      for (const other of othersThan(claim)) {
+      for (const other of otherAlternativesOf(claim)) {
         this.#end(other);
         for (const notify of this.released) notify(other);
       }
@@ -341,7 +345,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
     }
     this.#end(claim);
     if (output.type === 'lost') {
-      if (output.reason === 'lease') core.looks.lookAtAll();
+      if (output.reason === 'lease') core.sampler.scheduleFullCheck();
       for (const notify of this.lost) notify(claim, output);
     } else {
       if (output.failure.reason === 'claims-max') core.takeBackNumber();
@@ -359,7 +363,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
     link.sentAt = core.time.now;
     link.echoed = frame.echo;
     for (const message of frame.messages) {
-      if (link.session !== null) this.#answerOther(core, link.session, message);
+      if (link.session !== null) this.#noteReply(core, link.session, message);
       if (message.type === 'state' && isAlike(message, core.mesh)) this.#adopt(core, message);
       core.noteSent(link.peer, message);
       for (const notify of this.sent) notify(core, link, message);
@@ -367,7 +371,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
   }
 
   /** Updates an entry with the reply that its voter sends. */
-  #answerOther(core: CoreView, session: KeptSession, message: Message): void {
+  #noteReply(core: CoreView, session: KeptSession, message: Message): void {
     if (message.type === 'queued') core.entries.queue(session, message);
     if (message.type === 'refuse') core.entries.refuse(session, message);
     if (message.type !== 'vote') return;

@@ -21,7 +21,7 @@ export abstract class ModelEvents {
   /** A step with these outputs is beginning. The core's clocks have already advanced. */
   readonly stepping: Listeners<[core: CoreView, outputs: readonly Output[]]> = [];
   /** The model has applied a step's input, but none of its outputs yet. */
-  readonly taken: Listeners<[core: CoreView, input: Input]> = [];
+  readonly inputApplied: Listeners<[core: CoreView, input: Input]> = [];
   /** An application has made a claim. */
   readonly asked: Listeners<[claim: Claim]> = [];
   readonly granted: Listeners<[claim: Claim, output: Granted]> = [];
@@ -36,7 +36,7 @@ export abstract class ModelEvents {
   /** An application reads or writes a record. */
   readonly recording: Listeners<[core: CoreView, call: ReadRecord | WriteRecord]> = [];
   /** A core has reported a result for a claim that is unknown or in the wrong state. */
-  readonly unasked: Listeners<[core: CoreView, output: Granted | Failed | Lost]> = [];
+  readonly unexpectedResult: Listeners<[core: CoreView, output: Granted | Failed | Lost]> = [];
   /** A core is about to adopt this newer state (rule 12.2). */
   readonly adopting: Listeners<[core: CoreView, state: KnownState]> = [];
   readonly adopted: Listeners<[core: CoreView]> = [];

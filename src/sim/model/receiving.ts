@@ -8,10 +8,10 @@ import type { KeptSession } from './kept-entry.ts';
 export function receive(core: CoreView, link: LinkView, message: Message): void {
   switch (message.type) {
     case 'recovered':
-      link.recovers = false;
+      link.isRecovering = false;
       return;
     case 'state':
-      link.recovers = message.fixed?.isRecovering ?? link.recovers;
+      link.isRecovering = message.fixed?.isRecovering ?? link.isRecovering;
       return;
     case 'settled':
       if (message.incarnation === core.core.incarnation) core.settled.add(link.peer);
@@ -31,7 +31,7 @@ function keep({ entries, time: { now } }: CoreView, session: KeptSession, messag
     case 'live':
       return entries.live(session, message);
     case 'yield':
-      return entries.giveBack(session, message);
+      return entries.yieldVote(session, message);
     case 'release':
     case 'abort':
       return entries.end(session, message);

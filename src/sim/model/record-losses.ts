@@ -43,7 +43,7 @@ export class RecordLosses {
    * The records that the bootstrapping peer and its linked peers had when it became complete, by
    * origin.
    */
-  readonly #foundings = new Map<number | null, { had: Versions[]; since: number }>();
+  readonly #bootstraps = new Map<number | null, { had: Versions[]; since: number }>();
   readonly #had = new WeakMap<CoreView['process'], Versions>();
   /** The time at which each of a core's links last closed, on that core's monotonic clock. */
   readonly #unlinkedAt = new WeakMap<CoreView, Map<PeerId, number>>();
@@ -92,10 +92,10 @@ export class RecordLosses {
     const { origin } = reader;
     let { since } = record;
     if (record.origin !== origin) {
-      const founding = this.#foundings.get(origin);
-      const hasSurvived = founding?.had.some((had) => !isBefore(had.get(record.name), record));
-      if (founding === undefined || !hasSurvived) return 'records lost in a founding';
-      ({ since } = founding);
+      const bootstrap = this.#bootstraps.get(origin);
+      const hasSurvived = bootstrap?.had.some((had) => !isBefore(had.get(record.name), record));
+      if (bootstrap === undefined || !hasSurvived) return 'records lost in a founding';
+      ({ since } = bootstrap);
     }
     const periods = [...this.#periods.slice(since), this.#periodOf(reader)];
     const isFatal = ({ failed, mesh }: Period): boolean =>
@@ -121,20 +121,20 @@ export class RecordLosses {
    */
   #onComplete(core: CoreView, missing: readonly PeerId[]): void {
     const { leaseMs } = core.mesh;
-    const isSilent = (peer: PeerId): boolean =>
+    const isUnresponsive = (peer: PeerId): boolean =>
       core.time.now - (this.#unlinkedAt.get(core)?.get(peer) ?? -Infinity) >= leaseMs;
     const fromUs = this.#model.world.kernel.nowUs - leaseMs * 1_000;
     this.#periods.push(this.#periodOf(core));
     for (const { failed } of this.#periods.filter(({ endedUs }) => endedUs >= fromUs)) {
-      for (const peer of missing.filter(isSilent)) failed.add(peer);
+      for (const peer of missing.filter(isUnresponsive)) failed.add(peer);
     }
     this.#complete.add(core);
-    if (core.origin === null || this.#foundings.has(core.origin)) return;
+    if (core.origin === null || this.#bootstraps.has(core.origin)) return;
     const isSource = (other: CoreView): boolean =>
       other === core || (core.links.get(other.core.peer)?.greetedIn ?? Infinity) < core.steps;
-    const sources = [...this.#model.present.values()].filter(isSource);
+    const sources = [...this.#model.currentCores.values()].filter(isSource);
     const had = sources.map(({ process }) => new Map(this.#had.get(process)));
-    this.#foundings.set(core.origin, { had, since: this.now });
+    this.#bootstraps.set(core.origin, { had, since: this.now });
   }
 
   #periodOf({ origin, mesh: own }: CoreView): Period {

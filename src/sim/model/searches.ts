@@ -24,7 +24,7 @@ const searchesMax = 1_000;
 export class Searches {
   readonly #all = new Table<string, Search>();
   /** The searches that have returned to their origin in this step. */
-  readonly #back = new Set<Search>();
+  readonly #returned = new Set<Search>();
 
   /**
    * @param now returns the current time, in steps as counted by `ClaimSpans`
@@ -48,14 +48,14 @@ export class Searches {
         this.#onReceived(core, message, now());
     });
     model.stepped.push(() => {
-      this.#back.clear();
+      this.#returned.clear();
     });
   }
 
   /** Returns the searches that may explain why the claim `origin` fails in this step. */
   of(origin: RoundId): readonly Search[] {
-    const back = [...this.#back].filter((search) => search.origin === origin);
-    if (back.length > 0) return back;
+    const returned = [...this.#returned].filter((search) => search.origin === origin);
+    if (returned.length > 0) return returned;
     const keys = [...this.#all.keys()].filter((key) => key.startsWith(`${origin} `));
     return keys.flatMap((key) => this.#all.get(key) ?? []);
   }
@@ -64,13 +64,13 @@ export class Searches {
     const { type, path, passed, ...of } = message;
     const search = this.#searchOf(of);
     const isFirst = passed === path.length;
-    const isHome = type === 'chase' && partsOf(of.origin).peer === core.core.peer;
+    const isAtOrigin = type === 'chase' && partsOf(of.origin).peer === core.core.peer;
     if (isFirst) search.first.push({ message, by: core.core.peer, at: now });
     // After the probe returns, the origin's peer may query its own voter, which needs no message.
-    if (core.isVoter && (!isFirst || isHome)) {
+    if (core.isVoter && (!isFirst || isAtOrigin)) {
       search.kept.set(core.core.peer, undecidedAt(core));
     }
-    if (isHome) this.#back.add(search);
+    if (isAtOrigin) this.#returned.add(search);
   }
 
   #searchOf({ origin, attempt }: Pick<Probe, 'origin' | 'attempt'>): Search {
@@ -91,7 +91,7 @@ export function undecidedAt({ entries }: CoreView): readonly KeptEntry[] {
 }
 
 /** Returns an upper bound for the end of a search's first lap, based on the messages seen. */
-export function aroundAt({ first }: Search, cycle: readonly Hop[]): number {
+export function firstLapEndOf({ first }: Search, cycle: readonly Hop[]): number {
   // A probe also branches to voters and claims outside of this cycle, where it may arrive later.
   const onWay = first.filter(({ by, message: { path, round, type } }) => {
     const next = cycle[path.length];

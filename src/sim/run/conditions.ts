@@ -28,7 +28,7 @@ export class Conditions {
   until(isMet: () => unknown): { readonly met: Promise<void>; giveUp(error: unknown): void } {
     const { promise: met, resolve, reject } = withResolvers();
     const waiting: Waiting = { isMet, resolve, reject };
-    if (!this.#look(waiting)) this.#waiting.add(waiting);
+    if (!this.#test(waiting)) this.#waiting.add(waiting);
     return {
       met,
       giveUp: (error) => {
@@ -41,14 +41,14 @@ export class Conditions {
   onTurn(): void {
     if (this.#waiting.size === 0) return;
     for (const waiting of [...this.#waiting]) {
-      if (!this.#look(waiting)) continue;
+      if (!this.#test(waiting)) continue;
       this.#waiting.delete(waiting);
       this.#kernel.noteMicrotasks();
     }
   }
 
   /** Tests a condition. Returns whether its promise has settled. */
-  #look({ isMet, resolve, reject }: Waiting): boolean {
+  #test({ isMet, resolve, reject }: Waiting): boolean {
     try {
       const answer = isMet();
       if (types.isPromise(answer)) throw asyncCondition();

@@ -14,15 +14,15 @@ export function discoveryOf(options: SimDiscoveryOptions): DiscoverySetting {
   knownOptions(act, options, [...ofNames, 'source']);
   const sources = { what: 'source', of: ['dns', 'cluster-ip', 'folder', 'kubernetes'] } as const;
   const source = wordOf(act, options.source ?? 'dns', sources);
-  const isFolder = source === 'folder';
-  const misplaced = ofNames.find((name) => isFolder && options[name] !== undefined);
+  const isSingleHost = source === 'folder';
+  const misplaced = ofNames.find((name) => isSingleHost && options[name] !== undefined);
   if (misplaced !== undefined) {
     throw new TypeError(
       `Cannot ${act}: the "${misplaced}" option cannot be used with source: 'folder', which ` +
         'takes no other options',
     );
   }
-  const isExact = isFolder || source === 'kubernetes';
+  const isExact = isSingleHost || source === 'kubernetes';
   const unused = ofDns.find((name) => isExact && options[name] !== undefined);
   if (unused !== undefined) {
     throw new TypeError(
@@ -44,6 +44,6 @@ export function discoveryOf(options: SimDiscoveryOptions): DiscoverySetting {
     isCachePerZone: cachePerZone,
     recordsMax: options.records === undefined ? Infinity : countOf('records', options.records),
     reuse: numberOf(act, reuse, { what: 'reuse', least: 0, most: 1 }),
-    zones: countOf('zones', options.zones ?? (isFolder ? 1 : 3)),
+    zones: countOf('zones', options.zones ?? (isSingleHost ? 1 : 3)),
   };
 }

@@ -20,7 +20,7 @@ import { discoveryOf } from './resolve-discovery.ts';
 import type { SimNodeOptions, SimOptions, SimPeerOptions } from './sim-options.ts';
 
 /** The discovery directory. It is resolved before use, because Windows needs a drive letter. */
-const folder = '/run/service/locks';
+const directory = '/run/service/locks';
 
 /** The validated options with their defaults, under internal names. */
 export interface ResolvedSim {
@@ -181,8 +181,8 @@ function nodesOf({ nodes = 3, peer = {} }: SimOptions): readonly ResolvedNode[] 
     const { id, spare, votes = !spare, disk = false, clock = {} } = node;
     const own = peerOptionsOf(act, typeof peer === 'function' ? peer({ id }) : peer);
     // A lone voter does not listen, because it would then wait for other peers (rule 16.6).
-    const isDialled = (votes && all.length > 1) || proposes in node;
-    const listen = isDialled ? { listen: { port: 7400 } } : {};
+    const isDialed = (votes && all.length > 1) || proposes in node;
+    const listen = isDialed ? { listen: { port: 7400 } } : {};
     const logger = own.logger ?? false;
     const role = spare ? { members: true } : listen;
     const options: PeerOptions = { ...own, logger, ...shared, ...role, id };
@@ -241,7 +241,7 @@ export function instanceOf(
   const name = discovery?.source === 'kubernetes' ? 'kubernetes:app=service' : 'service-peers';
   const options: PeerOptions = {
     ...own,
-    discover: discovery?.source === 'folder' ? resolve(folder) : `${name}:7400`,
+    discover: discovery?.source === 'folder' ? resolve(directory) : `${name}:7400`,
     insecure: true,
     logger: own.logger ?? false,
     zone: own.zone ?? `zone-${(index % (discovery?.zones ?? 1)) + 1}`,
@@ -419,15 +419,15 @@ function hasChecks(checks: unknown = true): boolean {
   );
 }
 
-function flagOf(name: string, value: unknown, usual: boolean): boolean {
-  return value === undefined ? usual : booleanOf(act, value, name);
+function flagOf(name: string, value: unknown, fallback: boolean): boolean {
+  return value === undefined ? fallback : booleanOf(act, value, name);
 }
 
 /** Returns a node without the fields that are not plain data. */
 function plainOf({ resolved, peer: { logger: _, ...peer }, ...node }: ResolvedNode): unknown {
   // Use the unresolved path, so that a replay token works on every operating system.
   if (resolved.discovery?.source.kind === 'folder')
-    return { ...node, peer: { ...peer, discover: folder } };
+    return { ...node, peer: { ...peer, discover: directory } };
   return { ...node, peer };
 }
 

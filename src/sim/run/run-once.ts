@@ -9,14 +9,14 @@
 import { describeStep } from '../faults/describe-fault.ts';
 import { type Clock, runGuarded, runOn } from '../guards/guards.ts';
 import { Sim } from '../scenario/sim.ts';
-import { type Halt, tasksAtOnceMax, tasksMax } from '../world/kernel.ts';
+import { type Halt, tasksMax, tasksPerInstantMax } from '../world/kernel.ts';
 import { wallAtZeroMs } from '../world/machine-clock.ts';
 import type { Task } from '../world/schedule.ts';
 import type { ResolvedSim } from './resolve-sim.ts';
 import { RunState, type RunStateFailure, type RunStateSetup } from './run-state.ts';
 import { SimHangError } from './sim-errors.ts';
 import { formatMs } from './waits.ts';
-import type { Witness } from './witness.ts';
+import type { GoalTracker } from './witness.ts';
 
 /** The body of a simulated test. It is called once per run. If it throws, the run fails. */
 export type Scenario = (sim: Sim) => void | Promise<void>;
@@ -43,7 +43,7 @@ export interface OneRun {
   readonly messages: number;
   readonly tasks: number;
   readonly effects: Readonly<Record<string, number>>;
-  readonly witness: Witness;
+  readonly witness: GoalTracker;
   /** The goals that were reached, including the built-in goals. */
   readonly witnessed: readonly string[];
   readonly hash: string;
@@ -69,7 +69,7 @@ export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneR
   const play = (): Promise<Halt | null> => {
     let isOver = false;
     kernel.noteMicrotasks();
-    live(runState, scenario).then(
+    startAndRun(runState, scenario).then(
       () => {
         isOver = true;
       },
@@ -96,7 +96,7 @@ export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneR
   return reportOf(runState, setup);
 }
 
-async function live(runState: RunState, scenario: Scenario): Promise<void> {
+async function startAndRun(runState: RunState, scenario: Scenario): Promise<void> {
   const sim = new Sim(runState);
   const started = runState.hosts.filter(({ isGone }) => !isGone).map((host) => host.start());
   if (runState.options.isCold) {
@@ -117,7 +117,7 @@ function whyHalted(runState: RunState, halt: Halt): string {
     'nothing-left':
       'The scenario has not finished, but no events are left to run. ' +
       'Check for a promise that never settles.',
-    standstill: `Possible infinite loop: over ${tasksAtOnceMax} events ran at the same instant`,
+    standstill: `Possible infinite loop: over ${tasksPerInstantMax} events ran at the same instant`,
     'task-limit': `The scenario exceeded the limit of ${tasksMax} simulated events`,
     'time-limit': `The scenario did not finish within ${limit} of virtual time`,
   };
@@ -133,14 +133,14 @@ function hangError(runState: RunState, why: string): SimHangError {
 }
 
 function reportOf(runState: RunState, { steps }: RunSetup): OneRun {
-  const { failure, grants, seed, trail, witness } = runState;
+  const { failure, grants, seed, trail, goalTracker } = runState;
   const { delivered, effects, kernel, nowMs } = runState.world;
-  const placed = steps.map((step) => runState.chance.placed.get(step) ?? step);
+  const placed = steps.map((step) => runState.faultSchedule.placed.get(step) ?? step);
   const nameOf = (host: number): string => runState.hosts[host]?.name ?? String(host);
   return {
     seed,
     failure,
-    witness,
+    witness: goalTracker,
     events: failure === null ? [] : trail.last(eventsMax),
     faults: failure === null ? [] : placed.map((step) => describeStep(step, nameOf)),
     witnessed: runState.witnessed,

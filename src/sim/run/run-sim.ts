@@ -16,8 +16,8 @@ import { type OneRun, runOnce, type Scenario } from './run-once.ts';
 import { stepsOf } from './scheduled-faults.ts';
 import { SimDifferenceError, SimFailure, SimGoalsError } from './sim-errors.ts';
 import type { SimOptions } from './sim-options.ts';
-import { formatToken, parseToken, type SimRunName } from './sim-token.ts';
-import { Witness } from './witness.ts';
+import { formatToken, parseToken, type ReplayTokenFields } from './sim-token.ts';
+import { GoalTracker } from './witness.ts';
 
 /** The result of a simulation in which every seed passed. */
 export interface SimReport {
@@ -118,7 +118,7 @@ export async function runSeeds(
 }
 
 /** @throws `TypeError` if the replay token comes from a run with different options */
-function nameOf(token: string, { fingerprint }: ResolvedSim): SimRunName {
+function nameOf(token: string, { fingerprint }: ResolvedSim): ReplayTokenFields {
   const name = parseToken(token);
   if (name.fingerprint === fingerprint) return name;
   throw new TypeError(
@@ -133,7 +133,7 @@ class Seeds {
   readonly #sim: ResolvedSim;
   readonly #scenario: Scenario;
   readonly #describeRepeat: DescribeRepeat;
-  readonly #witness = new Witness();
+  readonly #witness = new GoalTracker();
   readonly #witnessed = new Set<string>();
   readonly #effects = new Map<string, number>();
   readonly #hash = new RollingHash();

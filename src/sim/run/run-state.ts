@@ -3,7 +3,7 @@
 import { ConfigError } from '../../peer/api/errors.ts';
 import { messageOf } from '../../peer/api/words.ts';
 import { Violation } from '../checks/checker.ts';
-import { Judge } from '../checks/judge.ts';
+import { CheckRunner } from '../checks/judge.ts';
 import type { Fault, FaultStep, PlanMesh } from '../faults/fault.ts';
 import { FaultSteps } from '../faults/fault-steps.ts';
 import { Faults } from '../faults/faults.ts';
@@ -19,7 +19,7 @@ import { EventTrail } from './event-trail.ts';
 import { hostOf, instanceOf, meshOf, nameAt, type ResolvedSim } from './resolve-sim.ts';
 import { placeStep } from './scheduled-faults.ts';
 import { AcquireWaits, Waits } from './waits.ts';
-import { Witness } from './witness.ts';
+import { GoalTracker } from './witness.ts';
 
 /** Why a run failed. */
 export interface RunStateFailure {
@@ -51,19 +51,19 @@ export class RunState {
   readonly points: Points = new Points();
   readonly conditions: Conditions;
   readonly waits: Waits;
-  readonly witness: Witness = new Witness();
+  readonly goalTracker: GoalTracker = new GoalTracker();
   readonly grants: { count: number; underFault: number } = { count: 0, underFault: 0 };
   readonly trail: EventTrail;
   /** Listeners that are called when a host's process exits or crashes. */
   readonly onDeath: Set<(host: Host) => void> = new Set();
   /** Listeners that are called before `heal` ends the faults. */
   readonly onHeal: Set<() => void> = new Set();
-  readonly judge: Judge | null;
+  readonly checks: CheckRunner | null;
   /** The scheduler that injects the scheduled faults. */
-  readonly chance: FaultSteps;
+  readonly faultSchedule: FaultSteps;
   readonly #steps: readonly FaultStep[];
   readonly #recorder: TraceRecorder | undefined;
-  readonly #spoils = new Map<() => void, Link | undefined>();
+  readonly #registeredFaults = new Map<() => void, Link | undefined>();
   #failure: RunStateFailure | null = null;
 
   constructor(options: ResolvedSim, { seed, steps, keepsSites = false, recorder }: RunStateSetup) {
@@ -88,7 +88,7 @@ export class RunState {
       mesh,
       hosts: this.hosts,
       onStartFailed: (host, error) => {
-        if (!this.#isExcused(host, error)) this.fail(`node ${host.name}`, error);
+        if (!this.#isExpectedError(host, error)) this.fail(`node ${host.name}`, error);
       },
       onDeath: (host) => this.#died(host),
     });
@@ -98,14 +98,15 @@ export class RunState {
     const { kernel } = world;
     const { faults, hosts, points } = this;
     const place = (step: FaultStep): FaultStep | null => placeStep(step, this);
-    this.chance = new FaultSteps({ kernel, hosts, faults, place, points });
+    this.faultSchedule = new FaultSteps({ kernel, hosts, faults, place, points });
     if (this.discovery !== null) {
       // Clock jumps that were generated for different instances can land on the same one. Skip any
       // jump that would put two wall clocks further apart than the protocol assumes.
       const clocks = new WallClocks(mesh, false);
-      this.chance.admits = (fault) => fault.do !== 'jump' || clocks.set(fault.host, fault.ms);
+      this.faultSchedule.admits = (fault) =>
+        fault.do !== 'jump' || clocks.tryJump(fault.host, fault.ms);
     }
-    this.judge = options.hasChecks ? this.#createJudge(mesh) : null;
+    this.checks = options.hasChecks ? this.#createChecks(mesh) : null;
     world.watch(new AcquireWaits(this.waits));
     world.watch({ onStep: (seen) => this.#onStep(seen), onTurn: () => this.#onTurn() });
   }
@@ -135,7 +136,7 @@ export class RunState {
 
   /** Starts the fault schedule. */
   arm(): void {
-    this.chance.arm(this.#steps);
+    this.faultSchedule.arm(this.#steps);
   }
 
   /** The initial mesh options of the first node. */
@@ -157,50 +158,51 @@ export class RunState {
     const task = kernel.after(delayUs, { kind: 'sleep', actor: null, detail, run: act });
     return {
       cancel: () => {
-        task.isCancelled = true;
+        task.isCanceled = true;
       },
     };
   }
 
   /** Injects a fault for the scenario. Returns an idempotent function that ends the fault. */
   begin(fault: Fault): () => void {
-    this.judge?.note(fault);
+    this.checks?.note(fault);
     return this.faults.begin(fault, () => new Promise((resolve) => this.later(0, resolve)));
   }
 
   /** The goals reached so far, including both scenario goals and built-in goals. */
   get witnessed(): readonly string[] {
-    return [...this.witness.reached, ...(this.judge?.witnessed ?? [])].sort();
+    return [...this.goalTracker.reached, ...(this.checks?.witnessed ?? [])].sort();
   }
 
   /**
    * Registers an active fault, and returns a function that undoes it by calling `end`. `heal` also
    * undoes the fault, but `end` runs at most once.
    */
-  spoil(end: () => void, link?: Link): () => void {
+  registerFault(end: () => void, link?: Link): () => void {
     const undo = (): void => {
-      if (this.#spoils.delete(undo)) end();
+      if (this.#registeredFaults.delete(undo)) end();
     };
-    this.#spoils.set(undo, link);
+    this.#registeredFaults.set(undo, link);
     return undo;
   }
 
   /** Ends all faults, and cancels the scheduled faults. */
   heal(): void {
     for (const notify of this.onHeal) notify();
-    for (const undo of this.#spoils.keys()) undo();
-    this.chance.stop();
+    for (const undo of this.#registeredFaults.keys()) undo();
+    this.faultSchedule.stop();
     this.faults.healAll();
   }
 
   /** Ends the faults on these hosts and on the links between them. Others last until `heal`. */
   healOnly(hosts: readonly Host[]): void {
-    this.chance.stop();
+    this.faultSchedule.stop();
     this.faults.freeze();
     const names = hosts.map(({ name }) => name);
     // `healWithin` resets these links, so their faults must not be undone a second time.
-    for (const [undo, link] of this.#spoils) {
-      if (link && names.includes(link.from) && names.includes(link.to)) this.#spoils.delete(undo);
+    for (const [undo, link] of this.#registeredFaults) {
+      if (link && names.includes(link.from) && names.includes(link.to))
+        this.#registeredFaults.delete(undo);
     }
     this.faults.healWithin(hosts);
   }
@@ -211,14 +213,14 @@ export class RunState {
   }
 
   get #isFaulty(): boolean {
-    return this.faults.isActive || this.#spoils.size > 0;
+    return this.faults.isActive || this.#registeredFaults.size > 0;
   }
 
   /**
    * Returns whether a peer's error is expected, because its disk has a fault or because it is an
    * extra peer that uses a node's id.
    */
-  #isExcused(host: Host, error: unknown): boolean {
+  #isExpectedError(host: Host, error: unknown): boolean {
     if (!(error instanceof ConfigError)) return false;
     if (error.field === 'stateFile' && host.disk?.fault) return true;
     const isGuest = !this.hosts.includes(host);
@@ -228,13 +230,13 @@ export class RunState {
   }
 
   #died(host: Host): void {
-    this.judge?.onDeath(host);
+    this.checks?.onDeath(host);
     for (const notify of this.onDeath) notify(host);
   }
 
-  #createJudge(mesh: PlanMesh): Judge {
+  #createChecks(mesh: PlanMesh): CheckRunner {
     const drifts = this.options.nodes.map((node) => node.resolved.mesh.maxClockDrift);
-    return new Judge({
+    return new CheckRunner({
       mesh,
       world: this.world,
       steps: this.#steps,
@@ -257,7 +259,7 @@ export class RunState {
   /** Runs after the checks, so that a waiting scenario resumes only once the turn is checked. */
   #onTurn(): void {
     for (const { host, error } of this.world.failures.splice(0)) {
-      if (this.#isExcused(host, error)) continue;
+      if (this.#isExpectedError(host, error)) continue;
       const message = `The peer on node ${host.name} closed unexpectedly: ${String(error)}`;
       this.fail('crash', new Violation('crash', message, this.nowMs));
     }

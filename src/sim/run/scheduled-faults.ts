@@ -36,22 +36,25 @@ function drawForNodes(sim: ResolvedSim, swarm: Swarm, seed: number): readonly Fa
  * generated for the initial instances, so each step picks new random hosts once instances have been
  * added or removed. The choice does not depend on other steps, because shrinking removes some.
  */
-export function placeStep(step: FaultStep, { options, hosts, seed }: Deployed): FaultStep | null {
+export function placeStep(
+  step: FaultStep,
+  { options, hosts, seed }: DeploymentState,
+): FaultStep | null {
   if (options.discovery === null) return step;
   const present = hosts.flatMap(({ isGone, isUp }, index) => (isGone && !isUp ? [] : [index]));
   if (present.length === hosts.length && hosts.length === options.nodes.length) return step;
   if (present.length === 0) return null;
   const order = Stream.of(seed, `swarm/${JSON.stringify(step)}`).shuffled(present);
   const { when, act } = renumberStep(step, (host) => order[host % order.length] ?? host);
-  const besides = (one: number): number[] => order.filter((host) => host !== one);
-  const otherEnd = (one: number, end: number) => (one === end ? (besides(one)[0] ?? end) : end);
+  const hostsExcept = (one: number): number[] => order.filter((host) => host !== one);
+  const otherEnd = (one: number, end: number) => (one === end ? (hostsExcept(one)[0] ?? end) : end);
   if ('order' in act)
     return { when, act: { ...act, order: [...new Set([...act.order, ...order])] } };
   if ('from' in act) return { when, act: { ...act, to: otherEnd(act.from, act.to) } };
   return { when, act: 'a' in act ? { ...act, b: otherEnd(act.a, act.b) } : act };
 }
 
-interface Deployed {
+interface DeploymentState {
   readonly options: ResolvedSim;
   readonly hosts: readonly Host[];
   readonly seed: number;

@@ -17,14 +17,14 @@ const tokenVersion = coreVersion;
 const tokenShape = /^sim1-(?:v(\d+)-)?([0-9a-f]{8})-([0-9a-z]{1,11})(?:-([0-9a-z]{1,200}))?$/;
 
 /** The contents of a replay token, which identify one run of a scenario. */
-export interface SimRunName {
+export interface ReplayTokenFields {
   readonly fingerprint: string;
   readonly seed: number;
   /** Indices of the faults to inject, or `null` for all faults. */
   readonly kept: readonly number[] | null;
 }
 
-export function formatToken({ fingerprint, seed, kept }: SimRunName): string {
+export function formatToken({ fingerprint, seed, kept }: ReplayTokenFields): string {
   const name = `sim1-v${tokenVersion}-${fingerprint}-${seed.toString(36)}`;
   if (kept === null) return name;
   const bits = kept.reduce((sum, index) => sum | (1n << BigInt(index)), 0n);
@@ -32,7 +32,7 @@ export function formatToken({ fingerprint, seed, kept }: SimRunName): string {
 }
 
 /** @throws `TypeError` if the token is invalid or is from a different version */
-export function parseToken(token: unknown): SimRunName {
+export function parseToken(token: unknown): ReplayTokenFields {
   const text = typeof token === 'string' ? token.trim() : '';
   const match = tokenShape.exec(text);
   if (match === null) throw invalidToken(token);

@@ -1,6 +1,6 @@
 /** Tracks the goals that a scenario declares. At least one seed must reach each goal. */
 
-export class Witness {
+export class GoalTracker {
   readonly #reached = new Map<string, boolean>();
 
   /** Declares a goal, and records whether it was reached. A reached goal stays reached. */
@@ -9,7 +9,7 @@ export class Witness {
   }
 
   /** Adds the goals that another run has declared and reached. */
-  merge(other: Witness): void {
+  merge(other: GoalTracker): void {
     for (const [goal, isReached] of other.#reached) this.note(goal, isReached);
   }
 

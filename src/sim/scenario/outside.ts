@@ -14,37 +14,37 @@ export function callOutside<Result>(
   act: () => Result | Promise<Result>,
 ): Promise<Result> {
   const { kernel, network } = runState.world;
-  const there = network.link(process.name, outside);
-  const back = network.link(outside, process.name);
+  const requestLink = network.link(process.name, outside);
+  const responseLink = network.link(outside, process.name);
   const wait = runState.waits.begin(process, 'is waiting for request() to return');
   return new Promise((resolve, reject) => {
     if (!process.isAlive) return;
-    const answer = (settle: () => void): void => {
+    const respond = (settle: () => void): void => {
       const run = (): void => {
         kernel.noteMicrotasks();
         runState.waits.end(wait);
         settle();
       };
-      back.whenOpen(null, () => {
-        const delayUs = back.delayUs(back.next());
+      responseLink.whenOpen(null, () => {
+        const delayUs = responseLink.delayUs(responseLink.next());
         kernel.after(delayUs, { kind: 'deliver', actor: process, detail: 'answer', run });
       });
     };
     const run = (): void => {
       kernel.noteMicrotasks();
-      settled(act).then(
-        (result) => answer(() => resolve(result)),
-        (error: unknown) => answer(() => reject(error)),
+      callAsync(act).then(
+        (result) => respond(() => resolve(result)),
+        (error: unknown) => respond(() => reject(error)),
       );
     };
     const send = (): void => {
-      const delayUs = there.delayUs(there.next());
+      const delayUs = requestLink.delayUs(requestLink.next());
       kernel.after(delayUs, { kind: 'deliver', actor: null, detail: 'request', run });
     };
-    process.machine.whenAwake(() => there.whenOpen(null, send));
+    process.machine.whenAwake(() => requestLink.whenOpen(null, send));
   });
 }
 
-async function settled<Result>(act: () => Result | Promise<Result>): Promise<Result> {
+async function callAsync<Result>(act: () => Result | Promise<Result>): Promise<Result> {
   return await act();
 }

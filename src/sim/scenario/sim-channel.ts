@@ -89,8 +89,8 @@ export class SimChannel implements AsyncIterable<unknown> {
   /** Yields each message until the channel closes. */
   async *[Symbol.asyncIterator](): AsyncGenerator<unknown, void, void> {
     while (this.#arrived.length > 0 || !this.isClosed) {
-      const message = await this.receive().catch(() => ended);
-      if (message === ended) return;
+      const message = await this.receive().catch(() => noMessage);
+      if (message === noMessage) return;
       yield message;
     }
   }
@@ -113,8 +113,8 @@ export class SimChannel implements AsyncIterable<unknown> {
 
   #receive(bytes: Uint8Array): void {
     if (this.isClosed) return;
-    const message: unknown = parsed(bytes);
-    if (message === ended) {
+    const message: unknown = parseMessage(bytes);
+    if (message === noMessage) {
       this.#connection.destroy('Received a message that is not valid JSON');
       return;
     }
@@ -137,17 +137,17 @@ export class SimChannel implements AsyncIterable<unknown> {
 }
 
 /** A sentinel value that cannot equal any message. */
-const ended = Symbol('ended');
+const noMessage = Symbol('ended');
 
 /**
- * Parses a message, or returns `ended` if it is not valid JSON. `send` produces invalid JSON for a
+ * Parses a message, or returns `noMessage` if it is not valid JSON. `send` produces invalid JSON for a
  * function or a symbol.
  */
-function parsed(bytes: Uint8Array): unknown {
+function parseMessage(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(Buffer.from(bytes).toString());
   } catch {
-    return ended;
+    return noMessage;
   }
 }
 

@@ -60,7 +60,7 @@ export class SimClock {
    * such as mutual exclusion.
    */
   freeze(): void {
-    this.#runState.judge?.noteFrozen();
+    this.#runState.checks?.noteFrozen();
     this.#host.machine.clock.freeze(this.#runState.world.kernel.nowUs, this);
     this.#host.process.onClockChange();
   }

@@ -111,18 +111,18 @@ const graceMs = 30_000;
 export class SimDeployment {
   readonly #setup: DeploymentSetup;
   readonly #runState: RunState;
-  readonly #chance: Stream;
+  readonly #random: Stream;
   readonly #services: SimService<unknown>[] = [];
   /** The instances that have been killed and removed for good. */
-  readonly #ended = new Set<SimNode>();
+  readonly #killed = new Set<SimNode>();
   /** The peer options that `roll` has changed. They apply to every instance added later. */
-  #release: SimPeerOptions = {};
+  #rolledOptions: SimPeerOptions = {};
 
   /** @internal */
   constructor(setup: DeploymentSetup) {
     this.#setup = setup;
     this.#runState = setup.runState;
-    this.#chance = Stream.of(setup.runState.seed, 'deployment');
+    this.#random = Stream.of(setup.runState.seed, 'deployment');
   }
 
   /** The current instances, oldest first. This includes crashed instances, but not removed ones. */
@@ -172,10 +172,10 @@ export class SimDeployment {
     const runState = this.#runState;
     const { nodes } = this.#setup;
     knownOptions(act, options, ['boot', 'lag', 'peer']);
-    const bootMs = msOf(act, options.boot ?? this.#chance.between(250, 5_000), 'boot');
+    const bootMs = msOf(act, options.boot ?? this.#random.between(250, 5_000), 'boot');
     const lagMs = options.lag === undefined ? undefined : msOf(act, options.lag, 'lag');
     requireCount(act, this.instances.length + 1);
-    const peer = { ...this.#release, ...peerOptionsOf(act, options.peer) };
+    const peer = { ...this.#rolledOptions, ...peerOptionsOf(act, options.peer) };
     const index = nodes.length;
     let free = index;
     while (runState.world.hosts.has(nameAt(free))) free += 1;
@@ -216,7 +216,7 @@ export class SimDeployment {
     const { process } = host;
     host.instance?.pod?.terminate(drain + graceMs);
     if (!host.isGone && node.isUp) {
-      const signalMs = this.#chance.between(0, this.#chance.pick([0, 20, 2_000]));
+      const signalMs = this.#random.between(0, this.#random.pick([0, 20, 2_000]));
       const fail = (error: unknown): void => this.#runState.fail('scenario', error);
       process.sleep(signalMs, () => void node.stop({ drain }).catch(fail));
       this.#runState.later(drain + graceMs, () => this.kill(node.id));
@@ -245,12 +245,12 @@ export class SimDeployment {
     const node = this.#setup.find(act, which);
     knownOptions(act, options, ['lag', 'network']);
     const lagMs = options.lag === undefined ? undefined : msOf(act, options.lag, 'lag');
-    if (this.#ended.has(node)) return;
+    if (this.#killed.has(node)) return;
     const host = this.#hostOf(node);
     node.crash({ network: options.network });
     host.isGone = true;
     host.onRemoved();
-    this.#ended.add(node);
+    this.#killed.add(node);
     if (host.instance !== null) this.#setup.discovery.dismiss(host.instance, node.id, lagMs);
   }
 
@@ -271,9 +271,9 @@ export class SimDeployment {
     requireCount('scale', count);
     knownOptions('scale', options, ['drain']);
     msOf('scale', options.drain ?? 0, 'drain');
-    const spare = this.#chance.shuffled(this.instances).slice(count);
+    const surplus = this.#random.shuffled(this.instances).slice(count);
     while (this.instances.length < count) this.add();
-    await Promise.all(spare.map(({ id }) => this.remove(id, options)));
+    await Promise.all(surplus.map(({ id }) => this.remove(id, options)));
   }
 
   /**
@@ -292,10 +292,10 @@ export class SimDeployment {
   async roll(options: SimRollOptions = {}): Promise<void> {
     knownOptions('roll', options, ['drain', 'peer']);
     const drain = msOf('roll', options.drain ?? 0, 'drain');
-    const peer = { ...this.#release, ...peerOptionsOf('roll', options.peer) };
+    const peer = { ...this.#rolledOptions, ...peerOptionsOf('roll', options.peer) };
     instanceOf(this.#runState.options, { id: nameAt(0), index: 0, peer });
-    this.#release = peer;
-    const old = this.#chance.shuffled(this.instances);
+    this.#rolledOptions = peer;
+    const old = this.#random.shuffled(this.instances);
     const size = Math.ceil(old.length / 4);
     const removals: Promise<void>[] = [];
     while (old.length > 0) {
@@ -329,10 +329,10 @@ export class SimDeployment {
     knownOptions(act, options, ['for', 'from', 'refuses']);
     const { from, refuses = false } = options;
     booleanOf(act, refuses, 'refuses');
-    const isInside = this.#testOf(group);
-    const isOutside = from === undefined ? () => true : this.#testOf(from);
+    const isInside = this.#groupPredicate(group);
+    const isOutside = from === undefined ? () => true : this.#groupPredicate(from);
     const what = `${group} is separated from ${from ?? 'all others'}`;
-    this.#spoil(act, { what, for: options.for }, () => {
+    this.#injectFault(act, { what, for: options.for }, () => {
       return isolate(this.#runState.world, { isInside, isOutside, refuses });
     });
   }
@@ -364,7 +364,7 @@ export class SimDeployment {
    * ```
    */
   failAnswers(options: SimAnswerOptions = {}): void {
-    this.#disturb('fails', options);
+    this.#injectDiscoveryFault('fails', options);
   }
 
   /**
@@ -375,7 +375,7 @@ export class SimDeployment {
    * @throws `TypeError` for an unknown zone or invalid options
    */
   freezeAnswers(options: SimAnswerOptions = {}): void {
-    this.#disturb('is frozen', options);
+    this.#injectDiscoveryFault('is frozen', options);
   }
 
   /**
@@ -387,30 +387,32 @@ export class SimDeployment {
    */
   allowTwoMeshes(ms: number): void {
     const untilMs = this.#runState.nowMs + msOf('allow split brain', ms);
-    this.#runState.judge?.allowTwoMeshes(untilMs);
+    this.#runState.checks?.allowTwoMeshes(untilMs);
   }
 
-  #disturb(how: 'fails' | 'is frozen', options: SimAnswerOptions): void {
+  #injectDiscoveryFault(how: 'fails' | 'is frozen', options: SimAnswerOptions): void {
     const act = 'inject a discovery fault';
     knownOptions(act, options, ['for', 'zone']);
     const zone = options.zone === undefined ? null : this.#zoneOf(act, options.zone);
     const what = `discovery ${how} in ${zone ?? 'all zones'}`;
-    this.#spoil(act, { what, for: options.for }, () => this.#setup.discovery.disturb(zone, how));
+    this.#injectFault(act, { what, for: options.for }, () =>
+      this.#setup.discovery.disturb(zone, how),
+    );
   }
 
-  #spoil(act: string, fault: { what: string; for: unknown }, begin: () => () => void): void {
+  #injectFault(act: string, fault: { what: string; for: unknown }, begin: () => () => void): void {
     const runState = this.#runState;
     const { what } = fault;
     const forMs = fault.for === undefined ? null : msOf(act, fault.for, 'for');
     const ends = [runState.world.onFault(() => ({ what, hosts: [], lasts: true })), begin()];
     runState.trail.note(what);
-    const undo = runState.spoil(() => {
+    const undo = runState.registerFault(() => {
       for (const end of ends) end();
     });
     if (forMs !== null) runState.later(forMs, undo);
   }
 
-  #testOf(group: SimGroup): (host: Host) => boolean {
+  #groupPredicate(group: SimGroup): (host: Host) => boolean {
     if (!Array.isArray(group)) {
       const zone = this.#zoneOf('isolate', group);
       return ({ instance }) => instance?.zone === zone;

@@ -44,14 +44,14 @@ interface Isolation {
 export function isolate(world: World, { isInside, isOutside, refuses }: Isolation): () => void {
   const { hosts, network } = world;
   const cuts: Link[] = [];
-  const leaves = (from: string, to: string): boolean => {
+  const crossesOutward = (from: string, to: string): boolean => {
     const one = hosts.get(from);
     const other = hosts.get(to);
     if (one === undefined || other === undefined) return false;
     return isInside(one) && !isInside(other) && isOutside(other);
   };
   const cut = (link: Link): void => {
-    if (!leaves(link.from, link.to) && !leaves(link.to, link.from)) return;
+    if (!crossesOutward(link.from, link.to) && !crossesOutward(link.to, link.from)) return;
     cuts.push(link);
     if (refuses) link.refuse();
     else link.hold();

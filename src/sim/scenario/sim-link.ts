@@ -88,7 +88,7 @@ export class SimLink {
   hold(): void {
     const link = this.#link;
     link.hold();
-    this.#undo.add(this.#runState.spoil(() => link.release(), link));
+    this.#undo.add(this.#runState.registerFault(() => link.release(), link));
   }
 
   /** Undoes all `hold()` and `slow()` calls on this link. */
@@ -111,7 +111,7 @@ export class SimLink {
     const end = (): void => {
       link.slowness /= factor;
     };
-    this.#undo.add(this.#runState.spoil(end, link));
+    this.#undo.add(this.#runState.registerFault(end, link));
   }
 
   /**

@@ -55,8 +55,8 @@ export interface SimRestartOptions {
   readonly peer?: SimChangedOptions | undefined;
 }
 
-const deaths: readonly Death[] = ['reset', 'reset, tail lost', 'silent'];
-const disks: readonly Kill['disk'][] = ['last write kept', 'last write lost', 'wiped'];
+const networkOutcomes: readonly Death[] = ['reset', 'reset, tail lost', 'silent'];
+const diskOutcomes: readonly Kill['disk'][] = ['last write kept', 'last write lost', 'wiped'];
 
 /** Maps each node to its host. Only lockmesh's own tests use this map. */
 export const hostOfNode: WeakMap<SimNode, Host> = new WeakMap();
@@ -79,8 +79,8 @@ export class SimNode {
   readonly #onStart: ((peer: Peer) => void)[] = [];
   readonly #onDeath: (() => void)[] = [];
   /** Functions that end this node's crash and stop faults. Ending the last one restarts it. */
-  readonly #revivals: (() => void)[] = [];
-  readonly #pauses: (() => void)[] = [];
+  readonly #restartFns: (() => void)[] = [];
+  readonly #resumeFns: (() => void)[] = [];
   /** The scenario's `members` option. A restart defaults to `true` if the peer is not a voter. */
   #members: boolean;
 
@@ -101,12 +101,12 @@ export class SimNode {
       // singleton runs again after it throws, and a database rejects the holder of a lost lock.
       if (from !== 'listener' && !isAssertion(error)) return;
       if (host.isStopping && error instanceof PeerClosedError) return;
-      if (this.#programs.some((program) => program.endsWith(error))) return;
+      if (this.#programs.some((program) => program.isShutdownError(error))) return;
       runState.fail(`node ${this.id}`, error);
     };
     host.onRemoved = () => {
       this.resume();
-      for (const end of this.#revivals.splice(0)) end();
+      for (const end of this.#restartFns.splice(0)) end();
     };
     runState.onDeath.add((dead) => {
       if (dead === host) for (const notify of this.#onDeath.splice(0)) notify();
@@ -177,9 +177,9 @@ export class SimNode {
     const act = `crash ${this.id}`;
     knownOptions(act, options, ['disk', 'network']);
     const { network = 'reset, tail lost', disk = 'last write lost' } = options;
-    wordOf(act, network, { what: 'network', of: deaths });
-    wordOf(act, disk, { what: 'disk', of: disks });
-    this.#revivals.push(this.#begin({ do: 'crash', host: this.index, network, disk, forMs: 0 }));
+    wordOf(act, network, { what: 'network', of: networkOutcomes });
+    wordOf(act, disk, { what: 'disk', of: diskOutcomes });
+    this.#restartFns.push(this.#begin({ do: 'crash', host: this.index, network, disk, forMs: 0 }));
   }
 
   /**
@@ -204,8 +204,8 @@ export class SimNode {
     knownOptions(act, options, ['drain']);
     const drainMs = Math.round(msOf(act, options.drain ?? 0, 'drain'));
     if (!this.#host.isRunning) return;
-    const ended = this.#waits('stop', this.#onDeath);
-    this.#revivals.push(this.#begin({ do: 'stop', host: this.index, drainMs, forMs: 0 }));
+    const ended = this.#waitFor('stop', this.#onDeath);
+    this.#restartFns.push(this.#begin({ do: 'stop', host: this.index, drainMs, forMs: 0 }));
     await ended;
   }
 
@@ -236,7 +236,7 @@ export class SimNode {
     await this.stop(options);
     // A process that is still creating its peer cannot shut down gracefully, so kill it.
     if (host.process.isAlive) this.crash({ network: 'reset' });
-    for (const end of this.#revivals.splice(0)) end();
+    for (const end of this.#restartFns.splice(0)) end();
   }
 
   /**
@@ -293,11 +293,11 @@ export class SimNode {
     this.#host.options = changed;
     if (this.#host.instance === null) {
       this.#host.isGone = false;
-      this.#runState.judge?.noteOptions(this.#host, mesh);
+      this.#runState.checks?.noteOptions(this.#host, mesh);
     }
-    const started = this.#waits<Peer>('start', this.#onStart);
+    const started = this.#waitFor<Peer>('start', this.#onStart);
     this.resume();
-    for (const end of this.#revivals.splice(0)) end();
+    for (const end of this.#restartFns.splice(0)) end();
     // If a scheduled fault stopped the process, the calls above have not restarted it.
     if (!this.#host.process.isAlive) this.#runState.faults.start(this.#host);
     return await started;
@@ -320,7 +320,7 @@ export class SimNode {
    */
   pause(ms?: number): void {
     if (ms !== undefined) msOf(`pause ${this.id}`, ms);
-    this.#stand(ms, this.#begin({ do: 'pause', host: this.index, forMs: 0 }));
+    this.#trackPause(ms, this.#begin({ do: 'pause', host: this.index, forMs: 0 }));
   }
 
   /**
@@ -334,7 +334,7 @@ export class SimNode {
    * ```
    */
   resume(): void {
-    for (const end of this.#pauses.splice(0)) end();
+    for (const end of this.#resumeFns.splice(0)) end();
   }
 
   /**
@@ -351,7 +351,7 @@ export class SimNode {
    */
   suspend(ms?: number): void {
     if (ms !== undefined) msOf(`suspend ${this.id}`, ms);
-    this.#stand(ms, this.#begin({ do: 'suspend', host: this.index, forMs: 0 }));
+    this.#trackPause(ms, this.#begin({ do: 'suspend', host: this.index, forMs: 0 }));
   }
 
   /**
@@ -409,8 +409,8 @@ export class SimNode {
     return this.#runState.begin(fault);
   }
 
-  #stand(ms: number | undefined, end: () => void): void {
-    this.#pauses.push(end);
+  #trackPause(ms: number | undefined, end: () => void): void {
+    this.#resumeFns.push(end);
     if (ms !== undefined) this.#runState.later(ms, end);
   }
 
@@ -418,7 +418,7 @@ export class SimNode {
    * Returns a promise that resolves when the listeners in `list` are next called. The wait appears
    * in hang reports.
    */
-  #waits<Value = void>(what: string, list: ((value: Value) => void)[]): Promise<Value> {
+  #waitFor<Value = void>(what: string, list: ((value: Value) => void)[]): Promise<Value> {
     const { kernel } = this.#runState.world;
     const wait = this.#runState.waits.begin(null, `is waiting for ${this.id} to ${what}`);
     return new Promise((resolve) => {

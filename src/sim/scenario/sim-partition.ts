@@ -43,7 +43,7 @@ export interface SimPartition {
 }
 
 /** A partition's layout, as either explicit groups or a named shape. Nodes are given by index. */
-interface Division {
+interface PartitionLayout {
   readonly groups: readonly (readonly number[])[] | null;
   readonly shape: Shape | null;
   readonly order: readonly number[];
@@ -63,7 +63,7 @@ const shapes: Readonly<Record<Shape, true>> = Object.freeze({
 /** @throws `TypeError` for invalid options */
 export function beginPartition(
   runState: RunState,
-  { groups, shape, order }: Division,
+  { groups, shape, order }: PartitionLayout,
   options: SimPartitionOptions,
 ): SimPartition {
   const { breaks = false, every = 0 } = options;
@@ -111,8 +111,8 @@ function faultsBetween(groups: readonly (readonly number[])[], breaks: boolean):
     return group.flatMap((from) => {
       return others.flatMap((to): Fault[] => {
         const hold: Fault = { do: 'hold', from, to, forMs: 0 };
-        const isOnce = breaks && from < to;
-        return isOnce ? [{ do: 'reset', a: from, b: to, toldMs: [0, 0] }, hold] : [hold];
+        const shouldReset = breaks && from < to;
+        return shouldReset ? [{ do: 'reset', a: from, b: to, toldMs: [0, 0] }, hold] : [hold];
       });
     });
   });

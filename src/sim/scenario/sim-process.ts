@@ -89,7 +89,7 @@ export function createSimProcess(
   { peer, signal, stream, onError }: ProgramStart,
 ): SimProcess {
   const { process } = host;
-  const chance = Stream.of(runState.seed, stream);
+  const randomStream = Stream.of(runState.seed, stream);
   return {
     id: host.name,
     peer,
@@ -97,7 +97,7 @@ export function createSimProcess(
     connect: (node, service) => connectTo(runState, process, { node, service }),
     listen: (service, onChannel) => listenOn(runState, process, { service, onChannel, onError }),
     now: () => process.monotonic(),
-    random: () => chance.next() / 0x1_0000_0000,
+    random: () => randomStream.next() / 0x1_0000_0000,
     request: (act) => callOutside(runState, process, functionOf('call', act, 'the request')),
     sleep: (ms, options = {}) => {
       // Allow unknown keys if there is a `signal`, so that callers can pass a lock or a process.

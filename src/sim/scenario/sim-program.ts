@@ -13,7 +13,7 @@ export class Program {
   readonly #host: Host;
   readonly #name: string;
   readonly #body: (process: SimProcess) => Promise<void>;
-  #ending = new AbortController();
+  #abortController = new AbortController();
   #starts = 0;
 
   /** `name` must be unique among the host's programs. */
@@ -36,38 +36,38 @@ export class Program {
     const { process, peer, name } = this.#host;
     if (peer === null) return;
     const { kernel } = this.#runState.world;
-    const ending = new AbortController();
-    this.#ending = ending;
+    const abortController = new AbortController();
+    this.#abortController = abortController;
     this.#starts += 1;
     const stream = `program/${name}/${this.#name}/${this.#starts}`;
     const onError = (error: unknown): void => {
-      if (process.isAlive && !this.endsWith(error)) {
+      if (process.isAlive && !this.isShutdownError(error)) {
         this.#runState.fail(`node ${name}`, error);
       }
     };
-    const given = createSimProcess(this.#runState, this.#host, {
+    const simProcess = createSimProcess(this.#runState, this.#host, {
       peer,
-      signal: ending.signal,
+      signal: abortController.signal,
       stream,
       onError,
     });
     const run = (): void => {
       kernel.noteMicrotasks();
-      this.#body(given).catch(onError);
+      this.#body(simProcess).catch(onError);
     };
     kernel.after(0, { kind: 'operation', actor: process, detail: this.#name, run });
   }
 
   /** Aborts the program's signal. Returns `false` if it was already aborted. */
   stop(): boolean {
-    if (this.#ending.signal.aborted) return false;
-    this.#host.process.enter(() => this.#ending.abort());
+    if (this.#abortController.signal.aborted) return false;
+    this.#host.process.enter(() => this.#abortController.abort());
     return true;
   }
 
   /** Returns whether `error` is an expected result of aborting the program. */
-  endsWith(error: unknown): boolean {
-    const { aborted, reason } = this.#ending.signal;
+  isShutdownError(error: unknown): boolean {
+    const { aborted, reason } = this.#abortController.signal;
     return aborted && (error === reason || error instanceof PeerClosedError);
   }
 }

@@ -3,7 +3,11 @@
 import { numberOf, refuse } from '../refusals.ts';
 import { Stream } from '../world/random.ts';
 
-const wholes = { least: -Number.MAX_SAFE_INTEGER, most: Number.MAX_SAFE_INTEGER, whole: true };
+const integerBounds = {
+  least: -Number.MAX_SAFE_INTEGER,
+  most: Number.MAX_SAFE_INTEGER,
+  whole: true,
+};
 
 /** A seeded random number generator. The same seed produces the same values on every machine. */
 export class SimRandom {
@@ -25,8 +29,8 @@ export class SimRandom {
    * @throws `TypeError` if either bound is not an integer, or `most` is less than `least`
    */
   between(least: number, most: number): number {
-    numberOf('generate a random value', least, { what: 'the lower bound', ...wholes });
-    numberOf('generate a random value', most, { what: 'the upper bound', ...wholes, least });
+    numberOf('generate a random value', least, { what: 'the lower bound', ...integerBounds });
+    numberOf('generate a random value', most, { what: 'the upper bound', ...integerBounds, least });
     return this.#stream.between(least, most);
   }
 

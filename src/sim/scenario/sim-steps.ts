@@ -2,7 +2,7 @@
 
 import type { RunState } from '../run/run-state.ts';
 import { kindOfMessage, type Link, type Parcel, type ParcelWire } from '../world/link.ts';
-import type { Passing } from '../world/point.ts';
+import type { PointEvent } from '../world/point.ts';
 import type { SimNodeName } from './sim-node.ts';
 
 /** Maximum time that `meet` waits for either node to redial, in milliseconds. */
@@ -25,12 +25,12 @@ export class SimSteps {
   readonly #runState: RunState;
   readonly #idOf: (which: SimNodeName) => string;
   /** Number of links established since the last `meet`, keyed by `keyOf([node, other])`. */
-  readonly #unmet = new Map<string, number>();
+  readonly #newLinkCounts = new Map<string, number>();
   /** Keys of the `[node, other]` pairs in which `node` has seen the link go down. */
-  readonly #apart = new Set<string>();
+  readonly #disconnected = new Set<string>();
   /** The connections that have not finished their handshake. */
-  readonly #strange = new Set<ParcelWire>();
-  readonly #passesBy = (parcel: Parcel): boolean => this.#passesByItself(parcel);
+  readonly #handshaking = new Set<ParcelWire>();
+  readonly #passesBy = (parcel: Parcel): boolean => this.#isAutoDelivered(parcel);
   /** Switches a link to manual delivery if both of its ends are nodes. */
   readonly #hold = (link: Link): void => {
     const ends = this.#runState.hosts.filter(({ name }) => name === link.from || name === link.to);
@@ -63,9 +63,9 @@ export class SimSteps {
     // First deliver the rest of the handshake on the same connection.
     for (const parcel of this.#waiting(ends)) {
       if (parcel === frame) break;
-      if (parcel.wire === frame.wire) await this.#move(ends, parcel);
+      if (parcel.wire === frame.wire) await this.#deliver(ends, parcel);
     }
-    await this.#move(ends, frame);
+    await this.#deliver(ends, frame);
     return true;
   }
 
@@ -82,7 +82,7 @@ export class SimSteps {
     for (const parcel of this.#waiting(ends)) {
       if (parcel.wire === end.wire && parcel.kind === 'message') link.take(parcel, 'lose');
     }
-    await this.#move(ends, end);
+    await this.#deliver(ends, end);
     return true;
   }
 
@@ -102,15 +102,16 @@ export class SimSteps {
     const back: Ends = [ends[1], ends[0]];
     const untilMs = this.#runState.nowMs + redialMsMax;
     for (let moves = 0; moves < movesMax; moves += 1) {
-      if ((this.#unmet.get(keyOf(ends)) ?? 0) > 0) {
-        this.#unmet.set(keyOf(ends), 0);
+      if ((this.#newLinkCounts.get(keyOf(ends)) ?? 0) > 0) {
+        this.#newLinkCounts.set(keyOf(ends), 0);
         return true;
       }
       if (await this.part(...ends)) continue;
       if (await this.part(...back)) continue;
-      if (await this.#shake(ends, back)) continue;
-      const areApart = this.#apart.has(keyOf(ends)) || this.#apart.has(keyOf(back));
-      if (!areApart || this.#runState.nowMs > untilMs) return false;
+      if (await this.#advanceHandshake(ends, back)) continue;
+      const isDisconnected =
+        this.#disconnected.has(keyOf(ends)) || this.#disconnected.has(keyOf(back));
+      if (!isDisconnected || this.#runState.nowMs > untilMs) return false;
       await this.#settle(1);
     }
     return false;
@@ -132,27 +133,27 @@ export class SimSteps {
   }
 
   /** Delivers one handshake parcel between the two nodes. Returns `false` if none is queued. */
-  async #shake(ends: Ends, back: Ends): Promise<boolean> {
+  async #advanceHandshake(ends: Ends, back: Ends): Promise<boolean> {
     const found = [ends, back].flatMap((way) => {
       const parcels = this.#waiting(way).filter(isOfHandshake);
       return parcels.map((parcel) => ({ way, parcel }));
     });
     // Prefer the connection that `from` dialed, because the accepting side finishes first.
     const [, from] = ends;
-    const next = found.find(({ parcel }) => parcel.wire.dialler === from) ?? found[0];
+    const next = found.find(({ parcel }) => parcel.wire.dialer === from) ?? found[0];
     if (next === undefined) return false;
-    await this.#move(next.way, next.parcel);
+    await this.#deliver(next.way, next.parcel);
     return true;
   }
 
-  #find(ends: Ends, isMeant: (parcel: Parcel) => boolean): Parcel | undefined {
-    return this.#waiting(ends).find(isMeant);
+  #find(ends: Ends, matches: (parcel: Parcel) => boolean): Parcel | undefined {
+    return this.#waiting(ends).find(matches);
   }
 
   /** Returns the parcels in transit, after discarding those whose receiver is gone. */
   #waiting(ends: Ends): readonly Parcel[] {
     const link = this.#link(ends);
-    for (const parcel of link.parcels) if (parcel.isMoot()) link.take(parcel, 'lose');
+    for (const parcel of link.parcels) if (parcel.isObsolete()) link.take(parcel, 'lose');
     return link.parcels;
   }
 
@@ -160,7 +161,7 @@ export class SimSteps {
     return this.#runState.world.network.link(from, to);
   }
 
-  async #move(ends: Ends, parcel: Parcel): Promise<void> {
+  async #deliver(ends: Ends, parcel: Parcel): Promise<void> {
     this.#link(ends).take(parcel, 'pass');
     await this.#settle(0);
   }
@@ -179,13 +180,13 @@ export class SimSteps {
     });
   }
 
-  #note({ point, host, other }: Passing): boolean {
+  #note({ point, host, other }: PointEvent): boolean {
     if (other === null) return false;
     const key = keyOf([host.name, other]);
     if (point === 'link up') {
-      this.#apart.delete(key);
-      this.#unmet.set(key, (this.#unmet.get(key) ?? 0) + 1);
-    } else if (point === 'link down') this.#apart.add(key);
+      this.#disconnected.delete(key);
+      this.#newLinkCounts.set(key, (this.#newLinkCounts.get(key) ?? 0) + 1);
+    } else if (point === 'link down') this.#disconnected.add(key);
     return false;
   }
 
@@ -193,11 +194,13 @@ export class SimSteps {
    * Returns whether a parcel is delivered automatically. This applies to keep-alives, channel
    * messages, and the close of a connection whose handshake failed.
    */
-  #passesByItself({ kind, wire, bytes }: Parcel): boolean {
+  #isAutoDelivered({ kind, wire, bytes }: Parcel): boolean {
     const messageKind = bytes === null ? null : kindOfMessage(bytes);
-    if (kind === 'dial') this.#strange.add(wire);
-    if (messageKind === 'frame' || messageKind === 'empty') this.#strange.delete(wire);
-    return wire.isProgram || messageKind === 'empty' || (kind === 'end' && this.#strange.has(wire));
+    if (kind === 'dial') this.#handshaking.add(wire);
+    if (messageKind === 'frame' || messageKind === 'empty') this.#handshaking.delete(wire);
+    return (
+      wire.isProgram || messageKind === 'empty' || (kind === 'end' && this.#handshaking.has(wire))
+    );
   }
 }
 

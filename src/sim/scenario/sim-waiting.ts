@@ -4,7 +4,7 @@ import { functionOf, knownOptions, msOf, numberOf, wordOf } from '../refusals.ts
 import type { RunState } from '../run/run-state.ts';
 import { SimTimeoutError } from '../run/sim-errors.ts';
 import { formatMs } from '../run/waits.ts';
-import { type Passing, type Point, pointNames } from '../world/point.ts';
+import { type Point, type PointEvent, pointNames } from '../world/point.ts';
 
 /** Options for {@link Sim.until}. */
 export interface SimUntilOptions {
@@ -36,7 +36,7 @@ export interface SimPassing {
 }
 
 /** The protocol event to wait for. Nodes are given by id, and `null` matches any node. */
-export interface Barrier {
+export interface AwaitedEvent {
   readonly point: Point;
   readonly node: string | null;
   readonly other: string | null;
@@ -60,38 +60,38 @@ export async function waitUntil(
   functionOf(act, condition, 'the condition');
   knownOptions(act, options, ['timeout', 'what']);
   const timeout = timeoutOf(act, options.timeout);
-  const what = `waiting until ${options.what ?? written(condition)}`;
-  await bounded(runState, { what, timeout }, () => {
+  const what = `waiting until ${options.what ?? conditionSource(condition)}`;
+  await withTimeout(runState, { what, timeout }, () => {
     const { met, giveUp } = runState.conditions.until(condition);
     return { result: met, giveUp };
   });
 }
 
 /** @throws `TypeError` for invalid options */
-export async function waitAt(runState: RunState, barrier: Barrier): Promise<SimPassing> {
-  const { point, node } = barrier;
+export async function waitAt(runState: RunState, awaited: AwaitedEvent): Promise<SimPassing> {
+  const { point, node } = awaited;
   const act = 'wait for a protocol event';
   wordOf(act, point, { what: 'the point', of: pointNames });
   const bounds = { what: 'nth', least: 1, most: 1_000_000_000, whole: true };
-  const nth = numberOf(act, barrier.nth ?? 1, bounds);
-  const timeout = timeoutOf(act, barrier.timeout);
+  const nth = numberOf(act, awaited.nth ?? 1, bounds);
+  const timeout = timeoutOf(act, awaited.timeout);
   const where = node === null ? '' : ` on ${node}`;
   const what = `waiting for "${point}"${where}${nth === 1 ? '' : ` (occurrence ${nth})`}`;
-  const passing = await bounded(runState, { what, timeout }, () =>
-    passingOf(runState, barrier, nth),
+  const passing = await withTimeout(runState, { what, timeout }, () =>
+    waitForPoint(runState, awaited, nth),
   );
   return { at: runState.nowMs, node: passing.host.name, other: passing.other };
 }
 
-function passingOf(
+function waitForPoint(
   runState: RunState,
-  { point, node, other }: Barrier,
+  { point, node, other }: AwaitedEvent,
   nth: number,
-): Pending<Passing> {
+): Pending<PointEvent> {
   let giveUp = (_error: unknown): void => {};
   let left = nth;
-  const result = new Promise<Passing>((resolve, reject) => {
-    const listener = (passing: Passing): boolean => {
+  const result = new Promise<PointEvent>((resolve, reject) => {
+    const listener = (passing: PointEvent): boolean => {
       const isNode = node === null || passing.host.name === node;
       const isOther = other === null || passing.other === other;
       if (passing.point !== point || !isNode || !isOther) return false;
@@ -111,7 +111,7 @@ function passingOf(
 }
 
 /** Runs a wait with an optional timeout, and records it for hang reports. */
-async function bounded<Result>(
+async function withTimeout<Result>(
   runState: RunState,
   { what, timeout }: { readonly what: string; readonly timeout: number | null },
   begin: () => Pending<Result>,
@@ -128,7 +128,7 @@ async function bounded<Result>(
   }
 }
 
-/** Maximum number of stack frames between `bounded` and the code that called `Sim`. */
+/** Maximum number of stack frames between `withTimeout` and the code that called `Sim`. */
 const framesMax = 10;
 
 function timeoutOf(act: string, timeout: number | undefined): number | null {
@@ -136,7 +136,7 @@ function timeoutOf(act: string, timeout: number | undefined): number | null {
 }
 
 /** Returns a condition's source code without the leading `() =>`, shortened to one line. */
-function written(condition: () => unknown): string {
+function conditionSource(condition: () => unknown): string {
   const source = String(condition).replace(/^\(\)\s*=>\s*/, '');
   const body = source.replace(/\s+/g, ' ');
   return body.length > 80 ? `${body.slice(0, 80)}…` : body;

@@ -258,7 +258,7 @@ export class Sim {
    * ```
    */
   checkAtRest(): void {
-    this.#runState.judge?.checkAtRest();
+    this.#runState.checks?.checkAtRest();
   }
 
   /**
@@ -360,7 +360,7 @@ export class Sim {
    */
   sometimes(goal: string, isReached = true): void {
     if (typeof goal !== 'string') refuse('declare a goal', 'its name must be a string', goal);
-    this.#runState.witness.note(goal, isReached);
+    this.#runState.goalTracker.note(goal, isReached);
   }
 
   /**
@@ -397,7 +397,7 @@ export class Sim {
   async converge(ms: number): Promise<void> {
     this.heal();
     const { hosts, world } = this.#runState;
-    const isWell = ({ index }: SimNode): boolean => {
+    const isConverged = ({ index }: SimNode): boolean => {
       const host = hosts[index];
       if (!host?.peer || host.isStopping || !host.machine.isPrompt) return false;
       const { state, voters } = host.peer.status();
@@ -411,14 +411,15 @@ export class Sim {
     const votersOf = ({ peer }: SimNode) => String(peer.status().voters.map(({ id }) => id));
     const what = 'every peer is ready and reports all voters as voting';
     // To save time, keep checking one unready node, and check the others only once it is ready.
-    let [ill] = this.#present;
-    const areAllWell = (): boolean => {
+    let [unconverged] = this.#present;
+    const areAllConverged = (): boolean => {
       const present = this.#present;
-      if (ill !== undefined && !isWell(ill) && present.includes(ill)) return false;
-      ill = present.find((node) => !isWell(node));
-      return ill === undefined && new Set(present.map(votersOf)).size === 1;
+      if (unconverged !== undefined && !isConverged(unconverged) && present.includes(unconverged))
+        return false;
+      unconverged = present.find((node) => !isConverged(node));
+      return unconverged === undefined && new Set(present.map(votersOf)).size === 1;
     };
-    await this.until(areAllWell, { what, timeout: ms });
+    await this.until(areAllConverged, { what, timeout: ms });
   }
 
   /** All nodes except spare nodes and removed instances. */

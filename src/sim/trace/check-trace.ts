@@ -25,7 +25,7 @@ import { timesOf } from './merge.ts';
 import { peerOptionsOf } from './read-event.ts';
 import { RecordedCore } from './recorded-core.ts';
 import { type ReplayClock, ReplayedCore, type TimedEvent } from './replayed-core.ts';
-import { isOfPeer, isTimed, type PeerEvent, type Trace } from './trace-event.ts';
+import { isPeerEvent, isTimed, type PeerEvent, type Trace } from './trace-event.ts';
 import { findUnrecorded } from './unrecorded.ts';
 
 /** A problem that `checkTrace` found. */
@@ -149,7 +149,7 @@ class Replay {
   /** The events of each process. */
   readonly #logs = new Map<string, readonly TimedEvent[]>();
   /** The processes whose `start` record is present, but whose first steps are missing. */
-  readonly #late = new Set<string>();
+  readonly #missingFirstSteps = new Set<string>();
   readonly #clock: ReplayClock;
   readonly #world = new World({ seed: 0, latency: latencies.loopback });
   readonly #model = new MeshModel(this.#world);
@@ -165,14 +165,14 @@ class Replay {
   constructor(trace: Trace, skewMs: number, options: CheckTraceOptions) {
     const times = timesOf(trace);
     this.#events = trace.flatMap((event, index) => {
-      return isOfPeer(event) ? { ...event, at: times[index] ?? 0 } : [];
+      return isPeerEvent(event) ? { ...event, at: times[index] ?? 0 } : [];
     });
     for (const log of groupBy(this.#events, ({ process }) => process)) {
       const [first, second] = log;
       if (first === undefined) continue;
       this.#logs.set(first.process, log);
       if (first.type !== 'start' || !second || second.sequence <= first.sequence + 1) continue;
-      this.#late.add(first.process);
+      this.#missingFirstSteps.add(first.process);
     }
     if (!trace.some(({ type }) => type === 'step')) this.#unjudged.push('the trace has no steps');
     if (!isTimed(trace)) this.#unjudged.push(...findUnrecorded(this.#events));
@@ -183,7 +183,7 @@ class Replay {
     const waived = (['exclusion', 'tokens'] as const).filter((check) =>
       options.without?.includes(check),
     );
-    this.#notReplayed = this.#events.filter(startsOtherCore).map(({ process }) => process);
+    this.#notReplayed = this.#events.filter(startsOtherVersion).map(({ process }) => process);
     this.#startCheckers(waived, moreChecksOf(options));
   }
 
@@ -204,18 +204,18 @@ class Replay {
   /** Starts the checks. If any core cannot be replayed, only the `outputChecks` run. */
   #startCheckers(waived: readonly string[], more?: StartChecks): void {
     const model = this.#model;
-    const find: OnViolation = ({ check, message }) => this.#find(check, message);
+    const onViolation: OnViolation = ({ check, message }) => this.#addFinding(check, message);
     const others = this.#notReplayed.join(', ');
-    const late = [...this.#late].sort().join(', ');
+    const late = [...this.#missingFirstSteps].sort().join(', ');
     if (others === '' && late === '') {
-      startCheckers(model, find, [...liveChecks, ...waived]);
-      more?.(model, find);
+      startCheckers(model, onViolation, [...liveChecks, ...waived]);
+      more?.(model, onViolation);
       return;
     }
     // If first steps are missing, `answers` would wrongly report responses to unrecorded calls.
     const skipped = late === '' ? waived : [...waived, 'answers'];
     for (const [name, Check] of Object.entries(outputChecks)) {
-      if (!skipped.includes(name)) new Check(name, model, find).watch(model);
+      if (!skipped.includes(name)) new Check(name, model, onViolation).watch(model);
     }
     if (others !== '') {
       this.#unjudged.push(
@@ -242,7 +242,7 @@ class Replay {
     const { options, now, wall, process, sequence } = event;
     const name = `${event.peer} ${event.incarnation}`;
     if (this.#incarnations.has(name)) {
-      this.#find(
+      this.#addFinding(
         'replay',
         `${process} has the same peer id and incarnation as another process, ` +
           'but each start of a peer must have its own incarnation number',
@@ -258,7 +258,10 @@ class Replay {
       startUs: now * 1_000 - nowUs,
     });
     const own = this.#logs.get(process) ?? [];
-    const Core = startsOtherCore(event) || this.#late.has(process) ? RecordedCore : ReplayedCore;
+    const Core =
+      startsOtherVersion(event) || this.#missingFirstSteps.has(process)
+        ? RecordedCore
+        : ReplayedCore;
     const next = Math.max(sequence + 1, own[1]?.sequence ?? 0);
     const core = new Core(options, own, this.#clock);
     this.#model.onStart(host, core, { options, time: { now: timeMs(now), wall: wallMs(wall) } });
@@ -290,7 +293,7 @@ class Replay {
     const { id, process, input, outputs } = event;
     const diverge = (state: Running['state'], message: string): void => {
       running.state = state;
-      this.#find('replay', message);
+      this.#addFinding('replay', message);
       this.#unjudged.push(
         `the replay of process ${process} after event ${id}, where it diverged from the recording`,
       );
@@ -312,25 +315,25 @@ class Replay {
 
   #end(event: PeerEvent & { type: 'end' }, running: Running): void {
     if (event.error !== null) {
-      const again = running.state === 'stopped' ? '' : failsAgain(event, running);
+      const again = running.state === 'stopped' ? '' : describeReproduction(event, running);
       const what = `${event.process} had an internal error${again}: ${event.error}`;
-      this.#find('crash', ...what.split('\n', stackLinesMax));
+      this.#addFinding('crash', ...what.split('\n', stackLinesMax));
     }
     running.host.process.die();
     this.#model.onDeath(running.host);
   }
 
-  #find(check: string, ...lines: readonly string[]): void {
+  #addFinding(check: string, ...lines: readonly string[]): void {
     if (this.#findings.length >= findingsMax) return;
     this.#findings.push({ check, event: this.#eventId, message: lines.map(printable).join('\n') });
   }
 }
 
-function startsOtherCore(event: PeerEvent): boolean {
+function startsOtherVersion(event: PeerEvent): boolean {
   return event.type === 'start' && (event.protocol ?? 2) !== coreVersion;
 }
 
-function failsAgain({ input }: PeerEvent & { type: 'end' }, { core }: Running): string {
+function describeReproduction({ input }: PeerEvent & { type: 'end' }, { core }: Running): string {
   if (input === null || core instanceof RecordedCore) return '';
   try {
     core.step(input);

@@ -24,10 +24,10 @@ export function describeConfiguration(configuration: Configuration, hasFixedIds 
 export function describeMeshState(state: Omit<MeshState, 'origin'>): string {
   const { epoch, configuration, ballot, target, foundedAt } = state;
   const describe = (it: Configuration) => describeConfiguration(it, foundedAt !== undefined);
-  const founding = foundedAt === undefined ? '' : ` founded=${foundedAt}`;
+  const bootstrap = foundedAt === undefined ? '' : ` founded=${foundedAt}`;
   const proposal = ballot === 0 ? '' : ` ballot=${ballot}`;
   const next = target === null ? '' : ` to ${describe(target)}`;
-  return `epoch=${epoch} ${describe(configuration)}${proposal}${next}${founding}`;
+  return `epoch=${epoch} ${describe(configuration)}${proposal}${next}${bootstrap}`;
 }
 
 /** Formats a `save` output. `later` means that the write waits for the next high-water mark. */
@@ -52,7 +52,7 @@ export function describeState(state: State): string {
     promised > ballot && `promised=${promised}`,
     state.hasAcknowledged && 'acknowledged',
     state.hasAccepted ? 'accepted' : state.isBound && 'bound',
-    ...fixedMarksOf(state),
+    ...fixedVoterLabels(state),
   ];
   const head = `state epoch=${epoch} ballot=${ballot} session=${session}`;
   return [head, ...marks.filter((mark) => mark !== false)].join(' ');
@@ -62,14 +62,14 @@ export function describeState(state: State): string {
  * Returns the labels for fixed voters (protocol section 16). A voter normally has none once its
  * desired configuration is in force and its state is saved.
  */
-function fixedMarksOf({ configuration, fixed, foundedAt }: State): readonly (string | false)[] {
+function fixedVoterLabels({ configuration, fixed, foundedAt }: State): readonly (string | false)[] {
   if (fixed === undefined) return [];
-  const hasOtherWish = !isSameOptions(fixed.wish, configuration);
+  const desiredDiffers = !isSameOptions(fixed.wish, configuration);
   return [
     foundedAt === 0 && 'unfounded',
     fixed.isStranded ? 'stranded' : fixed.isRecovering && 'recovering',
     !fixed.isSaved && 'unsaved',
     fixed.isDrained && 'drained',
-    (hasOtherWish || foundedAt === 0) && `wish=${describeConfiguration(fixed.wish, true)}`,
+    (desiredDiffers || foundedAt === 0) && `wish=${describeConfiguration(fixed.wish, true)}`,
   ];
 }

@@ -8,7 +8,7 @@ import type { Frame } from '../../protocol/model/message.ts';
 import type { NodeOptions } from '../../protocol/model/options.ts';
 import type { Output } from '../../protocol/model/output.ts';
 import { describeInput, describeMessage, describeOutput, describeResources } from './describe.ts';
-import { isOfPeer, type PeerEvent, type TraceEvent } from './trace-event.ts';
+import { isPeerEvent, type PeerEvent, type TraceEvent } from './trace-event.ts';
 
 /** The kind of an event, for diagrams. */
 export type EventKind =
@@ -27,7 +27,7 @@ export type EventKind =
 
 /** Classifies an event. A step's kind depends on its most important output, or else its input. */
 export function kindOf(event: TraceEvent): EventKind {
-  if (!isOfPeer(event)) return event.type;
+  if (!isPeerEvent(event)) return event.type;
   if (event.type !== 'step') return 'life';
   const { input, outputs } = event;
   for (const type of ['lost', 'failed', 'granted'] as const) {
@@ -86,13 +86,13 @@ export function titleOf(event: TraceEvent): string {
     case 'violation':
       return `${event.check}: ${event.message.split('\n', 1)[0]}`;
     case 'start':
-      return `${event.process} ${startOf(event.options)}`;
+      return `${event.process} ${describeStart(event.options)}`;
     case 'end':
       if (event.error !== null) return `${event.process} has an internal error`;
       return event.killed === true ? `${event.process} is killed` : `${event.process} closes`;
     case 'step': {
       const outcomes = event.outputs.flatMap(outcomeOf);
-      const act = actOf(event);
+      const act = describeAction(event);
       return (act === '' ? outcomes : [act, ...outcomes]).join('; ') || 'wakes';
     }
   }
@@ -102,7 +102,7 @@ export function titleOf(event: TraceEvent): string {
  * Describes why a core starts. A peer with `discover` starts a new core for each mesh, and one for
  * the time between meshes.
  */
-function startOf({ discovery, kept }: NodeOptions): string {
+function describeStart({ discovery, kept }: NodeOptions): string {
   if (discovery === undefined) return 'starts';
   if (!kept?.state.epoch) return 'starts without a mesh';
   return discovery.isFounder ? 'bootstraps a mesh' : 'joins a mesh';
@@ -110,7 +110,7 @@ function startOf({ discovery, kept }: NodeOptions): string {
 
 /** Returns the details of an event as lines of text. */
 export function linesOfEvent(event: TraceEvent): readonly string[] {
-  if (!isOfPeer(event)) return event.type === 'fault' ? [event.what] : event.message.split('\n');
+  if (!isPeerEvent(event)) return event.type === 'fault' ? [event.what] : event.message.split('\n');
   if (event.type === 'start') {
     const { discovery, kept } = event.options;
     const { leaseMs, quorum, voters } = kept?.state.configuration ?? event.options;
@@ -138,7 +138,7 @@ export function labelOf({ messages }: Frame): string {
   return words.join(', ') || 'keep-alive';
 }
 
-function actOf({ input, outputs }: PeerEvent & { readonly type: 'step' }): string {
+function describeAction({ input, outputs }: PeerEvent & { readonly type: 'step' }): string {
   switch (input.type) {
     case 'acquire': {
       const verb = input.patience === 'try' ? 'tries to acquire' : 'requests';
@@ -189,11 +189,11 @@ function actOf({ input, outputs }: PeerEvent & { readonly type: 'step' }): strin
     case 'flush':
     case 'retire':
     case 'wake':
-      return sentBy(outputs);
+      return describeSends(outputs);
   }
 }
 
-function sentBy(outputs: readonly Output[]): string {
+function describeSends(outputs: readonly Output[]): string {
   const labels = new Map<string, string[]>();
   for (const output of outputs) {
     if (output.type !== 'frame') continue;

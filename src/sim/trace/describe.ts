@@ -86,10 +86,10 @@ export function describeMessage(message: Message, show: ShowStamp = describeStam
     case 'view':
       return describeView(message, show);
     case 'probe':
-      return `probe round=${message.round} ${describePursuit(message)}`;
+      return `probe round=${message.round} ${describeProbePath(message)}`;
     case 'chase': {
       const shared = message.isShared ? ' shared' : '';
-      return `chase round=${message.round}${shared} ${describePursuit(message)}`;
+      return `chase round=${message.round}${shared} ${describeProbePath(message)}`;
     }
     case 'watch':
       return `watch round=${message.round} incarnation=${message.incarnation}`;
@@ -97,7 +97,7 @@ export function describeMessage(message: Message, show: ShowStamp = describeStam
       return `observe ${message.name} ${message.isOn ? 'on' : 'off'}`;
     case 'leader': {
       const { name, token, leader } = message;
-      return `leader ${name} token=${show(token)} ${leading(leader)}`;
+      return `leader ${name} token=${show(token)} ${describeLeader(leader)}`;
     }
     default:
       return describeRecordMessage(message, show);
@@ -119,8 +119,8 @@ export function describeInput(input: Input, show: ShowStamp = describeStamp): st
       const held = holding.length === 0 ? '' : ` holding=${holding}${guess}`;
       const any = alternatives.length === 0 ? '' : ` anyOf=${alternatives}`;
       const linger = `${lingerMs === 0 ? '' : ` linger=${lingerMs}`}${held}${any}`;
-      const bounds = `${bound('timeout', timeoutMs)}${bound('maxHold', maxHoldMs)}${linger}`;
-      const what = `${describeResources(resources)}${tried(patience)}${bounds}${valued(value)}`;
+      const bounds = `${describeLimit('timeout', timeoutMs)}${describeLimit('maxHold', maxHoldMs)}${linger}`;
+      const what = `${describeResources(resources)}${describePatience(patience)}${bounds}${describeClaimValue(value)}`;
       return `acquire claim=${claim} ${what}`;
     }
     case 'release':
@@ -147,7 +147,7 @@ export function describeInput(input: Input, show: ShowStamp = describeStamp): st
       return `open clock=${show(input.clock)} survivors=[${input.survivors.join(' ')}]`;
     case 'carry': {
       const locks = input.locks.map(({ claim, maxHoldUntil, resources, token, value }) => {
-        const terms = `token=${show(token)}${bound('maxHoldUntil', maxHoldUntil)}${valued(value)}`;
+        const terms = `token=${show(token)}${describeLimit('maxHoldUntil', maxHoldUntil)}${describeClaimValue(value)}`;
         return `claim=${claim} ${describeResources(resources)} ${terms}`;
       });
       return `carry ${locks.join('; ')}`;
@@ -181,12 +181,12 @@ export function describeOutput(output: Output, show: ShowStamp = describeStamp):
       return `wanted claim=${output.claim}`;
     case 'looked': {
       const { look, sights, unanswered, isCut } = output;
-      const result = `${describeSights(sights, show)} unanswered=${list(unanswered)}`;
+      const result = `${describeRounds(sights, show)} unanswered=${list(unanswered)}`;
       return `looked number=${look} ${result}${isCut ? ' cut' : ''}`;
     }
     case 'leader': {
       const token = output.leader === null ? '' : ` token=${show(output.leader.token)}`;
-      return `leader of ${output.name} is ${leading(output.leader)}${token}`;
+      return `leader of ${output.name} is ${describeLeader(output.leader)}${token}`;
     }
     case 'frame':
       return `${describeFrame(output.frame, show)} to=${output.to}`;
@@ -238,12 +238,12 @@ function describePrepare(message: Prepare, show: ShowStamp): string {
   const stamps = `ticket=${show(ticket)} token=${show(token)}`;
   const isRecorded = patience === 'steal' && !committed;
   const lingers = message.lingers ? (isRecorded ? ' recorded' : ' lingers') : '';
-  const hold = `${bound('maxHold', maxHoldMs)}${lingers}${valued(value)}`;
-  const marks = `${committed ? ' committed' : ''}${tried(patience)}${hold}`;
+  const hold = `${describeLimit('maxHold', maxHoldMs)}${lingers}${describeClaimValue(value)}`;
+  const marks = `${committed ? ' committed' : ''}${describePatience(patience)}${hold}`;
   return `prepare round=${round} ${describeResources(resources)} ${stamps}${marks}`;
 }
 
-function describePursuit({ origin, attempt, path, passed }: ProbePath): string {
+function describeProbePath({ origin, attempt, path, passed }: ProbePath): string {
   const way = path.length === 0 ? '' : ` ${passed} of [${path.map(describeHop).join('; ')}]`;
   return `origin=${origin} attempt=${attempt}${way}`;
 }
@@ -259,15 +259,15 @@ function describeLook({ look, name }: Pick<Look, 'look' | 'name'>): string {
 
 function describeView({ look, sights, isLast, isCut }: View, show: ShowStamp): string {
   const marks = `${isLast ? ' last' : ''}${isCut ? ' cut' : ''}`;
-  return `view number=${look} ${describeSights(sights, show)}${marks}`;
+  return `view number=${look} ${describeRounds(sights, show)}${marks}`;
 }
 
-function describeSights(sights: readonly RoundInfo[], show: ShowStamp): string {
-  return `[${sights.map((sight) => describeSight(sight, show)).join('; ')}]`;
+function describeRounds(sights: readonly RoundInfo[], show: ShowStamp): string {
+  return `[${sights.map((info) => describeRound(info, show)).join('; ')}]`;
 }
 
-function describeSight(sight: RoundInfo, show: ShowStamp): string {
-  const { peer, incarnation, round, resources, heldForMs, token, isStealing } = sight;
+function describeRound(info: RoundInfo, show: ShowStamp): string {
+  const { peer, incarnation, round, resources, heldForMs, token, isStealing } = info;
   const id = roundId(peer, incarnation, round);
   const state = heldForMs === null ? (isStealing ? 'steals' : 'waits') : `held for ${heldForMs}`;
   return `${id}: ${describeResources(resources)} ${state} token=${show(token)}`;
@@ -291,19 +291,19 @@ function holders(of: readonly Holder[]): string {
   return ` held by ${of.map(({ peer, heldForMs }) => `${peer} for ${heldForMs}`).join(', ')}`;
 }
 
-function tried(patience: Patience): string {
+function describePatience(patience: Patience): string {
   return patience === 'wait' ? '' : ` ${patience}`;
 }
 
-function valued(value: string | null): string {
+function describeClaimValue(value: string | null): string {
   return value === null ? '' : ` value=${JSON.stringify(value)}`;
 }
 
-function leading(leader: Leading | null): string {
+function describeLeader(leader: Leading | null): string {
   return leader === null ? 'nobody' : `${leader.peer} as ${JSON.stringify(leader.value)}`;
 }
 
-function bound(name: string, ms: number): string {
+function describeLimit(name: string, ms: number): string {
   return ms === Number.POSITIVE_INFINITY ? '' : ` ${name}=${ms}`;
 }
 

@@ -7,7 +7,7 @@
 import type { Frame } from '../../protocol/model/message.ts';
 import { getOrCreate } from '../history/maps.ts';
 import type { RecordedEvent, RecordedStep, Trace, TraceEvent } from './trace-event.ts';
-import { claimsEndedBy, claimsHeldFrom, isOfPeer, isTimed } from './trace-event.ts';
+import { claimsEndedBy, claimsHeldFrom, isPeerEvent, isTimed } from './trace-event.ts';
 
 /** The events of one process, sorted by sequence number. */
 type Log = [RecordedStep, ...RecordedStep[]];
@@ -164,7 +164,7 @@ export function timesOf(trace: Trace): readonly number[] {
   const times = trace.map((event) => {
     if (hasTrueTime) return event.at ?? 0;
     // A violation takes the time of the preceding event.
-    if (!isOfPeer(event)) return at;
+    if (!isPeerEvent(event)) return at;
     const start = getOrCreate(starts, event.process, () => event);
     at = Math.max(steadyWallOf(event, start), known.get(event.cause) ?? -Infinity);
     known.set(event.id, at);

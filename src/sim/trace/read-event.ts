@@ -184,7 +184,7 @@ const failure = union<Failure, 'reason'>('failure', 'reason', {
   deadlock: { cycle: list(hop) },
 });
 
-const sight = object<RoundInfo>(
+const roundInfo = object<RoundInfo>(
   {
     peer,
     incarnation,
@@ -235,7 +235,7 @@ const output = union<Output, 'type'>('output', 'type', {
   records: { state: oneOf('copying', 'complete'), missing: list(peer) },
   peeked: { peek: whole() },
   forgotten: { voters: list(peer) },
-  looked: { look: whole(1), sights: list(sight), unanswered: list(peer), isCut: flag },
+  looked: { look: whole(1), sights: list(roundInfo), unanswered: list(peer), isCut: flag },
   leader: { name, leader: nullable(leader) },
   frame: { to: peer, frame: readFrame },
   unlink: {

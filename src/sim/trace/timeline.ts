@@ -10,7 +10,7 @@ import { type EventKind, isKeepAlive, kindOf, labelOf, titleOf } from './describ
 import { timesOf } from './merge.ts';
 import {
   claimsHeldFrom,
-  isOfPeer,
+  isPeerEvent,
   type PeerEvent,
   type Trace,
   type TraceEvent,
@@ -67,7 +67,7 @@ export interface Timeline {
 }
 
 export function timelineOf(trace: Trace): Timeline {
-  const lanes = [...new Set(trace.filter(isOfPeer).map(({ lane }) => lane))].sort();
+  const lanes = [...new Set(trace.filter(isPeerEvent).map(({ lane }) => lane))].sort();
   const names = new Resources(trace);
   const times = timesOf(trace);
   const indices = new Map(trace.map(({ id }, index) => [id, index]));
@@ -81,7 +81,7 @@ export function timelineOf(trace: Trace): Timeline {
       messages.push({ from: cause, to: index, label, isKeepAlive: isKeepAlive(frame), resources });
     }
     const at = times[index] ?? 0;
-    const lane = isOfPeer(event) ? lanes.indexOf(event.lane) : -1;
+    const lane = isPeerEvent(event) ? lanes.indexOf(event.lane) : -1;
     const resources = namesOf(names.ofEvent(event));
     return { event, at, lane, cause, kind: kindOf(event), title: titleOf(event), resources };
   });
@@ -106,7 +106,7 @@ function holdsOf(
     open.delete(key);
   };
   for (const [index, event] of trace.entries()) {
-    if (!isOfPeer(event) || event.type === 'start') continue;
+    if (!isPeerEvent(event) || event.type === 'start') continue;
     const { process } = event;
     if (event.type === 'end') {
       for (const key of open.keys())
@@ -136,9 +136,9 @@ function faultsOf(trace: Trace, lanes: readonly string[]): readonly TimelineFaul
     const begun = faults.get(event.fault);
     if (begun !== undefined) begun.to = index;
     else {
-      const hurt = event.hosts.map((host) => lanes.indexOf(host)).filter((lane) => lane >= 0);
+      const affected = event.hosts.map((host) => lanes.indexOf(host)).filter((lane) => lane >= 0);
       const to = event.phase === 'begins' ? trace.length - 1 : index;
-      faults.set(event.fault, { lanes: hurt, what: event.what, from: index, to });
+      faults.set(event.fault, { lanes: affected, what: event.what, from: index, to });
     }
   }
   return [...faults.values()];
@@ -193,13 +193,13 @@ class Resources {
     });
   }
 
-  ofFrame(event: PeerEvent, passing: FrameArrived | SendFrame): readonly Resource[] {
-    const isReceived = 'peer' in passing;
-    const peer = isReceived ? passing.peer : passing.to;
+  ofFrame(event: PeerEvent, transfer: FrameArrived | SendFrame): readonly Resource[] {
+    const isReceived = 'peer' in transfer;
+    const peer = isReceived ? transfer.peer : transfer.to;
     const own = `${event.peer} ${event.incarnation}`;
     const linked = this.#linked.get(`${event.process} ${peer}`) ?? this.#firsts.get(peer);
     const other = `${peer} ${linked}`;
-    return passing.frame.messages.flatMap((message) => {
+    return transfer.frame.messages.flatMap((message) => {
       if (message.type === 'prepare') return message.resources;
       if (!('round' in message)) return [];
       const coordinator = isReceived === replies.has(message.type) ? own : other;

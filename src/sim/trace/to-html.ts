@@ -7,7 +7,7 @@ import { linesOfEvent } from './describe-event.ts';
 import { script, style } from './page/built.js';
 import type { PageData } from './page/page-data.ts';
 import { type Timeline, type TimelineEvent, timelineOf } from './timeline.ts';
-import { isOfPeer, type Trace, type WorldEvent } from './trace-event.ts';
+import { isPeerEvent, type Trace, type WorldEvent } from './trace-event.ts';
 
 /** Options for {@link traceToHtml}. */
 export interface HtmlOptions {
@@ -60,7 +60,7 @@ export function traceToHtml(trace: Trace, options: HtmlOptions = {}): string {
 </head>
 <body>
 ${headerOf(timeline, title, options.report)}
-<div id="notes"><div id="why"></div>${unjudgedOf(options.report)}</div>
+<div id="notes"><div id="why"></div>${notCheckedNotesOf(options.report)}</div>
 <main>
 <div id="stage"><canvas id="overview" aria-hidden="true"></canvas>
 <div id="scroll"><canvas id="chart" tabindex="0" aria-label="Events of each peer"></canvas></div>
@@ -102,7 +102,7 @@ function verdictOf(
   return report.unjudged.length > 0 ? ['open', 'Not fully checked'] : ['sound', 'No violations'];
 }
 
-function unjudgedOf(report: TraceReport | undefined): string {
+function notCheckedNotesOf(report: TraceReport | undefined): string {
   return (report?.unjudged ?? []).map((why) => `<p>Not checked: ${escaped(why)}</p>`).join('');
 }
 
@@ -146,8 +146,8 @@ const keys = `<span class="keys"><kbd>←</kbd> <kbd>→</kbd> step,
 <kbd>↑</kbd> <kbd>↓</kbd> step within a lane, <kbd>c</kbd> go to cause,
 <kbd>v</kbd> go to violation, <kbd>+</kbd> <kbd>−</kbd> zoom, <kbd>0</kbd> fit</span>`;
 
-const shapes = legend.map(([colour, shape, text]) => {
-  return `<span><i class="${shape}" style="background: var(--${colour})"></i>${text}</span>`;
+const shapes = legend.map(([color, shape, text]) => {
+  return `<span><i class="${shape}" style="background: var(--${color})"></i>${text}</span>`;
 });
 
 const footer = `<footer>${shapes.join('')}${keys}</footer>`;
@@ -181,7 +181,7 @@ function dataOf(timeline: Timeline): PageData {
 
 /** Returns the rows of the details panel for an event. */
 function factsOf({ event, resources }: TimelineEvent): readonly (readonly [string, string])[] {
-  if (!isOfPeer(event)) return event.type === 'fault' ? [['hosts', event.hosts.join(' ')]] : [];
+  if (!isPeerEvent(event)) return event.type === 'fault' ? [['hosts', event.hosts.join(' ')]] : [];
   const clock = Object.entries(event.clock).map(([process, count]) => `${process} ${count}`);
   return [
     ['process', event.process],

@@ -86,7 +86,7 @@ export type TraceEvent = PeerEvent | WorldEvent;
 /** A list of events in causal order, so that causes always come before their effects. */
 export type Trace = readonly TraceEvent[];
 
-export function isOfPeer(event: TraceEvent): event is PeerEvent {
+export function isPeerEvent(event: TraceEvent): event is PeerEvent {
   return event.type === 'start' || event.type === 'step' || event.type === 'end';
 }
 

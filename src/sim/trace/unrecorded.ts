@@ -12,9 +12,9 @@ const lastMomentsMs = 1_000;
 export function findUnrecorded(events: readonly TimedEvent[]): readonly string[] {
   // Index by peer as well as by incarnation, because a trace that starts late has no `link-up`
   // events for its first links.
-  const lasts = new Map<string, TimedEvent>();
+  const lastEvents = new Map<string, TimedEvent>();
   for (const event of events) {
-    lasts.set(event.peer, event).set(`${event.peer} ${event.incarnation}`, event);
+    lastEvents.set(event.peer, event).set(`${event.peer} ${event.incarnation}`, event);
   }
   const linked = new Map<string, string>();
   const missing = new Map<string, string>();
@@ -25,7 +25,7 @@ export function findUnrecorded(events: readonly TimedEvent[]): readonly string[]
       linked.set(`${process} ${input.peer}`, `${input.peer} ${input.incarnation}`);
     }
     if (input.type !== 'frame' || cause !== null || missing.has(input.peer)) continue;
-    const last = lasts.get(linked.get(`${process} ${input.peer}`) ?? input.peer);
+    const last = lastEvents.get(linked.get(`${process} ${input.peer}`) ?? input.peer);
     if (last === undefined) {
       missing.set(
         input.peer,

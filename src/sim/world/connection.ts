@@ -7,7 +7,7 @@ import type { FaultCode } from '../../peer/runtime/cause.ts';
 import {
   type Connection,
   type ConnectionHandlers,
-  readsOnAfter,
+  keepsReadingAfter,
 } from '../../peer/runtime/transport.ts';
 import type { Effects } from './effects.ts';
 import type { Kernel } from './kernel.ts';
@@ -53,7 +53,7 @@ export class End implements Connection {
   #handlers: ConnectionHandlers = { onClose() {}, onMessage() {}, onOpen() {} };
   #state: 'connecting' | 'open' | 'closing' | 'closed' = 'connecting';
   /** Whether this end's outgoing messages are silently dropped. */
-  #isDeaf = false;
+  #dropsOutgoing = false;
   /** Number of bytes that were sent but have not arrived. */
   #backlog = 0;
   /** The arrival time of the last sent message. No later message arrives before it. */
@@ -62,7 +62,7 @@ export class End implements Connection {
   #lateUntilUs = 0;
   #sentCount = 0;
   /** A counter that is incremented to drop all messages in transit. */
-  #lane = 0;
+  #dropCounter = 0;
   #receivedCount = 0;
   /** When a reset reaches the socket of this end. A busy process notices it later. */
   #resetAtUs = Infinity;
@@ -84,9 +84,9 @@ export class End implements Connection {
   }
 
   /** Whether this end is open, belongs to a peer, and delivers its messages without extra delay. */
-  get isSound(): boolean {
+  get isHealthy(): boolean {
     const { isProgram, kernel } = this.#wire;
-    return this.isOpen && !this.#isDeaf && !isProgram && this.#lateUntilUs <= kernel.nowUs;
+    return this.isOpen && !this.#dropsOutgoing && !isProgram && this.#lateUntilUs <= kernel.nowUs;
   }
 
   get isGone(): boolean {
@@ -94,7 +94,7 @@ export class End implements Connection {
   }
 
   /** Joins the two ends of one connection. */
-  meet(other: End): void {
+  pairWith(other: End): void {
     this.#other = other;
     other.#other = this;
   }
@@ -118,8 +118,9 @@ export class End implements Connection {
   #send(bytes: Uint8Array): void {
     const { effects, kernel } = this.#wire;
     // Node destroys a socket when a write fails, and discards any unread data.
-    if (this.#resetAtUs <= kernel.nowUs && !readsOnAfter('EPIPE')) this.break('write EPIPE', 0);
-    if (this.#isDeaf) {
+    if (this.#resetAtUs <= kernel.nowUs && !keepsReadingAfter('EPIPE'))
+      this.break('write EPIPE', 0);
+    if (this.#dropsOutgoing) {
       effects.count('messages lost');
       return;
     }
@@ -135,8 +136,8 @@ export class End implements Connection {
     const isHostile = link.hostility !== null && !this.#wire.isProgram;
     const mishap = isHostile ? link.mishap(index) : null;
     if (isHostile) this.#wire.remember(link, this.#sentCount, passed);
-    if (mishap !== null) this.#spoil(mishap, passed, index);
-    else this.#carry(passed, index);
+    if (mishap !== null) this.#applyMishap(mishap, passed, index);
+    else this.#transmit(passed, index);
   }
 
   close(reason: string): void {
@@ -165,37 +166,37 @@ export class End implements Connection {
   destroy(reason: string): void {
     if (this.#state === 'closed') return;
     // Messages in transit may arrive or be lost, as on a real network.
-    if (this.link.choice(this.link.next(), 2) === 0) this.#loseTail();
+    if (this.link.choice(this.link.next(), 2) === 0) this.#dropInTransit();
     this.#closeLater(0, reason);
-    if (!this.#isDeaf) whenAwake(this.actor, () => this.#reset());
+    if (!this.#dropsOutgoing) whenAwake(this.actor, () => this.#reset());
   }
 
   /** Breaks this end. Its messages in transit are lost, and it closes after `delayUs`. */
   break(reason: string, delayUs: number, code?: FaultCode): void {
     if (this.#state === 'closed') return;
-    this.#isDeaf = true;
-    this.#loseTail();
+    this.#dropsOutgoing = true;
+    this.#dropInTransit();
     this.#closeLater(delayUs, reason, code);
   }
 
   /** Breaks the connection. The other end closes after the messages that were already sent. */
   sever(): void {
-    if (this.#state === 'closed' || this.#isDeaf) return;
-    this.#isDeaf = true;
+    if (this.#state === 'closed' || this.#dropsOutgoing) return;
+    this.#dropsOutgoing = true;
     this.#reset();
   }
 
   /** Silently drops this end's messages, both those in transit and all later ones. */
-  deafen(): void {
+  dropOutgoing(): void {
     if (this.#state !== 'open') return;
-    this.#isDeaf = true;
-    this.#loseTail();
+    this.#dropsOutgoing = true;
+    this.#dropInTransit();
   }
 
   /** Closes this end because its process has exited. Resets the other end, unless `silent`. */
   die(how: 'reset' | 'reset, tail lost' | 'silent'): void {
-    if (how !== 'reset') this.#loseTail();
-    if (how === 'silent') this.#isDeaf = true;
+    if (how !== 'reset') this.#dropInTransit();
+    if (how === 'silent') this.#dropsOutgoing = true;
     else this.#reset();
     this.#state = 'closed';
   }
@@ -232,8 +233,8 @@ export class End implements Connection {
     this.#wire.kernel.after(delayUs, { kind: 'close', actor: this.actor, detail, run });
   }
 
-  #loseTail(): void {
-    this.#lane += 1;
+  #dropInTransit(): void {
+    this.#dropCounter += 1;
   }
 
   /** Calls `run` at the other end, after all earlier messages have arrived. */
@@ -247,26 +248,26 @@ export class End implements Connection {
     });
   }
 
-  #carry(bytes: Uint8Array, index: number): void {
+  #transmit(bytes: Uint8Array, index: number): void {
     this.#backlog += bytes.length;
     if (!this.link.isHeld) {
       this.#depart(bytes, index);
       return;
     }
     this.#wire.effects.count('messages held');
-    const lane = this.#lane;
+    const dropCounter = this.#dropCounter;
     this.link.whenOpen(this.#parcel('message', bytes), () => {
-      if (lane === this.#lane) this.#depart(bytes, index);
+      if (dropCounter === this.#dropCounter) this.#depart(bytes, index);
       else this.#wire.effects.count('messages lost');
     });
   }
 
   /** Creates a parcel for the other end. */
   #parcel(kind: 'message' | 'end', bytes: Uint8Array | null = null): Parcel {
-    const lane = this.#lane;
-    const isLost = (): boolean => bytes !== null && lane !== this.#lane;
-    const isMoot = (): boolean => isLost() || this.#other?.isGone !== false;
-    return { kind, wire: this.#wire, bytes, isMoot };
+    const dropCounter = this.#dropCounter;
+    const isLost = (): boolean => bytes !== null && dropCounter !== this.#dropCounter;
+    const isObsolete = (): boolean => isLost() || this.#other?.isGone !== false;
+    return { kind, wire: this.#wire, bytes, isObsolete };
   }
 
   #depart(bytes: Uint8Array, index: number): void {
@@ -280,7 +281,7 @@ export class End implements Connection {
   #arriveAt(atUs: number, bytes: Uint8Array): void {
     const other = this.#other;
     if (other === undefined) return;
-    const lane = this.#lane;
+    const dropCounter = this.#dropCounter;
     this.#wire.kernel.add({
       atUs,
       kind: 'deliver',
@@ -290,9 +291,9 @@ export class End implements Connection {
         this.#backlog -= bytes.length;
         if (this.#backlog === 0 && this.isOpen) this.#handlers.onDrain?.();
         // A program may send as soon as it accepts, so its message can overtake the dial's reply.
-        if (lane === this.#lane && this.#wire.isProgram) other.open(true);
-        if (lane === this.#lane && other.isOpen) other.#receive(bytes);
-        else if (lane !== this.#lane || other.#state !== 'closing')
+        if (dropCounter === this.#dropCounter && this.#wire.isProgram) other.open(true);
+        if (dropCounter === this.#dropCounter && other.isOpen) other.#receive(bytes);
+        else if (dropCounter !== this.#dropCounter || other.#state !== 'closing')
           this.#wire.effects.count('messages lost');
       },
     });
@@ -310,30 +311,30 @@ export class End implements Connection {
     this.#reset();
   }
 
-  #spoil(mishap: Mishap, bytes: Uint8Array, index: number): void {
+  #applyMishap(mishap: Mishap, bytes: Uint8Array, index: number): void {
     const { effects, kernel } = this.#wire;
     effects.count(`messages ${mishap}`);
     switch (mishap) {
       case 'lost':
         return;
       case 'repeated':
-        this.#carry(bytes, index);
-        return this.#carry(bytes, index);
+        this.#transmit(bytes, index);
+        return this.#transmit(bytes, index);
       case 'reordered':
         // This message arrives late, and later messages overtake it.
         this.#backlog += bytes.length;
         return this.#arriveAt(kernel.nowUs + 3 * this.link.delayUs(index) + 1_000, bytes);
       case 'corrupted':
         // MessagePack never uses this byte. A peer could not detect corruption that still parses.
-        return this.#carry(Uint8Array.of(0xc1, ...bytes.subarray(1)), index);
+        return this.#transmit(Uint8Array.of(0xc1, ...bytes.subarray(1)), index);
       case 'truncated':
-        return this.#carry(bytes.subarray(0, this.link.choice(index, bytes.length)), index);
+        return this.#transmit(bytes.subarray(0, this.link.choice(index, bytes.length)), index);
       case 'oversized':
-        return this.#carry(new Uint8Array(messageBytesMax + 1), index);
+        return this.#transmit(new Uint8Array(messageBytesMax + 1), index);
       case 'replayed': {
-        this.#carry(bytes, index);
+        this.#transmit(bytes, index);
         const earlier = this.#wire.earlier(this.link, this.#sentCount);
-        if (earlier !== null) this.#carry(earlier, index);
+        if (earlier !== null) this.#transmit(earlier, index);
         return;
       }
     }

@@ -6,7 +6,7 @@
 import type { DiscoverySource, SourceAnswer } from '../../peer/runtime/discovery-source.ts';
 import type { Directory } from '../../peer/runtime/runtime.ts';
 import type { Transport } from '../../peer/runtime/transport.ts';
-import { Folder } from './folder.ts';
+import { SocketDirectory } from './folder.ts';
 import type { Kernel } from './kernel.ts';
 import type { Network } from './network.ts';
 import { SimPod } from './pods.ts';
@@ -66,7 +66,7 @@ export class Discovery {
   readonly runFiles: RunFiles;
   readonly #world: DiscoveryWorld;
   readonly #setting: DiscoverySetting;
-  readonly #chance: Stream;
+  readonly #random: Stream;
   /** The instances that the platform currently lists. Caches may lag behind. */
   readonly #listed = new Set<Instance>();
   /** The instances that will never be listed again. */
@@ -84,13 +84,13 @@ export class Discovery {
     this.runFiles = new RunFiles(world.kernel);
     this.#world = world;
     this.#setting = setting;
-    this.#chance = Stream.of(world.seed, 'discovery');
+    this.#random = Stream.of(world.seed, 'discovery');
     world.network.onDied = ({ name }, how) => this.#pods.get(name)?.stop(how !== 'silent');
   }
 
   /** Assigns a machine an address, and lists it after `lagMs`. */
   enroll(machine: string, zone: string, lagMs: number = this.#drawLag()): Instance {
-    const reused = this.#chance.chance(this.#setting.reuse) ? this.#freeIps.pop() : undefined;
+    const reused = this.#random.chance(this.#setting.reuse) ? this.#freeIps.pop() : undefined;
     const ip = reused ?? this.#createIp();
     const pod = this.#setting.source === 'kubernetes' ? this.#createPod(machine, ip) : undefined;
     const instance: Instance = {
@@ -122,7 +122,7 @@ export class Discovery {
 
   /** Removes a machine. Its address stays listed for `lagMs`, and can then be reused. */
   dismiss(instance: Instance, machine: string, lagMs: number = this.#drawLag()): void {
-    if (this.#setting.source !== 'folder') this.#world.network.darken(machine);
+    if (this.#setting.source !== 'folder') this.#world.network.powerOff(machine);
     this.#later(lagMs, `frees ${instance.ip}`, () => {
       this.unlist(instance);
       this.#freeIps.push(instance.ip);
@@ -137,7 +137,7 @@ export class Discovery {
   }
 
   #equip(instance: Instance, process: ClockedActor): Equipment {
-    if (this.#setting.source === 'folder') return this.#equipInFolder(instance, process);
+    if (this.#setting.source === 'folder') return this.#equipSingleHost(instance, process);
     const address = addressOf(instance);
     const inner = this.#world.network.transport(process, `ws://${address}`);
     // Model the worst case for a cluster IP: session affinity routes each peer to itself.
@@ -146,29 +146,29 @@ export class Discovery {
     pod?.start(process.wall());
     const list = (): Promise<SourceAnswer> => {
       const answer = this.#answer(instance);
-      const judged = answer?.pods && pod?.read(answer.pods, process.wall());
-      return this.#deliver(process, judged ?? answer);
+      const podAnswer = answer?.pods && pod?.read(answer.pods, process.wall());
+      return this.#deliver(process, podAnswer ?? answer);
     };
     return { transport: { ...inner, dial }, discovery: { list, addressesOf: () => [address] } };
   }
 
-  #equipInFolder(instance: Instance, process: Actor): Equipment {
+  #equipSingleHost(instance: Instance, process: Actor): Equipment {
     const { kernel, network } = this.#world;
-    const folder = new Folder(this.#files, kernel);
+    const directory = new SocketDirectory(this.#files, kernel);
     const file = this.#createFile(process);
     const discovery: DiscoverySource = {
       addressesOf: () => [file],
       list: () => {
-        const list = this.#answer(instance)?.list.filter((each) => !folder.hasRefused(each));
+        const list = this.#answer(instance)?.list.filter((each) => !directory.hasRefused(each));
         return this.#deliver(process, list ? { list } : null);
       },
-      removeRefusing: (ageMs) => folder.removeRefusing(ageMs),
-      showsEndOf: (other) => this.#deliver(process, folder.refuses(other)),
+      removeRefusing: (ageMs) => directory.removeRefusing(ageMs),
+      showsEndOf: (other) => this.#deliver(process, directory.refuses(other)),
       showsOwnEnd: true,
     };
     const inner = network.transport(process, `ws://${file}`);
     const runDirectory = this.runFiles.directoryOf(process);
-    return { transport: folder.transportOf(process, file, inner), discovery, runDirectory };
+    return { transport: directory.transportOf(process, file, inner), discovery, runDirectory };
   }
 
   /** Delivers a response to a process after a short delay. Rejects if `answer` is `null`. */
@@ -188,7 +188,7 @@ export class Discovery {
     if (fault !== undefined) return fault.answer;
     const { cacheMs, isCachePerZone } = this.#setting;
     const { nowUs } = this.#world.kernel;
-    const server = isCachePerZone ? zone : this.#chance.pick(['first', 'second']);
+    const server = isCachePerZone ? zone : this.#random.pick(['first', 'second']);
     const cached = this.#caches.get(server);
     if (cached !== undefined && cached.untilUs > nowUs) return cached.answer;
     const answer = this.#records();
@@ -204,7 +204,7 @@ export class Discovery {
     // Each peer derives its own address list from the pods.
     if (source === 'kubernetes')
       return { list: [], pods: all.flatMap((it) => it.pod?.shown ?? []) };
-    return { list: this.#chance.shuffled(all).slice(0, recordsMax).map(addressOf) };
+    return { list: this.#random.shuffled(all).slice(0, recordsMax).map(addressOf) };
   }
 
   #createPod(name: string, ip: string): SimPod {
@@ -227,7 +227,7 @@ export class Discovery {
   }
 
   #drawLag(): number {
-    return this.#chance.between(0, this.#setting.lagMs);
+    return this.#random.between(0, this.#setting.lagMs);
   }
 
   #later(delayMs: number, what: string, run: () => void): void {

@@ -8,7 +8,7 @@ import type { Actor } from './schedule.ts';
  * One process's view of the discovery directory. A killed process leaves its socket file behind,
  * and that file refuses connections.
  */
-export class Folder {
+export class SocketDirectory {
   /** The process that listens or listened on each file. All processes share this map. */
   readonly #files: Map<string, Actor>;
   readonly #kernel: Kernel;

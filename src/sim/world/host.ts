@@ -161,15 +161,15 @@ export class Host {
       effects.count('processes restarted');
       this.#process.die();
       this.#process = this.#createProcess();
-      network.relight(this.name);
+      network.powerOn(this.name);
     }
     this.#starts += 1;
     const { process } = this;
     this.#world.kernel.noteMicrotasks();
     const resolved = resolveOptions({ logger: false, ...this.options }, () => {
       // The random part comes first, so that the order of ids differs from the order of starts.
-      const chance = Stream.of(seed, `id/${this.name}/${this.#starts}`).between(10, 99);
-      const id = peerId(`${chance}.${this.name}.${this.#starts}`);
+      const randomPrefix = Stream.of(seed, `id/${this.name}/${this.#starts}`).between(10, 99);
+      const id = peerId(`${randomPrefix}.${this.name}.${this.#starts}`);
       return { id, zone: this.instance?.zone ?? this.name };
     });
     const peer = await process.enter(() => MeshPeer.open(resolved, process));
@@ -239,7 +239,7 @@ export class Host {
       machine: this.machine,
       disk: this.disk,
       hasUniqueIds: this.#hasUniqueIds,
-      chance: Stream.of(seed, `node/${this.name}/${this.#starts}`),
+      random: Stream.of(seed, `node/${this.name}/${this.#starts}`),
       equip: (process) =>
         this.instance?.equip(process) ?? { transport: network.transport(process, url) },
     });

@@ -23,7 +23,7 @@ export const checkpointTasks = 1_000;
 export const tasksMax: number = 20_000_000;
 
 /** Maximum number of tasks at one instant. No burst is this large, so more is an infinite loop. */
-export const tasksAtOnceMax: number = 1_000_000;
+export const tasksPerInstantMax: number = 1_000_000;
 
 interface TurnEnd {
   readonly actor: Actor;
@@ -97,7 +97,7 @@ export class Kernel {
       if (task.atUs > this.nowUs) {
         this.nowUs = task.atUs;
         this.#tasksBefore = this.taskCount;
-      } else if (this.taskCount - this.#tasksBefore >= tasksAtOnceMax) return 'standstill';
+      } else if (this.taskCount - this.#tasksBefore >= tasksPerInstantMax) return 'standstill';
       this.perform(task);
     }
   }

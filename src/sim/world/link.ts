@@ -11,7 +11,7 @@ import { draw } from './random.ts';
 /** The connection that a parcel belongs to. */
 export interface ParcelWire {
   /** The machine that dialed. */
-  readonly dialler: string;
+  readonly dialer: string;
   /** Whether the connection is between programs rather than peers. */
   readonly isProgram: boolean;
 }
@@ -24,7 +24,7 @@ export interface Parcel {
   /** The bytes of a message; `null` for the other kinds. */
   readonly bytes: Uint8Array | null;
   /** Returns whether the parcel is lost or its receiver is gone, so delivery has no effect. */
-  isMoot(): boolean;
+  isObsolete(): boolean;
 }
 
 /** Classifies a message. An `empty` frame is a keep-alive. */
@@ -155,8 +155,8 @@ export class Link {
   mishap(index: number): Mishap | null {
     if (this.hostility === null) return null;
     let rest = draw(this.#key ^ 0x5bd1e995, index) % 1_000_000;
-    for (const [mishap, chance] of Object.entries(this.hostility)) {
-      rest -= chance;
+    for (const [mishap, ppm] of Object.entries(this.hostility)) {
+      rest -= ppm;
       if (rest < 0) return mishaps.find((each) => each === mishap) ?? null;
     }
     return null;

@@ -107,9 +107,9 @@ export const clockPresets: Readonly<
 export const driftPpmMax = 4_900;
 
 /** Returns a random clock setting within the given spread. */
-export function drawClock({ offsetMs, driftPpm }: ClockSpread, chance: Stream): ClockSetting {
+export function drawClock({ offsetMs, driftPpm }: ClockSpread, random: Stream): ClockSetting {
   return {
-    offsetMs: chance.between(-offsetMs, offsetMs),
-    driftPpm: chance.between(-driftPpm, driftPpm),
+    offsetMs: random.between(-offsetMs, offsetMs),
+    driftPpm: random.between(-driftPpm, driftPpm),
   };
 }

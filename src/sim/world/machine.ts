@@ -11,9 +11,9 @@ export class Machine {
   /** CPU time that each turn takes, in microseconds. */
   turnCostUs = 0;
   readonly #kernel: Kernel;
-  readonly #line: Task[] = [];
+  readonly #queue: Task[] = [];
   /** The queued timers that have already moved to the end of the queue once. */
-  readonly #passed = new Set<Task>();
+  readonly #deferredTimers = new Set<Task>();
   /** The causes of the active pauses. */
   readonly #pauses = new Set<object>();
   readonly #unsent: (() => void)[] = [];
@@ -32,7 +32,7 @@ export class Machine {
 
   /** Whether the machine runs tasks immediately: it is not paused or slow, and has no queue. */
   get isPrompt(): boolean {
-    return !this.isPaused && this.turnCostUs === 0 && this.#line.length === 0;
+    return !this.isPaused && this.turnCostUs === 0 && this.#queue.length === 0;
   }
 
   monotonicMs(): number {
@@ -67,16 +67,16 @@ export class Machine {
 
   /** Drops the queued tasks, because the machine is switched off. */
   reset(): void {
-    this.#line.length = 0;
+    this.#queue.length = 0;
     this.#unsent.length = 0;
-    this.#passed.clear();
+    this.#deferredTimers.clear();
     this.#pauses.clear();
     this.#busyUntilUs = 0;
   }
 
   admits(task: Task): boolean {
-    if (this.#line.length === 0 && !this.#isHeldUp) return true;
-    this.#line.push(task);
+    if (this.#queue.length === 0 && !this.#isHeldUp) return true;
+    this.#queue.push(task);
     this.#resumeLater();
     return false;
   }
@@ -90,7 +90,7 @@ export class Machine {
   }
 
   #resumeLater(): void {
-    if (this.#isResuming || this.#line.length === 0 || this.isPaused) return;
+    if (this.#isResuming || this.#queue.length === 0 || this.isPaused) return;
     this.#isResuming = true;
     const atUs = Math.max(this.#kernel.nowUs, this.#busyUntilUs);
     const detail = this.name;
@@ -100,11 +100,11 @@ export class Machine {
 
   /** Dequeues the next task. As in the Node runtime, a timer fires after any pending input. */
   #takeNext(): Task | undefined {
-    for (let next = this.#line.shift(); next !== undefined; next = this.#line.shift()) {
-      const isDue = next.kind !== 'timer' || this.#line.length === 0;
-      if (isDue || this.#passed.delete(next)) return next;
-      this.#passed.add(next);
-      this.#line.push(next);
+    for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
+      const isDue = next.kind !== 'timer' || this.#queue.length === 0;
+      if (isDue || this.#deferredTimers.delete(next)) return next;
+      this.#deferredTimers.add(next);
+      this.#queue.push(next);
     }
     return undefined;
   }
@@ -114,9 +114,9 @@ export class Machine {
     if (!this.#isHeldUp) {
       const next = this.#takeNext();
       // `admits` accepts a task only if the queue is empty, so empty it for this call.
-      const rest = this.#line.splice(0);
+      const rest = this.#queue.splice(0);
       if (next !== undefined) this.#kernel.perform(next);
-      this.#line.unshift(...rest);
+      this.#queue.unshift(...rest);
     }
     this.#resumeLater();
   }

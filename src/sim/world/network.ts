@@ -24,7 +24,7 @@ interface Listening {
 }
 
 interface Pair {
-  readonly dialler: End;
+  readonly dialer: End;
   readonly acceptor: End;
 }
 
@@ -57,10 +57,10 @@ export class Network {
   readonly #listeners = new Map<string, Listening>();
   readonly #pairs = new Set<Pair>();
   /** The dials that have neither reached a listener nor closed. */
-  readonly #dialling = new Set<End>();
+  readonly #dialing = new Set<End>();
   readonly #remembered = new Map<Link, Map<number, Uint8Array>>();
   /** Unresponsive machines, which do not even refuse connections. */
-  readonly #dark = new Set<string>();
+  readonly #poweredOff = new Set<string>();
   /** The machine at each address that discovery has assigned. */
   readonly #routes = new Map<string, string>();
   /** The source address of each routed machine's peer, for its outgoing connections. */
@@ -93,8 +93,8 @@ export class Network {
     return this.#routes.get(hostname) ?? hostname;
   }
 
-  isDark(machine: string): boolean {
-    return this.#dark.has(machine);
+  isPoweredOff(machine: string): boolean {
+    return this.#poweredOff.has(machine);
   }
 
   /** Returns all links that have been created so far. */
@@ -120,35 +120,35 @@ export class Network {
 
   /** The number of open connections. */
   get openCount(): number {
-    return [...this.#pairs].filter(({ dialler }) => dialler.isOpen).length;
+    return [...this.#pairs].filter(({ dialer }) => dialer.isOpen).length;
   }
 
   /** Returns the processes whose peers have a healthy connection to this process's peer. */
   linkedTo(process: Actor): readonly Actor[] {
-    return [...this.#pairs].flatMap(({ dialler, acceptor }) => {
-      const [own, other] = dialler.actor === process ? [dialler, acceptor] : [acceptor, dialler];
-      return own.actor === process && own.isSound && other.isSound ? [other.actor] : [];
+    return [...this.#pairs].flatMap(({ dialer, acceptor }) => {
+      const [own, other] = dialer.actor === process ? [dialer, acceptor] : [acceptor, dialer];
+      return own.actor === process && own.isHealthy && other.isHealthy ? [other.actor] : [];
     });
   }
 
   /** Returns how many of a process's dials have neither reached a listener nor closed. */
   dialCountOf(process: Actor): number {
-    return [...this.#dialling].filter(({ actor }) => actor === process).length;
+    return [...this.#dialing].filter(({ actor }) => actor === process).length;
   }
 
   /** Breaks the connections between two machines. Each end closes after its own delay. */
   reset(one: string, other: string, delaysUs: readonly [number, number]): void {
-    for (const { dialler, acceptor } of this.#between(one, other)) {
-      const [first, second] = dialler.actor.name === one ? delaysUs : [delaysUs[1], delaysUs[0]];
-      dialler.break('Connection reset', first);
+    for (const { dialer, acceptor } of this.#between(one, other)) {
+      const [first, second] = dialer.actor.name === one ? delaysUs : [delaysUs[1], delaysUs[0]];
+      dialer.break('Connection reset', first);
       acceptor.break('Connection reset', second);
     }
   }
 
   /** Breaks the connections between two machines. Messages in transit still arrive. */
   sever(one: string, other: string): void {
-    for (const { dialler, acceptor } of this.#between(one, other)) {
-      dialler.sever();
+    for (const { dialer, acceptor } of this.#between(one, other)) {
+      dialer.sever();
       acceptor.sever();
     }
   }
@@ -159,48 +159,48 @@ export class Network {
    */
   halfOpen(one: string, other: string, notified: string | null): void {
     for (const pair of this.#between(one, other)) {
-      for (const end of [pair.dialler, pair.acceptor]) {
+      for (const end of [pair.dialer, pair.acceptor]) {
         if (end.actor.name === notified) end.break('Connection lost', 0);
         else if (end.isOpen) {
-          end.deafen();
+          end.dropOutgoing();
           this.#setup.effects.count('connections half-open');
         }
       }
     }
   }
 
-  /** Closes a dead process's sockets. With `silent`, its machine stays off until `relight`. */
+  /** Closes a dead process's sockets. With `silent`, its machine stays off until `powerOn`. */
   died(actor: Actor, how: Death): void {
     this.onDied(actor, how);
     for (const [url, listening] of [...this.#listeners]) {
       if (listening.actor === actor) this.#listeners.delete(url);
     }
-    for (const end of this.#dialling) if (end.actor === actor) this.#dialling.delete(end);
-    if (how === 'silent') this.darken(actor.name);
+    for (const end of this.#dialing) if (end.actor === actor) this.#dialing.delete(end);
+    if (how === 'silent') this.powerOff(actor.name);
     for (const pair of [...this.#pairs]) {
-      for (const end of [pair.dialler, pair.acceptor]) if (end.actor === actor) end.die(how);
+      for (const end of [pair.dialer, pair.acceptor]) if (end.actor === actor) end.die(how);
       this.#forgetIfGone(pair);
     }
   }
 
-  darken(machine: string): void {
-    this.#dark.add(machine);
+  powerOff(machine: string): void {
+    this.#poweredOff.add(machine);
   }
 
-  relight(machine: string): void {
-    this.#dark.delete(machine);
+  powerOn(machine: string): void {
+    this.#poweredOff.delete(machine);
     // The restarted machine resets its old connections.
-    for (const { dialler, acceptor } of [...this.#pairs]) {
+    for (const { dialer, acceptor } of [...this.#pairs]) {
       const [mine, theirs] =
-        dialler.actor.name === machine ? [dialler, acceptor] : [acceptor, dialler];
+        dialer.actor.name === machine ? [dialer, acceptor] : [acceptor, dialer];
       if (mine.actor.name !== machine || mine.actor.isAlive) continue;
       theirs.break('Connection reset', this.link(machine, theirs.actor.name).delayUs(0));
     }
   }
 
   #between(one: string, other: string): readonly Pair[] {
-    return [...this.#pairs].filter(({ dialler, acceptor }) => {
-      const names = [dialler.actor.name, acceptor.actor.name];
+    return [...this.#pairs].filter(({ dialer, acceptor }) => {
+      const names = [dialer.actor.name, acceptor.actor.name];
       return names.includes(one) && names.includes(other);
     });
   }
@@ -210,7 +210,7 @@ export class Network {
     const dial = { from, url, there: this.link(from.name, to), back: this.link(to, from.name) };
     const wire = this.#wire(from.name, isProgram, () => this.#forget(end));
     const end = new End(wire, from, { link: dial.there, remote: `${to}:7400` });
-    this.#dialling.add(end);
+    this.#dialing.add(end);
     const send = (): void => {
       const delayUs = dial.there.delayUs(dial.there.next());
       const run = (): void => this.#arrive(dial, end, wire);
@@ -225,7 +225,7 @@ export class Network {
   #arrive({ from, url, there, back }: Dial, end: End, wire: Wire): void {
     const { kernel, effects } = this.#setup;
     if (end.isGone) return;
-    if (this.#dark.has(there.to)) {
+    if (this.#poweredOff.has(there.to)) {
       effects.count('dials swallowed');
       return;
     }
@@ -241,9 +241,9 @@ export class Network {
     const origin = wire.isProgram ? undefined : this.#origins.get(from.name);
     const remote = `${origin ?? from.name}:${this.#ports}`;
     const acceptor = new End(wire, listening.actor, { link: back, remote });
-    this.#dialling.delete(end);
-    end.meet(acceptor);
-    this.#pairs.add({ dialler: end, acceptor });
+    this.#dialing.delete(end);
+    end.pairWith(acceptor);
+    this.#pairs.add({ dialer: end, acceptor });
     const { actor } = listening;
     const accept = (): void => {
       acceptor.open(false);
@@ -257,12 +257,12 @@ export class Network {
     });
   }
 
-  #wire(dialler: string, isProgram: boolean, onGone: () => void): Wire {
+  #wire(dialer: string, isProgram: boolean, onGone: () => void): Wire {
     const { kernel, effects } = this.#setup;
     return {
       kernel,
       effects,
-      dialler,
+      dialer,
       isProgram,
       isTls: this.isTls,
       onGone,
@@ -276,17 +276,17 @@ export class Network {
   }
 
   #forget(end: End): void {
-    this.#dialling.delete(end);
+    this.#dialing.delete(end);
     for (const pair of [...this.#pairs]) {
-      if (pair.dialler === end || pair.acceptor === end) this.#forgetIfGone(pair);
+      if (pair.dialer === end || pair.acceptor === end) this.#forgetIfGone(pair);
     }
   }
 
   #forgetIfGone(pair: Pair): void {
-    if (pair.dialler.isGone && pair.acceptor.isGone) this.#pairs.delete(pair);
+    if (pair.dialer.isGone && pair.acceptor.isGone) this.#pairs.delete(pair);
   }
 }
 
-function dialParcel(kind: 'dial' | 'answer', wire: Wire, dialler: End): Parcel {
-  return { kind, wire, bytes: null, isMoot: () => dialler.isGone };
+function dialParcel(kind: 'dial' | 'answer', wire: Wire, dialer: End): Parcel {
+  return { kind, wire, bytes: null, isObsolete: () => dialer.isGone };
 }

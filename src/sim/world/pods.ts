@@ -5,7 +5,7 @@
  */
 
 import type { SourceAnswer } from '../../peer/runtime/discovery-source.ts';
-import { judgePods, type Pod, requestMsMax } from '../../protocol/discovery/pods.ts';
+import { evaluatePods, type Pod, requestMsMax } from '../../protocol/discovery/pods.ts';
 import type { Kernel } from './kernel.ts';
 import { wallAtZeroMs } from './machine-clock.ts';
 
@@ -54,7 +54,7 @@ export class SimPod {
   /** Converts a pod list into the discovery response for the peer in this pod. */
   read(pods: readonly Pod[], wall: number): SourceAnswer {
     const pod = pods.find(({ name }) => name === this.shown.name);
-    return { ...judgePods(pods, { pod, startedAt: this.#startedAt, wall }), pods };
+    return { ...evaluatePods(pods, { pod, startedAt: this.#startedAt, wall }), pods };
   }
 
   #send(status: Status): void {

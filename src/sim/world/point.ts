@@ -91,7 +91,7 @@ export function typesIn({ messages }: Frame): readonly Message['type'][] {
 }
 
 /** The event of a host reaching a point. */
-export interface Passing {
+export interface PointEvent {
   readonly point: Point;
   readonly host: Host;
   /** The node at the other end of the message or link; `null` for other points. */
@@ -99,11 +99,11 @@ export interface Passing {
 }
 
 /** Called whenever a host reaches a point. The listener is removed when it returns `true`. */
-type PointListener = (passing: Passing) => boolean;
+type PointListener = (passing: PointEvent) => boolean;
 
 export class Points implements WorldListener {
   readonly #listeners = new Set<PointListener>();
-  #passed: Passing[] = [];
+  #passed: PointEvent[] = [];
 
   /** Calls `listener` whenever a host reaches a point, until the listener returns `true`. */
   listen(listener: PointListener): void {

@@ -22,7 +22,7 @@ interface ProcessSetup {
   readonly machine: Machine;
   readonly disk: Disk | null;
   readonly watcher: StepWatcher;
-  readonly chance: Stream;
+  readonly random: Stream;
   readonly hasUniqueIds?: boolean;
   readonly equip: (process: Process) => Equipment;
 }
@@ -48,7 +48,7 @@ export class Process implements Runtime, Actor {
   readonly collector = null;
   readonly lonePeers = null;
   readonly #kernel: Kernel;
-  readonly #chance: Stream;
+  readonly #random: Stream;
   readonly #timers = new Set<PendingTimer>();
   #isAlive = true;
   #stepCount = 0;
@@ -75,7 +75,7 @@ export class Process implements Runtime, Actor {
       onSent: () => setup.kernel.noteMicrotasks(),
     };
     this.#kernel = setup.kernel;
-    this.#chance = setup.chance;
+    this.#random = setup.random;
     this.storage = setup.disk?.storageOf(this) ?? null;
     const { discovery, runDirectory, transport } = setup.equip(this);
     this.runDirectory = runDirectory;
@@ -98,7 +98,7 @@ export class Process implements Runtime, Actor {
 
   die(): void {
     this.#isAlive = false;
-    for (const { scheduled } of this.#timers) if (scheduled) scheduled.isCancelled = true;
+    for (const { scheduled } of this.#timers) if (scheduled) scheduled.isCanceled = true;
     this.#timers.clear();
   }
 
@@ -124,11 +124,11 @@ export class Process implements Runtime, Actor {
   }
 
   random(): number {
-    return this.#chance.next() / 0x1_0000_0000;
+    return this.#random.next() / 0x1_0000_0000;
   }
 
   randomBytes(size: number): Uint8Array {
-    return this.#chance.bytes(size);
+    return this.#random.bytes(size);
   }
 
   setTimer(ms: number, callback: () => void): Timer {
@@ -168,7 +168,7 @@ export class Process implements Runtime, Actor {
   /** Reschedules all timers, because the machine's clock has changed its rate. */
   onClockChange(): void {
     for (const timer of this.#timers) {
-      if (timer.scheduled) timer.scheduled.isCancelled = true;
+      if (timer.scheduled) timer.scheduled.isCanceled = true;
       this.#schedule(timer);
     }
   }
@@ -189,7 +189,7 @@ export class Process implements Runtime, Actor {
     return {
       cancel: () => {
         this.#timers.delete(timer);
-        if (timer.scheduled) timer.scheduled.isCancelled = true;
+        if (timer.scheduled) timer.scheduled.isCanceled = true;
       },
     };
   }

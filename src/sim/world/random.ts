@@ -103,8 +103,8 @@ export type Weighted<Item> = readonly [weight: number, item: Item];
  *
  * @throws `RangeError` if all weights are 0
  */
-export function weighted<Item>(chance: Stream, items: readonly Weighted<Item>[]): Item {
-  let rest = chance.below(items.reduce((sum, [weight]) => sum + weight, 0));
+export function weighted<Item>(random: Stream, items: readonly Weighted<Item>[]): Item {
+  let rest = random.below(items.reduce((sum, [weight]) => sum + weight, 0));
   for (const [weight, item] of items) {
     rest -= weight;
     if (rest < 0) return item;

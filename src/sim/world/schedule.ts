@@ -44,7 +44,7 @@ export interface Task {
 export interface Scheduled {
   readonly task: Task;
   readonly sequence: number;
-  isCancelled: boolean;
+  isCanceled: boolean;
 }
 
 export class Schedule {
@@ -53,17 +53,17 @@ export class Schedule {
 
   add(task: Task): Scheduled {
     this.#sequence += 1;
-    const scheduled: Scheduled = { task, sequence: this.#sequence, isCancelled: false };
+    const scheduled: Scheduled = { task, sequence: this.#sequence, isCanceled: false };
     const heap = this.#heap;
     heap.push(scheduled);
-    this.#rise(heap.length - 1);
+    this.#siftUp(heap.length - 1);
     return scheduled;
   }
 
   /** The time of the next task; Infinity if there is none. */
   get nextAtUs(): number {
     for (let first = this.#heap[0]; first !== undefined; first = this.#heap[0]) {
-      if (!first.isCancelled) return first.task.atUs;
+      if (!first.isCanceled) return first.task.atUs;
       this.#takeFirst();
     }
     return Number.POSITIVE_INFINITY;
@@ -72,7 +72,7 @@ export class Schedule {
   /** Removes and returns the next task that is not canceled, or `undefined` if there is none. */
   take(): Task | undefined {
     for (let first = this.#takeFirst(); first !== undefined; first = this.#takeFirst()) {
-      if (!first.isCancelled) return first.task;
+      if (!first.isCanceled) return first.task;
     }
     return undefined;
   }
@@ -83,12 +83,12 @@ export class Schedule {
     const last = heap.pop();
     if (last !== undefined && last !== first) {
       heap[0] = last;
-      this.#sink();
+      this.#siftDown();
     }
     return first;
   }
 
-  #rise(from: number): void {
+  #siftUp(from: number): void {
     const heap = this.#heap;
     const risen = heap[from];
     if (risen === undefined) return;
@@ -103,7 +103,7 @@ export class Schedule {
     heap[at] = risen;
   }
 
-  #sink(): void {
+  #siftDown(): void {
     const heap = this.#heap;
     const sunk = heap[0];
     if (sunk === undefined) return;

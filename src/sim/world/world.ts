@@ -1,7 +1,7 @@
 /** Holds the hosts, network and true time of one simulated run, and reports events to listeners. */
 
 import type { CoreEnd, CoreStart, WatchedCore, WatchedStep } from '../../peer/runtime/runtime.ts';
-import { Asks } from './asks.ts';
+import { CallLoopDetector } from './asks.ts';
 import { Effects } from './effects.ts';
 import { Host, type HostSetup } from './host.ts';
 import { Kernel } from './kernel.ts';
@@ -48,7 +48,7 @@ export class World {
   readonly seed: number;
   readonly kernel: Kernel = new Kernel();
   readonly effects: Effects = new Effects();
-  readonly asks: Asks = new Asks();
+  readonly asks: CallLoopDetector = new CallLoopDetector();
   readonly network: Network;
   /** The hosts by machine name, in the order they were added. */
   readonly hosts: Map<string, Host> = new Map();
@@ -56,7 +56,7 @@ export class World {
   readonly failures: { readonly host: Host; readonly error: unknown }[] = [];
   /** Counts of what the cores have received. A keep-alive is a frame without messages. */
   readonly delivered: { keepAlives: number; messages: number } = { keepAlives: 0, messages: 0 };
-  readonly #observers: WorldListener[] = [];
+  readonly #listeners: WorldListener[] = [];
   readonly #atTurn: (() => void)[] = [];
 
   constructor({ seed, latency }: WorldSetup) {
@@ -72,9 +72,9 @@ export class World {
     return this.kernel.nowUs / 1_000;
   }
 
-  watch(observer: WorldListener): void {
-    this.#observers.push(observer);
-    if (observer.onTurn !== undefined) this.#atTurn.push(() => observer.onTurn?.());
+  watch(listener: WorldListener): void {
+    this.#listeners.push(listener);
+    if (listener.onTurn !== undefined) this.#atTurn.push(() => listener.onTurn?.());
   }
 
   add(setup: HostSetup): Host {
@@ -88,11 +88,11 @@ export class World {
   }
 
   onStart(host: Host, core: WatchedCore, start: CoreStart): void {
-    for (const observer of this.#observers) observer.onStart?.(host, core, start);
+    for (const listener of this.#listeners) listener.onStart?.(host, core, start);
   }
 
   onEnd(host: Host, core: WatchedCore, end: CoreEnd): void {
-    for (const observer of this.#observers) observer.onEnd?.(host, core, end);
+    for (const listener of this.#listeners) listener.onEnd?.(host, core, end);
   }
 
   onAsk(name: string, isRefused: boolean): Promise<never> | undefined {
@@ -100,19 +100,19 @@ export class World {
   }
 
   onKilled(host: Host): void {
-    for (const observer of this.#observers) observer.onKilled?.(host);
+    for (const listener of this.#listeners) listener.onKilled?.(host);
   }
 
   /** Reports a fault to the listeners. Returns a function that reports the end of the fault. */
   onFault(fault: () => SeenFault): () => void {
-    const ends = this.#observers.flatMap((observer) => observer.onFault?.(fault()) ?? []);
+    const ends = this.#listeners.flatMap((listener) => listener.onFault?.(fault()) ?? []);
     return () => {
       for (const end of ends) end();
     };
   }
 
   onHealed(hosts: readonly Host[]): void {
-    for (const observer of this.#observers) observer.onHealed?.(hosts);
+    for (const listener of this.#listeners) listener.onHealed?.(hosts);
   }
 
   onStep(host: Host, core: WatchedCore, step: WatchedStep): void {
@@ -129,6 +129,6 @@ export class World {
       if (output.type !== 'frame') this.kernel.noteMicrotasks();
     }
     const seen = { host, core, step };
-    for (const observer of this.#observers) observer.onStep(seen);
+    for (const listener of this.#listeners) listener.onStep(seen);
   }
 }

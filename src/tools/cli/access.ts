@@ -2,7 +2,7 @@
 
 import type { TlsOptions } from '../../peer/api/options.ts';
 import { messageOf } from '../../peer/api/words.ts';
-import { isFolderPath } from '../../peer/options/folder-path.ts';
+import { isDirectoryPath } from '../../peer/options/folder-path.ts';
 import { sourceOf } from '../../peer/options/resolve-discovery.ts';
 import { describeUrl, isList } from '../../peer/options/voter-url.ts';
 import { secretsFromEnv, tlsFromEnv } from '../env/access-from-env.ts';
@@ -44,18 +44,18 @@ export function readAccess(flags: MeshFlags): Access {
     LOCKMESH_TLS_CERT_FILE: flags.tlsCertFile,
     LOCKMESH_TLS_KEY_FILE: flags.tlsKeyFile,
   }).filter(([, value]) => value !== undefined);
-  const ofFlags = Object.fromEntries(given);
-  const env = { ...process.env, ...ofFlags };
+  const flagEnv = Object.fromEntries(given);
+  const env = { ...process.env, ...flagEnv };
   try {
     requireIntactNames(process.env);
-    const secret = readSecrets(flags, flags.secretFile === undefined ? env : ofFlags);
+    const secret = readSecrets(flags, flags.secretFile === undefined ? env : flagEnv);
     const tls = readTls(env);
     const discover = readDiscover(flags, env);
     return { discover, urls: discover === undefined ? readUrls(env, tls) : [], secret, tls };
   } catch (error) {
     if (error instanceof Failure) throw error;
     const what = messageOf(error).replace(/LOCKMESH_(\w+)/g, (variable, words: string) => {
-      return variable in ofFlags ? `--${words.toLowerCase().replaceAll('_', '-')}` : variable;
+      return variable in flagEnv ? `--${words.toLowerCase().replaceAll('_', '-')}` : variable;
     });
     throw new Failure('usage', what, 'See: npx lockmesh status --help');
   }
@@ -70,9 +70,8 @@ function readTls(env: Environment): TlsOptions | undefined {
   const { ca, cert, key } = tlsFromEnv(env);
   if (cert !== undefined && key !== undefined) return { ca, cert, key };
   if ((ca ?? cert ?? key) === undefined) return undefined;
-  const mend =
-    'For TLS without a client certificate, set NODE_EXTRA_CA_CERTS and use a wss:// URL.';
-  throw new Failure('usage', 'TLS requires both --tls-cert-file and --tls-key-file', mend);
+  const fix = 'For TLS without a client certificate, set NODE_EXTRA_CA_CERTS and use a wss:// URL.';
+  throw new Failure('usage', 'TLS requires both --tls-cert-file and --tls-key-file', fix);
 }
 
 /**
@@ -96,7 +95,7 @@ function readDiscover({ discover, url }: MeshFlags, env: Environment): string | 
   } catch (error) {
     // The original error includes the value. That is safe for a path or a pod selector, but a URL
     // may contain a password.
-    if (isFolderPath(text) || /^kubernetes:/i.test(text)) {
+    if (isDirectoryPath(text) || /^kubernetes:/i.test(text)) {
       refuseVariable('LOCKMESH_DISCOVER', messageOf(error).replace('Cannot create peer: ', ''));
     }
     const wanted =
@@ -111,14 +110,14 @@ function readUrls(env: Environment, tls: TlsOptions | undefined): readonly strin
   const list = readVariable(env, 'LOCKMESH_URL');
   const urls = list === undefined ? voterUrlsFromEnv(env, tls) : parseList(list, 'LOCKMESH_URL');
   if (urls.length === 0) {
-    const mend =
+    const fix =
       'Set LOCKMESH_DISCOVER or --discover to the discovery source that your peers use. ' +
       `For fixed voters, set LOCKMESH_URL or --url to a URL such as ${example}. ` +
       'To try a demo, run: npx lockmesh demo';
-    throw new Failure('usage', 'No mesh specified', mend);
+    throw new Failure('usage', 'No mesh specified', fix);
   }
   const invalid = urls.find((url) => !/^wss?:\/\//i.test(url) || !URL.canParse(url) || isList(url));
   if (invalid === undefined) return urls;
-  const mend = `Use a URL such as ${example}, or a comma-separated list of URLs.`;
-  throw new Failure('usage', `The URL ${describeUrl(invalid)} is invalid`, mend);
+  const fix = `Use a URL such as ${example}, or a comma-separated list of URLs.`;
+  throw new Failure('usage', `The URL ${describeUrl(invalid)} is invalid`, fix);
 }

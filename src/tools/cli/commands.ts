@@ -2,18 +2,18 @@
 
 import { randomBytes } from 'node:crypto';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { parseTime } from '../env/values.ts';
+import { parseDuration } from '../env/values.ts';
 import type { Observer } from '../observer/index.ts';
 import { packageVersion } from '../observer/own-report.ts';
 import type { MeshFlags } from './access.ts';
 import { observing, withObserver, withSetup } from './connect.ts';
 import { doctor } from './doctor.ts';
-import { doctorOfAll } from './doctor-discover.ts';
+import { doctorWithDiscovery } from './doctor-discover.ts';
 import { Failure } from './failure.ts';
 import * as help from './help.ts';
 import { listJobs, showJob } from './jobs.ts';
 import { type LocksFlags, listLocks, showLock } from './locks.ts';
-import { type Answer, type OutputFlags, print, printAnswer } from './output.ts';
+import { type CommandResult, type OutputFlags, print, printResult } from './output.ts';
 import { status } from './status.ts';
 import { steal } from './steal.ts';
 import { watch } from './watch.ts';
@@ -85,7 +85,7 @@ function addMeshCommands(program: Command): void {
     .action((flags) => ask(flags, (observer) => watch(observer, flags)));
   addMeshCommand(program, 'doctor', 'diagnose problems and suggest fixes')
     .addHelpText('after', help.doctor)
-    .action((flags) => examine(flags));
+    .action((flags) => runDoctor(flags));
   addMeshCommand(program, 'steal <name>', 'force a lock to pass to the next waiter')
     .addHelpText('after', help.steal)
     .option('--yes', 'skip the confirmation prompt')
@@ -184,16 +184,16 @@ function addRun(program: Command, args: readonly string[]): void {
 
 async function ask(
   flags: MeshFlags,
-  command: (observer: Observer) => Promise<Answer>,
+  command: (observer: Observer) => Promise<CommandResult>,
 ): Promise<void> {
-  printAnswer(await withObserver(flags, command), flags);
+  printResult(await withObserver(flags, command), flags);
 }
 
-async function examine(flags: MeshFlags): Promise<void> {
+async function runDoctor(flags: MeshFlags): Promise<void> {
   const answer = await withSetup(flags, (setup) => {
-    return 'source' in setup ? doctorOfAll(setup) : observing(setup, doctor);
+    return 'source' in setup ? doctorWithDiscovery(setup) : observing(setup, doctor);
   });
-  printAnswer(answer, flags);
+  printResult(answer, flags);
 }
 
 function addDemo(program: Command): void {
@@ -232,8 +232,12 @@ function addTrace(program: Command): void {
     .option('--shiviz <file>', 'deprecated: write a log for ShiViz', fileName)
     .option('--mermaid <file>', 'write a Mermaid sequence diagram', fileName)
     .option('--check', 'check the guarantees (the default, unless you are writing a file)')
-    .option('--from <time>', 'skip records before this time, such as 2026-01-31T14:05:00Z', moment)
-    .option('--to <time>', 'skip records after this time', moment)
+    .option(
+      '--from <time>',
+      'skip records before this time, such as 2026-01-31T14:05:00Z',
+      parseTimestamp,
+    )
+    .option('--to <time>', 'skip records after this time', parseTimestamp)
     .option(
       '--skew <time>',
       'maximum clock skew (default: 100ms, or 0 for simulated traces)',
@@ -253,13 +257,13 @@ function addTrace(program: Command): void {
     )
     .action(async (paths, flags) => {
       const { trace } = await import('./trace.ts'); // imported lazily: it loads the simulator
-      printAnswer(await trace(paths, flags), flags);
+      printResult(await trace(paths, flags), flags);
     });
 }
 
 function keygen(flags: OutputFlags): void {
   const secret = randomBytes(32).toString('hex');
-  printAnswer({ exitCode: 0, lines: [secret], json: { secret } }, flags);
+  printResult({ exitCode: 0, lines: [secret], json: { secret } }, flags);
   // Print the hint only on a terminal. In a file, it could be mistaken for a second secret.
   if (!process.stdout.isTTY) return;
   print(['Use this secret on every peer, and keep it private.'], process.stderr);
@@ -276,7 +280,7 @@ function wholeNumber(min: number, max = 2 ** 31 - 1): (text: string) => number {
 function time(min: number, max = 2 ** 31 - 1): (text: string) => number {
   return (text) => {
     try {
-      return wholeNumber(min, max)(String(parseTime(text, 'the flag')));
+      return wholeNumber(min, max)(String(parseDuration(text, 'the flag')));
     } catch {
       throw new InvalidArgumentError(
         `Expected a duration from ${min} to ${max} ms, such as 500ms or 10s.`,
@@ -313,7 +317,7 @@ function fileName(text: string): string {
 }
 
 /** Parses a timestamp into Unix time in milliseconds. A timestamp without a zone is local time. */
-function moment(text: string): number {
+function parseTimestamp(text: string): number {
   if (/^\d{13}$/.test(text)) return Number(text);
   const day = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d)?$/.exec(text)?.[1];
   const at = Date.parse(text);

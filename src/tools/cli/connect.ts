@@ -55,7 +55,7 @@ function failureOf({
   what,
   advice = 'Try a different voter',
 }: ObserverError): Failure {
-  const refused = (mend: string): Failure => new Failure('refused', what, mend);
+  const refused = (fix: string): Failure => new Failure('refused', what, fix);
   if (facts?.withoutSecret === 'there') {
     return refused('Check the URL, or remove LOCKMESH_SECRET, --secret and --secret-file.');
   }

@@ -5,7 +5,7 @@ import { hasQuorum } from '../observer/has-quorum.ts';
 import { ObserverError } from '../observer/observer.ts';
 import { RemoteObserver } from '../observer/remote-observer.ts';
 import type { PeerReport } from '../observer/report.ts';
-import { isTelling } from '../observer/session.ts';
+import { isInformative } from '../observer/session.ts';
 import { Survey, type SurveySetup } from '../observer/survey.ts';
 import {
   addressesOf,
@@ -15,20 +15,20 @@ import {
 } from '../report/findings-addresses.ts';
 import type { Finding } from '../report/findings-model.ts';
 import { doctor, withoutPeer } from './doctor.ts';
-import type { Answer } from './output.ts';
+import type { CommandResult } from './output.ts';
 
 /** @throws {ObserverError} if the peers refuse the CLI's own connection */
-export async function doctorOfAll(setup: SurveySetup): Promise<Answer> {
+export async function doctorWithDiscovery(setup: SurveySetup): Promise<CommandResult> {
   const { name: source } = setup.source;
   const survey = new Survey(setup);
-  const sightings = await survey.hearAll();
+  const sightings = await survey.queryAll();
   if (sightings instanceof ObserverError) {
     return withoutPeer([noListFinding(sightings)], { source, results: [] });
   }
   const listing: Listing = {
     source,
     results: addressResultsOf(sightings, source),
-    obstacle: survey.answer.obstacle,
+    blocker: survey.answer.obstacle,
     stopped: survey.answer.stopped,
     pods: survey.answer.pods,
     pidAt: (address) => findPid(source, address),
@@ -37,7 +37,7 @@ export async function doctorOfAll(setup: SurveySetup): Promise<Answer> {
   if (answering.length === 0) {
     // If no peer accepts the CLI, the problem is in the CLI's settings, such as its secret.
     for (const { answer } of sightings) {
-      if (answer instanceof ObserverError && isTelling(answer) && answer.code !== 'timeout') {
+      if (answer instanceof ObserverError && isInformative(answer) && answer.code !== 'timeout') {
         throw answer;
       }
     }
@@ -45,7 +45,9 @@ export async function doctorOfAll(setup: SurveySetup): Promise<Answer> {
     return withoutPeer(addressFindingsOf({ ...listing, stopped: [] }), listing);
   }
   // Prefer voters. A member would forward the query, which halves the time for peers to respond.
-  const voters = listing.results.filter((each) => each.kind === 'answers' && votes(each.report));
+  const voters = listing.results.filter(
+    (each) => each.kind === 'answers' && isVoterWithQuorum(each.report),
+  );
   const list = async () => ({
     list: voters.length > 0 ? voters.map(({ address }) => address) : answering,
   });
@@ -57,7 +59,7 @@ export async function doctorOfAll(setup: SurveySetup): Promise<Answer> {
   }
 }
 
-function votes({ status }: PeerReport): boolean {
+function isVoterWithQuorum({ status }: PeerReport): boolean {
   return hasQuorum(status) && status.voters.some(({ self }) => self);
 }
 

@@ -8,7 +8,7 @@ import type {
   MeshReport,
   MeshView,
 } from '../observer/index.ts';
-import { permitNamed } from '../observer/permit-names.ts';
+import { parsePermitName } from '../observer/permit-names.ts';
 import { explainLock } from '../report/explain-lock.ts';
 import type { Line } from '../report/line.ts';
 import {
@@ -23,7 +23,7 @@ import { joinPermits, splitPermits } from '../report/permits.ts';
 import { describeLoad, describeUnanswered, verdictOf, waitLines } from '../report/summary.ts';
 import { commandFor, formatCount, formatDuration } from '../report/text.ts';
 import { Failure } from './failure.ts';
-import type { Answer, Lines, OutputFlags } from './output.ts';
+import type { CommandResult, Lines, OutputFlags } from './output.ts';
 import { findingLines } from './status.ts';
 import { table } from './table.ts';
 
@@ -33,15 +33,15 @@ export interface LocksFlags extends OutputFlags {
 }
 
 /** Number of lock names to request. Far more than are shown, because cached locks are hidden. */
-export const namesAsked = 1_000;
+export const namesPerQuery = 1_000;
 const namesMax = 10_000;
 export const rowsShown = 20;
 
 export async function listLocks(
   view: MeshView,
   { all, json, search }: LocksFlags,
-): Promise<Answer> {
-  const limit = all || json ? namesMax : namesAsked;
+): Promise<CommandResult> {
+  const limit = all || json ? namesMax : namesPerQuery;
   const [report, locks] = await Promise.all([
     view.report(),
     view.locks({ search, limit, semaphores: true }),
@@ -69,7 +69,7 @@ function jsonOf(report: LocksReport): LocksReport & { readonly semaphores: reado
   return { ...splitPermits(report), semaphores };
 }
 
-export async function showLock(view: MeshView, name: string): Promise<Answer> {
+export async function showLock(view: MeshView, name: string): Promise<CommandResult> {
   const [report, locks, others] = await Promise.all([
     view.report(),
     findLock(view, name),
@@ -96,7 +96,7 @@ export async function findLock(view: MeshView, name: string): Promise<LocksRepor
   if (whole.locks.length > 0) return whole;
   // Older peers can look up a semaphore only by the names of its permits.
   const similar = await view.locks({ search: name, limit: namesMax });
-  const locks = similar.locks.filter((lock) => permitNamed(lock.name)?.semaphore === name);
+  const locks = similar.locks.filter((lock) => parsePermitName(lock.name)?.semaphore === name);
   const isSemaphore = joinPermits(locks).some(({ permits }) => permits);
   return isSemaphore ? { ...similar, locks, total: locks.length } : whole;
 }
@@ -112,11 +112,11 @@ async function refuseEscaped(view: MeshView, name: string): Promise<void> {
   const all = [...found.locks, ...lockRows(found)];
   const meant = all.find((lock) => lock.name !== name && printableName(lock.name) === name);
   if (meant === undefined) return;
-  const mend =
+  const fix =
     process.platform === 'win32'
       ? 'To inspect the lock, run npx lockmesh watch and select the lock from the list.'
       : `Quote it like this: ${commandFor('locks', meant.name)}`;
-  throw new Failure('usage', `The lock name ${name} contains non-printing characters`, mend);
+  throw new Failure('usage', `The lock name ${name} contains non-printing characters`, fix);
 }
 
 export function lockTable(rows: readonly LockRow[], at: number): Line[] {

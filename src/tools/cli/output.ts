@@ -8,7 +8,7 @@ import type { Line, Tone } from '../report/line.ts';
 export type Lines = readonly (Line | string)[];
 
 /** The result of a command, as both text and JSON. */
-export interface Answer {
+export interface CommandResult {
   /** 0: success. 1: negative result. 2: usage error. 3: no response, or inconclusive. */
   readonly exitCode: 0 | 1 | 2 | 3;
   readonly lines: Lines;
@@ -28,7 +28,7 @@ const styles: Record<Tone, number> = {
   warning: 33,
 };
 
-export function printAnswer({ exitCode, lines, json }: Answer, flags: OutputFlags): void {
+export function printResult({ exitCode, lines, json }: CommandResult, flags: OutputFlags): void {
   process.exitCode = exitCode;
   if (flags.json) printJson(json);
   else print(lines);
@@ -45,7 +45,7 @@ export function printJson(value: object): void {
 export function paint(line: Line | string, stream: NodeJS.WriteStream = process.stdout): string {
   if (typeof line === 'string') return printable(line);
   const text = printable(line.text);
-  return line.tone !== 'plain' && hasColour(stream)
+  return line.tone !== 'plain' && hasColor(stream)
     ? `\x1b[${styles[line.tone]}m${text}\x1b[0m`
     : text;
 }
@@ -55,7 +55,7 @@ export function isScreen(stream: NodeJS.WriteStream = process.stdout): boolean {
   return stream.isTTY === true && process.env.TERM !== 'dumb';
 }
 
-export function hasColour(stream: NodeJS.WriteStream = process.stdout): boolean {
+export function hasColor(stream: NodeJS.WriteStream = process.stdout): boolean {
   return isScreen(stream) && !process.env.NO_COLOR;
 }
 

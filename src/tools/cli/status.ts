@@ -3,7 +3,7 @@
 import type { MeshReport, MeshView } from '../observer/index.ts';
 import { addressRows, describeDiscovery } from '../report/discovery.ts';
 import { findingsOf } from '../report/findings.ts';
-import { askedStatus, isDiscovered } from '../report/findings-model.ts';
+import { askedStatus, usesDiscovery } from '../report/findings-model.ts';
 import type { Line } from '../report/line.ts';
 import {
   describeLoad,
@@ -14,12 +14,12 @@ import {
   waitLines,
 } from '../report/summary.ts';
 import { formatCount, formatDuration, formatVoterState } from '../report/text.ts';
-import type { Answer, Lines } from './output.ts';
+import type { CommandResult, Lines } from './output.ts';
 import { table } from './table.ts';
 
 const addressesShown = 10;
 
-export async function status(view: MeshView): Promise<Answer> {
+export async function status(view: MeshView): Promise<CommandResult> {
   const [report, locks] = await Promise.all([view.report(), view.locks({ semaphores: true })]);
   const verdict = verdictOf(report);
   const lines: (Line | string)[] = [verdict, ...waitLines(report), ...epochLines(report), ''];
@@ -36,7 +36,7 @@ export async function status(view: MeshView): Promise<Answer> {
   const { at, from } = report;
   const { grants, spare } = verdict;
   const seesAll = voterRows(report).every(({ state }) => state === 'votes' || state === 'recovers');
-  if (grants !== 'all' && !seesAll && !isDiscovered(report)) {
+  if (grants !== 'all' && !seesAll && !usesDiscovery(report)) {
     lines.push(
       `The other voters may have a quorum that does not include ${from}. ` +
         'To check, use --url to query one of them.',
@@ -72,9 +72,9 @@ export function voterTable(report: MeshReport): Line[] {
 
 /** Returns one line per finding, except those that the verdict or `waitLines` already covers. */
 export function findingLines(report: MeshReport): Line[] {
-  const isSaid = verdictOf(report).grants !== 'all';
-  const said = [isSaid && 'no-quorum', askedStatus(report)?.discovery?.waiting?.code];
-  const findings = findingsOf(report).filter(({ code }) => !said.includes(code));
+  const isOutageShown = verdictOf(report).grants !== 'all';
+  const shownCodes = [isOutageShown && 'no-quorum', askedStatus(report)?.discovery?.waiting?.code];
+  const findings = findingsOf(report).filter(({ code }) => !shownCodes.includes(code));
   return findings.map(({ code, urgent, what, why, mend }) => {
     // The fix for an `options` finding refers to its `why` sentence, so include that too.
     const text = code === 'options' ? `${what} ${why} ${mend}` : `${what} ${mend}`;

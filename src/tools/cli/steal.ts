@@ -11,13 +11,13 @@ import { describeUnanswered, verdictOf } from '../report/summary.ts';
 import { commandFor, formatDuration } from '../report/text.ts';
 import { Failure } from './failure.ts';
 import { findLock } from './locks.ts';
-import { type Answer, print } from './output.ts';
+import { type CommandResult, print } from './output.ts';
 
 export async function steal(
   observer: Observer,
   name: string,
   isConfirmed: boolean,
-): Promise<Answer> {
+): Promise<CommandResult> {
   if (!isConfirmed && !(process.stdin.isTTY && process.stderr.isTTY)) {
     throw new Failure(
       'usage',
@@ -34,15 +34,16 @@ export async function steal(
   const lock = exact ? { ...exact, lockName: name } : lockRows(locks)[0];
   if (lock === undefined || lock.holders.every(({ kind }) => kind === 'cached')) {
     const unanswered = describeUnanswered(locks);
-    if (unanswered !== null) throw notTaken(`${shown} may be free. ${unanswered}`, lookAgain(name));
+    if (unanswered !== null)
+      throw notTaken(`${shown} may be free. ${unanswered}`, inspectHint(name));
     const nothing = { from: [], next: null, token: null, tookMs: 0, reason: null };
     return answerOf({ name, outcome: 'free', ...nothing });
   }
   if (!report.mesh.allowSteal) {
     const lease = formatDuration(report.mesh.lease);
     const restart = `Restart the holder. Its lock will be released within ${lease}.`;
-    const mend = withProcesses(restart, holderIds(lock), report);
-    throw notTaken('The allowSteal option is not enabled on this mesh', mend);
+    const fix = withProcesses(restart, holderIds(lock), report);
+    throw notTaken('The allowSteal option is not enabled on this mesh', fix);
   }
   if (lock.permits) {
     throw notTaken(
@@ -66,12 +67,12 @@ export async function steal(
 async function confirm(observer: Observer, { name, holders }: LockReport): Promise<void> {
   const typed = await ask('Type the lock name to confirm: ');
   if (typed !== name && typed !== printableName(name)) {
-    const mend = `Run the command again and type this name at the prompt: ${printableName(name)}`;
-    throw notTaken('The name was not confirmed', mend);
+    const fix = `Run the command again and type this name at the prompt: ${printableName(name)}`;
+    throw notTaken('The name was not confirmed', fix);
   }
   const current = (await observer.locks({ name })).locks[0]?.holders ?? [];
   if (current.every(({ token }) => holders.some((shown) => shown.token === token))) return;
-  throw notTaken('The lock has a new holder', lookAgain(name));
+  throw notTaken('The lock has a new holder', inspectHint(name));
 }
 
 /** Prompts for a line of input. Resolves to `null` after Ctrl-C or Ctrl-D. */
@@ -85,15 +86,15 @@ async function ask(question: string): Promise<string | null> {
   return typed;
 }
 
-function answerOf(json: StealReport): Answer {
+function answerOf(json: StealReport): CommandResult {
   const { outcome, from, next, token, tookMs, reason } = json;
   const name = printableName(json.name);
   if (outcome === 'free') {
     return { exitCode: 0, lines: [`${name} is free. There is nothing to steal.`], json };
   }
   if (outcome !== 'taken') {
-    const mend = `The holder may have lost the lock despite this error. ${lookAgain(json.name)}`;
-    throw notTaken(reason ?? outcome, mend);
+    const fix = `The holder may have lost the lock despite this error. ${inspectHint(json.name)}`;
+    throw notTaken(reason ?? outcome, fix);
   }
   const taken = `Stole ${name} from ${describeList(from)} in ${formatDuration(tookMs)}.`;
   const waiter = token === null ? `${next} is next.` : `${next} holds it now, with token ${token}.`;
@@ -104,10 +105,10 @@ function answerOf(json: StealReport): Answer {
   };
 }
 
-function notTaken(why: string, mend: string): Failure {
-  return new Failure('not-taken', `The lock was not stolen. ${why}`, mend);
+function notTaken(why: string, fix: string): Failure {
+  return new Failure('not-taken', `The lock was not stolen. ${why}`, fix);
 }
 
-function lookAgain(name: string): string {
+function inspectHint(name: string): string {
   return `See: ${commandFor('locks', name)}`;
 }

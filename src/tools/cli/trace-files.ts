@@ -38,8 +38,8 @@ export function requireWritable(files: readonly TraceFile[], inputs: readonly st
     const use =
       uses.get(identity) ?? (isRecording({ flag, path }, inputs) ? 'is a recording' : null);
     if (use !== null) {
-      const mend = `Specify a new output file before the inputs: --${flag} NEW-FILE a.ndjson`;
-      throw new Failure('usage', `--${flag} would overwrite ${path}, which ${use}`, mend);
+      const fix = `Specify a new output file before the inputs: --${flag} NEW-FILE a.ndjson`;
+      throw new Failure('usage', `--${flag} would overwrite ${path}, which ${use}`, fix);
     }
     uses.set(identity, `is also the output of --${flag}`);
   }

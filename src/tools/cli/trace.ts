@@ -14,10 +14,10 @@ import { mergeTraces } from '../../sim/trace/merge.ts';
 import { readRecords } from '../../sim/trace/read-trace.ts';
 import { traceToHtml } from '../../sim/trace/to-html.ts';
 import { traceToMermaid } from '../../sim/trace/to-mermaid.ts';
-import { isOfPeer, type Trace } from '../../sim/trace/trace-event.ts';
+import { isPeerEvent, type Trace } from '../../sim/trace/trace-event.ts';
 import { formatCount } from '../report/text.ts';
 import { Failure } from './failure.ts';
-import type { Answer } from './output.ts';
+import type { CommandResult } from './output.ts';
 import { type Recording, readRecordings } from './recordings.ts';
 import { requireDistinct, requireWritable, writePrivately } from './trace-files.ts';
 import { TracePeriod } from './trace-period.ts';
@@ -41,12 +41,12 @@ const fileFlags = ['out', 'shiviz', 'mermaid', 'html'] as const;
 const traceFlags = [...fileFlags, 'from', 'to', 'skew', 'without'];
 const historyFlags = ['model', 'strict', 'budget'];
 
-export async function trace(paths: readonly string[], flags: TraceFlags): Promise<Answer> {
+export async function trace(paths: readonly string[], flags: TraceFlags): Promise<CommandResult> {
   try {
     requireDistinct(paths);
     requireWritable(filesOf(flags), paths);
     const input = await read(paths, flags);
-    if ('operations' in input) return judgeHistory(input.operations, flags);
+    if ('operations' in input) return evaluateHistory(input.operations, flags);
     return showTrace(input, paths, flags);
   } catch (error) {
     if (error instanceof Failure) throw error;
@@ -80,7 +80,7 @@ async function read(
     return readRecords(lines, (line) => notes.push(`${path}: line ${line} is truncated`));
   });
   const events = mergeTraces(records);
-  if (events.some(isOfPeer) || (events.length > 0 && !period)) return { events, notes };
+  if (events.some(isPeerEvent) || (events.length > 0 && !period)) return { events, notes };
   // An empty recording must not pass as a correct run.
   const where = period?.span
     ? ` in the selected time range. They cover the period ${period.span}`
@@ -93,10 +93,10 @@ function isOperation(line: JsonLine | undefined): boolean {
   return parsed.ok ? 'op' in Object(parsed.value) : /"op"\s*:/.test(line?.text ?? '');
 }
 
-function judgeHistory(
+function evaluateHistory(
   operations: readonly HistoryOperation[],
   { model, strict, budget }: TraceFlags,
-): Answer {
+): CommandResult {
   const json = checkHistory(operations, {
     ...(model !== undefined && { model }),
     strict,
@@ -108,7 +108,7 @@ function judgeHistory(
   return { exitCode: 0, lines, json };
 }
 
-function showTrace(input: ReadTrace, paths: readonly string[], flags: TraceFlags): Answer {
+function showTrace(input: ReadTrace, paths: readonly string[], flags: TraceFlags): CommandResult {
   const { events, notes } = input;
   const without = (flags.without?.match(/[^,]+/g) ?? []).map((name) => {
     if (name === 'exclusion' || name === 'tokens') return name;
@@ -130,7 +130,7 @@ function showTrace(input: ReadTrace, paths: readonly string[], flags: TraceFlags
   };
   for (const { flag, path } of files) writePrivately(path, draw[flag]());
   const written = files.map(({ path }) => path);
-  const processes = new Set(events.filter(isOfPeer).map((event) => event.process));
+  const processes = new Set(events.filter(isPeerEvent).map((event) => event.process));
   const lines = [
     `${formatCount(events.length, 'event')} from ${describeList([...processes]) || 'no process'}`,
     ...notes.map((note) => `Skipped: ${note}`),
@@ -144,7 +144,7 @@ function showTrace(input: ReadTrace, paths: readonly string[], flags: TraceFlags
       json,
     };
   }
-  const answer = judgeTrace(events, report, skipped);
+  const answer = evaluateTrace(events, report, skipped);
   return { ...answer, lines: [...lines, ...answer.lines], json: { ...answer.json, ...json } };
 }
 
@@ -155,7 +155,11 @@ function* inParts(events: Trace): Generator<string> {
   }
 }
 
-function judgeTrace(events: Trace, report: TraceReport, skipped: readonly string[]): Answer {
+function evaluateTrace(
+  events: Trace,
+  report: TraceReport,
+  skipped: readonly string[],
+): CommandResult {
   const { compared, grants, notReplayed } = report;
   // Include the violations that a simulation recorded, because a replay cannot repeat every check.
   const recorded = events.flatMap((each) => {

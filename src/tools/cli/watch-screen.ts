@@ -13,7 +13,7 @@ import type { Line } from '../report/line.ts';
 import { isActive, type LockRow, lockRows } from '../report/lock-rows.ts';
 import { describeLoad, epochLines, verdictOf, waitLines } from '../report/summary.ts';
 import { formatTime } from '../report/text.ts';
-import { lockTable, namesAsked, showLock, unansweredLines } from './locks.ts';
+import { lockTable, namesPerQuery, showLock, unansweredLines } from './locks.ts';
 import { type Lines, paint } from './output.ts';
 import { findingLines, voterTable } from './status.ts';
 import { wrap } from './table.ts';
@@ -73,7 +73,11 @@ export class WatchScreen {
     try {
       if (mode.type === 'lock') mode.lines = (await showLock(view, mode.name)).lines;
       else {
-        const options = { search: this.#search || undefined, limit: namesAsked, semaphores: true };
+        const options = {
+          search: this.#search || undefined,
+          limit: namesPerQuery,
+          semaphores: true,
+        };
         this.#latest = await Promise.all([view.report(), view.locks(options)]);
         this.#rows = lockRows(this.#latest[1]).filter(isActive);
       }

@@ -6,7 +6,7 @@ import { type MeshView, ObserverError } from '../observer/index.ts';
 import { ChangeFinder } from '../report/changes.ts';
 import { joinPermits, splitPermits } from '../report/permits.ts';
 import { formatCount, formatTime, formatVoterState } from '../report/text.ts';
-import { namesAsked } from './locks.ts';
+import { namesPerQuery } from './locks.ts';
 import { isScreen, type OutputFlags, print, printJson } from './output.ts';
 import { WatchScreen } from './watch-screen.ts';
 
@@ -29,11 +29,13 @@ async function printChanges(view: MeshView, { json, search }: WatchFlags): Promi
     try {
       const [report, locks] = await Promise.all([
         view.report(),
-        view.locks({ search, limit: namesAsked, semaphores: true }),
+        view.locks({ search, limit: namesPerQuery, semaphores: true }),
       ]);
       if (!isAnswering) note('The mesh is responding again.');
       if (locks.truncated && !wasTruncated) {
-        note(`Watching only the first ${formatCount(namesAsked, 'lock')}. Use --search to filter.`);
+        note(
+          `Watching only the first ${formatCount(namesPerQuery, 'lock')}. Use --search to filter.`,
+        );
       }
       isAnswering = true;
       wasTruncated = locks.truncated;

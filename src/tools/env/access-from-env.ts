@@ -26,8 +26,8 @@ export function secretsFromEnv(env: Environment): readonly string[] | undefined 
   const bytes = readSmallFile(env, variable, secretBytesMax);
   if (bytes === null) return undefined;
   if (isUtf8(bytes)) return parseSecrets(bytes.toString().trim(), variable);
-  const mend = 'Save it as UTF-8, or generate a secret with: npx lockmesh keygen';
-  return refuseVariable(variable, `the file is not UTF-8 text. ${mend}`);
+  const fix = 'Save it as UTF-8, or generate a secret with: npx lockmesh keygen';
+  return refuseVariable(variable, `the file is not UTF-8 text. ${fix}`);
 }
 
 /** Reads the TLS files. The result has a property for each variable that is set. */
@@ -45,9 +45,9 @@ function readCertificates(env: Environment, variable: string): string | undefine
     if (text !== undefined) new X509Certificate(text);
     return text;
   } catch {
-    const mend =
+    const fix =
       'Check that it has a -----BEGIN CERTIFICATE----- line, uses real line breaks and ' +
       'is not indented';
-    return refuseVariable(variable, `the file contains no valid PEM certificate. ${mend}`);
+    return refuseVariable(variable, `the file contains no valid PEM certificate. ${fix}`);
   }
 }

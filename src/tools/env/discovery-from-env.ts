@@ -23,7 +23,7 @@ const excluded: Exclusion = {
   },
 };
 
-const excludedByFolder: Exclusion = {
+const excludedBySingleHost: Exclusion = {
   why: 'In single-host mode, peers connect through socket files',
   patterns: {
     advertise: /^LOCKMESH_ADVERTISE$/,
@@ -40,7 +40,7 @@ const excludedByFolder: Exclusion = {
 export function discoveryFromEnv(env: Environment, options: RawOptions): RawOptions {
   const source = sourceOf(options.discover);
   refuseConflicts(env, options, excluded);
-  if (source.kind === 'folder') refuseConflicts(env, options, excludedByFolder);
+  if (source.kind === 'folder') refuseConflicts(env, options, excludedBySingleHost);
   const { listen } = options;
   if (!('port' in source) || !isRecord(listen) || listen.server !== undefined) return {};
   return { listen: { ...listen, port: listen.port ?? source.port } };
@@ -52,16 +52,16 @@ function refuseConflicts(
   { why, patterns }: Exclusion,
 ): void {
   const isByVariable = env.LOCKMESH_DISCOVER !== undefined;
-  const mend = 'Remove one of the two settings';
+  const fix = 'Remove one of the two settings';
   const names = Object.keys(env).filter((name) => env[name] !== undefined);
   for (const [option, pattern] of Object.entries(patterns)) {
     const variable = names.find((name) => pattern.test(name));
     if (variable !== undefined) {
       const other = isByVariable ? 'LOCKMESH_DISCOVER' : 'the "discover" option';
-      refuseVariable(variable, `${other} is also set. ${why}. ${mend}`);
+      refuseVariable(variable, `${other} is also set. ${why}. ${fix}`);
     }
     if (isByVariable && options[option] !== undefined) {
-      refuseVariable('LOCKMESH_DISCOVER', `the ${option} option is also set. ${why}. ${mend}`);
+      refuseVariable('LOCKMESH_DISCOVER', `the ${option} option is also set. ${why}. ${fix}`);
     }
   }
 }

@@ -16,9 +16,9 @@ export function warnOfMissingUnits(env: Environment): void {
   for (const [variable, min] of Object.entries(likelyMs)) {
     const ms = Number(env[variable]);
     if (ms > 0 && ms < min) {
-      const mend = `Use ${ms}s for seconds, or ${ms}ms for milliseconds`;
+      const fix = `Use ${ms}s for seconds, or ${ms}ms for milliseconds`;
       // Use a process warning, because there is no peer or logger yet.
-      process.emitWarning(`Check ${variable}: ${ms} means ${ms} ms. ${mend}.`);
+      process.emitWarning(`Check ${variable}: ${ms} means ${ms} ms. ${fix}.`);
     }
   }
 }

@@ -181,7 +181,7 @@ function readOptions(env: Environment, parsers: Record<string, Parser>, path = '
 /** Rethrows an option's validation error, naming the environment variable that set the option. */
 function blameVariable(error: unknown, env: Environment): never {
   if (!(error instanceof ConfigError) || variables.includes(error.field)) throw error;
-  const variable = variableToMend(error.field, env);
+  const variable = variableToFix(error.field, env);
   if (!variables.includes(variable)) throw error;
   const why = error.message.replace('Cannot create peer: ', '');
   // Omit the received value, because a URL may contain a proxy password.
@@ -189,7 +189,7 @@ function blameVariable(error: unknown, env: Environment): never {
   return refuseVariable(variable, showsUrl ? why.replace(/, received .*/, '') : why);
 }
 
-function variableToMend(field: string, env: Environment): string {
+function variableToFix(field: string, env: Environment): string {
   if (field.includes('voters')) {
     return env.LOCKMESH_STATEFULSET_NAME ? 'LOCKMESH_STATEFULSET_NAME' : 'LOCKMESH_VOTERS';
   }

@@ -37,8 +37,8 @@ export function parseSecrets(text: string, variable: string): readonly string[] 
   const short = secrets.findIndex(({ length }) => length < secretLengthMin);
   if (secrets.length === 1 || short < 0) return secrets;
   const why = `${entryOf(short, secrets)} has fewer than ${secretLengthMin} characters`;
-  const mend = 'Commas and line breaks are separators, so a secret cannot contain them';
-  return refuseVariable(variable, `${why}. ${mend}`);
+  const fix = 'Commas and line breaks are separators, so a secret cannot contain them';
+  return refuseVariable(variable, `${why}. ${fix}`);
 }
 
 /**
@@ -46,9 +46,9 @@ export function parseSecrets(text: string, variable: string): readonly string[] 
  * suspicious entries, because a random password can look like anything else.
  */
 function checkLines(text: string, secrets: readonly string[], variable: string): void {
-  const note = text.split('\n').findIndex((line) => isNote(line.trim()));
-  if (note >= 0) {
-    const why = `line ${note + 1} looks like a comment, but would be used as a secret`;
+  const commentIndex = text.split('\n').findIndex((line) => isCommentLine(line.trim()));
+  if (commentIndex >= 0) {
+    const why = `line ${commentIndex + 1} looks like a comment, but would be used as a secret`;
     refuseVariable(
       variable,
       `${why}. If it is a comment, remove the line. If it is a passphrase, put all the secrets ` +
@@ -59,14 +59,14 @@ function checkLines(text: string, secrets: readonly string[], variable: string):
     if (isGeneratedKey(secret) && !isQuoted(secret) && faultOf(secret) === undefined) continue;
     const entry = entryOf(index, secrets);
     const why = `${entry} does not look like a generated key, but still grants access to the mesh`;
-    const mend =
+    const fix =
       'Remove any entry that is not a secret. To generate a key, run: npx lockmesh keygen';
     // Use a process warning, because there is no peer or logger yet.
-    process.emitWarning(`Check ${variable}: ${why}. ${mend}.`);
+    process.emitWarning(`Check ${variable}: ${why}. ${fix}.`);
   }
 }
 
-function isNote(line: string): boolean {
+function isCommentLine(line: string): boolean {
   const entries = line.split(/\s*,\s*/).filter((entry) => entry !== '');
   return entries.some(isComment) || (/\s/.test(line) && !entries.every(isGeneratedKey));
 }
@@ -79,12 +79,12 @@ function isComment(entry: string): boolean {
 
 function checkOneLine(text: string, secrets: readonly string[], variable: string): void {
   if ([text, ...secrets].some(isQuoted)) {
-    const mend =
+    const fix =
       'Remove the quotes. If they are already part of the secret that your running peers use, ' +
       'first read "Secrets" in docs/api/lockmesh.env.md';
     refuseVariable(
       variable,
-      `the secret is quoted, and the quotes would become part of it. ${mend}`,
+      `the secret is quoted, and the quotes would become part of it. ${fix}`,
     );
   }
   for (const [index, secret] of secrets.entries()) {
@@ -120,8 +120,8 @@ function faultInList(secret: string, list: string): string | undefined {
   if (/^#[a-z]+(-[a-z\d]+)*$/.test(secret)) return 'looks like a comment. Remove it';
   if (!/,\s/.test(list) || !/\s/.test(secret)) return undefined;
   if (!/[\w+/=-]{32}/.test(list) && !/[.!?]$|(^|\s)#/.test(secret)) return undefined;
-  const mend =
+  const fix =
     'If it is a comment, remove it. If it is a secret, you can skip this check by removing the ' +
     'spaces after the commas in the list';
-  return `looks like a comment, but would be used as a secret. ${mend}`;
+  return `looks like a comment, but would be used as a secret. ${fix}`;
 }

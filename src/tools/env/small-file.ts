@@ -23,13 +23,13 @@ export function readSmallFile(env: Environment, variable: string, bytesMax: numb
   if (path === undefined) return null;
   let bytes: Buffer;
   try {
-    bytes = readStart(parsePath(path, variable), bytesMax + 1, variable);
+    bytes = readFirstBytes(parsePath(path, variable), bytesMax + 1, variable);
   } catch (error) {
     if (error instanceof ConfigError) throw error;
-    const mend =
+    const fix =
       describeDenial(error, 'read', 'that file') ??
       'Check that the file exists and that this process can read it';
-    return refuseVariable(variable, `cannot read the file (${codeOf(error)}). ${mend}`);
+    return refuseVariable(variable, `cannot read the file (${codeOf(error)}). ${fix}`);
   }
   if (bytes.length > bytesMax) {
     const limit = `${bytesMax.toLocaleString('en-US')} bytes`;
@@ -47,7 +47,7 @@ function refuseUtf16(variable: string): never {
   return refuseVariable(variable, `${why}. Save it as UTF-8`);
 }
 
-function readStart(path: string, length: number, variable: string): Buffer {
+function readFirstBytes(path: string, length: number, variable: string): Buffer {
   const file = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
     // A named pipe reports end-of-file until its writer opens it. A pipe that a shell provides
@@ -58,7 +58,7 @@ function readStart(path: string, length: number, variable: string): Buffer {
     let filled = 0;
     let waitedMs = 0;
     while (filled < length) {
-      const count = readReady(file, buffer.subarray(filled));
+      const count = readAvailable(file, buffer.subarray(filled));
       if (count === 0 && (filled > 0 || !isNamedPipe)) break;
       filled += count ?? 0;
       if (count) continue;
@@ -76,7 +76,7 @@ function readStart(path: string, length: number, variable: string): Buffer {
 }
 
 /** Returns the number of bytes read: 0 at end-of-file, or `null` if a pipe has no data yet. */
-function readReady(file: number, buffer: Buffer): number | null {
+function readAvailable(file: number, buffer: Buffer): number | null {
   try {
     return readSync(file, buffer);
   } catch (error) {

@@ -65,10 +65,10 @@ export function readVariable(env: Environment, variable: string): string | undef
     refuseVariable(variable, 'the value contains a comment. Move the comment to its own line');
   }
   if (isPlaceholder(text) || /\$[{(]|\{\{|<no value>|<nil>/.test(text)) {
-    const mend = 'Check the template or script that sets this variable';
+    const fix = 'Check the template or script that sets this variable';
     refuseVariable(
       variable,
-      `the value contains an unexpanded placeholder, such as $NAME or <no value>. ${mend}`,
+      `the value contains an unexpanded placeholder, such as $NAME or <no value>. ${fix}`,
     );
   }
   return text;
@@ -99,8 +99,8 @@ export function parseWord(text: string): string {
  */
 export function parseNumber(text: string, variable: string): number | string {
   if (/^[1-9]\d{0,2}([.,'’\s]\d{3})+$|^\d+,\d+$/.test(text)) {
-    const mend = 'Omit thousands separators and use a period for decimals, as in 100000 or 1.5';
-    refuseVariable(variable, `the number ${describeValue(text)} is ambiguous. ${mend}`);
+    const fix = 'Omit thousands separators and use a period for decimals, as in 100000 or 1.5';
+    refuseVariable(variable, `the number ${describeValue(text)} is ambiguous. ${fix}`);
   }
   if (/^infinity$/i.test(text)) return Infinity;
   if (/^\d+(_\d{3})*(\.\d+)?(e[+-]?\d{1,2})?$/i.test(text)) return Number(text.replaceAll('_', ''));
@@ -108,16 +108,16 @@ export function parseNumber(text: string, variable: string): number | string {
 }
 
 /** Parses a duration, such as `10s`, into milliseconds. */
-export function parseTime(text: string, variable: string): number {
+export function parseDuration(text: string, variable: string): number {
   const [, amount = text, unit = 'ms'] = /^(.*\d) ?(ms|s|m|min|h)$/.exec(text) ?? [];
   const number = parseNumber(amount, variable);
   // Round away floating-point error: 1.1 * 3600000 is not an integer.
   if (typeof number === 'number') return Number((number * (msByUnit[unit] ?? 1)).toPrecision(15));
-  const mend = 'Use a value such as 5000, 500ms, 10s, 2m or 1h';
-  return refuseVariable(variable, `invalid duration ${describeValue(text)}. ${mend}`);
+  const fix = 'Use a value such as 5000, 500ms, 10s, 2m or 1h';
+  return refuseVariable(variable, `invalid duration ${describeValue(text)}. ${fix}`);
 }
 
-export function parseSwitch(text: string): boolean | string {
+export function parseBoolean(text: string): boolean | string {
   if (/^(true|yes|on|1)$/i.test(text)) return true;
   return /^(false|no|off|0)$/i.test(text) ? false : text;
 }
@@ -138,16 +138,16 @@ export function parsePath(text: string, variable: string): string {
     refuseVariable(variable, `${why}. Use the full path`);
   }
   if (/[\p{Cc}\p{Cf}\uFFFD]/u.test(text)) {
-    const mend =
+    const fix =
       'Retype the path with forward slashes (\\n inside double quotes can become a line break). ' +
       'If you set the variable in a file, save that file as UTF-8';
-    refuseVariable(variable, `the path contains a line break or non-printing character. ${mend}`);
+    refuseVariable(variable, `the path contains a line break or non-printing character. ${fix}`);
   }
-  if (parseSwitch(text) !== text || /^(null|none|stdout|stderr|-)$/i.test(text)) {
-    const mend =
+  if (parseBoolean(text) !== text || /^(null|none|stdout|stderr|-)$/i.test(text)) {
+    const fix =
       'If you do not need a file, unset the variable. ' +
       `To use a file named "${text}", set the variable to ./${text}`;
-    refuseVariable(variable, `the value must be a file path, received "${text}". ${mend}`);
+    refuseVariable(variable, `the value must be a file path, received "${text}". ${fix}`);
   }
   return text;
 }
@@ -165,5 +165,5 @@ export function parseSource(text: string, variable: string): string {
 
 /** Parses a trace file path. The value `false` disables a trace that the code has enabled. */
 export function parseTrace(text: string, variable: string): string | undefined {
-  return parseSwitch(text) === false ? undefined : parsePath(text, variable);
+  return parseBoolean(text) === false ? undefined : parsePath(text, variable);
 }

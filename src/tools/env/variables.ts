@@ -8,11 +8,11 @@ import { limitNames } from '../../peer/options/limits.ts';
 import {
   type Environment,
   type Parser,
+  parseBoolean,
+  parseDuration,
   parseNumber,
   parsePath,
   parseSource,
-  parseSwitch,
-  parseTime,
   parseTrace,
   parseWord,
   refuseVariable,
@@ -28,19 +28,19 @@ const prefix = 'LOCKMESH_';
 /** Parser for each option that maps to one variable. A missing option is a compile error. */
 export const plainOptions: Readonly<Record<PlainOption, Parser>> = {
   advertise: String,
-  allowSteal: parseSwitch,
-  deadlockProbeAfter: parseTime,
+  allowSteal: parseBoolean,
+  deadlockProbeAfter: parseDuration,
   discover: parseSource,
-  discoveryDelay: parseTime,
+  discoveryDelay: parseDuration,
   id: String,
-  insecure: parseSwitch,
-  lease: parseTime,
-  linger: parseTime,
-  maxClockAhead: parseTime,
+  insecure: parseBoolean,
+  lease: parseDuration,
+  linger: parseDuration,
+  maxClockAhead: parseDuration,
   maxClockDrift: parseNumber,
-  members: parseSwitch,
+  members: parseBoolean,
   mesh: String,
-  prepareTimeout: parseTime,
+  prepareTimeout: parseDuration,
   queryScope: parseWord,
   quorum: parseNumber,
   replicas: parseNumber,
@@ -87,12 +87,13 @@ export function requireIntactNames(env: Environment): void {
     }
     for (const line of name.split(/[\r\n]/)) {
       const [, meant] = /^[^\w#;/]*(?:export\s+|set\s+|env:)?(LOCKMESH_\w*)/i.exec(line) ?? [];
-      if (meant !== undefined && env[meant] !== text) refuseVariable(meant, damageOf(name, meant));
+      if (meant !== undefined && env[meant] !== text)
+        refuseVariable(meant, describeCorruptedName(name, meant));
     }
   }
 }
 
-function damageOf(name: string, meant: string): string {
+function describeCorruptedName(name: string, meant: string): string {
   if (name.startsWith('\uFEFF')) {
     return 'the name is preceded by a byte-order mark. Save the env file as UTF-8 without a BOM';
   }
@@ -111,7 +112,7 @@ export function requireKnownNames(env: Environment): void {
   requireIntactNames(env);
   for (const [name, text] of Object.entries(env)) {
     if (text === undefined || !/^LOCKMESH_\w*$/i.test(name)) continue;
-    if (variables.includes(name) || isOfOtherProgram(name, text)) continue;
+    if (variables.includes(name) || belongsToOtherProgram(name, text)) continue;
     const meant = similarVariable(name);
     const hint = meant
       ? `Did you mean ${meant}?`
@@ -120,7 +121,7 @@ export function requireKnownNames(env: Environment): void {
   }
 }
 
-function isOfOtherProgram(name: string, text: string): boolean {
+function belongsToOtherProgram(name: string, text: string): boolean {
   // The CLI and the simulator read these.
   if (name === 'LOCKMESH_URL' || name.startsWith('LOCKMESH_SIM_')) return true;
   // Kubernetes sets these in every pod, for each Service whose name starts with `lockmesh`.

@@ -18,12 +18,12 @@ type StatefulSet = RawOptions & { readonly voters: Readonly<Record<string, strin
 /** Returns `voters`. For a StatefulSet, also returns `id` and `listen` with defaults filled in. */
 export function votersFromEnv(env: Environment, options: RawOptions): RawOptions {
   const list = readVariable(env, 'LOCKMESH_VOTERS');
-  const ofSet = variableOfSet(env);
-  if (ofSet !== undefined) {
+  const statefulSetVariable = findStatefulSetVariable(env);
+  if (statefulSetVariable !== undefined) {
     if (list === undefined) return readStatefulSet(env, options);
     return refuseVariable(
       'LOCKMESH_VOTERS',
-      `${ofSet} is also set, and the two variables cannot be combined. Unset one of them`,
+      `${statefulSetVariable} is also set, and the two variables cannot be combined. Unset one of them`,
     );
   }
   if (list !== undefined) return { voters: parseVoters(list) };
@@ -42,7 +42,7 @@ export function votersFromEnv(env: Environment, options: RawOptions): RawOptions
 export function voterUrlsFromEnv(env: Environment, tls: unknown): readonly string[] {
   const list = readVariable(env, 'LOCKMESH_VOTERS');
   if (list !== undefined) return Object.values(parseVoters(list) ?? {});
-  if (variableOfSet(env) === undefined) return [];
+  if (findStatefulSetVariable(env) === undefined) return [];
   const { id, voters } = readStatefulSet(env, { id: readVariable(env, 'LOCKMESH_ID'), tls });
   const urls = Object.values(voters);
   // Try this pod's own voter over loopback first, because that works even if DNS is broken. With
@@ -53,7 +53,7 @@ export function voterUrlsFromEnv(env: Environment, tls: unknown): readonly strin
   return [`ws://127.0.0.1:${port}`, ...urls];
 }
 
-function variableOfSet(env: Environment): string | undefined {
+function findStatefulSetVariable(env: Environment): string | undefined {
   return ['NAME', 'SERVICE', 'SIZE', 'PORT']
     .map((part) => `LOCKMESH_STATEFULSET_${part}`)
     .find((variable) => env[variable] !== undefined);

@@ -8,7 +8,7 @@ import { printableName } from '../../peer/api/printable.ts';
 import type { VoterStatus } from '../../peer/api/status.ts';
 import type { Life } from '../../peer/driver/core-context.ts';
 import type { CurrentMesh } from '../../peer/options/current-mesh.ts';
-import { votersForAll } from '../../protocol/model/groups.ts';
+import { quorumOfAllGroups } from '../../protocol/model/groups.ts';
 import { observePeer } from '../observer/observe-peer.ts';
 import type { JobReport, JobsReport } from '../observer/report.ts';
 import { hasFailed } from '../report/job-rows.ts';
@@ -65,17 +65,19 @@ const readings: Readonly<Record<string, Reading>> = {
    */
   voters_voting: {
     help: 'Number of voters that are voting, as seen by this peer.',
-    read: ofVoters((voters) => voters.filter(({ state }) => state === 'voting').length),
+    read: voterGaugeReader((voters) => voters.filter(({ state }) => state === 'voting').length),
   },
   voters_needed: {
     help: 'Number of voters that must be voting to ensure a quorum for every lock.',
-    read: ({ mesh }) => votersForAll(mesh.options),
+    read: ({ mesh }) => quorumOfAllGroups(mesh.options),
   },
   /** When a voter is removed or replaced, its series disappears. */
   voter_voting: {
     help: '1 if the voter is voting, as seen by this peer.',
     labels: ['voter'],
-    read: ofVoters((voters) => voters.map(({ id, state }) => [id, Number(state === 'voting')])),
+    read: voterGaugeReader((voters) =>
+      voters.map(({ id, state }) => [id, Number(state === 'voting')]),
+    ),
   },
   links: {
     help: 'Number of voters and members connected to this peer.',
@@ -166,7 +168,7 @@ const readings: Readonly<Record<string, Reading>> = {
   job_last_run_info: {
     help: 'Outcome of the last run of a job and the peer that ran it, as labels. Always 1.',
     labels: ['job_name', 'ran_on', 'outcome'],
-    read: ofJobs(({ name, peer, outcome }) => [[printableName(name), 1, peer, outcome]]),
+    read: jobGaugeReader(({ name, peer, outcome }) => [[printableName(name), 1, peer, outcome]]),
   },
   /**
    * While the job is overdue, the value remains the time of the missed run.
@@ -199,14 +201,14 @@ function secondsByJob(
 
 /** Builds a per-job gauge. The label is `job_name` because Prometheus reserves `job`. */
 function byJob(measure: (job: JobReport) => number | undefined): Omit<Reading, 'help'> {
-  const read = ofJobs((job) => {
+  const read = jobGaugeReader((job) => {
     const value = measure(job);
     return value === undefined ? [] : [[printableName(job.name), value]];
   });
   return { labels: ['job_name'], read };
 }
 
-function ofJobs(read: (job: JobReport) => Exclude<Values, number>): Reading['read'] {
+function jobGaugeReader(read: (job: JobReport) => Exclude<Values, number>): Reading['read'] {
   return async ({ jobs }) => (await jobs())?.jobs.flatMap(read) ?? [];
 }
 
@@ -214,7 +216,7 @@ function ofJobs(read: (job: JobReport) => Exclude<Values, number>): Reading['rea
  * Builds a reader for a voter gauge. A peer that was closed deliberately reports no values, because
  * its disconnected voters are not a fault.
  */
-function ofVoters(read: (voters: readonly VoterStatus[]) => Values): Reading['read'] {
+function voterGaugeReader(read: (voters: readonly VoterStatus[]) => Values): Reading['read'] {
   return ({ life, peer }) => {
     return life.state === 'closed' && life.failure === undefined ? [] : read(peer.status().voters);
   };

@@ -14,7 +14,7 @@ export interface TimedClaim {
 }
 
 /** The latest grant of a lock name. */
-interface Turn {
+interface LatestGrant {
   readonly token: number;
   releasedAt: number | null;
 }
@@ -22,10 +22,10 @@ interface Turn {
 /** Maximum number of tracked names, and of tracked rounds per peer. Beyond it, samples are lost. */
 const entriesMax = 10_000;
 
-export class HandOvers {
+export class HandoffTimer {
   readonly #observe: (ms: number) => void;
   /** Latest grant of each name, ordered from oldest to newest. */
-  readonly #turns = new Table<string, Turn>();
+  readonly #latestGrants = new Table<string, LatestGrant>();
   readonly #rounds = new Map<PeerId, Map<number, TimedClaim>>();
 
   constructor(observe: (ms: number) => void) {
@@ -48,22 +48,22 @@ export class HandOvers {
   onGrant({ askedAt, resources }: TimedClaim, token: number, now: number): void {
     let freeAt = -Infinity;
     for (const { name } of resources) {
-      const previous = this.#turns.get(name);
+      const previous = this.#latestGrants.get(name);
       // Ignore a stale grant. Messages from different peers can arrive out of order.
       if (previous !== undefined && previous.token >= token) continue;
       freeAt = Math.max(freeAt, previous?.releasedAt ?? -Infinity);
-      this.#turns.delete(name);
-      this.#turns.set(name, { token, releasedAt: null });
+      this.#latestGrants.delete(name);
+      this.#latestGrants.set(name, { token, releasedAt: null });
     }
-    this.#turns.keepNewest(entriesMax);
+    this.#latestGrants.keepNewest(entriesMax);
     if (askedAt < freeAt) this.#observe(now - freeAt);
   }
 
   onRelease({ resources }: TimedClaim, token: number, now: number): void {
     for (const { name } of resources) {
-      const turn = this.#turns.get(name);
+      const latest = this.#latestGrants.get(name);
       // A shared lock becomes free at its last release, which may carry an older token.
-      if (turn && (token >= turn.token || turn.releasedAt !== null)) turn.releasedAt = now;
+      if (latest && (token >= latest.token || latest.releasedAt !== null)) latest.releasedAt = now;
     }
   }
 

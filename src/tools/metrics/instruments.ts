@@ -38,7 +38,7 @@ export interface Instruments {
    * attempt of a `schedule()` job counts as a separate run, so a failed attempt is counted even if
    * a retry succeeds. Use `sum` across all peers to get the total for the mesh.
    */
-  readonly fires: Counter;
+  readonly jobRuns: Counter;
   readonly acquire: Histogram;
   readonly hold: Histogram;
   /**
@@ -47,7 +47,7 @@ export interface Instruments {
    * a lock passes between two callers on the same peer without a network message, voters on other
    * instances cannot measure that handoff.
    */
-  readonly handOver: Histogram;
+  readonly handoff: Histogram;
   /** Measured with a timer that runs every 100 ms. */
   readonly eventLoop: Histogram;
 }
@@ -73,10 +73,10 @@ export function createInstruments(registry: Registry, { Counter, Histogram }: Cl
       describe('losses_total', 'Locks lost before they were released.', 'reason'),
     ),
     refusals: new Counter(describe('refusals_total', 'Refused connections.', 'reason')),
-    fires: new Counter(describe('job_fires_total', 'Finished and skipped job runs.', 'outcome')),
+    jobRuns: new Counter(describe('job_fires_total', 'Finished and skipped job runs.', 'outcome')),
     acquire: seconds('acquire_duration', 'Time taken to acquire a lock.'),
     hold: seconds('hold_duration', 'How long each lock was held before it was released or lost.'),
-    handOver: seconds(
+    handoff: seconds(
       'handover_duration',
       'Time from the release of a lock until it is granted to the next waiter.',
       shortBuckets,

@@ -7,11 +7,11 @@ import { isDomException } from '../../peer/api/words.ts';
 import { refusalCodes } from '../../peer/handshake/handshake-messages.ts';
 import { HeldLock } from '../../peer/locks/held-lock.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
-import type { FireOutcome, Meter } from '../../peer/runtime/runtime.ts';
+import type { Meter, OccurrenceOutcome } from '../../peer/runtime/runtime.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
 import type { Granted, Output } from '../../protocol/model/output.ts';
-import { HandOvers, type TimedClaim } from './hand-overs.ts';
+import { HandoffTimer, type TimedClaim } from './hand-overs.ts';
 import type { Instruments, PeerLabels } from './instruments.ts';
 
 const failureReasons: Partial<Record<ErrorCode, string>> = {
@@ -34,7 +34,7 @@ const lostReasons: Record<LostReason, true> = {
   stolen: true,
 };
 
-const fireOutcomes: Record<FireOutcome, true> = {
+const occurrenceOutcomes: Record<OccurrenceOutcome, true> = {
   completed: true,
   failed: true,
   overlap: true,
@@ -57,7 +57,7 @@ export class LockMeter implements Meter {
   readonly labels: PeerLabels;
   readonly #instruments: Instruments;
   readonly #now: () => number;
-  readonly #handOvers: HandOvers;
+  readonly #handoffs: HandoffTimer;
   readonly #mesh: PeerParts['mesh'];
   readonly #waiting: PeerParts['calls']['waiting'];
   /** Waiting calls, oldest first. */
@@ -65,34 +65,34 @@ export class LockMeter implements Meter {
   readonly #claims = new Map<ClaimId, OwnClaim>();
 
   constructor({ calls, mesh, options, runtime }: PeerParts, instruments: Instruments) {
-    const { acquire, eventLoop, handOver, hold } = instruments;
+    const { acquire, eventLoop, handoff, hold } = instruments;
     const labels = { mesh: mesh.options.name, peer: options.id };
     this.labels = labels;
     this.#instruments = instruments;
     this.#now = () => runtime.monotonic();
-    this.#handOvers = new HandOvers((ms) => handOver.observe(labels, ms / 1_000));
+    this.#handoffs = new HandoffTimer((ms) => handoff.observe(labels, ms / 1_000));
     this.#mesh = mesh;
     this.#waiting = calls.waiting;
     // Start every series at 0, because Prometheus would otherwise miss its first increase.
     for (const [counter, series] of this.#counterSeries()) counter.inc(series, 0);
-    for (const histogram of [acquire, eventLoop, handOver, hold]) histogram.zero(labels);
+    for (const histogram of [acquire, eventLoop, handoff, hold]) histogram.zero(labels);
   }
 
   removeSeries(): void {
-    const { acquire, eventLoop, handOver, hold } = this.#instruments;
+    const { acquire, eventLoop, handoff, hold } = this.#instruments;
     for (const [counter, series] of this.#counterSeries()) counter.remove(series);
-    for (const histogram of [acquire, eventLoop, handOver, hold]) histogram.remove(this.labels);
+    for (const histogram of [acquire, eventLoop, handoff, hold]) histogram.remove(this.labels);
   }
 
   #counterSeries(): readonly (readonly [Counter, Record<string, string>])[] {
-    const { failures, fires, grants, losses, refusals } = this.#instruments;
+    const { failures, jobRuns, grants, losses, refusals } = this.#instruments;
     const of = (counter: Counter, values: readonly string[], label = 'reason') => {
       return values.map((value) => [counter, { ...this.labels, [label]: value }] as const);
     };
     return [
       [grants, this.labels],
       ...of(losses, Object.keys(lostReasons)),
-      ...of(fires, Object.keys(fireOutcomes), 'outcome'),
+      ...of(jobRuns, Object.keys(occurrenceOutcomes), 'outcome'),
       ...of(failures, [...Object.values(failureReasons), 'aborted', 'busy']),
       ...of(refusals, [...refusalCodes.filter((code) => code !== 'crossing'), 'tls']),
     ];
@@ -146,8 +146,8 @@ export class LockMeter implements Meter {
    * Counts a finished or skipped run. The job name is not a label, because per-job series would
    * never be removed, and Prometheus would miss their first increase.
    */
-  onFire(_job: string, outcome: FireOutcome): void {
-    this.#instruments.fires.inc({ ...this.labels, outcome });
+  onOccurrence(_job: string, outcome: OccurrenceOutcome): void {
+    this.#instruments.jobRuns.inc({ ...this.labels, outcome });
   }
 
   onRefused(reason: string): void {
@@ -156,7 +156,7 @@ export class LockMeter implements Meter {
 
   onStep(input: Input, outputs: readonly Output[]): void {
     const now = this.#now();
-    this.#handOvers.onInput(input, now);
+    this.#handoffs.onInput(input, now);
     if (input.type === 'acquire') {
       const askedAt = this.#seesAllHolders ? now : Infinity;
       const isUntaken = this.#waiting.get(input.claim)?.isOfLine === true;
@@ -167,7 +167,7 @@ export class LockMeter implements Meter {
     for (const output of outputs) {
       if (output.type === 'granted') this.#grant(output, now);
       if (output.type === 'failed' || output.type === 'lost') this.#end(output.claim, now);
-      if (output.type === 'unlink') this.#handOvers.forget(output.peer);
+      if (output.type === 'unlink') this.#handoffs.forget(output.peer);
     }
   }
 
@@ -177,7 +177,7 @@ export class LockMeter implements Meter {
     // The claim may have been made before this meter was registered.
     if (claim === undefined) return;
     claim.grant = { token, at: now };
-    this.#handOvers.onGrant(claim, token, now);
+    this.#handoffs.onGrant(claim, token, now);
   }
 
   #end(id: ClaimId, now: number): void {
@@ -186,7 +186,7 @@ export class LockMeter implements Meter {
     if (!claim?.grant) return;
     const heldMs = now - claim.grant.at;
     if (!claim.isUntaken) this.#instruments.hold.observe(this.labels, heldMs / 1_000);
-    this.#handOvers.onRelease(claim, claim.grant.token, now);
+    this.#handoffs.onRelease(claim, claim.grant.token, now);
   }
 }
 

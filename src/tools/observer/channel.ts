@@ -244,6 +244,6 @@ function parse(parts: readonly Buffer[]): unknown {
  * Returns the milliseconds to add to a response's timestamps to convert them to this peer's clock.
  * Rounding to whole seconds keeps an event's time stable from one report to the next.
  */
-export function shiftOf({ clockOffsetMs, roundTripMs }: Answer<unknown>): number {
+export function clockShiftOf({ clockOffsetMs, roundTripMs }: Answer<unknown>): number {
   return Math.abs(clockOffsetMs) <= roundTripMs ? 0 : -Math.round(clockOffsetMs / 1_000) * 1_000;
 }

@@ -18,7 +18,7 @@ import type { Transport } from '../../peer/runtime/transport.ts';
 import { checkTls } from '../../peer/sockets/secure-options.ts';
 import { WebSocketTransport } from '../../peer/sockets/websocket-transport.ts';
 import { openSource } from '../../peer/sources/open-source.ts';
-import { reachCure } from '../../peer/sources/service-account.ts';
+import { unreachableFix } from '../../peer/sources/service-account.ts';
 import type { DiscoverObserverOptions, Observer, ObserverOptions } from './observer.ts';
 import { defaultTimeoutMs } from './questions.ts';
 import { type ObserverSetup, RemoteObserver } from './remote-observer.ts';
@@ -67,7 +67,7 @@ function resolve(raw: RawOptions): ObserverSetup {
     max: 3_600_000,
   });
   const access = { limits: { handshakeTimeoutMs: timeoutMs }, ...(tls !== null && { tls }) };
-  const dialling = (transport: Transport): DialOptions => {
+  const dialOptionsFor = (transport: Transport): DialOptions => {
     const runtime = new NodeRuntime({ stateFile: null, transport, watcher: null, isAlone: false });
     return { runtime, secrets: secretsOf(raw.secret), timeoutMs };
   };
@@ -75,7 +75,7 @@ function resolve(raw: RawOptions): ObserverSetup {
     const given: readonly unknown[] = Array.isArray(raw.url) ? raw.url : [raw.url];
     if (given.length === 0) refuseOption('url', 'at least one URL', 'an empty array');
     const urls = given.map((url) => urlOf(url, tls !== null));
-    return { urls, ...dialling(new WebSocketTransport(access)) };
+    return { urls, ...dialOptionsFor(new WebSocketTransport(access)) };
   }
   if (raw.url !== undefined) {
     const message = 'Cannot create observer: url must be omitted when "discover" is set';
@@ -89,9 +89,9 @@ function resolve(raw: RawOptions): ObserverSetup {
   const { discovery, transport } = openSource(source, access);
   const scheme = tls === null ? 'ws' : 'wss';
   const list = (signal: AbortSignal) => discovery.list(false, signal);
-  const lateAdvice = source.kind === 'kubernetes' ? reachCure : undefined;
+  const timeoutFix = source.kind === 'kubernetes' ? unreachableFix : undefined;
   const name = describeSource(source);
-  return { source: { name, scheme, lateAdvice, list }, ...dialling(transport) };
+  return { source: { name, scheme, timeoutFix, list }, ...dialOptionsFor(transport) };
 }
 
 function urlOf(value: unknown, hasTls: boolean): string {

@@ -7,10 +7,10 @@
 
 import { Groups } from '../../protocol/model/groups.ts';
 import type { Asker } from './asker.ts';
-import { type Answer, shiftOf } from './channel.ts';
+import { type Answer, clockShiftOf } from './channel.ts';
 import { type Followers, isOwnClaims, type OwnRound } from './own-claims.ts';
-import { describedIn } from './permit-names.ts';
-import type { Described, Selection } from './questions.ts';
+import { permitParserFor } from './permit-names.ts';
+import type { DescribedClaims, Selection } from './questions.ts';
 import type { HolderReport, LockReport, LocksReport, WaiterReport } from './report.ts';
 import { askSemaphores, wholeSemaphores } from './semaphores-report.ts';
 import {
@@ -19,7 +19,7 @@ import {
   isVoterQueues,
   type ListedQueue,
   type ListedRound,
-  uncontended,
+  uncontendedRankOffset,
   type VoterQueues,
 } from './voter-queues.ts';
 
@@ -47,28 +47,28 @@ export async function reportLocks(asker: Asker, selection: Selection): Promise<L
   const { name, limit, semaphores } = selection;
   const voters = name === null || semaphores ? all : new Groups(mesh.options).votersOf(name);
   const notVoting = voters.filter((voter) => core.driver.voterState(voter) !== 'voting');
-  const silent: string[] = [];
-  const askVoters = async (described?: Described): Promise<Answer<VoterQueues>[]> => {
+  const unresponsive: string[] = [];
+  const askVoters = async (described?: DescribedClaims): Promise<Answer<VoterQueues>[]> => {
     const question = { type: 'queues', selection, ...(described && { described }) } as const;
     const asking = voters.map(async (voter) => {
-      if (silent.includes(voter)) return null;
+      if (unresponsive.includes(voter)) return null;
       const answer = await asker.ask(voter, question, isVoterQueues);
-      if (answer === null) silent.push(voter);
-      return answer && (described ? asIfDescribed(answer, described) : answer);
+      if (answer === null) unresponsive.push(voter);
+      return answer && (described ? omitDescribedClaims(answer, described) : answer);
     });
     return (await Promise.all(asking)).filter((reply) => reply !== null);
   };
   let answers = await askVoters();
   const permitPeers = new Set(answers.flatMap(({ value }) => value.permitPeers ?? []));
-  for (const voter of silent) permitPeers.delete(voter);
+  for (const voter of unresponsive) permitPeers.delete(voter);
   const found = await askSemaphores(asker, [...permitPeers], selection);
   if (found.described.semaphores.length > 0) answers = await askVoters(found.described);
-  const semaphoreOf = describedIn(found.described.semaphores);
+  const semaphoreOf = permitParserFor(found.described.semaphores);
   const queues = chooseQueues(answers);
   const permits = queues.filter(({ queue }) => semaphoreOf(queue.name) !== undefined);
   const known = queues.filter(({ queue }) => semaphoreOf(queue.name) === undefined);
   const chosen = firstByRank(known, limit);
-  const explanations = await askCoordinators(asker, [...chosen, ...permits], silent);
+  const explanations = await askCoordinators(asker, [...chosen, ...permits], unresponsive);
   const describe = (each: Chosen): LockReport => describeLock(each, explanations);
   const inUse = [...chosen.map(describe), ...wholeSemaphores(found, permits.map(describe))]
     .filter(({ holderCount, waiterCount }) => holderCount + waiterCount > 0)
@@ -83,7 +83,8 @@ export async function reportLocks(asker: Asker, selection: Selection): Promise<L
     total: locks.length + unlisted,
     truncated: unlisted > 0,
     // A peer without a mesh lists itself, so that a lock is not mistaken for free.
-    unanswered: all.length === 0 ? [options.id] : [...new Set([...notVoting, ...silent])].sort(),
+    unanswered:
+      all.length === 0 ? [options.id] : [...new Set([...notVoting, ...unresponsive])].sort(),
   };
 }
 
@@ -91,9 +92,12 @@ export async function reportLocks(asker: Asker, selection: Selection): Promise<L
  * Applies `described` to the response of an older voter, which ignores that field. Such a voter
  * lists all claims on permits, and includes the permits in its name totals.
  */
-function asIfDescribed(answer: Answer<VoterQueues>, described: Described): Answer<VoterQueues> {
+function omitDescribedClaims(
+  answer: Answer<VoterQueues>,
+  described: DescribedClaims,
+): Answer<VoterQueues> {
   if (answer.value.permitPeers !== undefined) return answer;
-  const semaphoreOf = describedIn(described.semaphores);
+  const semaphoreOf = permitParserFor(described.semaphores);
   const isOther = ({ peer }: ListedRound): boolean => !described.peers.includes(peer);
   const queues = answer.value.queues.flatMap((queue) => {
     if (semaphoreOf(queue.name) === undefined) return queue;
@@ -119,7 +123,10 @@ function withBoundedHolding(locks: readonly LockReport[]): LockReport[] {
 }
 
 function rankOf({ holders, waiters }: ListedQueue | LockReport): number {
-  return Math.min(uncontended + (holders[0]?.since ?? 0), ...waiters.map(({ since }) => since));
+  return Math.min(
+    uncontendedRankOffset + (holders[0]?.since ?? 0),
+    ...waiters.map(({ since }) => since),
+  );
 }
 
 /**
@@ -137,10 +144,10 @@ export function totalOf(answers: readonly Answer<Pick<VoterQueues, 'totals'>>[])
 function chooseQueues(answers: readonly Answer<VoterQueues>[]): Chosen[] {
   const byName = new Map<string, Chosen>();
   for (const answer of answers) {
-    const shiftMs = shiftOf(answer);
+    const shiftMs = clockShiftOf(answer);
     for (const queue of answer.value.queues) {
       const known = byName.get(queue.name);
-      if (known !== undefined && !knowsMore(queue, known.queue)) continue;
+      if (known !== undefined && !isBetterView(queue, known.queue)) continue;
       byName.set(queue.name, { queue, shiftMs, rank: rankOf(queue) + shiftMs });
     }
   }
@@ -150,7 +157,7 @@ function chooseQueues(answers: readonly Answer<VoterQueues>[]): Chosen[] {
 /**
  * Returns whether `one` is the better view of a queue: it has a newer holder, or else is longer.
  */
-function knowsMore(one: ListedQueue, other: ListedQueue): boolean {
+function isBetterView(one: ListedQueue, other: ListedQueue): boolean {
   const newer = (one.holders.at(-1)?.token ?? 0) - (other.holders.at(-1)?.token ?? 0);
   return (newer || one.holderCount - other.holderCount || one.waiterCount - other.waiterCount) > 0;
 }
@@ -162,7 +169,7 @@ function peersIn({ holders, waiters }: ListedQueue): ReadonlySet<string> {
 async function askCoordinators(
   asker: Asker,
   chosen: readonly Chosen[],
-  silent: readonly string[],
+  unresponsive: readonly string[],
 ): Promise<Explanations> {
   const namesByPeer = new Map<string, string[]>();
   for (const { queue } of chosen) {
@@ -172,7 +179,7 @@ async function askCoordinators(
       namesByPeer.set(peer, names);
     }
   }
-  for (const peer of silent) namesByPeer.delete(peer);
+  for (const peer of unresponsive) namesByPeer.delete(peer);
   const explanations = new Map<string, Explanation>();
   const asking = [...namesByPeer].map(async ([peer, names]) => {
     const answer = await asker.ask(peer, { type: 'claims', names }, isOwnClaims);
@@ -180,7 +187,7 @@ async function askCoordinators(
     const { incarnation, rounds, followers } = answer.value;
     explanations.set(peer, {
       incarnation,
-      shiftMs: shiftOf(answer),
+      shiftMs: clockShiftOf(answer),
       rounds: new Map(rounds.map((own) => [own.round, own])),
       followers: new Map(followers.map((own) => [own.name, own])),
     });

@@ -6,13 +6,13 @@ import { isFlag } from '../../peer/options/shapes.ts';
 import { redactUrl } from '../../peer/options/voter-url.ts';
 import { peerId } from '../../protocol/model/ids.ts';
 import type { Asker } from './asker.ts';
-import { shiftOf } from './channel.ts';
+import { clockShiftOf } from './channel.ts';
 import type { MeshReport, PeerEntry, PeerReport, ProbeReport } from './report.ts';
 import { isPeerReport, isProbes } from './report-shapes.ts';
 
 export const askedMembersMax = 256;
 
-type Heard = Pick<PeerEntry, 'report' | 'missing' | 'roundTripMs' | 'clockOffsetMs'>;
+type PeerResponse = Pick<PeerEntry, 'report' | 'missing' | 'roundTripMs' | 'clockOffsetMs'>;
 
 export async function reportMesh(asker: Asker, probe: boolean): Promise<MeshReport> {
   const { peer, runtime } = asker.parts;
@@ -20,17 +20,17 @@ export async function reportMesh(asker: Asker, probe: boolean): Promise<MeshRepo
   const { leaseMs: lease, ...mesh } = options;
   const { members } = peer.status();
   const asked = [...new Set([...mesh.voters, peer.id, ...members.slice(0, askedMembersMax)])];
-  const heard = new Map(
-    await Promise.all(asked.map(async (id) => [id, await hear(asker, id)] as const)),
+  const responses = new Map(
+    await Promise.all(asked.map(async (id) => [id, await queryPeer(asker, id)] as const)),
   );
-  const reporting = asked.filter((id) => heard.get(id)?.report);
+  const reporting = asked.filter((id) => responses.get(id)?.report);
   const probes = await collectProbes(asker, probe ? reporting : []);
-  const links = [...heard.values()].flatMap(({ report }) => report?.links ?? []);
+  const links = [...responses.values()].flatMap(({ report }) => report?.links ?? []);
   const addresses = new Map(links.map((link) => [link.peer, link.url ?? link.address]));
   const ids = new Set([...mesh.voters, ...[...asked, ...addresses.keys()].sort()]);
   const linked = new Set(members);
   const peers = [...ids].map((id): PeerEntry => {
-    const entry = heard.get(id) ?? unheard(linked.has(id) ? 'unasked' : 'unreachable');
+    const entry = responses.get(id) ?? missingResponse(linked.has(id) ? 'unasked' : 'unreachable');
     const address = urls.get(peerId(id)) || addresses.get(id) || entry.report?.url;
     return {
       id,
@@ -44,22 +44,27 @@ export async function reportMesh(asker: Asker, probe: boolean): Promise<MeshRepo
   return { at: Math.floor(runtime.wall()), from: peer.id, mesh: settings, peers };
 }
 
-async function hear({ ask, parts }: Asker, id: string): Promise<Heard> {
+async function queryPeer({ ask, parts }: Asker, id: string): Promise<PeerResponse> {
   const own = await ask(id, { type: 'own' }, isPeerReport);
   if (own === null) {
     const { driver } = parts.core;
-    if (driver.links.toReporter(peerId(id))) return unheard('silent');
+    if (driver.links.toReporter(peerId(id))) return missingResponse('silent');
     const isLinked = driver.linkStatus().some(({ peer, state }) => peer === id && state === 'up');
-    return unheard(isLinked ? 'too-old' : 'unreachable');
+    return missingResponse(isLinked ? 'too-old' : 'unreachable');
   }
   // Measure the clock with a second query. The first round trip includes the time to build the
   // report, and possibly to load this module.
   const clock = (await ask(id, { type: 'clock' }, isFlag)) ?? own;
   const { roundTripMs, clockOffsetMs } = clock;
-  return { report: shifted(own.value, shiftOf(clock)), missing: null, roundTripMs, clockOffsetMs };
+  return {
+    report: shifted(own.value, clockShiftOf(clock)),
+    missing: null,
+    roundTripMs,
+    clockOffsetMs,
+  };
 }
 
-function unheard(missing: PeerEntry['missing']): Heard {
+function missingResponse(missing: PeerEntry['missing']): PeerResponse {
   return { report: null, missing, roundTripMs: null, clockOffsetMs: null };
 }
 

@@ -14,7 +14,7 @@ import {
   listQuestionOf,
   type MeshQuestion,
   meshQuestionOf,
-  waitWithin,
+  peerWaitMsFor,
 } from './questions.ts';
 import type { ClockReport } from './report.ts';
 import { isJobsReport, isLocksReport, isMeshReport } from './report-shapes.ts';
@@ -35,7 +35,7 @@ import { serviceOf } from './service.ts';
 export function observePeer(peer: Peer): PeerView {
   const parts =
     peerParts.get(peer) ?? refuse('observe', 'pass the result of await createPeer()', peer);
-  const asker = serviceOf(parts).asker(waitWithin(defaultTimeoutMs));
+  const asker = serviceOf(parts).asker(peerWaitMsFor(defaultTimeoutMs));
   const fail = (code: 'busy' | 'closed', why: string): never => {
     const details = { code, url: peer.url ?? '', peer: peer.id, fault: null };
     throw new ObserverError(`Cannot query ${peer.id}: ${why}`, details);

@@ -7,7 +7,7 @@ import type { Call } from '../../peer/locks/call.ts';
 import { isAmount, isText, listOf, objectOf, type Shape } from '../../peer/options/shapes.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import { describeCall } from './own-claims.ts';
-import { describedIn, permitNamed } from './permit-names.ts';
+import { parsePermitName, permitParserFor } from './permit-names.ts';
 import type { KnownSemaphore, Selection } from './questions.ts';
 import type { HolderReport, WaiterReport } from './report.ts';
 import { isHolder, isWaiter } from './report-shapes.ts';
@@ -64,7 +64,7 @@ export function listSemaphores({ calls }: PeerParts, selection: Selection): Know
   const used = calls.waitingCalls().flatMap(({ request }) => request.semaphore ?? []);
   for (const { names, permits } of calls.grants.held.values()) {
     const [name = ''] = names;
-    if (permits !== null) used.push({ name: permitNamed(name)?.semaphore ?? name, permits });
+    if (permits !== null) used.push({ name: parsePermitName(name)?.semaphore ?? name, permits });
   }
   const text = selection.search.toLowerCase();
   const slot = /#\d*$/.exec(text)?.[0] ?? '';
@@ -81,7 +81,7 @@ export function listSemaphores({ calls }: PeerParts, selection: Selection): Know
  */
 export function listPermits(parts: PeerParts, semaphores: readonly KnownSemaphore[]): OwnPermits[] {
   const { core } = parts;
-  const permitOf = describedIn(semaphores);
+  const permitOf = permitParserFor(semaphores);
   const tallies = new Map(
     semaphores.map(({ name }) => {
       return [name, { sizes: new Set<number>(), held: [] as HolderReport[], calls: [] as Call[] }];

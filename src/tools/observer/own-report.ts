@@ -3,9 +3,9 @@
  */
 
 import { pid, versions } from 'node:process';
+import manifest from '../../../package.json' with { type: 'json' };
 import type { LinkStatus } from '../../peer/connections/remote.ts';
 import { redactUrl } from '../../peer/options/voter-url.ts';
-import manifest from '../../../package.json' with { type: 'json' };
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import { protocolVersions } from '../../protocol/wire/version.ts';
 import type { LinkReport, PeerCounts, PeerReport } from './report.ts';

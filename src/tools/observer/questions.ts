@@ -36,7 +36,7 @@ export interface KnownSemaphore {
  * Semaphores, and the peers that have already reported their own claims on them. A voter omits
  * those claims from its queues.
  */
-export interface Described {
+export interface DescribedClaims {
   readonly semaphores: readonly KnownSemaphore[];
   readonly peers: readonly string[];
 }
@@ -55,7 +55,7 @@ export type Question =
   | {
       readonly type: 'queues';
       readonly selection: Selection;
-      readonly described?: Described | undefined;
+      readonly described?: DescribedClaims | undefined;
     }
   | { readonly type: 'permits'; readonly semaphores: readonly KnownSemaphore[] }
   | { readonly type: 'claims' | 'named-runs'; readonly names: readonly string[] }
@@ -87,7 +87,7 @@ const isSelection = objectOf<Selection>({
 export const isSemaphores: Shape<readonly KnownSemaphore[]> = listOf(
   objectOf({ name: isShort, permits: isAmount }),
 );
-const isDescribed = objectOf<Described>({ semaphores: isSemaphores, peers: listOf(isShort) });
+const isDescribed = objectOf<DescribedClaims>({ semaphores: isSemaphores, peers: listOf(isShort) });
 
 export const isQuestion: Shape<Question> = anyOf<Question>(
   objectOf({ type: oneOf('mesh'), probe: isFlag, waitMs: isWait }),
@@ -110,7 +110,7 @@ export const isQuestion: Shape<Question> = anyOf<Question>(
  * Returns how long the queried peer may wait for each other peer. A report takes several sequential
  * exchanges, and an unresponsive peer must not make the caller time out.
  */
-export function waitWithin(timeoutMs: number): number {
+export function peerWaitMsFor(timeoutMs: number): number {
   return Math.min(waitMsMax, timeoutMs / 4);
 }
 
@@ -118,7 +118,7 @@ export function waitWithin(timeoutMs: number): number {
 export function meshQuestionOf(options: unknown, timeoutMs: number): MeshQuestion {
   const { probe = false } = optionsOf(options, 'report', ['probe']);
   if (!isFlag(probe)) return refuse('report', 'the "probe" option must be true or false', probe);
-  return { type: 'mesh', probe, waitMs: waitWithin(timeoutMs) };
+  return { type: 'mesh', probe, waitMs: peerWaitMsFor(timeoutMs) };
 }
 
 /** @throws `TypeError` if an option is invalid */
@@ -143,5 +143,5 @@ export function listQuestionOf(
     return refuse(act, 'the "limit" option must be an integer from 1 to 10,000', limit);
   const only = name === undefined ? null : nameOf(name, { ...lockName, act });
   const selection = { name: only, search, limit, ...(semaphores && { semaphores }) };
-  return { type, selection, waitMs: waitWithin(timeoutMs) };
+  return { type, selection, waitMs: peerWaitMsFor(timeoutMs) };
 }

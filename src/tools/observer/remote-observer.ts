@@ -14,10 +14,10 @@ import {
   ObserverError,
   type ReportOptions,
 } from './observer.ts';
-import { listQuestionOf, meshQuestionOf, type Question, waitWithin } from './questions.ts';
+import { listQuestionOf, meshQuestionOf, peerWaitMsFor, type Question } from './questions.ts';
 import type { JobsReport, LocksReport, MeshReport, StealReport } from './report.ts';
 import { isJobsReport, isLocksReport, isMeshReport, isStealReport } from './report-shapes.ts';
-import { isTelling, Session } from './session.ts';
+import { isInformative, Session } from './session.ts';
 import { Survey, type SurveySetup } from './survey.ts';
 
 interface UrlSetup extends DialOptions {
@@ -41,7 +41,7 @@ export class RemoteObserver implements Observer {
   #survey: Survey | undefined;
   #callCount = 0;
   /** Whether a response suggested that a different peer has a better view of the mesh. */
-  #isDoubted = false;
+  #shouldSwitchPeer = false;
   #isClosed = false;
 
   private constructor(setup: ObserverSetup) {
@@ -57,14 +57,14 @@ export class RemoteObserver implements Observer {
   async report(options?: ReportOptions): Promise<MeshReport> {
     const report = await this.#read(meshQuestionOf(options, this.#setup.timeoutMs), isMeshReport);
     const asked = report.peers.find(({ id }) => id === report.from);
-    this.#isDoubted ||= !asked?.report || !hasQuorum(asked.report.status);
+    this.#shouldSwitchPeer ||= !asked?.report || !hasQuorum(asked.report.status);
     return report;
   }
 
   async locks(options?: LocksOptions): Promise<LocksReport> {
     const question = listQuestionOf('locks', options, this.#setup.timeoutMs);
     const locks = await this.#read(question, isLocksReport);
-    this.#isDoubted ||= locks.unanswered.length > 0;
+    this.#shouldSwitchPeer ||= locks.unanswered.length > 0;
     return locks;
   }
 
@@ -72,21 +72,21 @@ export class RemoteObserver implements Observer {
     const question = listQuestionOf('jobs', options, this.#setup.timeoutMs);
     try {
       const jobs = await this.#read(question, isJobsReport);
-      this.#isDoubted ||= jobs.unanswered.length > 0;
+      this.#shouldSwitchPeer ||= jobs.unanswered.length > 0;
       return jobs;
     } catch (error) {
       const isDeclined = error instanceof ObserverError && error.code === 'busy';
-      throw (isDeclined && (await this.#explainAge(error.peer))) || error;
+      throw (isDeclined && (await this.#tooOldError(error.peer))) || error;
     }
   }
 
   async steal(name: string): Promise<StealReport> {
     nameOf(name, { ...lockName, act: 'steal' });
     const extraMs = await this.#read({ type: 'steal-time' }, isAmount);
-    const waitMs = waitWithin(this.#setup.timeoutMs);
+    const waitMs = peerWaitMsFor(this.#setup.timeoutMs);
     // Never retry a steal, because a second attempt could take the lock from the next holder.
     const report = unwrap(await this.#ask({ type: 'steal', name, waitMs }, isStealReport, extraMs));
-    this.#isDoubted ||= report.outcome === 'failed';
+    this.#shouldSwitchPeer ||= report.outcome === 'failed';
     return report;
   }
 
@@ -105,7 +105,7 @@ export class RemoteObserver implements Observer {
    * Returns a `too-old` error if the peer's version cannot list jobs. Such a peer declines the
    * query just as a busy peer does, so only its version distinguishes the two.
    */
-  async #explainAge(peer: string | null): Promise<ObserverError | undefined> {
+  async #tooOldError(peer: string | null): Promise<ObserverError | undefined> {
     const mesh = await this.report().catch(() => null);
     const versions = mesh?.peers.find(({ id }) => id === peer)?.report?.versions;
     if (versions === undefined || versions.protocol.max >= recordsVersion) return undefined;
@@ -127,7 +127,8 @@ export class RemoteObserver implements Observer {
 
   async #ask<T>(question: Question, shape: Shape<T>, extraMs = 0): Promise<T | ObserverError> {
     this.#requireOpen();
-    if (this.#isDoubted && this.#callCount === 0 && 'source' in this.#setup) this.#session?.close();
+    if (this.#shouldSwitchPeer && this.#callCount === 0 && 'source' in this.#setup)
+      this.#session?.close();
     this.#callCount += 1;
     try {
       const answer = await (await this.#connected()).ask(question, shape, extraMs);
@@ -141,7 +142,7 @@ export class RemoteObserver implements Observer {
   async #connected(): Promise<Session> {
     if (this.#connecting === undefined && this.#session?.isClosed === false) return this.#session;
     const setup = this.#setup;
-    this.#isDoubted = false;
+    this.#shouldSwitchPeer = false;
     this.#connecting ??= ('urls' in setup ? this.#tryUrls(setup) : this.#search(setup)).finally(
       () => {
         this.#connecting = undefined;
@@ -162,7 +163,7 @@ export class RemoteObserver implements Observer {
       if (error === null) return session;
       errors.push(error);
     }
-    throw errors.find(isTelling) ?? errors[0];
+    throw errors.find(isInformative) ?? errors[0];
   }
 
   async #search(setup: SurveySetup): Promise<Session> {

@@ -6,15 +6,15 @@
  */
 
 import type { Asker } from './asker.ts';
-import { shiftOf } from './channel.ts';
+import { clockShiftOf } from './channel.ts';
 import { isOwnPermits, largestOf, type OwnPermits } from './own-permits.ts';
-import { permitNamed } from './permit-names.ts';
-import { type Described, isSemaphores, type Selection } from './questions.ts';
+import { parsePermitName } from './permit-names.ts';
+import { type DescribedClaims, isSemaphores, type Selection } from './questions.ts';
 import type { LockReport } from './report.ts';
 import { joinParts, partOfPermits } from './whole-semaphore.ts';
 
 export interface FoundSemaphores {
-  readonly described: Described;
+  readonly described: DescribedClaims;
   /** Each peer's holders and waiters, with timestamps converted to the local clock. */
   readonly parts: readonly OwnPermits[];
 }
@@ -35,7 +35,7 @@ export async function askSemaphores(
   const parts = answers.flatMap((answer) => {
     if (answer === null) return [];
     const shift = <T extends { readonly since: number }>(claim: T): T => {
-      return { ...claim, since: claim.since + shiftOf(answer) };
+      return { ...claim, since: claim.since + clockShiftOf(answer) };
     };
     return answer.value.map((part) => {
       return { ...part, holders: part.holders.map(shift), waiters: part.waiters.map(shift) };
@@ -60,7 +60,7 @@ export function wholeSemaphores(
     }),
   );
   for (const part of parts) all.get(part.name)?.own.push(part);
-  for (const lock of others) all.get(permitNamed(lock.name)?.semaphore ?? '')?.locks.push(lock);
+  for (const lock of others) all.get(parsePermitName(lock.name)?.semaphore ?? '')?.locks.push(lock);
   return Array.from(all, ([name, { permits, own, locks }]) => {
     const rest = partOfPermits(locks);
     return joinParts(name, [...own, { ...rest, permits: [permits, ...rest.permits] }]);

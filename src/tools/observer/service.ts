@@ -34,7 +34,7 @@ const observerLimits = { partBytes: 512 * 1024, receivedBytesMax: 16 * 1024, que
  * Query types that an observer may send. The rest are only for peers, because an observer could use
  * them to bypass the rate limit.
  */
-const ofObservers: readonly Question['type'][] = [
+const observerQuestionTypes: readonly Question['type'][] = [
   'mesh',
   'locks',
   'jobs',
@@ -78,13 +78,13 @@ export class Service implements ObserverService {
         else connection.destroy('The observer is not reading its responses');
       },
       answer: async (question) => {
-        if (!ofObservers.includes(question.type)) return undefined;
+        if (!observerQuestionTypes.includes(question.type)) return undefined;
         if (question.type === 'own' && !(await this.#pacer.admit(ownQuestion))) return undefined;
         return await this.answer(question, connection.remote);
       },
       onMalformed: () => connection.destroy('The observer sent a malformed message'),
     });
-    this.#observers.set(connection, { channel, idle: this.#cutWhenIdle(connection) });
+    this.#observers.set(connection, { channel, idle: this.#closeWhenIdle(connection) });
   }
 
   onMessage(connection: Connection, bytes: Uint8Array, peer?: PeerId): void {
@@ -92,7 +92,7 @@ export class Service implements ObserverService {
     const observer = this.#observers.get(connection);
     if (observer === undefined) return;
     observer.idle.cancel();
-    observer.idle = this.#cutWhenIdle(connection);
+    observer.idle = this.#closeWhenIdle(connection);
     observer.channel.receive(bytes);
   }
 
@@ -251,7 +251,7 @@ export class Service implements ObserverService {
     return channel;
   }
 
-  #cutWhenIdle(connection: Connection): Timer {
+  #closeWhenIdle(connection: Connection): Timer {
     const ms = idleMs + stealTimeOf(this.#parts);
     return this.#parts.runtime.setTimer(ms, () => connection.close('The observer was idle'));
   }

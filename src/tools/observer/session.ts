@@ -11,7 +11,7 @@ import { ObserverError, type ObserverErrorCode } from './observer.ts';
 import type { Question } from './questions.ts';
 import type { FaultCode } from './report.ts';
 
-const advice: Readonly<Record<ObserverErrorCode, string>> = {
+const fixByCode: Readonly<Record<ObserverErrorCode, string>> = {
   unreachable: 'Check the URL, or query a different voter',
   secret: 'Use the same secret as the peers',
   'other-service': 'Use the URL of a voter',
@@ -22,7 +22,7 @@ const advice: Readonly<Record<ObserverErrorCode, string>> = {
   closed: 'Create a new observer',
 };
 
-function adviceFor(cause: DialError | undefined): string | undefined {
+function fixFor(cause: DialError | undefined): string | undefined {
   if (cause?.facts.withoutSecret === 'there') return 'Check the URL, or omit the secret';
   if (cause?.facts.clientCertificate) return `Set tls.cert and tls.key to ${clientCertificate}`;
   return cause?.code === 'tls' ? 'Check the URL and the "tls" option' : undefined;
@@ -120,7 +120,7 @@ export class Session {
     const shown = redactUrl(this.url);
     return new ObserverError(printable(`Cannot query ${shown}: ${why}`), {
       ...details,
-      advice: adviceFor(cause) ?? advice[code],
+      advice: fixFor(cause) ?? fixByCode[code],
     });
   }
 
@@ -142,6 +142,6 @@ export class Session {
 }
 
 /** Returns whether the other side responded. Such an error explains more than a dead address. */
-export function isTelling({ code, fault }: ObserverError): boolean {
+export function isInformative({ code, fault }: ObserverError): boolean {
   return code !== 'unreachable' || fault === 'tls';
 }

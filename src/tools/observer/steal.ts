@@ -21,7 +21,7 @@ export function stealTimeOf({ mesh, options }: PeerParts): number {
 /** @param observer the observer's address, for the log */
 export async function steal(asker: Asker, name: string, observer: string): Promise<StealReport> {
   const { log, mesh, peer, runtime } = asker.parts;
-  const before = await look(asker, name);
+  const before = await queryLock(asker, name);
   const holders = before?.holders.filter(({ kind }) => kind !== 'cached') ?? [];
   const from = [...new Set(holders.map((holder) => holder.peer))];
   const report = { name, from, next: null, token: null, tookMs: 0, reason: null };
@@ -42,7 +42,7 @@ export async function steal(asker: Asker, name: string, observer: string): Promi
   }
 }
 
-async function look(asker: Asker, name: string): Promise<LockReport | undefined> {
+async function queryLock(asker: Asker, name: string): Promise<LockReport | undefined> {
   return (await reportLocks(asker, { name, search: '', limit: 1 })).locks[0];
 }
 
@@ -60,12 +60,12 @@ async function findNext(
 ): Promise<Pick<StealReport, 'next' | 'token'>> {
   const { runtime } = asker.parts;
   const deadlineMs = runtime.monotonic() + asker.waitMs / 2;
-  for (let looks = 1; ; looks++) {
-    const lock = await look(asker, stolen.name);
+  for (let attempts = 1; ; attempts++) {
+    const lock = await queryLock(asker, stolen.name);
     const holder = lock?.holders.find(({ token }) => token > stolen.token);
     if (holder !== undefined) return { next: holder.peer, token: holder.token };
     const next = lock?.waiters[0]?.peer ?? null;
-    if (next === null || looks === 5 || runtime.monotonic() > deadlineMs)
+    if (next === null || attempts === 5 || runtime.monotonic() > deadlineMs)
       return { next, token: null };
   }
 }

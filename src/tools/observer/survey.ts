@@ -10,13 +10,13 @@ import type { SourceAnswer } from '../../peer/runtime/discovery-source.ts';
 import type { Timer } from '../../peer/runtime/runtime.ts';
 import { wait } from '../../peer/runtime/wait.ts';
 import { KubernetesError } from '../../peer/sources/service-account.ts';
-import type { Answer } from '../../protocol/discovery/own-state.ts';
+import type { LookUpResult } from '../../protocol/discovery/own-state.ts';
 import { hasQuorum } from './has-quorum.ts';
 import { ObserverError } from './observer.ts';
-import { waitWithin } from './questions.ts';
+import { peerWaitMsFor } from './questions.ts';
 import type { FaultCode, PeerReport } from './report.ts';
 import { isMeshReport, isPeerReport } from './report-shapes.ts';
-import { isTelling, Session } from './session.ts';
+import { isInformative, Session } from './session.ts';
 
 export interface SurveySetup extends DialOptions {
   readonly source: {
@@ -24,13 +24,13 @@ export interface SurveySetup extends DialOptions {
     readonly name: string;
     readonly scheme: 'ws' | 'wss';
     /** Suggested fix if the lookup times out. */
-    readonly lateAdvice?: string | undefined;
-    list(signal: AbortSignal): Promise<Answer>;
+    readonly timeoutFix?: string | undefined;
+    list(signal: AbortSignal): Promise<LookUpResult>;
   };
 }
 
 /** The result of querying one address. */
-export interface Sighting {
+export interface QueriedAddress {
   readonly address: string;
   readonly answer: PeerReport | ObserverError;
 }
@@ -47,7 +47,7 @@ export class Survey {
   answer: SourceAnswer = { list: [] };
   readonly #setup: SurveySetup;
   readonly #sessions = new Map<string, Session>();
-  readonly #sightings: Sighting[] = [];
+  readonly #results: QueriedAddress[] = [];
   readonly #timers: Timer[] = [];
   readonly #closing = new AbortController();
   #end: () => void = () => {};
@@ -60,24 +60,23 @@ export class Survey {
   }
 
   /** Resolves to one result per address, or to an error if the lookup fails or finds no address. */
-  async hearAll(): Promise<readonly Sighting[] | ObserverError> {
+  async queryAll(): Promise<readonly QueriedAddress[] | ObserverError> {
     const error = await this.#run(({ address }) => this.#sessions.get(address)?.close());
     this.close();
-    const sightings = this.#sightings.filter((sighting) => this.#counts(sighting));
-    return error ?? sightings.sort((one, other) => one.address.localeCompare(other.address));
+    const results = this.#results.filter((result) => this.#shouldInclude(result));
+    return error ?? results.sort((one, other) => one.address.localeCompare(other.address));
   }
 
   /**
    * Returns whether to include a result. An extra address counts only if its peer responded and was
    * not also found at a listed address (rule 13.3).
    */
-  #counts({ address, answer }: Sighting): boolean {
+  #shouldInclude({ address, answer }: QueriedAddress): boolean {
     const { list } = this.answer;
     if (list.includes(address)) return true;
-    const isSame = (other: Sighting): boolean => idIn(other.answer) === idIn(answer);
+    const isSame = (other: QueriedAddress): boolean => idIn(other.answer) === idIn(answer);
     return (
-      idIn(answer) !== null &&
-      !this.#sightings.some((it) => list.includes(it.address) && isSame(it))
+      idIn(answer) !== null && !this.#results.some((it) => list.includes(it.address) && isSame(it))
     );
   }
 
@@ -89,9 +88,9 @@ export class Survey {
     const error = await this.#run(({ answer }) => {
       if (answer instanceof ObserverError) return;
       if (hasQuorum(answer.status)) this.#end();
-      else this.#after(waitWithin(this.#setup.timeoutMs), this.#end);
+      else this.#after(peerWaitMsFor(this.#setup.timeoutMs), this.#end);
     });
-    const [best] = this.#sightings
+    const [best] = this.#results
       .flatMap(({ address, answer }) =>
         answer instanceof ObserverError ? [] : { address, answer },
       )
@@ -109,15 +108,15 @@ export class Survey {
     for (const session of this.#sessions.values()) session.close();
   }
 
-  async #run(onSighting: (sighting: Sighting) => void): Promise<ObserverError | undefined> {
+  async #run(onResult: (result: QueriedAddress) => void): Promise<ObserverError | undefined> {
     const addresses = await Promise.race([this.#list(), this.#ended]);
     if (addresses === undefined || addresses instanceof ObserverError) return addresses;
     const asking = addresses.map(async (address, index) => {
       const delayMs = waveMs * Math.floor(Math.log2(index + 1));
       await new Promise<void>((resolve) => this.#after(delayMs, resolve));
-      const sighting = { address, answer: await this.#ask(address) };
-      this.#sightings.push(sighting);
-      onSighting(sighting);
+      const result = { address, answer: await this.#ask(address) };
+      this.#results.push(result);
+      onResult(result);
     });
     await Promise.race([Promise.all(asking), this.#ended]);
     return undefined;
@@ -136,36 +135,36 @@ export class Survey {
       if (!answer)
         return this.#error(
           `discovery did not return any addresses within ${timeoutMs} ms`,
-          source.lateAdvice,
+          source.timeoutFix,
         );
       this.answer = answer;
       const { extra = [], list, obstacle = 'discovery found no instances' } = this.answer;
       return list.length > 0 ? [...list, ...extra] : this.#error(obstacle);
     } catch (error) {
-      if (error instanceof KubernetesError) return this.#error(error.what, error.advice);
+      if (error instanceof KubernetesError) return this.#error(error.what, error.fix);
       return this.#error(messageOf(error));
     }
   }
 
-  async #ask(address: string): Promise<Sighting['answer']> {
+  async #ask(address: string): Promise<QueriedAddress['answer']> {
     const session = new Session(`${this.#setup.source.scheme}://${address}`, this.#setup);
     this.#sessions.set(address, session);
     const own = (await session.open()) ?? (await session.ask({ type: 'own' }, isPeerReport));
     if (!(own instanceof ObserverError) || session.isClosed) return own;
     // An older peer sends an observer its own report only as part of a mesh report.
-    const waitMs = waitWithin(this.#setup.timeoutMs);
+    const waitMs = peerWaitMsFor(this.#setup.timeoutMs);
     const mesh = await session.ask({ type: 'mesh', probe: false, waitMs }, isMeshReport);
     if (mesh instanceof ObserverError) return mesh;
     return mesh.peers.find(({ id }) => id === session.peer)?.report ?? own;
   }
 
   #explain(): ObserverError {
-    const errors = this.#sightings.flatMap(({ answer }) => {
+    const errors = this.#results.flatMap(({ answer }) => {
       return answer instanceof ObserverError ? answer : [];
     });
     const [first] = errors;
     const why = `no discovered address responded (${first?.facts?.detail ?? 'connection lost'})`;
-    return errors.find(isTelling) ?? this.#error(why, undefined, first?.fault ?? null);
+    return errors.find(isInformative) ?? this.#error(why, undefined, first?.fault ?? null);
   }
 
   #error(
@@ -188,7 +187,7 @@ export class Survey {
   }
 }
 
-function idIn(answer: Sighting['answer']): string | null {
+function idIn(answer: QueriedAddress['answer']): string | null {
   return answer instanceof ObserverError ? null : answer.status.id;
 }
 

@@ -19,8 +19,8 @@ import { aheadMs } from '../../protocol/model/clock.ts';
 import { Groups } from '../../protocol/model/groups.ts';
 import { isPeerId, wallMs } from '../../protocol/model/ids.ts';
 import type { Entry, EntryQueue } from '../../protocol/voter/entry.ts';
-import { describedIn, permitNamed, selects } from './permit-names.ts';
-import type { Described, Selection } from './questions.ts';
+import { matchesSelection, parsePermitName, permitParserFor } from './permit-names.ts';
+import type { DescribedClaims, Selection } from './questions.ts';
 import { isMode } from './report-shapes.ts';
 
 export interface ListedRound {
@@ -80,7 +80,7 @@ const listBytesMax = 4 * 1024 * 1024;
 const roundBytes = 200;
 
 /** Rank offset that exceeds any timestamp. It sorts locks without waiters after all others. */
-export const uncontended = 2e15;
+export const uncontendedRankOffset = 2e15;
 
 interface Candidate {
   readonly name: string;
@@ -99,7 +99,7 @@ type SinceOf = (entry: Entry) => number;
 export function listQueues(
   parts: PeerParts,
   selection: Selection,
-  described?: Described,
+  described?: DescribedClaims,
 ): VoterQueues {
   const { name: only, search, limit, semaphores } = selection;
   const { driver } = parts.core;
@@ -111,7 +111,7 @@ export function listQueues(
       ? Math.min(wall, aheadMs(ticket, wallMs(0)))
       : wall - (now - committedAt);
   };
-  const semaphoreOf = describedIn(described?.semaphores ?? []);
+  const semaphoreOf = permitParserFor(described?.semaphores ?? []);
   const skipped = new Set(described?.peers);
   const permitPeers = new Set<string>();
   const permits: Candidate[] = [];
@@ -125,7 +125,7 @@ export function listQueues(
     if (!queue?.first) continue;
     const { name, item } = queue.first;
     const isDescribed = semaphoreOf(name) !== undefined;
-    if (!isDescribed && !selects(name, only, text)) continue;
+    if (!isDescribed && !matchesSelection(name, only, text)) continue;
     const group = groups?.groupOf(name).mask ?? 0;
     // A voter receives all names in a round, including those of other voter groups. Skip those,
     // because its queues for them are incomplete.
@@ -135,11 +135,12 @@ export function listQueues(
         permits.push({ name, queue, rank: 0, skipped });
       continue;
     }
-    if (semaphores && permitNamed(name)) for (const peer of peersOf(queue)) permitPeers.add(peer);
+    if (semaphores && parsePermitName(name))
+      for (const peer of peersOf(queue)) permitPeers.add(peer);
     if (only !== null && name !== only) continue;
     totals[group] = (totals[group] ?? 0) + 1;
     const waiter = firstWaiter(queue);
-    const rank = waiter ? sinceOf(waiter) : uncontended + sinceOf(item);
+    const rank = waiter ? sinceOf(waiter) : uncontendedRankOffset + sinceOf(item);
     if (rank >= rankMax || best.push({ name, queue, rank }) < 2 * limit) continue;
     best = firstByRank(best, limit);
     rankMax = best.at(-1)?.rank ?? rankMax;

@@ -4,7 +4,7 @@
  */
 
 import type { OwnPermits } from './own-permits.ts';
-import { permitNamed } from './permit-names.ts';
+import { parsePermitName } from './permit-names.ts';
 import type { HolderReport, LockReport } from './report.ts';
 
 type Part = Omit<OwnPermits, 'name'>;
@@ -18,7 +18,7 @@ const listedMax = 100;
  */
 export function partOfPermits(locks: readonly LockReport[]): Part {
   const holders = locks.flatMap(({ name, holders: all }) => {
-    const slot = permitNamed(name)?.slot ?? 0;
+    const slot = parsePermitName(name)?.slot ?? 0;
     return all.filter(({ kind }) => kind !== 'cached').map((holder) => ({ ...holder, slot }));
   });
   const [longest] = locks.toSorted((one, other) => {

@@ -22,7 +22,8 @@ const proxyHeader = /^(via$|forwarded$|x-forwarded-|x-envoy-)|-(real|client|conn
 const localOnly =
   'This dashboard has no password, so it only accepts local requests. Either open it on ' +
   '127.0.0.1 without a proxy, or set a password with peer.page({ password }).';
-const crowded = 'Too many failed sign-in attempts from your address. Try again in a minute.';
+const tooManyAttempts =
+  'Too many failed sign-in attempts from your address. Try again in a minute.';
 
 export class Guard {
   readonly #passwords: readonly string[];
@@ -54,7 +55,7 @@ export class Guard {
     const [cookie = ''] = /lockmesh-page=[\w-]+/.exec(request.headers.cookie ?? '') ?? [];
     if (isRight && isSame(this.#cookie, cookie)) return null;
     const hadTurn = await this.#guesses.turn(request.socket.remoteAddress ?? '', isRight);
-    if (!hadTurn) return { status: 429, body: crowded };
+    if (!hadTurn) return { status: 429, body: tooManyAttempts };
     if (!isRight) return this.#signIn;
     if (!response.headersSent) {
       response.appendHeader('Set-Cookie', `${this.#cookie}; HttpOnly; SameSite=Strict`);

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocksOptions, MeshView } from '../observer/observer.ts';
-import { permitNamed } from '../observer/permit-names.ts';
+import { parsePermitName } from '../observer/permit-names.ts';
 import type { LocksReport, MeshReport } from '../observer/report.ts';
 import { isActive, isBlocking, type LockRow, lockRows } from '../report/lock-rows.ts';
 import { History } from './history.ts';
@@ -17,7 +17,7 @@ const limit = 200;
 /** Head start for the mesh report, so the lock query does not inflate its round-trip times. */
 const headStartMs = 200;
 
-interface Look {
+interface Sample {
   readonly report: MeshReport;
   readonly locks: LocksReport;
   readonly overview: Overview;
@@ -27,7 +27,7 @@ export class Feed {
   readonly #view: MeshView;
   readonly #jobs: JobsFeed;
   readonly #history = new History();
-  readonly #looks = new SharedAnswers<Look>();
+  readonly #samples = new SharedAnswers<Sample>();
   readonly #searches = new SharedAnswers<LocksReport>();
 
   constructor(view: MeshView) {
@@ -36,9 +36,9 @@ export class Feed {
   }
 
   async snapshot({ search, lock, job = '' }: Question): Promise<Snapshot> {
-    const look = await this.#looks.get('', () => this.#look());
+    const sample = await this.#samples.get('', () => this.#sample());
     const [found, jobs] = await Promise.all([
-      this.#search(search.toLowerCase(), look.locks),
+      this.#search(search.toLowerCase(), sample.locks),
       this.#jobs.card(job),
     ]);
     const rows = lockRows(found)
@@ -46,15 +46,15 @@ export class Feed {
       .sort((one, other) => Number(isBlocking(other)) - Number(isBlocking(one)));
     const key = lock || rows[0]?.lockName;
     return {
-      ...look.overview,
-      rows: rows.slice(0, rowsMax).map((row) => describeRow(row, look.report, found)),
+      ...sample.overview,
+      rows: rows.slice(0, rowsMax).map((row) => describeRow(row, sample.report, found)),
       note: describeList(found, rows.length, search),
-      chosen: key === undefined ? null : await this.#choose(key, found, look),
+      chosen: key === undefined ? null : await this.#choose(key, found, sample),
       jobs,
     };
   }
 
-  async #look(): Promise<Look> {
+  async #sample(): Promise<Sample> {
     const reporting = this.#view.report();
     await Promise.race([reporting, sleep(headStartMs, null, { ref: false })]);
     const [report, locks] = await Promise.all([
@@ -73,7 +73,7 @@ export class Feed {
     return { ...all, locks, total: locks.length };
   }
 
-  async #choose(name: string, found: LocksReport, { report, locks }: Look): Promise<ChosenLock> {
+  async #choose(name: string, found: LocksReport, { report, locks }: Sample): Promise<ChosenLock> {
     const listed = findRow(name, found) ?? findRow(name, locks);
     const source = listed === undefined && locks.truncated ? await this.#find(name) : locks;
     const row = listed ?? findRow(name, source);
@@ -81,7 +81,7 @@ export class Feed {
   }
 
   async #find(name: string): Promise<LocksReport> {
-    const semaphore = permitNamed(name)?.semaphore;
+    const semaphore = parsePermitName(name)?.semaphore;
     const whole = semaphore ? await this.#ask({ name: semaphore }) : undefined;
     return whole && findRow(name, whole) ? whole : this.#ask({ name });
   }
@@ -96,7 +96,7 @@ export class Feed {
 /** Finds a lock's row. The name of any permit matches the row of its semaphore. */
 function findRow(key: string, locks: LocksReport): LockRow | undefined {
   const rows = lockRows(locks);
-  const semaphore = permitNamed(key)?.semaphore ?? key;
+  const semaphore = parsePermitName(key)?.semaphore ?? key;
   return (
     rows.find(({ lockName }) => lockName === key) ??
     rows.find(({ name, permits }) => permits && name === semaphore)

@@ -6,7 +6,7 @@
 
 export const pauseMs = 1_000;
 /** Maximum number of queued requests per address. */
-export const lineMax = 32;
+export const queueMax = 32;
 /** Maximum number of addresses with their own queue. All further addresses share one queue. */
 export const addressesMax = 256;
 
@@ -17,29 +17,29 @@ interface Attempt {
 
 export class Guesses {
   /** Queued attempts by address. An address has a queue only while it is being delayed. */
-  readonly #lines = new Map<string, Attempt[]>();
+  readonly #queues = new Map<string, Attempt[]>();
 
   /** Resolves to `true` on the attempt's turn, or immediately to `false` if the queue is full. */
   async turn(address: string, isRight: boolean): Promise<boolean> {
-    const key = this.#lines.has(address) || this.#lines.size < addressesMax ? address : 'others';
-    const line = this.#lines.get(key);
-    if (line !== undefined && line.length >= lineMax) return false;
+    const key = this.#queues.has(address) || this.#queues.size < addressesMax ? address : 'others';
+    const queue = this.#queues.get(key);
+    if (queue !== undefined && queue.length >= queueMax) return false;
     return await new Promise((resolve) => {
-      if (line === undefined) this.#advance(key, [{ isRight, resolve }]);
-      else line.push({ isRight, resolve });
+      if (queue === undefined) this.#advance(key, [{ isRight, resolve }]);
+      else queue.push({ isRight, resolve });
     });
   }
 
   /** Resolves the queued attempts up to and including the first wrong one, and then pauses. */
-  #advance(key: string, line: Attempt[]): void {
-    for (let next = line.shift(); next !== undefined; next = line.shift()) {
+  #advance(key: string, queue: Attempt[]): void {
+    for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
       next.resolve(true);
       if (next.isRight) continue;
-      this.#lines.set(key, line);
+      this.#queues.set(key, queue);
       // In jsdom, a timer is a number and has no `unref`.
-      setTimeout(() => this.#advance(key, line), pauseMs).unref?.();
+      setTimeout(() => this.#advance(key, queue), pauseMs).unref?.();
       return;
     }
-    this.#lines.delete(key);
+    this.#queues.delete(key);
   }
 }

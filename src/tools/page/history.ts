@@ -4,15 +4,15 @@ import { printableName } from '../../peer/api/printable.ts';
 import type { LocksReport, MeshReport } from '../observer/report.ts';
 import { holderIds, nameHolders } from '../report/lock-rows.ts';
 import { joinPermits } from '../report/permits.ts';
-import type { HandOver } from './snapshot.ts';
+import type { Handoff } from './snapshot.ts';
 
-const handOversMax = 6;
+const handoffsMax = 6;
 const ratesMax = 40;
 /** Maximum gap between two samples that are compared. A longer gap means that no tab was open. */
 const gapMsMax = 30_000;
 
 export class History {
-  handOvers: readonly HandOver[] = [];
+  handOvers: readonly Handoff[] = [];
   rates: readonly number[] = [];
   #report: MeshReport | undefined;
   #locks: LocksReport['locks'] = [];
@@ -43,7 +43,7 @@ export class History {
     });
     this.handOvers = [...found, ...this.handOvers]
       .sort((one, other) => other.at - one.at)
-      .slice(0, handOversMax);
+      .slice(0, handoffsMax);
     // A lock has no holder during a handoff, so remember its previous holder.
     this.#locks = locks.map((lock) =>
       lock.holderCount > 0 ? lock : (earlier.get(lock.name) ?? lock),

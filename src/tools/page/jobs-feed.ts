@@ -12,7 +12,7 @@ import {
   jobCells,
   type ListedJob,
   listedJobs,
-  noEndMeans,
+  noResultExplanation,
 } from '../report/job-rows.ts';
 import { describeUnanswered } from '../report/summary.ts';
 import { formatCount } from '../report/text.ts';
@@ -26,13 +26,13 @@ const rowsMax = 20;
  * Maximum cooldown between job queries. A query makes each voter read all of its jobs, so the
  * cooldown is 1 ms per job.
  */
-const restMsMax = 10_000;
+const cooldownMsMax = 10_000;
 
 export class JobsFeed {
   readonly #view: MeshView;
   readonly #searches = new SharedAnswers<JobsReport>();
   #all: JobsReport | null = null;
-  #restsUntil = 0;
+  #cooldownUntil = 0;
   /** Reason why `#all` is out of date. */
   #failure: string | null = null;
 
@@ -42,10 +42,10 @@ export class JobsFeed {
 
   /** Reloads the job list, unless the cooldown is still running. Never rejects. */
   async refresh(): Promise<void> {
-    if (performance.now() < this.#restsUntil) return;
+    if (performance.now() < this.#cooldownUntil) return;
     try {
       this.#all = await this.#view.jobs({ limit });
-      this.#restsUntil = performance.now() + Math.min(restMsMax, countJobs(this.#all));
+      this.#cooldownUntil = performance.now() + Math.min(cooldownMsMax, countJobs(this.#all));
       this.#failure = null;
     } catch (error) {
       this.#failure = `This list is out of date. ${messageOf(error)}`;
@@ -67,7 +67,7 @@ export class JobsFeed {
           `Showing ${shown.length} of ${formatCount(total, 'job')}. Failed and overdue jobs ` +
             'come first. Search to find the others.',
         shown.filter(hasRun).some(({ outcome }) => outcome === 'unreported') &&
-          `"No result" means that ${noEndMeans}.`,
+          `"No result" means that ${noResultExplanation}.`,
         this.#failure ?? describeUnanswered(found, 'jobs'),
       ];
       const rows = shown.map((job) => describeRow(job, found.at));

@@ -14,7 +14,7 @@ import type { Discovery, Incident, MapPeer, Overview, Voter } from './snapshot.t
 const incidentsMax = 6;
 const addressesMax = 10;
 
-const ofOutage = ['no-quorum', 'not-listed', 'refusing-addresses', 'silent-address'];
+const outageWarnings = ['no-quorum', 'not-listed', 'refusing-addresses', 'silent-address'];
 
 const lostBecause: Readonly<Record<string, string>> = {
   lease: 'its lease expired',
@@ -112,7 +112,8 @@ function describeEvents(
   return events.flatMap((event, index): Incident | [] => {
     const { at, type } = event;
     // Hide outage warnings after recovery, because they would contradict the headline.
-    if (type === 'warning' && ofOutage.includes(event.warning) && index < lastReady) return [];
+    if (type === 'warning' && outageWarnings.includes(event.warning) && index < lastReady)
+      return [];
     if (type === 'warning') return { at, health: 'warning', text: `${peer}: ${event.message}` };
     if (type === 'lost') {
       const reason = lostBecause[event.reason] ?? event.reason;

@@ -71,7 +71,7 @@ export interface Overview {
   readonly members: readonly MapPeer[];
   readonly faults: readonly Finding[];
   /** Recent handoffs, newest first. `incidents` has the same order. */
-  readonly handOvers: readonly HandOver[];
+  readonly handOvers: readonly Handoff[];
   readonly incidents: readonly Incident[];
 }
 
@@ -127,7 +127,7 @@ export interface Claim {
   readonly since: number;
 }
 
-export interface HandOver {
+export interface Handoff {
   readonly at: number;
   readonly name: string;
   readonly from: string;

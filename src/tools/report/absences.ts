@@ -6,15 +6,15 @@
 import type { AddressStatus, PeerStatus } from '../../peer/api/status.ts';
 import { hasQuorum } from '../observer/has-quorum.ts';
 import type { MeshReport } from '../observer/report.ts';
-import { isSilent, reportingPeers } from './findings-model.ts';
+import { isUnresponsive, reportingPeers } from './findings-model.ts';
 
 /** Returns the addresses that a voter finds unresponsive and that belong to no reported peer. */
-export function silentAddresses(report: MeshReport): readonly AddressStatus[] {
+export function unresponsiveAddresses(report: MeshReport): readonly AddressStatus[] {
   const known = addressesOfPeers(report);
-  const silent = votersOf(report)
+  const unresponsive = votersOf(report)
     .flatMap(listedBy)
     .filter(({ address, result }) => result === 'silent' && !known.has(address));
-  return [...new Map(silent.map((each) => [each.address, each])).values()];
+  return [...new Map(unresponsive.map((each) => [each.address, each])).values()];
 }
 
 /**
@@ -24,7 +24,7 @@ export function silentAddresses(report: MeshReport): readonly AddressStatus[] {
 export function countAbsent(report: MeshReport): number {
   const [voter] = votersOf(report);
   if (voter === undefined) return 0;
-  const present = [voter.id, ...voter.members].filter((id) => !isSilent(id, report));
+  const present = [voter.id, ...voter.members].filter((id) => !isUnresponsive(id, report));
   return listedBy(voter).filter(({ result, detail }) => {
     return result === 'answers' ? !present.includes(detail ?? '') : result !== 'refuses';
   }).length;

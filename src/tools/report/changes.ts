@@ -105,9 +105,9 @@ function rolloutTexts(report: MeshReport): string[] {
 function discoveryTexts(before: MeshReport | undefined, after: MeshReport): string[] {
   const old = before && askedStatus(before)?.discovery;
   const { foundedAt = null, waiting = null } = askedStatus(after)?.discovery ?? {};
-  const isFounded = old && foundedAt !== null && foundedAt !== old.foundedAt;
+  const isBootstrapped = old && foundedAt !== null && foundedAt !== old.foundedAt;
   return [
-    ...(isFounded ? [`The mesh was bootstrapped at ${formatTime(foundedAt)}.`] : []),
+    ...(isBootstrapped ? [`The mesh was bootstrapped at ${formatTime(foundedAt)}.`] : []),
     ...(waiting && waiting.code !== old?.waiting?.code ? [waiting.message] : []),
   ];
 }

@@ -3,7 +3,7 @@
 import { printable } from '../../peer/api/printable.ts';
 import type { AddressStatus } from '../../peer/api/status.ts';
 import type { MeshReport } from '../observer/report.ts';
-import { silentAddresses } from './absences.ts';
+import { unresponsiveAddresses } from './absences.ts';
 import { askedStatus } from './findings-model.ts';
 import { formatCount, formatDuration, formatTime } from './text.ts';
 
@@ -37,7 +37,10 @@ export function addressRows(report: MeshReport): AddressRow[] {
   const ids = new Map(
     report.peers.map((peer) => [peer.report?.status.discovery?.address, peer.id]),
   );
-  const all = [...(askedStatus(report)?.discovery?.addresses ?? []), ...silentAddresses(report)];
+  const all = [
+    ...(askedStatus(report)?.discovery?.addresses ?? []),
+    ...unresponsiveAddresses(report),
+  ];
   return [...new Map(all.map((each) => [each.address, each])).values()]
     .map(({ address, result, detail }): AddressRow => {
       const id = ids.get(address);

@@ -36,11 +36,16 @@ export function explainLock(
     : formatCount(row.waiterCount, 'candidate is waiting', 'candidates are waiting');
   const waiters = row.waiterCount === 0 ? '' : ` ${count}.`;
   const who = describeHolders(row, others.at) + waiters;
-  const passing = whyItPasses(row, report);
-  const reason = passing ?? findDeadlock(row, others, report.mesh.lease) ?? whyItStays(row);
+  const transientReason = explainTransientState(row, report);
+  const reason =
+    transientReason ?? findDeadlock(row, others, report.mesh.lease) ?? explainLastingHold(row);
   const purpose = purposeOf(row.name);
   const why = printable((purpose ? `${purpose.sentence} ${reason}` : reason) + noteOnSizes(row));
-  return { who, why, steps: passing === null ? stepsToFree(row, report).map(printable) : [] };
+  return {
+    who,
+    why,
+    steps: transientReason === null ? stepsToFree(row, report).map(printable) : [],
+  };
 }
 
 function noteOnSizes({ permits = [] }: LockRow): string {
@@ -63,7 +68,7 @@ export function describeHolders(lock: LockReport, at: number): string {
  * Explains a state that needs no action on the holder. Returns `null` if the lock will stay held
  * until its holder acts.
  */
-function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
+function explainTransientState({ holders }: LockRow, report: MeshReport): string | null {
   const holder = holders.find(isInUse) ?? holders[0];
   if (holder === undefined) {
     if (verdictOf(report).grants !== 'all')
@@ -98,7 +103,7 @@ function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
   return `${peer} is not responding. If it has stopped, the lock will expire within ${lease}.`;
 }
 
-function whyItStays(row: LockRow): string {
+function explainLastingHold(row: LockRow): string {
   if (row.holders[0]?.kind === 'leader') {
     return `${nameHolders(row)} is the leader. It keeps the lock until it resigns or stops.`;
   }

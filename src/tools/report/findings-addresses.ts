@@ -2,20 +2,20 @@
 
 import type { PeerStatus } from '../../peer/api/status.ts';
 import {
-  describeObstacle,
+  describeBlocker,
   podAt,
-  refusingCure,
-  silentCure,
-  silentPodCure,
+  refusingFix,
+  unresponsiveFix,
+  unresponsivePodFix,
 } from '../../peer/discovery/explanations.ts';
 import { isSameSource } from '../../peer/discovery/service.ts';
 import type { Pod } from '../../protocol/discovery/pods.ts';
 import { hasQuorum } from '../observer/has-quorum.ts';
 import type { ObserverError } from '../observer/observer.ts';
 import type { MeshReport, PeerReport } from '../observer/report.ts';
-import type { Sighting } from '../observer/survey.ts';
-import { silentAddresses } from './absences.ts';
-import { harms, isFolder } from './findings-discovery.ts';
+import type { QueriedAddress } from '../observer/survey.ts';
+import { unresponsiveAddresses } from './absences.ts';
+import { harms, isDirectorySource } from './findings-discovery.ts';
 import { askedStatus, type Finding, formatPeers } from './findings-model.ts';
 
 /** The result of dialing a listed address, classified from the viewpoint of the service's peers. */
@@ -37,16 +37,16 @@ export type AddressResult =
  * - `foreign`: a peer with a different mesh name and a different discovery source. The service's
  *   peers treat it as a refused connection.
  */
-type Trouble = 'linked' | 'foreign' | 'refuses' | 'silent' | Stranger;
+type Trouble = 'linked' | 'foreign' | 'refuses' | 'silent' | Mismatch;
 
 /** A mismatch that makes the service refuse a peer. */
-type Stranger = 'secret' | 'certificate' | 'version' | 'fixed-voters' | 'other-mesh';
+type Mismatch = 'secret' | 'certificate' | 'version' | 'fixed-voters' | 'other-mesh';
 
 export interface Listing {
   readonly source: string;
   readonly results: readonly AddressResult[];
   /** Bootstrap blocker: why a peer with the CLI's discovery results would not bootstrap a mesh. */
-  readonly obstacle?: string | undefined;
+  readonly blocker?: string | undefined;
   /** Addresses whose containers are stopped. They do not block a bootstrap. */
   readonly stopped?: readonly string[] | undefined;
   readonly pods?: readonly Pod[] | undefined;
@@ -56,7 +56,7 @@ export interface Listing {
 
 /** @param source the CLI's discovery source */
 export function addressResultsOf(
-  sightings: readonly Sighting[],
+  sightings: readonly QueriedAddress[],
   source: string,
 ): readonly AddressResult[] {
   const all = sightings.flatMap(({ answer }) => {
@@ -102,7 +102,7 @@ function relationOf(status: PeerStatus, ours: PeerStatus): AddressResult['kind']
  */
 function hasSource({ discovery }: PeerStatus, source: string): boolean {
   const own = discovery?.source ?? '';
-  return isFolder(own) ? isFolder(source) : isSameSource(own, source);
+  return isDirectorySource(own) ? isDirectorySource(source) : isSameSource(own, source);
 }
 
 function troubleOf({ code, fault }: ObserverError): Trouble {
@@ -139,7 +139,7 @@ export function reportsOf({ results }: Listing): readonly PeerReport[] {
 }
 
 /** The finding code and the problem description for each kind of mismatch. */
-const strangers = {
+const mismatches = {
   secret: ['secret', 'does not use the same secret as this command'],
   certificate: ['certificate', 'failed the TLS handshake'],
   version: ['version', 'uses a protocol version that is incompatible with this command'],
@@ -150,61 +150,63 @@ const strangers = {
   'other-mesh': ['options', 'belongs to a different service'],
 } as const;
 
-export const strangerKinds = Object.keys(strangers) as readonly Stranger[];
+export const mismatchKinds = Object.keys(mismatches) as readonly Mismatch[];
 
 export function addressFindingsOf(listing: Listing): Finding[] {
-  const { results, obstacle, source } = listing;
+  const { results, blocker, source } = listing;
   const isDown = !reportsOf(listing).some(({ status }) => hasQuorum(status));
-  const findings: Finding[] = strangerKinds.flatMap((kind) => findStrangers(listing, kind, isDown));
-  const add = (code: keyof typeof harms, what: string, cure: string): void => {
-    findings.push({ code, peer: null, urgent: isDown, what, why: harms[code], mend: `${cure}.` });
+  const findings: Finding[] = mismatchKinds.flatMap((kind) =>
+    findMismatches(listing, kind, isDown),
+  );
+  const add = (code: keyof typeof harms, what: string, fix: string): void => {
+    findings.push({ code, peer: null, urgent: isDown, what, why: harms[code], mend: `${fix}.` });
   };
-  if (obstacle) {
+  if (blocker) {
     const what = `The instances may not be able to find each other through ${source}.`;
-    add('not-listed', what, describeObstacle(obstacle, !isDown));
+    add('not-listed', what, describeBlocker(blocker, !isDown));
   }
-  const silent = results.flatMap((result) => (result.kind === 'silent' ? result : []));
-  const blocking = silent.filter(({ address }) => !listing.stopped?.includes(address));
+  const unresponsive = results.flatMap((result) => (result.kind === 'silent' ? result : []));
+  const blocking = unresponsive.filter(({ address }) => !listing.stopped?.includes(address));
   if (blocking[0] !== undefined) {
     const { address, cause, detail } = blocking[0];
     const where = formatPeers(blocking.map((it) => it.address));
     const what = `Could not reach a peer at ${where} (${detail}).`;
     const pod = podAt(address, listing.pods);
-    const cure = pod
-      ? silentPodCure(pod, cause)
-      : silentCure(cause, isFolder(source), listing.pidAt?.(address));
-    add('silent-address', what, cure);
+    const fix = pod
+      ? unresponsivePodFix(pod, cause)
+      : unresponsiveFix(cause, isDirectorySource(source), listing.pidAt?.(address));
+    add('silent-address', what, fix);
   }
   // A socket file that refuses connections was left by an exited process, and the peers delete it.
-  const closed = isFolder(source) ? [] : addressesOf(listing, 'refuses', 'foreign');
+  const closed = isDirectorySource(source) ? [] : addressesOf(listing, 'refuses', 'foreign');
   const refusing = closed.filter((address) => !listing.stopped?.includes(address));
-  if (refusing.length >= Math.max(1, results.length - closed.length - silent.length)) {
+  if (refusing.length >= Math.max(1, results.length - closed.length - unresponsive.length)) {
     const count = `${refusing.length} of ${results.length} listed addresses`;
     const what = `${count} refused the connection: ${formatPeers(refusing)}.`;
-    add('refusing-addresses', what, refusingCure);
+    add('refusing-addresses', what, refusingFix);
   }
   return findings;
 }
 
 /** Reports the addresses that voters find unresponsive, except those that the CLI has dialed. */
-export function findSilentAddresses(report: MeshReport, { results }: Listing): Finding[] {
-  const silent = silentAddresses(report).filter(({ address }) => {
+export function findUnresponsiveAddresses(report: MeshReport, { results }: Listing): Finding[] {
+  const unresponsive = unresponsiveAddresses(report).filter(({ address }) => {
     return !results.some((result) => result.address === address);
   });
-  if (silent[0] === undefined) return [];
-  const { cause, detail } = silent[0];
-  const where = formatPeers(silent.map(({ address }) => address));
+  if (unresponsive[0] === undefined) return [];
+  const { cause, detail } = unresponsive[0];
+  const where = formatPeers(unresponsive.map(({ address }) => address));
   const what = `Could not reach a peer of this mesh at ${where} (${detail}).`;
-  const mend = `${silentCure(cause, isFolder(askedStatus(report)?.discovery?.source ?? ''))}.`;
+  const fix = `${unresponsiveFix(cause, isDirectorySource(askedStatus(report)?.discovery?.source ?? ''))}.`;
   const code = 'silent-address';
-  return [{ code, peer: null, urgent: false, what, why: harms[code], mend }];
+  return [{ code, peer: null, urgent: false, what, why: harms[code], mend: fix }];
 }
 
 /** @param isDown whether none of the peers that accept the CLI has a quorum */
-function findStrangers(listing: Listing, kind: Stranger, isDown: boolean): Finding[] {
+function findMismatches(listing: Listing, kind: Mismatch, isDown: boolean): Finding[] {
   const [first, ...others] = listing.results.flatMap((each) => (each.kind === kind ? each : []));
   if (first === undefined) return [];
-  const [code, wrong] = strangers[kind];
+  const [code, wrong] = mismatches[kind];
   const detail = kind === 'secret' || kind === 'fixed-voters' ? '' : `: ${first.detail}`;
   const more =
     others.length === 0
@@ -212,9 +214,9 @@ function findStrangers(listing: Listing, kind: Stranger, isDown: boolean): Findi
       : ` The same applies to ${formatPeers(others.map(({ address }) => address))}.`;
   const what = `${first.id ?? 'The peer'} at ${first.address} ${wrong}${detail}.${more}`;
   const why = describeAccepting(listing, isDown);
-  const mend = `${silentCure(first.cause, isFolder(listing.source))}.`;
+  const fix = `${unresponsiveFix(first.cause, isDirectorySource(listing.source))}.`;
   const peer = isDown && kind !== 'fixed-voters' ? null : first.id;
-  return [{ code, peer, urgent: true, what, why, mend }];
+  return [{ code, peer, urgent: true, what, why, mend: fix }];
 }
 
 /**

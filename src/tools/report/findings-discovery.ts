@@ -2,14 +2,14 @@
 
 import type { DiscoveryStatus } from '../../peer/api/status.ts';
 import { describeList } from '../../peer/api/words.ts';
-import { listingCures, portCure, zoneCure } from '../../peer/discovery/explanations.ts';
+import { listingFixes, portFix, zoneFix } from '../../peer/discovery/explanations.ts';
 import { hasQuorum } from '../observer/has-quorum.ts';
 import type { PeerReport } from '../observer/report.ts';
 import { type Finding, formatPeers } from './findings-model.ts';
 import { formatDuration } from './text.ts';
 
 /** A peer that uses `discover`, with its discovery status and its report. */
-export interface Seeker extends DiscoveryStatus {
+export interface DiscoveringPeer extends DiscoveryStatus {
   readonly id: string;
   readonly isQuorate: boolean;
   readonly isVoter: boolean;
@@ -17,19 +17,19 @@ export interface Seeker extends DiscoveryStatus {
 }
 
 /** How long a past split brain is reported. It is still worth investigating the next day. */
-const twoMeshesAgeMsMax = 24 * 3_600_000;
+const splitBrainAgeMsMax = 24 * 3_600_000;
 
 /** Grace period before a new instance is reported as unlisted, because a cache may hide it. */
 const unlistedMsMax = 120_000;
 
 /** Maximum numbers of addresses that Route 53 and musl's DNS resolver return, respectively. */
-const cutListLengths = [8, 48];
+const truncatedListLengths = [8, 48];
 
 /**
  * Returns the peers that use `discover`. The oldest comes first, because it queries all addresses
  * during a bootstrap.
  */
-export function seekersOf(reports: readonly PeerReport[]): readonly Seeker[] {
+export function discoveringPeersOf(reports: readonly PeerReport[]): readonly DiscoveringPeer[] {
   const byId = new Map(reports.map((report) => [report.status.id, report]));
   return [...byId.values()]
     .sort((one, other) => one.startedAt - other.startedAt)
@@ -42,57 +42,59 @@ export function seekersOf(reports: readonly PeerReport[]): readonly Seeker[] {
     });
 }
 
-export function isFolder(source: string): boolean {
+export function isDirectorySource(source: string): boolean {
   return kindOfSource(source) === 'folder';
 }
 
 /** @param explained the unresponsive addresses that already have their own finding */
 export function discoveryFindingsOf(
-  seekers: readonly Seeker[],
+  discoveringPeers: readonly DiscoveringPeer[],
   explained: readonly string[],
 ): Finding[] {
-  const unexplained = seekers.filter(({ addresses }) => {
-    const silent = addresses.filter(({ result }) => result === 'silent');
-    return silent.length === 0 || silent.some(({ address }) => !explained.includes(address));
+  const unexplained = discoveringPeers.filter(({ addresses }) => {
+    const unresponsive = addresses.filter(({ result }) => result === 'silent');
+    return (
+      unresponsive.length === 0 || unresponsive.some(({ address }) => !explained.includes(address))
+    );
   });
   return [
-    ...findTwoMeshes(seekers),
-    ...findWait('no-list', seekers),
-    ...findWait('not-listed', seekers),
-    ...findUnlisted(seekers),
+    ...findSplitBrain(discoveringPeers),
+    ...findWait('no-list', discoveringPeers),
+    ...findWait('not-listed', discoveringPeers),
+    ...findUnlisted(discoveringPeers),
     ...findWait('silent-address', unexplained),
-    ...findWait('refusing-addresses', seekers),
-    ...findPortsInUse(seekers),
-    ...findOneZone(seekers),
+    ...findWait('refusing-addresses', discoveringPeers),
+    ...findPortsInUse(discoveringPeers),
+    ...findOneZone(discoveringPeers),
   ];
 }
 
-function findTwoMeshes(seekers: readonly Seeker[]): Finding[] {
-  const quorate = seekers.filter(({ isQuorate }) => isQuorate);
+function findSplitBrain(discoveringPeers: readonly DiscoveringPeer[]): Finding[] {
+  const quorate = discoveringPeers.filter(({ isQuorate }) => isQuorate);
   const meshes = [...new Set(quorate.map(({ foundedAt }) => foundedAt))].map((at) => {
     const ids = quorate.flatMap(({ foundedAt, id }) => (foundedAt === at ? id : []));
     return `one with ${formatPeers(ids)}`;
   });
   const finding = { code: 'two-meshes', peer: null } as const;
-  const check = `Check that ${seekers[0]?.source} lists every running instance`;
+  const check = `Check that ${discoveringPeers[0]?.source} lists every running instance`;
   if (meshes.length > 1) {
     const what = `Split brain: ${meshes.length} meshes are granting locks (${meshes.join('; ')}).`;
     const why = 'Two peers can hold the same lock until the meshes find each other.';
-    const mend = `${check}, and that the instances can reach each other.`;
-    return [{ ...finding, urgent: true, what, why, mend }];
+    const fix = `${check}, and that the instances can reach each other.`;
+    return [{ ...finding, urgent: true, what, why, mend: fix }];
   }
-  const ages = seekers.flatMap(({ report }) => warningAges(report, 'two-meshes'));
+  const ages = discoveringPeers.flatMap(({ report }) => warningAges(report, 'two-meshes'));
   const ageMs = Math.min(...ages);
-  if (ageMs > twoMeshesAgeMsMax) return [];
+  if (ageMs > splitBrainAgeMsMax) return [];
   const what = `Split brain: two meshes were running until ${formatDuration(ageMs)} ago.`;
   const why =
     'Two peers may have held the same lock at once. Review the work done during the split.';
-  const mend =
-    kindOfSource(seekers[0]?.source ?? '') === 'kubernetes'
+  const fix =
+    kindOfSource(discoveringPeers[0]?.source ?? '') === 'kubernetes'
       ? `${check}. A pod can drop off the list while it is still running if you ` +
         'force-delete it, delete its node or remove its label.'
       : `${check}, and that discoveryDelay is long enough for discovery caches to expire.`;
-  return [{ ...finding, urgent: false, what, why, mend }];
+  return [{ ...finding, urgent: false, what, why, mend: fix }];
 }
 
 function warningAges({ at, events }: PeerReport, warning: string): readonly number[] {
@@ -121,8 +123,8 @@ export const harms: Readonly<Record<ListFault, string>> = {
  * Reports the peers that are waiting because of `code`. The fix is the oldest such peer's own
  * message, which also appears in its log.
  */
-function findWait(code: ListFault, seekers: readonly Seeker[]): Finding[] {
-  const all = seekers.filter(({ waiting }) => waiting?.code === code);
+function findWait(code: ListFault, discoveringPeers: readonly DiscoveringPeer[]): Finding[] {
+  const all = discoveringPeers.filter(({ waiting }) => waiting?.code === code);
   const [first] = all;
   if (!first?.waiting) return [];
   const what = `Discovery via ${first.source} failed on ${formatPeers(all.map(({ id }) => id))}.`;
@@ -135,35 +137,35 @@ function findWait(code: ListFault, seekers: readonly Seeker[]): Finding[] {
  * Reports running peers that discovery does not list. No peer warns about this, because a running
  * mesh does not need the address list. Only voters have an up-to-date list.
  */
-function findUnlisted(seekers: readonly Seeker[]): Finding[] {
-  const voters = seekers.filter(
+function findUnlisted(discoveringPeers: readonly DiscoveringPeer[]): Finding[] {
+  const voters = discoveringPeers.filter(
     ({ isQuorate, isVoter, waiting }) => isQuorate && isVoter && !waiting,
   );
   const [voter] = voters;
-  const mayBeCut = ({ list, source }: Seeker): boolean =>
-    kindOfSource(source) !== 'kubernetes' && cutListLengths.includes(list.length);
-  if (voter === undefined || voters.some(mayBeCut)) return [];
+  const mayBeTruncated = ({ list, source }: DiscoveringPeer): boolean =>
+    kindOfSource(source) !== 'kubernetes' && truncatedListLengths.includes(list.length);
+  if (voter === undefined || voters.some(mayBeTruncated)) return [];
   const listed = new Set(voters.flatMap(({ list }) => list));
-  const unlisted = seekers.filter(({ address, isQuorate, report }) => {
+  const unlisted = discoveringPeers.filter(({ address, isQuorate, report }) => {
     const isOld = report.at - report.startedAt > unlistedMsMax;
     return isQuorate && isOld && address !== null && !listed.has(address);
   });
   if (unlisted.length === 0) return [];
   const what = `${voter.source} does not list ${formatPeers(unlisted.map(({ id }) => id))}.`;
   const why = 'If a voter is not listed by discovery, a network partition can cause split brain.';
-  const mend = `${listingCures[kindOfSource(voter.source)]}.`;
-  return [{ code: 'not-listed', peer: null, urgent: false, what, why, mend }];
+  const fix = `${listingFixes[kindOfSource(voter.source)]}.`;
+  return [{ code: 'not-listed', peer: null, urgent: false, what, why, mend: fix }];
 }
 
-function kindOfSource(source: string): keyof typeof listingCures {
+function kindOfSource(source: string): keyof typeof listingFixes {
   // Check for Kubernetes first, because a label key may contain a slash.
   if (/^kubernetes:.+:/.test(source)) return 'kubernetes';
   if (/[/\\]/.test(source)) return 'folder';
   return source.includes(':') ? 'name' : 'function';
 }
 
-function findPortsInUse(seekers: readonly Seeker[]): Finding[] {
-  const portless = seekers.filter(({ report }) => report.url === null);
+function findPortsInUse(discoveringPeers: readonly DiscoveringPeer[]): Finding[] {
+  const portless = discoveringPeers.filter(({ report }) => report.url === null);
   const [first] = portless;
   if (first === undefined) return [];
   return [
@@ -175,25 +177,25 @@ function findPortsInUse(seekers: readonly Seeker[]): Finding[] {
         `${formatPeers(portless.map(({ id }) => id))} cannot listen for connections because ` +
         'the port is already in use.',
       why: 'A peer that is not listening can acquire locks, but cannot vote or bootstrap a mesh.',
-      mend: `${portCure}.`,
+      mend: `${portFix}.`,
     },
   ];
 }
 
-function findOneZone(seekers: readonly Seeker[]): Finding[] {
-  const voters = seekers.filter(({ isQuorate, isVoter }) => isQuorate && isVoter);
+function findOneZone(discoveringPeers: readonly DiscoveringPeer[]): Finding[] {
+  const voters = discoveringPeers.filter(({ isQuorate, isVoter }) => isQuorate && isVoter);
   const count = voters[0]?.report.status.voters.length ?? 0;
   const together = voters.filter((voter) => {
-    const isBeside = ({ id, zone, foundedAt }: Seeker): boolean => {
+    const isInSameZone = ({ id, zone, foundedAt }: DiscoveringPeer): boolean => {
       return id !== voter.id && zone === voter.zone && foundedAt === voter.foundedAt;
     };
-    return !isFolder(voter.source) && voters.some(isBeside);
+    return !isDirectorySource(voter.source) && voters.some(isInSameZone);
   });
   if (count < 3 || together.length <= count / 2) return [];
   const ids = describeList(together.map(({ id }) => id).sort());
   const what = `${together.length} of ${count} voters (${ids}) are in the same zone.`;
   const why =
     'If that zone fails, all locks will be lost, and locking will stop until a new mesh forms.';
-  const mend = `${zoneCure}.`;
-  return [{ code: 'one-zone', peer: null, urgent: false, what, why, mend }];
+  const fix = `${zoneFix}.`;
+  return [{ code: 'one-zone', peer: null, urgent: false, what, why, mend: fix }];
 }

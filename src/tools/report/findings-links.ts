@@ -1,14 +1,14 @@
 /** Turns failed connections between peers into findings, each with a description and a fix. */
 
-import { cureOfRefusal } from '../../peer/api/rollout-text.ts';
+import { fixForRefusal } from '../../peer/api/rollout-text.ts';
 import { describeList } from '../../peer/api/words.ts';
 import type { MeshReport } from '../observer/report.ts';
 import {
   type Finding,
   formatPeers,
-  isDiscovered,
   isVoter,
   reportingPeers,
+  usesDiscovery,
   withProcesses,
 } from './findings-model.ts';
 import {
@@ -33,7 +33,7 @@ interface Case {
 
 type Description = Pick<Finding, 'what' | 'mend'> & Partial<Pick<Finding, 'peer' | 'why'>>;
 
-const describers: Record<LinkFindingKind, (found: Case) => Description> = {
+const describers: Record<LinkFindingKind, (linkCase: Case) => Description> = {
   certificate: describeCertificate,
   clock: describeClock,
   'dead-name': describeDeadName,
@@ -51,17 +51,17 @@ const describers: Record<LinkFindingKind, (found: Case) => Description> = {
  * Alternative fixes for a mesh that uses `discover`. Its peers have no configured IDs or URLs to
  * correct, and they replace a lost voter automatically.
  */
-const mendsWithDiscover: Partial<Record<LinkFindingKind, (found: Case) => string>> = {
+const fixesWithDiscover: Partial<Record<LinkFindingKind, (linkCase: Case) => string>> = {
   options: ({ targets }) =>
     `Set the "mesh" and "discover" options on ${targets} to match the other peers.`,
   refused: ({ targets }) =>
     `Check the log of ${targets} for errors, and check whether any peer has reached ` +
     'limits.membersMax.',
-  unreachable: replaced,
-  'wrong-address': replaced,
+  unreachable: replacementFix,
+  'wrong-address': replacementFix,
 };
 
-function replaced({ report, targets }: Case): string {
+function replacementFix({ report, targets }: Case): string {
   const within = `within about ${formatDuration(report.mesh.lease)}`;
   const check = 'If the affected process is still running, check its network connection.';
   return `If the mesh still has a quorum, it will replace ${targets} ${within}. ${check}`;
@@ -74,12 +74,12 @@ export function linkFindingsOf(report: MeshReport): Finding[] {
     const [first] = symptoms;
     const witnesses = formatPeers(symptoms.map(({ witness }) => witness));
     const targets = formatPeers(symptoms.map(({ target }) => target));
-    const found = { report, symptoms, first, witnesses, targets };
+    const linkCase = { report, symptoms, first, witnesses, targets };
     const code = kindOf(first);
     const shared = targets === first.target ? first.target : first.witness;
-    const { peer = shared, what, why = describeHarm(found), mend } = describers[code](found);
+    const { peer = shared, what, why = describeHarm(linkCase), mend } = describers[code](linkCase);
     const urgent = symptoms.some(({ isLinked }) => !isLinked);
-    const other = isDiscovered(report) ? mendsWithDiscover[code]?.(found) : undefined;
+    const other = usesDiscovery(report) ? fixesWithDiscover[code]?.(linkCase) : undefined;
     const harm =
       peer !== null && needRestart.includes(code) ? withProcesses(why, [peer], report) : why;
     return { code, peer, urgent, what, why: harm, mend: other ?? mend };
@@ -127,13 +127,13 @@ function describeUnreachable({ report, first, symptoms, witnesses }: Case): Desc
 
 function describeFailure(symptom: Symptom): string {
   const { address, code } = symptom;
-  if (code === 'connection-refused') return `nothing is listening on ${authorityOf(address)}`;
-  if (code === 'timeout') return `${authorityOf(address)} is not responding`;
-  return code === 'no-route' ? `there is no route to ${authorityOf(address)}` : clauseOf(symptom);
+  if (code === 'connection-refused') return `nothing is listening on ${hostOf(address)}`;
+  if (code === 'timeout') return `${hostOf(address)} is not responding`;
+  return code === 'no-route' ? `there is no route to ${hostOf(address)}` : clauseOf(symptom);
 }
 
 function describeOneWay({ first, symptoms, witnesses, targets }: Case): Description {
-  const ports = formatPeers(symptoms.map(({ address }) => authorityOf(address)));
+  const ports = formatPeers(symptoms.map(({ address }) => hostOf(address)));
   const failure =
     first.code === 'connection-refused' ? 'the attempt was refused' : describeFailure(first);
   return {
@@ -145,7 +145,7 @@ function describeOneWay({ first, symptoms, witnesses, targets }: Case): Descript
 }
 
 function describeDeadName({ symptoms, witnesses, targets }: Case): Description {
-  const hosts = new Set(symptoms.map(({ address }) => authorityOf(address).replace(/:\d+$/, '')));
+  const hosts = new Set(symptoms.map(({ address }) => hostOf(address).replace(/:\d+$/, '')));
   return {
     what: `${witnesses} cannot resolve the address of ${targets} (${describeList([...hosts])}).`,
     mend:
@@ -236,53 +236,53 @@ function sidesOf({ report, symptoms, first, witnesses, targets }: Case): Sides {
     : { peer: first.target, odd: targets, others: witnesses, isTargetOdd: true };
 }
 
-function describeSecret(found: Case): Description {
-  const { peer, odd, others, isTargetOdd } = sidesOf(found);
-  const without = withoutSecretOf(found.symptoms);
+function describeSecret(linkCase: Case): Description {
+  const { peer, odd, others, isTargetOdd } = sidesOf(linkCase);
+  const without = withoutSecretOf(linkCase.symptoms);
   const isOddWithout = without === (isTargetOdd ? 'there' : 'here');
   const secret = isOddWithout
     ? 'no secret, unlike'
     : without
       ? 'a secret, unlike'
       : 'a different secret from';
-  const mend =
+  const fix =
     without === undefined || isOddWithout
       ? `Restart ${odd} with the same secret as ${others}.`
       : `Either give all peers the same secret, or restart ${odd} without a secret.`;
-  const isKnown = isVoter(found.first.target, found.report);
+  const isKnown = isVoter(linkCase.first.target, linkCase.report);
   return {
     peer,
     what: `${odd} ${odd === peer ? 'has' : 'have'} ${secret} ${others}.`,
     // A client without the secret can claim any ID, so advise caution unless it is a voter.
     mend: isKnown
-      ? mend
-      : `${found.first.target} may belong to a different environment, such as staging. ` +
-        `Before you change anything, check that you recognize its address. ${mend}`,
+      ? fix
+      : `${linkCase.first.target} may belong to a different environment, such as staging. ` +
+        `Before you change anything, check that you recognize its address. ${fix}`,
   };
 }
 
-function describeOptions(found: Case): Description {
-  const { peer, odd, others, isTargetOdd } = sidesOf(found);
-  const { option } = found.first.facts;
+function describeOptions(linkCase: Case): Description {
+  const { peer, odd, others, isTargetOdd } = sidesOf(linkCase);
+  const { option } = linkCase.first.facts;
   if (option === undefined) {
-    const what = `The mesh-wide options on ${odd} do not match: ${clauseOf(found.first)}.`;
+    const what = `The mesh-wide options on ${odd} do not match: ${clauseOf(linkCase.first)}.`;
     return { peer, what, mend: `Restart ${odd} with the same options as ${others}.` };
   }
   const { name, here, there } = option;
   const values = isTargetOdd ? [there, here] : [here, there];
   const [wrong, right] = values.map((value) => (name === 'voters' ? `[${value}]` : value));
   const undo = `Restart ${odd} with ${name} set to ${right}.`;
-  const cure = cureOfRefusal(option);
+  const fix = fixForRefusal(option);
   return {
     peer,
     what: `The "${name}" option is ${wrong} on ${odd}, but ${right} on ${others}.`,
-    mend: cure === null ? undo : `${undo} ${cure}`,
+    mend: fix === null ? undo : `${undo} ${fix}`,
   };
 }
 
-function describeVersion(found: Case): Description {
-  const { first, witnesses, targets } = found;
-  const { peer, odd, others } = sidesOf(found);
+function describeVersion(linkCase: Case): Description {
+  const { first, witnesses, targets } = linkCase;
+  const { peer, odd, others } = sidesOf(linkCase);
   const { here: ours, there: theirs } = first.facts.versions ?? {};
   const what = `The lockmesh version on ${odd} is incompatible with the version on ${others}`;
   if (theirs === undefined || ours === undefined) {
@@ -304,9 +304,9 @@ function describeVersion(found: Case): Description {
   };
 }
 
-function describeClock(found: Case): Description {
-  const { peer, odd, others, isTargetOdd } = sidesOf(found);
-  const leadMs = (found.first.facts.aheadMs ?? 0) * (isTargetOdd ? 1 : -1);
+function describeClock(linkCase: Case): Description {
+  const { peer, odd, others, isTargetOdd } = sidesOf(linkCase);
+  const leadMs = (linkCase.first.facts.aheadMs ?? 0) * (isTargetOdd ? 1 : -1);
   const lead = leadMs === 0 ? 'out of sync with' : formatLead(leadMs);
   return {
     peer,
@@ -321,7 +321,7 @@ export function formatLead(ms: number): string {
   return `${formatDuration(Math.abs(ms))} ${ms > 0 ? 'ahead of' : 'behind'}`;
 }
 
-function authorityOf(url: string): string {
+function hostOf(url: string): string {
   return URL.canParse(url) ? new URL(url).host : url;
 }
 

@@ -215,7 +215,7 @@ export function askedStatus({ peers, from }: MeshReport): PeerStatus | undefined
  * Returns whether the mesh uses `discover`. If so, fixes that involve IDs, URLs or state files do
  * not apply.
  */
-export function isDiscovered(report: MeshReport): boolean {
+export function usesDiscovery(report: MeshReport): boolean {
   return Boolean(askedStatus(report)?.discovery);
 }
 
@@ -229,7 +229,7 @@ export function isVoter(peer: string, report: MeshReport): boolean {
  * Returns whether a linked peer failed to respond. This includes a peer whose link closed while the
  * queried peer was waiting for the response.
  */
-export function isSilent(peer: string, { from, peers }: MeshReport): boolean {
+export function isUnresponsive(peer: string, { from, peers }: MeshReport): boolean {
   const missing = peers.find(({ id }) => id === peer)?.missing;
   if (missing !== 'unreachable') return missing === 'silent';
   const links = peers.find(({ id }) => id === from)?.report?.links ?? [];
@@ -245,10 +245,10 @@ export function formatPeers(ids: readonly string[]): string {
 const processesShown = 10;
 
 /** Appends the peers' process IDs to a message, because `ps` and PM2 do not show peer IDs. */
-export function withProcesses(advice: string, ids: readonly string[], report: MeshReport): string {
+export function withProcesses(text: string, ids: readonly string[], report: MeshReport): string {
   const known = report.peers.flatMap(({ id, report: own }) => {
     return own?.pid && ids.includes(id) ? `${id} is process ${own.pid}` : [];
   });
-  if (known.length === 0) return advice;
-  return `${advice.replace(/\.$/, '')}. ${describeList(known.slice(0, processesShown))}.`;
+  if (known.length === 0) return text;
+  return `${text.replace(/\.$/, '')}. ${describeList(known.slice(0, processesShown))}.`;
 }

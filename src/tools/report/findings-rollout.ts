@@ -8,33 +8,35 @@ export function rolloutFindingsOf(report: MeshReport): Finding[] {
   const all = reportingPeers(report).flatMap(({ id, report: { status } }): RolloutCase[] => {
     const { rollout, voters } = status;
     if (rollout === null) return [];
-    const isOfOthers = rollout.differences.length === 0 && !rollout.blocking;
-    const peers = isOfOthers ? rollout.waitingFor : [id];
+    const isAboutOtherPeers = rollout.differences.length === 0 && !rollout.blocking;
+    const peers = isAboutOtherPeers ? rollout.waitingFor : [id];
     return [{ ...rollout, peers, inForce: voters.map((voter) => voter.id) }];
   });
   // Prefer a peer's own report of its differences, because the voters have less detail about it.
   const explained = all.flatMap(({ differences, peers }) => (differences.length > 0 ? peers : []));
   const cases = new Map<string, RolloutCase>();
   for (const each of all) {
-    const isOfOthers = each.differences.length === 0 && !each.blocking;
-    const own = isOfOthers ? each.peers.filter((peer) => !explained.includes(peer)) : each.peers;
+    const isAboutOtherPeers = each.differences.length === 0 && !each.blocking;
+    const own = isAboutOtherPeers
+      ? each.peers.filter((peer) => !explained.includes(peer))
+      : each.peers;
     if (own.length === 0) continue;
     const key = keyOf(each);
     const first = cases.get(key);
     if (first && each.code === 'mixed-start') continue;
     const peers = [...new Set([...(first?.peers ?? []), ...own])];
-    cases.set(key, { ...(first ?? each), peers, ...(isOfOthers && { waitingFor: peers }) });
+    cases.set(key, { ...(first ?? each), peers, ...(isAboutOtherPeers && { waitingFor: peers }) });
   }
   return [...cases.values()].map((found) => {
     const peer = found.peers[0] ?? null;
     const text = describeRollout(found);
-    const mend = withProcesses(text.mend, [...found.peers, ...found.waitingFor], report);
-    return { code: 'options', peer, urgent: found.blocking, ...text, mend };
+    const fix = withProcesses(text.mend, [...found.peers, ...found.waitingFor], report);
+    return { code: 'options', peer, urgent: found.blocking, ...text, mend: fix };
   });
 }
 
 /** Returns a grouping key. Peers with the same key share one finding. */
 function keyOf({ blocking, code, differences }: RolloutCase): string {
-  const isOne = code === 'mixed-start' || code === 'removed';
-  return isOne ? code : JSON.stringify([code, blocking, differences]);
+  const isGroupedByCode = code === 'mixed-start' || code === 'removed';
+  return isGroupedByCode ? code : JSON.stringify([code, blocking, differences]);
 }

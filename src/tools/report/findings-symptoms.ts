@@ -4,7 +4,7 @@ import { readFacts } from '../../peer/runtime/foreign-text.ts';
 import type { FaultCode, FaultFacts, LinkReport, MeshReport } from '../observer/report.ts';
 import {
   type FindingKind,
-  isSilent,
+  isUnresponsive,
   isVoter,
   type ReportingPeer,
   reportingPeers,
@@ -69,7 +69,7 @@ export function groupSymptoms(report: MeshReport): readonly Symptoms[] {
   ]);
   const ofTargets = groupBy(all, ({ target }) => target).flatMap((symptoms) => {
     return groupBy(
-      withoutEffects(symptoms),
+      withoutSecondarySymptoms(symptoms),
       (each) => `${kindOf(each)} ${each.facts.clientCertificate}`,
     );
   });
@@ -112,18 +112,24 @@ function symptomsOfRefusals(witness: ReportingPeer, report: MeshReport): Symptom
     const link = links.find((each) => each.peer === peer && each.state === 'up');
     // After a crash, the new process is refused as a duplicate until its unresponsive old link is
     // replaced. Do not report that case.
-    const isOpen =
+    const isUnresolved =
       code === 'duplicate'
-        ? byUs && link !== undefined && link.since <= at && !isSilent(peer, report)
-        : keepsOut.includes(kinds[code]) && !report.peers.some(({ id }) => id === peer);
+        ? byUs && link !== undefined && link.since <= at && !isUnresponsive(peer, report)
+        : reportedRefusalKinds.includes(kinds[code]) && !report.peers.some(({ id }) => id === peer);
     const facts = rest.facts ?? readFacts(reason, peer);
     const seen = { witness: witness.id, target: peer, code, facts, address, ageMs };
-    return isOpen ? [{ ...seen, isLinked: false, answeredAs: null }] : [];
+    return isUnresolved ? [{ ...seen, isLinked: false, answeredAs: null }] : [];
   });
 }
 
 /** Kinds of refusal that are reported. Port scanners and slow clients cause the other kinds. */
-const keepsOut: readonly FindingKind[] = ['clock', 'options', 'refused', 'secret', 'version'];
+const reportedRefusalKinds: readonly FindingKind[] = [
+  'clock',
+  'options',
+  'refused',
+  'secret',
+  'version',
+];
 
 /**
  * Returns whether the voter may have stopped. If so, a failed probe does not mean that its port is
@@ -131,11 +137,11 @@ const keepsOut: readonly FindingKind[] = ['clock', 'options', 'refused', 'secret
  */
 function mayHaveStopped(voter: string, report: MeshReport): boolean {
   const probes = report.peers.find(({ id }) => id === voter)?.report?.probes;
-  return probes === null || isSilent(voter, report);
+  return probes === null || isUnresponsive(voter, report);
 }
 
 /** Drops a target's vague symptoms if a more specific symptom explains the missing link. */
-function withoutEffects(symptoms: Symptoms): readonly Symptom[] {
+function withoutSecondarySymptoms(symptoms: Symptoms): readonly Symptom[] {
   const down = symptoms.filter(({ code, isLinked }) => !isLinked && code !== 'duplicate');
   if (down.length === 0) return symptoms;
   const isVague = ({ code }: Symptom): boolean => code === 'closed' || code === 'connecting';

@@ -6,21 +6,21 @@ import type { MeshReport } from '../observer/report.ts';
 import {
   addressesOf,
   addressFindingsOf,
-  findSilentAddresses,
+  findUnresponsiveAddresses,
   type Listing,
+  mismatchKinds,
   reportsOf,
-  strangerKinds,
 } from './findings-addresses.ts';
-import { discoveryFindingsOf, seekersOf } from './findings-discovery.ts';
+import { discoveringPeersOf, discoveryFindingsOf } from './findings-discovery.ts';
 import { formatLead, linkFindingsOf } from './findings-links.ts';
 import {
   askedStatus,
   type Finding,
   findingKinds,
-  isDiscovered,
-  isSilent,
+  isUnresponsive,
   type ReportingPeer,
   reportingPeers,
+  usesDiscovery,
   withProcesses,
 } from './findings-model.ts';
 import { rolloutFindingsOf } from './findings-rollout.ts';
@@ -44,16 +44,19 @@ const clockOffsetMsMax = 1_000;
  */
 export function findingsOf(report: MeshReport, listing: Listing = noListing): readonly Finding[] {
   const peers = reportingPeers(report);
-  const seekers = seekersOf([...reportsOf(listing), ...peers.map((peer) => peer.report)]);
+  const discoveringPeers = discoveringPeersOf([
+    ...reportsOf(listing),
+    ...peers.map((peer) => peer.report),
+  ]);
   const all = [
     ...findNoQuorum(report),
     ...addressFindingsOf(listing),
-    ...discoveryFindingsOf(seekers, addressesOf(listing, ...strangerKinds)),
-    ...findSilentAddresses(report, listing),
+    ...discoveryFindingsOf(discoveringPeers, addressesOf(listing, ...mismatchKinds)),
+    ...findUnresponsiveAddresses(report, listing),
     ...peers.flatMap((peer) => findIsolation(peer, report)).slice(0, 1),
     ...linkFindingsOf(report),
     ...rolloutFindingsOf(report),
-    ...report.peers.flatMap(({ id }) => findSilence(id, report)),
+    ...report.peers.flatMap(({ id }) => findUnresponsivePeer(id, report)),
     ...peers.flatMap(findFailedWrite),
     ...peers.flatMap((peer) => findStall(peer, report)),
     ...findWrongClocks(report),
@@ -80,9 +83,11 @@ export function votingVoters(report: MeshReport): readonly string[] {
   const { from, peers } = report;
   const voters = peers.find(({ id }) => id === from)?.report?.status.voters ?? [];
   // These voters cannot vote, although their state may still be `voting`.
-  const mute = peers.filter((peer) => isSilent(peer.id, report) || peer.report?.stateFile?.fault);
+  const unableToVote = peers.filter(
+    (peer) => isUnresponsive(peer.id, report) || peer.report?.stateFile?.fault,
+  );
   return voters
-    .filter(({ id, state }) => state === 'voting' && !mute.some((peer) => peer.id === id))
+    .filter(({ id, state }) => state === 'voting' && !unableToVote.some((peer) => peer.id === id))
     .map(({ id }) => id);
 }
 
@@ -92,7 +97,7 @@ function findNoQuorum(report: MeshReport): Finding[] {
   // This many voters guarantee a quorum in every group (rule 10.3).
   const needed = voters.length - replicas + quorum;
   if (voting >= needed) return [];
-  const sound = report.peers.filter(({ role, missing, report: own }) => {
+  const healthy = report.peers.filter(({ role, missing, report: own }) => {
     return role === 'voter' && (missing ?? 'too-old') === 'too-old' && !own?.stateFile?.fault;
   });
   const locks = voting < quorum ? 'any locks' : 'some locks';
@@ -103,28 +108,28 @@ function findNoQuorum(report: MeshReport): Finding[] {
   if (discovery) {
     const why =
       discovery.waiting?.message ?? 'Lock requests will wait, and held locks can be lost.';
-    const mend =
+    const fix =
       'Fix any other reported problems. The peers will then join or form a mesh automatically.';
-    return [{ code: 'no-quorum', peer: null, urgent: true, what, why, mend }];
+    return [{ code: 'no-quorum', peer: null, urgent: true, what, why, mend: fix }];
   }
   const why = 'Lock requests will wait or fail, and held locks can be lost.';
-  const mend =
-    sound.length >= needed
+  const fix =
+    healthy.length >= needed
       ? 'Fix any other reported problems. If a voter has just started, it can take up to ' +
         `${formatDuration(lease)} to begin voting.`
-      : `Bring ${formatCount(needed - sound.length, 'voter')} back online. ` +
+      : `Bring ${formatCount(needed - healthy.length, 'voter')} back online. ` +
         'See the other reported problems for details.';
-  return [{ code: 'no-quorum', peer: null, urgent: true, what, why, mend }];
+  return [{ code: 'no-quorum', peer: null, urgent: true, what, why, mend: fix }];
 }
 
-function findSilence(id: string, report: MeshReport): Finding[] {
-  if (!isSilent(id, report)) return [];
+function findUnresponsivePeer(id: string, report: MeshReport): Finding[] {
+  if (!isUnresponsive(id, report)) return [];
   const what = `${id} is connected but not responding.`;
   const why =
     `If ${id} stays unresponsive for one lease period, it will be disconnected and will lose its ` +
     'locks.';
-  const mend = `Check that the event loop on ${id} is not blocked, and that its host is up.`;
-  return [{ code: 'unreachable', peer: id, urgent: true, what, why, mend }];
+  const fix = `Check that the event loop on ${id} is not blocked, and that its host is up.`;
+  return [{ code: 'unreachable', peer: id, urgent: true, what, why, mend: fix }];
 }
 
 /**
@@ -138,8 +143,8 @@ function findIsolation({ id, report: own }: ReportingPeer, report: MeshReport): 
     const why =
       'If they cannot find it, they could form a separate mesh (split brain). ' +
       'This command would not detect that mesh.';
-    const mend = withProcesses(event.message, [id], report);
-    return { code: 'isolated', peer: id, urgent: false, what, why, mend };
+    const fix = withProcesses(event.message, [id], report);
+    return { code: 'isolated', peer: id, urgent: false, what, why, mend: fix };
   });
 }
 
@@ -148,10 +153,10 @@ function findFailedWrite({ id, report: { stateFile } }: ReportingPeer): Finding[
   const reason = stateFile.detail ?? readWriteError(stateFile.fault, stateFile.path);
   const what = `${id} cannot write its state file ${stateFile.path}: ${reason}.`;
   const why = `${id} is connected, but cannot cast new votes.`;
-  const mend =
+  const fix =
     'Check that the path is writable and that the disk is not full. ' +
     `${id} will keep trying to write the file.`;
-  return [{ code: 'state-file', peer: id, urgent: true, what, why, mend }];
+  return [{ code: 'state-file', peer: id, urgent: true, what, why, mend: fix }];
 }
 
 function findStall({ id, report: own }: ReportingPeer, { at, mesh }: MeshReport): Finding[] {
@@ -170,8 +175,8 @@ function findStall({ id, report: own }: ReportingPeer, { at, mesh }: MeshReport)
     lost > 0
       ? `${id} lost ${formatCount(lost, 'lock')} as a result. The lease period is ${lease}.`
       : `A peer loses its locks if it stalls for almost as long as the lease period (${lease}).`;
-  const mend = 'Move long computations to a worker thread, or set a longer lease on all peers.';
-  return [{ code: 'stall', peer: id, urgent: false, what, why, mend }];
+  const fix = 'Move long computations to a worker thread, or set a longer lease on all peers.';
+  return [{ code: 'stall', peer: id, urgent: false, what, why, mend: fix }];
 }
 
 /** Compares each clock with the median, because the queried peer's own clock may be wrong. */
@@ -184,7 +189,7 @@ function findWrongClocks(report: MeshReport): Finding[] {
   const median = clocks[Math.floor((clocks.length - 1) / 2)];
   if (median === undefined) return [];
   const allowedMs = Math.min(clockOffsetMsMax, report.mesh.lease / 2) + median.errorMs;
-  const more = isDiscovered(report) ? '' : ', and give each voter a stateFile';
+  const more = usesDiscovery(report) ? '' : ', and give each voter a stateFile';
   return clocks
     .filter(({ offsetMs, errorMs }) => Math.abs(offsetMs - median.offsetMs) > allowedMs + errorMs)
     .map(({ id, offsetMs }) => ({
@@ -200,11 +205,11 @@ function findWrongClocks(report: MeshReport): Finding[] {
 }
 
 function findTwoVoters(report: MeshReport): Finding[] {
-  if (report.mesh.voters.length !== 2 || isDiscovered(report)) return [];
+  if (report.mesh.voters.length !== 2 || usesDiscovery(report)) return [];
   const what = 'This mesh has two voters.';
   const why = 'If either voter stops, locks cannot be granted.';
-  const mend =
+  const fix =
     'Add a third voter to the "voters" option on all peers, using a rolling update. ' +
     'A small host is enough for the new voter.';
-  return [{ code: 'two-voters', peer: null, urgent: false, what, why, mend }];
+  return [{ code: 'two-voters', peer: null, urgent: false, what, why, mend: fix }];
 }

@@ -19,7 +19,7 @@ export interface JobCells {
   readonly error: string;
 }
 
-export const noEndMeans = 'the process crashed or shut down, or the run lost its lock';
+export const noResultExplanation = 'the process crashed or shut down, or the run lost its lock';
 
 export type ListedJob = JobReport | PlannedJob;
 

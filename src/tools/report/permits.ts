@@ -1,6 +1,6 @@
 /** Converts between the two forms of a semaphore in a report: one entry, or one per permit. */
 
-import { permitNamed } from '../observer/permit-names.ts';
+import { parsePermitName } from '../observer/permit-names.ts';
 import type { LockReport, LocksReport } from '../observer/report.ts';
 import { joinParts, partOfPermits } from '../observer/whole-semaphore.ts';
 
@@ -12,12 +12,12 @@ export function joinPermits(locks: readonly LockReport[]): LockReport[] {
   const sizes = new Map<string, number>();
   for (const { name, holders, permits } of locks) {
     const size = permits ? null : holders[0]?.permits;
-    const semaphore = permitNamed(name)?.semaphore;
+    const semaphore = parsePermitName(name)?.semaphore;
     if (size && semaphore) sizes.set(semaphore, Math.max(size, sizes.get(semaphore) ?? 0));
   }
   const members = new Map<string, LockReport[]>();
   const places = locks.flatMap((lock): (LockReport | string)[] => {
-    const permit = lock.permits ? undefined : permitNamed(lock.name);
+    const permit = lock.permits ? undefined : parsePermitName(lock.name);
     if (permit === undefined || permit.slot >= (sizes.get(permit.semaphore) ?? 0)) return [lock];
     if (members.get(permit.semaphore)?.push(lock)) return [];
     members.set(permit.semaphore, [lock]);

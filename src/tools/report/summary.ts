@@ -5,7 +5,7 @@ import { printable, printableName } from '../../peer/api/printable.ts';
 import { describeList } from '../../peer/api/words.ts';
 import type { LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
 import { countAbsent } from './absences.ts';
-import { askedStatus, isDiscovered } from './findings-model.ts';
+import { askedStatus, usesDiscovery } from './findings-model.ts';
 import type { Line } from './line.ts';
 import { formatLongestWait, isBlocking, lockRows } from './lock-rows.ts';
 import { commandFor, formatCount, formatDuration } from './text.ts';
@@ -78,10 +78,10 @@ export function verdictOf(report: MeshReport): Verdict {
       const who = formatCount(absent, 'listed instance is', 'listed instances are');
       return { ...granted, tone: 'warning', text: `${alone} ${who} not participating.` };
     }
-    const advice = isDiscovered(report)
+    const fix = usesDiscovery(report)
       ? 'Run at least three instances to get three voters.'
       : 'Run three instances in production.';
-    return { ...granted, text: `${alone} ${advice}` };
+    return { ...granted, text: `${alone} ${fix}` };
   }
   const tolerance = `The mesh can tolerate ${formatCount(spare, 'voter failure')}.`;
   if (spare > 0) return { ...granted, text: `Locks are being granted. ${votes} ${tolerance}` };

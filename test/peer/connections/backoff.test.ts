@@ -4,16 +4,16 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { redialDelayMs, type Setback } from '../../../src/peer/connections/backoff.ts';
+import { type RedialReason, redialDelayMs } from '../../../src/peer/connections/backoff.ts';
 
 const leaseMs = 10_000;
 
-function delay(setback: Setback, attempts: number, random = 0.999_999): number {
+function delay(setback: RedialReason, attempts: number, random = 0.999_999): number {
   return Math.round(redialDelayMs({ setback, attempts, leaseMs, random }));
 }
 
 describe('redialDelayMs()', () => {
-  test.each<[Setback, readonly number[]]>([
+  test.each<[RedialReason, readonly number[]]>([
     ['lost', [25, 25, 50, 100, 200, 400, 800, 1_000, 1_000]],
     ['failed', [50, 50, 100, 200, 400, 800, 1_000, 1_000, 1_000]],
     ['refused', [500, 500, 1_000, 2_000, 4_000, 8_000, 10_000, 10_000, 10_000]],
@@ -40,7 +40,7 @@ describe('redialDelayMs()', () => {
   });
 
   test('is finite and positive whatever the count', () => {
-    const setbacks = fc.constantFrom<Setback>('lost', 'failed', 'refused', 'duplicate');
+    const setbacks = fc.constantFrom<RedialReason>('lost', 'failed', 'refused', 'duplicate');
     fc.assert(
       fc.property(
         setbacks,

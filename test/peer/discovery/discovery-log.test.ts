@@ -29,6 +29,6 @@ test.each([
 ])('the warnings for a pod %s', (_what, fields, since, count) => {
   const { log, warn } = open();
   const pod = { name: 'a', addresses: ['a:7400'], container: 'running', ...fields } as const;
-  log.onSilentPod(pod, { kind: 'silent', detail: 'no answer', cause: 'timeout', since });
+  log.onUnresponsivePod(pod, { kind: 'silent', detail: 'no answer', cause: 'timeout', since });
   expect(warn).toHaveBeenCalledTimes(count);
 });

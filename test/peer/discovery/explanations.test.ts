@@ -1,11 +1,11 @@
 /** Each wait names its address, its likely cause and the way out, and gives no harmful advice. */
 
 import { expect, test } from 'vitest';
-import { describeWait, type Setting } from '../../../src/peer/discovery/explanations.ts';
+import { describeWait, type WaitContext } from '../../../src/peer/discovery/explanations.ts';
 import type { Wait } from '../../../src/protocol/discovery/report.ts';
 import { foundingMs, Service } from './mesh-world.ts';
 
-const setting: Setting = {
+const setting: WaitContext = {
   source: { kind: 'name', name: 'peers', port: 1 },
   ...{ list: ['b:1'], addresses: ['a:1'], unanswered: [], hasQuorum: false },
 };
@@ -30,7 +30,7 @@ test.each([
   expect(text).not.toMatch(harm);
 });
 
-test.each<[Wait, Partial<Setting>, RegExp]>([
+test.each<[Wait, Partial<WaitContext>, RegExp]>([
   [{ ...refusing, addresses: ['b:1', 'c:1', 'd:1'] }, {}, /d:1 and 1 more\..*firewall.*job/],
   [refusing, {}, /refused the connection\. If/],
   [{ ...silent, address: 'a:1' }, {}, /a:1 \(this peer\) has been unresponsive/],

@@ -5,7 +5,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decode, encode } from '../../../src/peer/codec/codec.ts';
-import { DiallerHandshake, ListenerHandshake } from '../../../src/peer/handshake/handshake.ts';
+import { DialerHandshake, ListenerHandshake } from '../../../src/peer/handshake/handshake.ts';
 import { handshakeBytesMax } from '../../../src/peer/handshake/handshake-messages.ts';
 import { peerId } from '../../../src/protocol/model/ids.ts';
 import { a, b, meet, mesh, options, replay } from '../../support/handshake-meeting.ts';
@@ -20,17 +20,17 @@ describe('a replayed handshake', () => {
 
   test('does not make a dialler believe', () => {
     const { fromListener } = meet();
-    const step = replay(new DiallerHandshake(options('a'), b), fromListener);
+    const step = replay(new DialerHandshake(options('a'), b), fromListener);
     expect(step).toMatchObject({ state: 'refused', objection: { code: 'secret' } });
   });
 
   test('does not work by sending a peer its own messages back', () => {
-    const near = new DiallerHandshake(options('a'), b);
+    const near = new DialerHandshake(options('a'), b);
     expect(near.receive(near.greeting).state).toBe('refused');
   });
 
   test('does not let the proof of one role serve for the other', () => {
-    const near = new DiallerHandshake(options('a'), b);
+    const near = new DialerHandshake(options('a'), b);
     const far = new ListenerHandshake(options('b'));
     const answer = arrayIn(far.receive(near.greeting).send);
     // A stranger that has the listener's proof sends it as if it were the dialler's.
@@ -41,7 +41,7 @@ describe('a replayed handshake', () => {
 
   test('refuses a changed greeting', () => {
     for (const index of [0, 1]) {
-      const near = new DiallerHandshake(options('a'), b);
+      const near = new DialerHandshake(options('a'), b);
       const far = new ListenerHandshake(options('b'));
       const answer = far.receive(near.greeting).send;
       if (index === 0) {
@@ -67,7 +67,7 @@ describe('an unauthenticated client', () => {
   test.each(['duplicate', 'stale-incarnation', 'mesh', 'crossing'])(
     'cannot refuse a dialler as %s before it has proved itself',
     (code) => {
-      const near = new DiallerHandshake(options('a'), b);
+      const near = new DialerHandshake(options('a'), b);
       expect(near.receive(refuse(code, 9_999))).toMatchObject({
         state: 'refused',
         authenticated: false,
@@ -77,7 +77,7 @@ describe('an unauthenticated client', () => {
   );
 
   test('cannot refuse a listener with effect either', () => {
-    const near = new DiallerHandshake(options('a'), b);
+    const near = new DialerHandshake(options('a'), b);
     const far = new ListenerHandshake(options('b'));
     far.receive(near.greeting);
     expect(far.receive(refuse('duplicate', 9_999))).toMatchObject({
@@ -113,7 +113,7 @@ describe('an unauthenticated client', () => {
       byUs: true,
       objection: { code: 'malformed' },
     });
-    expect(new DiallerHandshake(options('a'), b).receive(bytes)).toMatchObject({
+    expect(new DialerHandshake(options('a'), b).receive(bytes)).toMatchObject({
       state: 'refused',
       objection: { code: 'malformed' },
     });
@@ -121,13 +121,13 @@ describe('an unauthenticated client', () => {
 
   test('that answers without a common version is refused by the dialler', () => {
     const later = { versions: { min: 2, max: 3 } };
-    const near = new DiallerHandshake(options('a'), b);
+    const near = new DialerHandshake(options('a'), b);
     const step = replay(near, meet(later, later).fromListener);
     expect(step).toMatchObject({ state: 'refused', byUs: true, objection: { code: 'version' } });
   });
 
   test('learns no name of the mesh or its voters from the answers', () => {
-    const near = new DiallerHandshake(options('a', { secrets: ['wrong secret'] }), b);
+    const near = new DialerHandshake(options('a', { secrets: ['wrong secret'] }), b);
     const far = new ListenerHandshake(
       options('b', { mesh: { ...mesh, name: 'hidden', voters: [a, b, peerId('hidden-c')] } }),
     );
@@ -153,7 +153,7 @@ describe('an unauthenticated client', () => {
     let opened = 0;
     fc.assert(
       fc.property(fc.array(noise, { maxLength: 4 }), (messages) => {
-        const sides = [new ListenerHandshake(options('b')), new DiallerHandshake(options('a'), b)];
+        const sides = [new ListenerHandshake(options('b')), new DialerHandshake(options('a'), b)];
         for (const side of sides) {
           const step = replay(side, messages);
           expect(step?.state).not.toBe('linked');

@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { encode } from '../../../src/peer/codec/codec.ts';
 import {
-  DiallerHandshake,
+  DialerHandshake,
   type HandshakeOptions,
   type HandshakeStep,
   ListenerHandshake,
@@ -15,7 +15,7 @@ import {
   parseEnvelope,
   parseGreeting,
 } from '../../../src/peer/handshake/handshake-messages.ts';
-import { messagesPerKey, type Seal } from '../../../src/peer/handshake/seal.ts';
+import { type LinkEncryption, messagesPerKey } from '../../../src/peer/handshake/seal.ts';
 import { b, meet, options, replay } from '../../support/handshake-meeting.ts';
 
 const exposed = { isExposed: true, versions: { min: 2, max: 3 } };
@@ -23,11 +23,14 @@ const hidden = { ...exposed, isExposed: false };
 const version2 = { versions: { min: 2, max: 2 } };
 const text = Buffer.from('invoice:42');
 
-function sealOf(step: HandshakeStep | undefined): Seal | null {
-  return step?.state === 'linked' ? step.seal : expect.unreachable('The peers did not link');
+function sealOf(step: HandshakeStep | undefined): LinkEncryption | null {
+  return step?.state === 'linked' ? step.encryption : expect.unreachable('The peers did not link');
 }
 
-function sealed(ours: Partial<HandshakeOptions> = {}, theirs = ours): readonly [Seal, Seal] {
+function sealed(
+  ours: Partial<HandshakeOptions> = {},
+  theirs = ours,
+): readonly [LinkEncryption, LinkEncryption] {
   const { dialler, listener } = meet({ ...exposed, ...ours }, { ...exposed, ...theirs });
   return [sealOf(dialler) ?? expect.unreachable(), sealOf(listener) ?? expect.unreachable()];
 }
@@ -65,15 +68,15 @@ describe('a connection', () => {
     ],
   ])('is sealed during a rotation, between %j and %j', (ours, theirs) => {
     const [near, far] = sealed({ secrets: ours }, { secrets: theirs });
-    expect(far.open(near.seal(text))).toEqual(text);
-    expect(near.open(far.seal(text))).toEqual(text);
+    expect(far.decrypt(near.encrypt(text))).toEqual(text);
+    expect(near.decrypt(far.encrypt(text))).toEqual(text);
   });
 });
 
 describe('a sealed message', () => {
   test('does not show its text, and differs from the same text sent again', () => {
     const [near] = sealed();
-    const [first, second] = [near.seal(text), near.seal(text)];
+    const [first, second] = [near.encrypt(text), near.encrypt(text)];
     expect(Buffer.from(first).includes('invoice')).toBe(false);
     expect(first.subarray(0, text.length)).not.toEqual(second.subarray(0, text.length));
   });
@@ -81,52 +84,52 @@ describe('a sealed message', () => {
   test('does not open with a changed bit, or cut short', () => {
     for (let at = 0; at < text.length + 16; at++) {
       const [near, far] = sealed();
-      const bytes = near.seal(text);
-      expect(far.open(bytes.with(at, (bytes[at] ?? 0) ^ 1))).toBeUndefined();
+      const bytes = near.encrypt(text);
+      expect(far.decrypt(bytes.with(at, (bytes[at] ?? 0) ^ 1))).toBeUndefined();
       const [one, other] = sealed();
-      expect(other.open(one.seal(text).subarray(0, at))).toBeUndefined();
+      expect(other.decrypt(one.encrypt(text).subarray(0, at))).toBeUndefined();
     }
   });
 
   test('does not open twice', () => {
     const [near, far] = sealed();
-    const bytes = near.seal(text);
-    expect([far.open(bytes), far.open(bytes)]).toEqual([text, undefined]);
+    const bytes = near.encrypt(text);
+    expect([far.decrypt(bytes), far.decrypt(bytes)]).toEqual([text, undefined]);
   });
 
   test('does not open ahead of an earlier message', () => {
     const [near, far] = sealed();
-    near.seal(text);
-    expect(far.open(near.seal(text))).toBeUndefined();
+    near.encrypt(text);
+    expect(far.decrypt(near.encrypt(text))).toBeUndefined();
   });
 
   test('does not open at its sender', () => {
     const [near] = sealed();
     // The listener has sent its welcome, so the second message has the number that is due.
-    near.seal(text);
-    expect(near.open(near.seal(text))).toBeUndefined();
+    near.encrypt(text);
+    expect(near.decrypt(near.encrypt(text))).toBeUndefined();
   });
 
   test('does not open on another connection, even if only one nonce is new', () => {
     const fixed = { nonce: new Uint8Array(32) };
-    expect(sealed(fixed)[1].open(sealed(fixed)[0].seal(text))).toEqual(text);
-    expect(sealed(fixed, {})[1].open(sealed(fixed, {})[0].seal(text))).toBeUndefined();
-    expect(sealed({}, fixed)[1].open(sealed({}, fixed)[0].seal(text))).toBeUndefined();
+    expect(sealed(fixed)[1].decrypt(sealed(fixed)[0].encrypt(text))).toEqual(text);
+    expect(sealed(fixed, {})[1].decrypt(sealed(fixed, {})[0].encrypt(text))).toBeUndefined();
+    expect(sealed({}, fixed)[1].decrypt(sealed({}, fixed)[0].encrypt(text))).toBeUndefined();
   });
 
   test('opens after the change of keys, and the first message does not open again', () => {
     const [near, far] = sealed();
-    const first = near.seal(text);
-    far.open(first);
-    for (let count = 1; count < messagesPerKey; count++) far.open(near.seal(text));
-    expect(near.seal(text)).not.toEqual(first);
-    expect(far.open(first)).toBeUndefined();
-    expect(far.open(near.seal(text))).toEqual(text);
+    const first = near.encrypt(text);
+    far.decrypt(first);
+    for (let count = 1; count < messagesPerKey; count++) far.decrypt(near.encrypt(text));
+    expect(near.encrypt(text)).not.toEqual(first);
+    expect(far.decrypt(first)).toBeUndefined();
+    expect(far.decrypt(near.encrypt(text))).toEqual(text);
   });
 
   test('has the bytes of wire version 3', () => {
     const [near, far] = sealed({ nonce: new Uint8Array(32) });
-    const hex = [near.seal(text), far.seal(text)].map((bytes) =>
+    const hex = [near.encrypt(text), far.encrypt(text)].map((bytes) =>
       Buffer.from(bytes).toString('hex'),
     );
     expect(hex).toMatchInlineSnapshot(`
@@ -156,7 +159,7 @@ describe('a third party', () => {
       [{}, fields],
       [fields, fields],
     ] as const) {
-      const near = new DiallerHandshake(options('a', exposed), b);
+      const near = new DialerHandshake(options('a', exposed), b);
       const far = new ListenerHandshake(options('b', exposed));
       const step = near.receive(change(far.receive(change(near.greeting, there)).send, back));
       expect(step).toMatchObject({ state: 'refused', objection: { code: 'secret' } });
@@ -169,7 +172,7 @@ describe('a third party', () => {
   ])('cannot end the handshake with %s of its own', (_, forged) => {
     const dialler = options('a', exposed);
     const { fromListener } = meet(dialler, exposed);
-    expect(replay(new DiallerHandshake(dialler, b), fromListener.with(1, forged))).toMatchObject({
+    expect(replay(new DialerHandshake(dialler, b), fromListener.with(1, forged))).toMatchObject({
       state: 'refused',
       authenticated: false,
       objection: { code: 'malformed' },

@@ -43,10 +43,10 @@ export class RecordedJob {
     const job = { name: 'job', rememberMs: this.rememberMs, overlap: true };
     const context = { journal: { pauses: new Pauses() }, records } as unknown as JobContext;
     const fire = { kind: 'time', value, isNow: false } as const;
-    const call = createCall(context, { job, fire, lockName: 'job' }, this.#tally);
+    const call = createCall(context, { job, occurrence: fire, lockName: 'job' }, this.#tally);
     const lock = { token: ++this.#token } as HeldLock;
     const { record } = await records.read(lock, call.recordName);
-    const verdict = await call.judge(record, lock);
+    const verdict = await call.evaluate(record, lock);
     if (verdict !== 'new') return verdict;
     call.tokens.push(lock.token);
     const content = await call.addRun(record, lock);

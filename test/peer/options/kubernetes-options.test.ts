@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { compareServices, serviceOf } from '../../../src/peer/discovery/service.ts';
 import { discoveryOf, listenFor, sourceOf } from '../../../src/peer/options/resolve-discovery.ts';
 import { optionsFromEnv } from '../../../src/tools/env/options-from-env.ts';
-import { isFolder } from '../../../src/tools/report/findings-discovery.ts';
+import { isDirectorySource } from '../../../src/tools/report/findings-discovery.ts';
 
 test.each(['app=Billing', 'app.kubernetes.io/name=a', 'tier in (a, b),!job-name'])(
   'the selector %s stays as it is, with its port and a delay of 2 s',
@@ -13,7 +13,7 @@ test.each(['app=Billing', 'app.kubernetes.io/name=a', 'tier in (a, b),!job-name'
     const { delayMs, source } = discoveryOf({ discover }, 'zone');
     expect(source).toEqual({ kind: 'kubernetes', selector, port: 7400 });
     expect([delayMs, listenFor(source, {})]).toEqual([2_000, { port: 7400 }]);
-    expect(isFolder(discover)).toBe(false);
+    expect(isDirectorySource(discover)).toBe(false);
     const env = { LOCKMESH_DISCOVER: discover, LOCKMESH_LISTEN_HOST: '127.0.0.1' };
     expect(optionsFromEnv({}, env)).toMatchObject({ discover, listen: { port: 7400 } });
   },

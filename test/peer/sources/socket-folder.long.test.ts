@@ -16,9 +16,9 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { createPeer } from '../../../src/peer/create-peer.ts';
 import type { Connection } from '../../../src/peer/runtime/transport.ts';
 import { WebSocketTransport } from '../../../src/peer/sockets/websocket-transport.ts';
-import { byRefusal } from '../../../src/peer/sources/end-proof.ts';
+import { proofByRefusal } from '../../../src/peer/sources/end-proof.ts';
 import { openSource } from '../../../src/peer/sources/open-source.ts';
-import { SocketFolder } from '../../../src/peer/sources/socket-folder.ts';
+import { SocketDirectory } from '../../../src/peer/sources/socket-folder.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { dial, leaveSocket } from './real-sources.ts';
 
@@ -112,7 +112,7 @@ test('the list says why the file cannot return, until it can', async () => {
 
 test('a listener that closes while it restores its file leaves no file', async () => {
   const folder = temporaryFolder();
-  const files = new SocketFolder(folder, byRefusal);
+  const files = new SocketDirectory(folder, proofByRefusal);
   const listener = await new WebSocketTransport({ files }).listen(() => {});
   rmSync(join(folder, ...readdirSync(folder)));
   files.stayListed(false);

@@ -5,9 +5,9 @@ import {
   type CastVote,
   isAnswered,
   isUnconditional,
+  mergedVote,
   type Round,
   refusal,
-  renewed,
   tally,
   type VoterReply,
   withoutPending,
@@ -165,8 +165,8 @@ describe('of two groups, of which one voter is in both', () => {
 test('renewed() lets no vote of the same generation wait again for what has ended', () => {
   const cast = vote({ pending: [other], floor: stamp(5) });
   const before = vote({ pending: [], floor: stamp(9) });
-  expect(renewed(cast, before)).toEqual(vote({ pending: [], floor: stamp(9) }));
-  expect(renewed(cast, vote({ generation: generation(2) }))).toBe(cast);
-  expect(renewed(cast, vote({ session: sessionNumber(2) }))).toBe(cast);
-  expect(renewed(cast, null)).toBe(cast);
+  expect(mergedVote(cast, before)).toEqual(vote({ pending: [], floor: stamp(9) }));
+  expect(mergedVote(cast, vote({ generation: generation(2) }))).toBe(cast);
+  expect(mergedVote(cast, vote({ session: sessionNumber(2) }))).toBe(cast);
+  expect(mergedVote(cast, null)).toBe(cast);
 });

@@ -13,12 +13,12 @@ import {
   stamp,
 } from '../../../src/protocol/model/ids.ts';
 import { leadSlackMs } from '../../../src/protocol/model/lease-clock.ts';
-import { countMs, freshMs, staleMs } from '../../../src/protocol/model/lease-times.ts';
+import { freshMs, staleMs, voteValidityMs } from '../../../src/protocol/model/lease-times.ts';
 import { VoterSet } from '../../../src/protocol/model/voter-set.ts';
 import { nodeOptions } from '../../support/node-options.ts';
 
 const options = nodeOptions({ leaseMs: 10_000 });
-const counted = countMs(options);
+const counted = voteValidityMs(options);
 const b = 1;
 const at = leaseTimeMs;
 
@@ -38,7 +38,7 @@ function voteOf(of: SessionId): CastVote {
 describe('countMs()', () => {
   test('is shorter than a lease by drift and slack, at any lease', () => {
     for (const leaseMs of [200, 1_000, 10_000, 60_000]) {
-      const ms = countMs(nodeOptions({ leaseMs, maxClockDrift: 0.01 }));
+      const ms = voteValidityMs(nodeOptions({ leaseMs, maxClockDrift: 0.01 }));
       expect(ms).toBeLessThanOrEqual(leaseMs * 0.99 - leadSlackMs);
       expect(ms).toBeGreaterThan(leaseMs / 2);
     }
@@ -61,7 +61,7 @@ describe('staleMs()', () => {
 
   test.each([1_000, 10_000, 60_000])('ends well before a new grant does: lease %d', (leaseMs) => {
     const lease = { leaseMs, maxClockDrift: 0.01 };
-    expect(countMs(lease) - freshMs(lease) - staleMs(lease)).toBeGreaterThan(0.15 * leaseMs);
+    expect(voteValidityMs(lease) - freshMs(lease) - staleMs(lease)).toBeGreaterThan(0.15 * leaseMs);
   });
 });
 

@@ -1,7 +1,7 @@
 /** What the state of a pod means for discovery (rules 13.18 to 13.20). */
 
 import { expect, test } from 'vitest';
-import { judgePods, type Pod } from '../../../src/protocol/discovery/pods.ts';
+import { evaluatePods, type Pod } from '../../../src/protocol/discovery/pods.ts';
 
 /** The container of `own` has started at 100 s. */
 function judge(own: Partial<Pod>, others: readonly Partial<Pod>[], wall = 110_000) {
@@ -9,7 +9,7 @@ function judge(own: Partial<Pod>, others: readonly Partial<Pod>[], wall = 110_00
     const name = at === 0 ? 'own' : `other-${at}`;
     return { name, addresses: [name], container: 'running', startedAt: 100_000, ...fields };
   });
-  return judgePods(pods, { pod: pods[0], startedAt: 100_900, wall });
+  return evaluatePods(pods, { pod: pods[0], startedAt: 100_900, wall });
 }
 
 test.each([

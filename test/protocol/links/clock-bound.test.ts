@@ -29,7 +29,7 @@ function judged(
   return heard.map(([id, minutes]) => {
     const seen = { peer: peerId(id), theirs: ahead(minutes), ours: ahead(ours), wall };
     bound.remember(seen.peer, seen.theirs);
-    const found = bound.judge(seen);
+    const found = bound.check(seen);
     return found && `${found.peer} ${found.aheadMs / minuteMs}`;
   });
 }

@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { countGroups, groupsWithout } from '../../../src/peer/status/group-counts.ts';
-import { type Groups, votersForAll } from '../../../src/protocol/model/groups.ts';
+import { type Groups, quorumOfAllGroups } from '../../../src/protocol/model/groups.ts';
 import { type PeerId, peerId } from '../../../src/protocol/model/ids.ts';
 import type { Resource } from '../../../src/protocol/model/message.ts';
 import { VoterSet } from '../../../src/protocol/model/voter-set.ts';
@@ -106,7 +106,7 @@ describe('with some voters away', () => {
     expect(countGroups(mesh, voting)).toEqual({ all: 84, quorate });
     const votes = nine.map((_, index) => index < voting);
     expect(groupsWithout(mesh, votes, 1_000)).toHaveLength(84 - quorate);
-    expect(voting >= votersForAll(mesh)).toBe(quorate === 84);
+    expect(voting >= quorumOfAllGroups(mesh)).toBe(quorate === 84);
   });
 
   test('the groups without a quorum are named, as many as are asked for', () => {

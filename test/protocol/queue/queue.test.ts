@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { nextAgainst, Place, Queue } from '../../../src/protocol/queue/queue.ts';
+import { nextConflicting, Place, Queue } from '../../../src/protocol/queue/queue.ts';
 
 const anyStep = fc.tuple(
   fc.constantFrom('exclusive', 'shared', 'rank', 'rankFirst', 'share', 'remove'),
@@ -14,9 +14,10 @@ function expectOrder(queue: Queue<number>, ranked: Place<number>[], rest: Place<
     const probe = new Place(0, { name: 'x', mode }, null);
     const conflicts = (place: Place<number>): boolean => place.isExclusive || probe.isExclusive;
     const found: number[] = [];
-    for (let at = queue.firstAgainst(probe); at; at = nextAgainst(at, probe)) found.push(at.item);
+    for (let at = queue.firstConflicting(probe); at; at = nextConflicting(at, probe))
+      found.push(at.item);
     expect(found).toEqual([...ranked, ...rest].filter(conflicts).map(({ item }) => item));
-    expect(queue.firstUnrankedAgainst(probe)?.item).toBe(rest.find(conflicts)?.item);
+    expect(queue.firstUnrankedConflicting(probe)?.item).toBe(rest.find(conflicts)?.item);
   }
   expect(queue.size).toBe(ranked.length + rest.length);
 }

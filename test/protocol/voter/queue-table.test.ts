@@ -8,9 +8,9 @@ import { describe, expect, test } from 'vitest';
 import { stamp } from '../../../src/protocol/model/ids.ts';
 import {
   conflictsAhead,
+  hasEntryBehind,
   isBlocked,
   isFirst,
-  isFollowed,
 } from '../../../src/protocol/voter/conflicts.ts';
 import { EndedFloors } from '../../../src/protocol/voter/ended-floors.ts';
 import { Entry } from '../../../src/protocol/voter/entry.ts';
@@ -42,7 +42,7 @@ describe('QueueTable', () => {
           const own = entry.resources.map(({ name }) => name);
           const isNamed = ({ resources }: Entry): boolean =>
             resources.some(({ name }) => own.includes(name));
-          expect(isFollowed(entry)).toBe(later.some(isNamed));
+          expect(hasEntryBehind(entry)).toBe(later.some(isNamed));
         }
       }),
     );

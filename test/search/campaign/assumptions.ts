@@ -36,7 +36,7 @@ export class Assumptions {
     const clocksAgree = mesh.clocks.every(({ offsetMs }) => Math.abs(offsetMs) < mesh.leaseMs / 2);
     this.wipes = mesh.hasDisk && clocksAgree && random.chance(0.4);
     this.#crashesQuorums = random.chance(0.5);
-    runState.chance.admits = (fault) => this.#admits(fault);
+    runState.faultSchedule.admits = (fault) => this.#admits(fault);
     for (const node of sim.nodes) {
       void node.run(({ peer }) => peer.ready().then(() => this.#ready.add(peer), ignore));
     }

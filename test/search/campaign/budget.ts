@@ -56,7 +56,7 @@ export class Budget {
     this.dueAtMs = run.sim.now + promptMs;
   }
 
-  /** Adds what the present faults may cost. Call it every `lookMs`. */
+  /** Adds what the present faults may cost. Call it every `searchIntervalMs`. */
   look(): void {
     const { leaseMs, lives, pausedMs } = this.#effects;
     const views = lives.flatMap(viewOf);

@@ -104,7 +104,7 @@ export class PlatformEffects {
 
   /** Whether the machine neither answers nor refuses. */
   isSilent(host: Host): boolean {
-    return host.isUp ? isStalled(host) : this.#world.network.isDark(host.name);
+    return host.isUp ? isStalled(host) : this.#world.network.isPoweredOff(host.name);
   }
 
   isCut({ name: one }: Host, { name: other }: Host): boolean {

@@ -85,7 +85,7 @@ export class ScheduleCheck {
     this.#run = run;
     this.#name = name;
     this.#saved = new SavedRunCheck(run, name);
-    const model = runStateOfSim.get(run.sim)?.judge?.model;
+    const model = runStateOfSim.get(run.sim)?.checks?.model;
     if (model === undefined) throw new Error('A story of schedules needs the checks');
     const callerOf = ({ host }: CoreView): Caller | undefined => this.#callers.get(host.name);
     model.asked.push((claim) => {

@@ -1,7 +1,7 @@
 /** A story sets up a situation that random calls and random faults rarely reach. */
 
 import type { Goal } from '../../../src/sim/checks/goals.ts';
-import type { MeshWishes } from '../../../src/sim/faults/draw-mesh.ts';
+import type { DesiredMesh } from '../../../src/sim/faults/draw-mesh.ts';
 import type {
   PlanMesh,
   SimMessageType,
@@ -21,7 +21,7 @@ export interface Story {
   /** Whether the story changes the configuration, outside stories-of-change.ts. */
   readonly changes?: true;
   /** What the story needs of the mesh. The seed decides the rest. */
-  readonly mesh?: MeshWishes & Partial<PlanMesh>;
+  readonly mesh?: DesiredMesh & Partial<PlanMesh>;
   /** So many of the mesh's members are spare nodes. In such a story, members have disks, too. */
   readonly spares?: number;
   readonly peer?: SimPeerOptions;

@@ -5,7 +5,7 @@ import { expect, test, vi } from 'vitest';
 import { encodeFrame, parseFrame } from '../../../src/peer/codec/frame-codec.ts';
 import { observerMark } from '../../../src/peer/connections/observer-gate.ts';
 import { makeProofs, transcript } from '../../../src/peer/handshake/authentication.ts';
-import { DiallerHandshake, ListenerHandshake } from '../../../src/peer/handshake/handshake.ts';
+import { DialerHandshake, ListenerHandshake } from '../../../src/peer/handshake/handshake.ts';
 import { encodeEnvelope, parseEnvelope } from '../../../src/peer/handshake/handshake-messages.ts';
 import { peerParts } from '../../../src/peer/peer-parts.ts';
 import { Channel, messageBytesMax } from '../../../src/tools/observer/channel.ts';
@@ -52,7 +52,7 @@ test('a handshake with one changed message fails, or links the same two peers', 
         index < 2
           ? [replay(new ListenerHandshake(listener), fromDialler.with(index, bytes)), 'listener']
           : [
-              replay(new DiallerHandshake(dialler, b), fromListener.with(index - 2, bytes)),
+              replay(new DialerHandshake(dialler, b), fromListener.with(index - 2, bytes)),
               'dialler',
             ];
       if (step?.state !== 'linked') {
@@ -60,7 +60,7 @@ test('a handshake with one changed message fails, or links the same two peers', 
         return parseEnvelope(bytes) !== undefined;
       }
       expect(honest).toMatchObject({ [expected]: { peer: step.peer } });
-      expect(step.seal).not.toBeNull();
+      expect(step.encryption).not.toBeNull();
       return true;
     },
   });

@@ -23,23 +23,23 @@ A change to an ended process blocks all grants for a third of a lease.
     ...parseBug(`lease-skipped-beside-an-old-peer: check old-peer-keeps-the-lease, rules 16.12
 A restarted voter skips the lease although a peer of version 2 is linked to it.
 @ src/protocol/change/start.ts
-- .oldPeers().length > 0
-+ .oldPeers().length < 0`),
+- .version2Peers().length > 0
++ .version2Peers().length < 0`),
   },
   {
     wrong: /^a adopts[\s\S]*^run 10000$/m,
     ...parseBug(`later-founding-wins-at-once: check later-founding-waits-for-the-lease, rules 16.12
 A voter moves to a later founding although another voter has just skipped the lease.
 @ src/protocol/change/fixed-ids.ts
-- this.#staysUntil = context.at.now + voter.leaseMs;
-+ this.#staysUntil = context.at.now;`),
+- this.#staysInMeshUntil = context.at.now + voter.leaseMs;
++ this.#staysInMeshUntil = context.at.now;`),
   },
   {
     wrong: /^d does not hold[\s\S]*^d does not hold/m,
     ...parseBug(`assumes-a-quorum-for-each-steal: check steal-waits-long-for-a-quorum, rules 8.8
 A voter revokes a lock after half a lease, although the stealing peer would report its quorum.
 @ src/protocol/voter/voter.ts
-- this.sessions.isOld(entry)
+- this.sessions.isVersion2(entry)
 + true`),
   },
   {
@@ -81,7 +81,7 @@ One IPv4 record hides all IPv6 records, so a new instance founds a second mesh.
     ...parseBug(`founder-ignores-an-obstacle: check obstacle, rules 13.4
 A peer founds a mesh although other instances see another list.
 @ src/protocol/discovery/look-ups.ts
-- this.obstacle === null && this.listSerial > 0
+- this.blocker === null && this.listSerial > 0
 + this.listSerial > 0`),
   },
   {
@@ -89,8 +89,8 @@ A peer founds a mesh although other instances see another list.
     ...parseBug(`hidden-voter-stays: check hidden-peer, rules 13.13
 A voter that cannot restore its socket file goes on granting.
 @ src/protocol/discovery/discovery.ts
-- if (own.isHidden) this.#move
-+ if (own.isHidden && !own.hasQuorum) this.#move`),
+- if (own.isHidden) this.#applyOutputs
++ if (own.isHidden && !own.hasQuorum) this.#applyOutputs`),
   },
   {
     wrong: /a joins[\s\S]*^show a/m,
@@ -129,7 +129,7 @@ A member looks up no more, so it never offers its listed address.
     ...parseBug(`failing-source-gets-no-rest: check blind-founder, rules 13.3
 A peer asks a failing source every second, and so keeps it throttled.
 @ src/protocol/discovery/look-ups.ts
-- ? 0 : blindMs / 2;
+- ? 0 : listGapMsMax / 2;
 + ? 0 : 1;`),
   },
   {
@@ -162,15 +162,15 @@ A peer founds although its advertised address refuses, so no other instance can 
 A founder resigns when it announces itself, and so loses a valid lock.
 @ src/protocol/discovery/discovery.ts
 - this.#membership.leave(this.#own);
-+ this.#move(this.#membership.resign(this.#own, 'founding'));`),
++ this.#applyOutputs(this.#membership.resign(this.#own, 'founding'));`),
   },
   {
     wrong: /^(?![\s\S]*a→t)/,
     ...parseBug(`extra-dials-wait-in-line: check lists-of-many-pods, rules 13.4
 A founder dials the pods without the port a few at a time, and waits 5 s for each.
 @ src/protocol/discovery/pacing.ts
-- dueAmong(view, extra, isFounder)
-+ dueAmong(view, extra, isFounder && extra.length < 2)`),
+- dueAmong(view, extra, isBootstrapper)
++ dueAmong(view, extra, isBootstrapper && extra.length < 2)`),
   },
   {
     wrong: / 5.1 10.1; address: b/,
@@ -193,7 +193,7 @@ Each pod without the port fetches all pods for its whole life.
     ...parseBug(`voters-strain-the-api: check kubernetes, rules 13.18
 Each voter lists the pods every second.
 @ src/protocol/discovery/platform.ts
-- awaitsList ? pollMs : calmPollMs
+- awaitsList ? pollMs : slowPollMs
 + pollMs`),
   },
   {
@@ -257,8 +257,8 @@ A holder carries its lock into a mesh whose founder counts the SETTLED of its ea
     ...parseBug(`founder-joins-a-rival: check rival-announcements, rules 13.17
 An announced founder joins the mesh of a rival, and goes on to open it.
 @ src/protocol/discovery/discovery.ts
-- if (!this.#founding.isAnnounced) this.#move(
-+ this.#move(`),
+- if (!this.#bootstrap.isAnnounced) this.#applyOutputs(
++ this.#applyOutputs(`),
   },
   {
     wrong: /^run 200\n----\n\(nothing\)/m,

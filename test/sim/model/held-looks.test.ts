@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import type { WatchedCore } from '../../../src/peer/runtime/runtime.ts';
 import type { ClaimId } from '../../../src/protocol/model/ids.ts';
-import { HeldLooks } from '../../../src/sim/model/held-looks.ts';
+import { ValiditySampler } from '../../../src/sim/model/held-looks.ts';
 
 function claimOf(id: number) {
   return { asked: { claim: id as ClaimId }, validForMs: 0, overdueMs: 0 };
@@ -13,9 +13,9 @@ function holderOf200() {
   const core: Pick<WatchedCore, 'validForMs'> = { validForMs: () => 700 };
   const held = new Set(Array.from({ length: 200 }, (_, id) => claimOf(id)));
   const holder = { core: core as WatchedCore, held, leaseMs: 0, mesh: { leaseMs: 1_000 } };
-  const looks = new HeldLooks(holder);
+  const looks = new ValiditySampler(holder);
   function look() {
-    looks.look();
+    looks.sample();
     return [...looks.after];
   }
   look();
@@ -43,6 +43,6 @@ test('all claims are checked after a quarter of a lease, and on demand', () => {
   expect(look()).toHaveLength(64);
   holder.leaseMs = 250;
   expect(look()).toHaveLength(200);
-  looks.lookAtAll();
+  looks.scheduleFullCheck();
   expect(look()).toHaveLength(200);
 });

@@ -6,7 +6,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { coreVersion } from '../../../src/protocol/wire/version.ts';
 import * as sim from '../../../src/sim/index.ts';
 import { timelineOf } from '../../../src/sim/trace/timeline.ts';
-import { isOfPeer, type Trace } from '../../../src/sim/trace/trace-event.ts';
+import { isPeerEvent, type Trace } from '../../../src/sim/trace/trace-event.ts';
 
 /** Marks the processes of these peers as cores of another version. */
 function asOther(trace: Trace, peers: string): Trace {
@@ -79,7 +79,7 @@ describe('a mesh with cores of another version', () => {
   });
 
   const stepOf = (peer: string, type: string) => {
-    const found = trace.filter(isOfPeer).find((event) => {
+    const found = trace.filter(isPeerEvent).find((event) => {
       if (event.type !== 'step' || event.peer !== peer) return false;
       return [event.input, ...event.outputs].some((each) => each.type === type);
     });

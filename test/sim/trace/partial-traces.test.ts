@@ -3,14 +3,14 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import * as sim from '../../../src/sim/index.ts';
 import { timelineOf } from '../../../src/sim/trace/timeline.ts';
-import { isOfPeer, type PeerEvent } from '../../../src/sim/trace/trace-event.ts';
+import { isPeerEvent, type PeerEvent } from '../../../src/sim/trace/trace-event.ts';
 
 let events: readonly PeerEvent[] = [];
 
 // a, b and c hold x one after the other, each for a second.
 beforeAll(async () => {
   const keep = (recorded: sim.Trace): void => {
-    events = recorded.filter(isOfPeer);
+    events = recorded.filter(isPeerEvent);
   };
   await sim.runSim({ peer: { lease: 3_000 }, trace: keep }, async (mesh) => {
     for (const node of mesh.nodes) {

@@ -5,7 +5,7 @@ import { beforeAll, expect, test } from 'vitest';
 import type { TraceRecord } from '../../../src/peer/api/trace-record.ts';
 import { createPeer } from '../../../src/peer/create-peer.ts';
 import { readTrace } from '../../../src/sim/trace/read-trace.ts';
-import { isOfPeer, type PeerEvent, type Trace } from '../../../src/sim/trace/trace-event.ts';
+import { isPeerEvent, type PeerEvent, type Trace } from '../../../src/sim/trace/trace-event.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { checkTrace } from '../../support/rule-checks/with-rules.ts';
 
@@ -48,7 +48,7 @@ beforeAll(async () => {
 });
 
 function steps(): readonly PeerEvent[] {
-  return trace.filter(isOfPeer);
+  return trace.filter(isPeerEvent);
 }
 
 test('every frame that came is traced to where it was sent, and stands behind it', () => {

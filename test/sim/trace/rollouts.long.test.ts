@@ -7,7 +7,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import type { Frame, Message, State } from '../../../src/protocol/model/message.ts';
 import * as sim from '../../../src/sim/index.ts';
 import { linesOfEvent } from '../../../src/sim/trace/describe-event.ts';
-import { isOfPeer, type PeerEvent, type Trace } from '../../../src/sim/trace/trace-event.ts';
+import { isPeerEvent, type PeerEvent, type Trace } from '../../../src/sim/trace/trace-event.ts';
 import { checkTrace, runSim } from '../../support/rule-checks/with-rules.ts';
 
 type Edit = (event: PeerEvent) => object;
@@ -24,7 +24,9 @@ async function record(options: sim.SimOptions, play: (mesh: sim.Sim) => Promise<
 /** The findings after an edit of the processes whose names match. */
 function findingsOf(trace: Trace, processes: RegExp, edit: Edit): string {
   const edited = trace.map((event) => {
-    return isOfPeer(event) && processes.test(event.process) ? { ...event, ...edit(event) } : event;
+    return isPeerEvent(event) && processes.test(event.process)
+      ? { ...event, ...edit(event) }
+      : event;
   });
   const { findings } = checkTrace(edited);
   return findings.map(({ check, message }) => `${check}: ${message}`).join('\n');

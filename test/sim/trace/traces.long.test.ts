@@ -9,7 +9,7 @@ import { readTrace, TraceSyntaxError } from '../../../src/sim/trace/read-trace.t
 import { timelineOf } from '../../../src/sim/trace/timeline.ts';
 import { traceToHtml } from '../../../src/sim/trace/to-html.ts';
 import { traceToMermaid } from '../../../src/sim/trace/to-mermaid.ts';
-import { isOfPeer, type Trace } from '../../../src/sim/trace/trace-event.ts';
+import { isPeerEvent, type Trace } from '../../../src/sim/trace/trace-event.ts';
 import { checkTrace, runSim } from '../../support/rule-checks/with-rules.ts';
 
 /** Two claims of one name, a crash of its holder, and a cut. */
@@ -54,7 +54,7 @@ describe('a trace', () => {
     const byId = new Map(trace.map((event) => [event.id, event]));
     const killed = trace.find((event) => event.type === 'end' && event.killed === true);
     expect(byId.get(killed?.cause ?? '')).toMatchObject({ type: 'fault', phase: 'begins' });
-    const again = trace.find((event) => isOfPeer(event) && event.id === 'a#2:1');
+    const again = trace.find((event) => isPeerEvent(event) && event.id === 'a#2:1');
     expect(byId.get(again?.cause ?? '')).toMatchObject({ type: 'fault', phase: 'ends' });
     const release = trace.find((event) => event.type === 'step' && event.input.type === 'release');
     expect(JSON.stringify(byId.get(release?.cause ?? ''))).toContain('"type":"granted"');
@@ -62,7 +62,7 @@ describe('a trace', () => {
 
   test('has every event of a process in the past of its next one', () => {
     const last = new Map<string, number>();
-    for (const { process, clock } of trace.filter(isOfPeer)) {
+    for (const { process, clock } of trace.filter(isPeerEvent)) {
       expect(clock[process]).toBe((last.get(process) ?? 0) + 1);
       last.set(process, clock[process] ?? 0);
     }

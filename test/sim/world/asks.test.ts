@@ -3,14 +3,18 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { Asks, asksAtOnceMax, refusalsAtOnceMax } from '../../../src/sim/world/asks.ts';
+import {
+  CallLoopDetector,
+  callsPerTaskMax,
+  refusalsPerTaskMax,
+} from '../../../src/sim/world/asks.ts';
 
 describe('Asks.note()', () => {
   test.each([
-    [asksAtOnceMax, false],
-    [refusalsAtOnceMax, true],
+    [callsPerTaskMax, false],
+    [refusalsPerTaskMax, true],
   ])('lets %i go on at one instant, and no more', (most, isRefused) => {
-    const asks = new Asks();
+    const asks = new CallLoopDetector();
     const told: string[] = [];
     asks.onEndlessLoop = (name, count, site) => told.push(`${name} ${count} ${site}`);
     for (let count = 0; count < most; count += 1) asks.note({ name: 'a', isRefused }, 7);
@@ -21,10 +25,10 @@ describe('Asks.note()', () => {
   });
 
   test('restarts its count after each task', () => {
-    const asks = new Asks();
+    const asks = new CallLoopDetector();
     let told = 0;
-    for (let count = 0; count < 3 * refusalsAtOnceMax; count += 1) {
-      const tasks = Math.floor(count / refusalsAtOnceMax);
+    for (let count = 0; count < 3 * refusalsPerTaskMax; count += 1) {
+      const tasks = Math.floor(count / refusalsPerTaskMax);
       if (asks.note({ name: 'a', isRefused: true }, tasks) !== undefined) told += 1;
     }
     expect(told).toBe(0);

@@ -4,7 +4,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { Effects } from '../../../src/sim/world/effects.ts';
-import { Kernel, tasksAtOnceMax } from '../../../src/sim/world/kernel.ts';
+import { Kernel, tasksPerInstantMax } from '../../../src/sim/world/kernel.ts';
 import { latencies } from '../../../src/sim/world/latency.ts';
 import { Machine } from '../../../src/sim/world/machine.ts';
 import { Network } from '../../../src/sim/world/network.ts';
@@ -26,7 +26,7 @@ function processOn(kernel: Kernel): Process {
     machine: new Machine(kernel, 'a', clock),
     disk: null,
     watcher: { onStep() {} },
-    chance: Stream.of(1, 'test'),
+    random: Stream.of(1, 'test'),
     equip: (process) => ({ transport: network.transport(process, 'ws://a:1') }),
   });
 }
@@ -53,11 +53,11 @@ describe('Kernel.run()', () => {
       const kernel = new Kernel();
       const again = (): void => later(kernel, kernel.nowUs + stepUs, again);
       again();
-      const halt = await kernel.run(() => kernel.taskCount > tasksAtOnceMax, hour);
+      const halt = await kernel.run(() => kernel.taskCount > tasksPerInstantMax, hour);
       return { halt, tasks: kernel.taskCount };
     };
-    expect(await circle(0)).toEqual({ halt: 'standstill', tasks: tasksAtOnceMax });
-    expect(await circle(1)).toEqual({ halt: null, tasks: tasksAtOnceMax + 1 });
+    expect(await circle(0)).toEqual({ halt: 'standstill', tasks: tasksPerInstantMax });
+    expect(await circle(1)).toEqual({ halt: null, tasks: tasksPerInstantMax + 1 });
   });
 
   test('lets all microtasks of a turn run before the next task, however deep', async () => {

@@ -175,7 +175,7 @@ describe('a connection', () => {
     wires.network.died(wires.b, 'silent');
     await wires.run(60_000);
     expect(near.events).toEqual(['open']);
-    wires.network.relight('b');
+    wires.network.powerOn('b');
     await wires.run(10);
     expect(near.events).toEqual(['open', 'close']);
   });

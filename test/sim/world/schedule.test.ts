@@ -16,7 +16,7 @@ test('tasks come by time, then in the order added; cancelled ones do not come', 
     fc.property(fc.array(fc.record({ atUs: fc.nat(20), isCancelled: fc.boolean() })), (wishes) => {
       const schedule = new Schedule();
       wishes.forEach(({ atUs, isCancelled }, index) => {
-        schedule.add(task(atUs, String(index))).isCancelled = isCancelled;
+        schedule.add(task(atUs, String(index))).isCanceled = isCancelled;
       });
       const expected = wishes
         .map(({ atUs, isCancelled }, index) => ({ atUs, isCancelled, index }))

@@ -7,7 +7,7 @@
 import { type PeerId, type RoundId, roundId, type Stamp } from '../../../src/protocol/model/ids.ts';
 import type { Message } from '../../../src/protocol/model/message.ts';
 import type { Output } from '../../../src/protocol/model/output.ts';
-import { othersThan } from '../../../src/sim/model/claim-index.ts';
+import { otherAlternativesOf } from '../../../src/sim/model/claim-index.ts';
 import type { Claim, CoreView } from '../../../src/sim/model/core-view.ts';
 import { isAlike } from '../../../src/sim/model/mesh-facts.ts';
 import { votesOf } from './received-votes.ts';
@@ -39,7 +39,7 @@ export function foresee(core: CoreView, outputs: readonly Output[]): Decided {
     if (output.type === 'granted') {
       decided ??= new Map();
       decided.set(claim, output.token);
-      for (const other of othersThan(claim)) votesOf(core).end(roundOf(other), null);
+      for (const other of otherAlternativesOf(claim)) votesOf(core).end(roundOf(other), null);
     } else {
       // This claim may have ended before the other claims of this step were decided.
       votesOf(core).end(roundOf(claim), claim.grant?.token ?? null);

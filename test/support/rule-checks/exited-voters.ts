@@ -32,9 +32,9 @@ export function countExitedVoters(model: MeshModel): void {
   });
   model.adopting.push((core) => orphans.delete(core));
   model.framed.push((core, link, { echo }) => {
-    if (link.recovers && echo > 0) renewOrphans(core, echo);
+    if (link.isRecovering && echo > 0) renewOrphans(core, echo);
   });
-  model.taken.push((core, input) => {
+  model.inputApplied.push((core, input) => {
     if (core.origin === null) return;
     const clock = stepLeaseClock(clocks.get(core) ?? startLeaseClock(core.start.time), core.time);
     clocks.set(core, clock);

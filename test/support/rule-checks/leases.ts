@@ -21,7 +21,7 @@ export class Leases extends Checker {
   }
 
   #check(core: CoreView): void {
-    for (const claim of core.looks.after) {
+    for (const claim of core.sampler.after) {
       const mostMs = Math.min(validUntil(claim) - core.leaseMs, boundMs(claim));
       if (claim.validForMs <= mostMs) continue;
       const received = votesOf(core).describe(claim.number, core.leaseMs);

@@ -135,7 +135,7 @@ export class Queries extends Checker {
       const isSelf = voter === core.core.peer;
       const isLinked = link !== undefined && hasTenure(link);
       if (isLinked) awaited.set(voter, link);
-      if (isSelf ? !core.isVoting : !isLinked || link.recovers) unanswered.add(voter);
+      if (isSelf ? !core.isVoting : !isLinked || link.isRecovering) unanswered.add(voter);
     }
     const asksSelf = voters.includes(core.core.peer);
     const own = asksSelf ? keptBy(core, name).kept : new Map<string, Known>();
@@ -185,10 +185,10 @@ function keptBy(core: CoreView, name: string | null): Pick<Answer, 'kept' | 'sur
   const kept = new Map<string, Known>();
   const sure = new Set<string>();
   for (const entry of name === null ? core.entries.all() : core.entries.on(name)) {
-    const { committedAt, id, isSure } = entry;
+    const { committedAt, id, isConfirmed } = entry;
     kept.set(id, committedAt === null ? null : Math.max(0, now - committedAt));
     const isOver = mayBeOver(entry, now) || mayBeRefused(core, entry);
-    if ((isSure || committedAt !== null) && !isOver) sure.add(id);
+    if ((isConfirmed || committedAt !== null) && !isOver) sure.add(id);
   }
   return { kept, sure };
 }
@@ -197,10 +197,10 @@ function keptBy(core: CoreView, name: string | null): Pick<Answer, 'kept' | 'sur
  * Whether the voter may have refused the entry without a message so far. A full voter drops entries
  * without a vote (rule 4.1). And a non-blocking claim may have no link for its refusal.
  */
-function mayBeRefused({ claimsMost, entries, links, mesh }: CoreView, entry: KeptEntry): boolean {
+function mayBeRefused({ peakClaims, entries, links, mesh }: CoreView, entry: KeptEntry): boolean {
   const { committedAt, generation, id, patience } = entry;
   if (committedAt !== null || generation !== unvoted) return false;
-  if (entries.mostOnName + claimsMost > mesh.limits.waitersMax) return true;
+  if (entries.peakPerName + peakClaims > mesh.limits.waitersMax) return true;
   if (patience !== 'try') return false;
   for (const { session } of links.values()) {
     for (const other of session?.entries.values() ?? []) if (other.id === id) return false;

@@ -57,7 +57,7 @@ export function areVotesDropped(core: CoreView): boolean {
 /** Whether another peer has reported to this core that it votes. */
 export function votesAt({ links }: CoreView, peer: PeerId): boolean {
   const link = links.get(peer);
-  return link !== undefined && link.named !== 0 && !link.recovers;
+  return link !== undefined && link.remoteSession !== 0 && !link.isRecovering;
 }
 
 /** The report of another peer, if it has the state of this core. */

@@ -52,7 +52,7 @@ export function countVotes(model: MeshModel): void {
     followSession(core, link);
     countEcho(core, link, echo);
   });
-  model.taken.push((core, input) => {
+  model.inputApplied.push((core, input) => {
     if (input.type === 'link-up' || input.type === 'link-down') votesOf(core).unlink(input.peer);
     noteSupport(decided);
   });
@@ -105,8 +105,8 @@ function keepDeadlines(core: CoreView, state: KnownState): void {
 
 /** Applies the session number of a HELLO or STATE. A new session is like a new link (12.14). */
 function followSession(core: CoreView, link: LinkView): void {
-  const { incarnation, named, peer } = link;
-  const session = admits(core.mesh, core.core.peer) ? named : 0;
+  const { incarnation, remoteSession, peer } = link;
+  const session = admits(core.mesh, core.core.peer) ? remoteSession : 0;
   if (session === (tenures.get(link)?.session ?? 0)) return;
   if (tenures.delete(link)) votesOf(core).unlink(peer);
   if (session !== 0) tenures.set(link, votesOf(core).greet(peer, { incarnation, session }));

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { runSim, type Trace } from '../../../src/sim/index.ts';
-import { HandOvers } from '../../../src/tools/metrics/hand-overs.ts';
+import { HandoffTimer } from '../../../src/tools/metrics/hand-overs.ts';
 
 const claimOn = (name: string) => {
   return { resources: [{ name, mode: 'exclusive' as const }], askedAt: 0 };
@@ -11,7 +11,7 @@ const claimOn = (name: string) => {
 /** The samples of five hand-overs of one lock, if so many new names are granted in each hold. */
 function samplesAmong(names: number): number[] {
   const samples: number[] = [];
-  const handOvers = new HandOvers((ms) => samples.push(ms));
+  const handOvers = new HandoffTimer((ms) => samples.push(ms));
   for (let token = 1; token <= 6; token++) {
     const now = 10 * token;
     handOvers.onGrant(claimOn('hot'), token, now);
@@ -40,7 +40,7 @@ test.each(['b', 'c'])('%s sees a grant, whether it votes first or last', async (
     await sim.sleep(100);
   });
   const samples: number[] = [];
-  const handOvers = new HandOvers((ms) => samples.push(ms));
+  const handOvers = new HandoffTimer((ms) => samples.push(ms));
   for (const event of trace) {
     if (event.type === 'step' && event.peer === id) handOvers.onInput(event.input, 7);
   }

@@ -1,7 +1,7 @@
 /** Wrong passwords are slow, and keep no address out for good. */
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { addressesMax, Guesses, lineMax, pauseMs } from '../../../src/tools/page/guesses.ts';
+import { addressesMax, Guesses, pauseMs, queueMax } from '../../../src/tools/page/guesses.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -25,9 +25,9 @@ test('a wrong guess delays all later attempts of its address, and a right one no
 });
 
 test('a full line refuses also the right password, but not another address', async () => {
-  const flood = Array.from({ length: lineMax + 1 }, () => ['a', false] as const);
+  const flood = Array.from({ length: queueMax + 1 }, () => ['a', false] as const);
   const pauses = await pausesOf([...flood, ['a', true], ['b', true]]);
-  expect(pauses.slice(-3)).toEqual([lineMax, 'full', 0]);
+  expect(pauses.slice(-3)).toEqual([queueMax, 'full', 0]);
 });
 
 test('a guesser with very many addresses gets one more line', async () => {

@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import express from 'express';
 import fastify from 'fastify';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { lineMax, pauseMs } from '../../../src/tools/page/guesses.ts';
+import { pauseMs, queueMax } from '../../../src/tools/page/guesses.ts';
 import { Site, secret, signIn } from '../../support/site.ts';
 
 const site = new Site();
@@ -89,11 +89,11 @@ test('a flood of guesses learns nothing, and a browser that has signed in passes
   vi.useFakeTimers({ toFake: ['setTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
   expect(await statusOf(url, signIn('a guess'))).toBe(401);
-  const flood = Array.from({ length: lineMax + 1 }, () => statusOf(url, signIn('a guess')));
+  const flood = Array.from({ length: queueMax + 1 }, () => statusOf(url, signIn('a guess')));
   expect(await Promise.race(flood)).toBe(429);
   expect(await statusOf(url, { ...signIn(secret), cookie: 'lockmesh-page=forged' })).toBe(429);
   expect(await statusOf(url, { ...signIn(secret), cookie: `shop=1; ${cookie}` })).toBe(200);
-  await vi.advanceTimersByTimeAsync((lineMax + 1) * pauseMs);
+  await vi.advanceTimersByTimeAsync((queueMax + 1) * pauseMs);
   await Promise.all(flood);
   expect(await statusOf(url, signIn(secret))).toBe(200);
 });

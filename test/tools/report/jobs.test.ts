@@ -3,7 +3,7 @@
 import { expect, test, vi } from 'vitest';
 import { recordName } from '../../../src/peer/jobs/record-names.ts';
 import { listJobs, showJob } from '../../../src/tools/cli/jobs.ts';
-import type { Answer } from '../../../src/tools/cli/output.ts';
+import type { CommandResult } from '../../../src/tools/cli/output.ts';
 import { observePeer } from '../../../src/tools/observer/index.ts';
 import { JobsFeed } from '../../../src/tools/page/jobs-feed.ts';
 import { explainLock } from '../../../src/tools/report/explain-lock.ts';
@@ -22,7 +22,7 @@ async function stoppedJobs() {
   return { world, peer, view: observePeer(peer) };
 }
 
-function textOf({ lines }: Answer): string {
+function textOf({ lines }: CommandResult): string {
   return lines.map((line) => (typeof line === 'string' ? line : line.text)).join('\n');
 }
 

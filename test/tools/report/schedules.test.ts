@@ -6,7 +6,7 @@ import { observerMark } from '../../../src/peer/connections/observer-gate.ts';
 import type { PeerOptions } from '../../../src/peer/index.ts';
 import { doctor } from '../../../src/tools/cli/doctor.ts';
 import { listJobs, showJob } from '../../../src/tools/cli/jobs.ts';
-import type { Answer } from '../../../src/tools/cli/output.ts';
+import type { CommandResult } from '../../../src/tools/cli/output.ts';
 import { registerMetrics } from '../../../src/tools/metrics/index.ts';
 import { observePeer } from '../../../src/tools/observer/index.ts';
 import { describeRun } from '../../../src/tools/observer/voter-runs.ts';
@@ -24,7 +24,7 @@ const atOnce = { catchUp: hour };
 const never = () => new Promise<void>(() => {});
 const fail = () => Promise.reject(new Error('disk\x1b[2J\nfull'));
 
-function textOf({ lines }: Answer): string {
+function textOf({ lines }: CommandResult): string {
   return lines.map((line) => (typeof line === 'string' ? line : line.text)).join('\n');
 }
 

@@ -1,7 +1,7 @@
 /** On Windows, a suggested command must mean the same in cmd and in PowerShell. */
 
 import { beforeEach, expect, test, vi } from 'vitest';
-import { silentCure } from '../../../src/peer/discovery/explanations.ts';
+import { unresponsiveFix } from '../../../src/peer/discovery/explanations.ts';
 import * as help from '../../../src/tools/cli/help.ts';
 import { commandFor } from '../../../src/tools/report/text.ts';
 
@@ -27,7 +27,7 @@ test.each([...'"“”$`%!&|<>^\\\n\u202e'])('a name that ends with %j is left o
 });
 
 test('the advice for a paused process names no program of Linux', () => {
-  expect(silentCure('timeout', true)).not.toMatch(/\b(ss|lsof)\b/);
+  expect(unresponsiveFix('timeout', true)).not.toMatch(/\b(ss|lsof)\b/);
 });
 
 test('only the help of run needs a POSIX shell', () => {

@@ -5,7 +5,7 @@
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import type { WorkerNews, WorkerOrder, WorkerSetup } from './messages.ts';
+import type { WorkerCommand, WorkerMessage, WorkerSetup } from './messages.ts';
 
 /** Whether signals can pause and stop a worker. On Windows every signal kills, so IPC is used. */
 export const hasSignals: boolean = process.platform !== 'win32';
@@ -15,12 +15,12 @@ export class Child {
   readonly #process: ChildProcess;
   #mayExit = false;
 
-  constructor(setup: WorkerSetup, onNews: (news: WorkerNews) => void) {
+  constructor(setup: WorkerSetup, onNews: (news: WorkerMessage) => void) {
     // Pass the setup in the environment, because other users can read a process's arguments.
     const env = { ...process.env, DEMO_SETUP: JSON.stringify(setup) };
     const stdio = ['pipe', process.stderr, process.stderr, 'ipc'] as const;
     this.#process = fork(process.argv[1] ?? '', ['demo-worker'], { env, stdio: [...stdio] });
-    this.#process.on('message', (news) => onNews(news as WorkerNews));
+    this.#process.on('message', (news) => onNews(news as WorkerMessage));
     this.#process.once('exit', (code, signal) => {
       running.delete(this.#process);
       if (!this.#mayExit) fail(new Error(`a worker exited with ${signal ?? `code ${code}`}`));
@@ -34,7 +34,7 @@ export class Child {
     return this.#process.pid ?? 0;
   }
 
-  order(order: WorkerOrder): void {
+  order(order: WorkerCommand): void {
     this.#process.send(order, () => {}); // if the worker has died, the 'exit' listener reports it
   }
 
@@ -62,10 +62,10 @@ const running = new Set<ChildProcess>();
 let fail: (error: Error) => void = () => {};
 
 /** Rejects when a worker exits unexpectedly, or when its process or stdin reports an error. */
-export const trouble: Promise<never> = new Promise((_, reject) => {
+export const workerFailure: Promise<never> = new Promise((_, reject) => {
   fail = reject;
 });
-trouble.catch(() => {}); // avoids an unhandled rejection; awaiting it still throws
+workerFailure.catch(() => {}); // avoids an unhandled rejection; awaiting it still throws
 
 /** Kills all remaining workers. SIGKILL also works on a paused process. */
 export function killAll(): void {

@@ -17,7 +17,7 @@ import { createObserver } from '../../observer/index.ts';
 import { pageHandler } from '../../page/handler.ts';
 import { Failure } from '../failure.ts';
 import type { OutputFlags } from '../output.ts';
-import { endAll, killAll, trouble } from './children.ts';
+import { endAll, killAll, workerFailure } from './children.ts';
 import { chapter, good, say, switchToJson, title } from './screen.ts';
 import { lease, Stage } from './stage.ts';
 import { killHolder, runTour } from './tour.ts';
@@ -38,11 +38,11 @@ export async function demo(flags: DemoFlags): Promise<void> {
   if (flags.json) switchToJson();
   const server = flags.once ? null : await listen(flags.port);
   const isShort = Buffer.byteLength(tmpdir()) <= tmpdirBytesMax;
-  const folder = mkdtempSync(join(isShort ? tmpdir() : '/tmp', 'lockmesh-'));
+  const directory = mkdtempSync(join(isShort ? tmpdir() : '/tmp', 'lockmesh-'));
   process.once('exit', () => {
     killAll();
     // Retry, because on Windows a killed worker keeps its file open for a moment.
-    rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+    rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
   });
   const interrupted = new Promise((resolve) => {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, resolve);
@@ -50,7 +50,7 @@ export async function demo(flags: DemoFlags): Promise<void> {
   void interrupted.then(endAll).then(() => process.exit());
   const stage = new Stage({
     verbose: flags.verbose === true,
-    folder,
+    directory,
     isWatched: server !== null,
   });
   process.exitCode = 130; // applies if the demo is interrupted before it has a result
@@ -87,20 +87,20 @@ async function play(stage: Stage, server: Server | null): Promise<void> {
 }
 
 async function run(stage: Stage, server: Server | null): Promise<boolean> {
-  const { folder } = stage.options;
+  const { directory } = stage.options;
   title(
     `lockmesh: instances share one lock as they join and leave. The lease is ${lease / 1_000} s`,
   );
   say('register', `A shared store that rejects stale fencing tokens (process ${process.pid})`);
-  say('demo', `Each instance calls createPeer({ discover: ${inspect(folder)} })`);
+  say('demo', `Each instance calls createPeer({ discover: ${inspect(directory)} })`);
   chapter('1  One instance starts and bootstraps a mesh');
   await stage.start();
   await stage.untilVoters(1);
   if (server !== null) {
     // The tour replaces every instance, so the main process serves the dashboard.
-    const observer = await createObserver({ discover: folder });
+    const observer = await createObserver({ discover: directory });
     server.on('request', pageHandler(observer)).once('close', () => observer.close());
-    sayPage(server);
+    printDashboardUrl(server);
   }
   return runTour(stage);
 }
@@ -109,31 +109,31 @@ async function run(stage: Stage, server: Server | null): Promise<boolean> {
 async function keepRunning(stage: Stage, server: Server): Promise<never> {
   await Promise.all([stage.start(), stage.start(), stage.start()]);
   await stage.untilVoters(3);
-  sayPage(server);
+  printDashboardUrl(server);
   say('demo', 'The import:catalog lock is stuck. To investigate, run this in a second terminal:');
-  for (const line of linesToSet(stage.options.folder)) say('demo', `  ${line}`);
+  for (const line of setEnvCommands(stage.options.directory)) say('demo', `  ${line}`);
   say('demo', '  npx lockmesh locks import:catalog');
   say('demo', 'A holder is killed about every 20 s. Press Ctrl-C to exit.');
   for (;;) {
     // Spare the oldest instance, because it holds import:catalog.
     await killHolder(stage, stage.names[1] ?? '');
     await stage.start();
-    await Promise.race([sleep(15_000, null, { ref: false }), trouble]);
+    await Promise.race([sleep(15_000, null, { ref: false }), workerFailure]);
   }
 }
 
-function linesToSet(folder: string): readonly string[] {
+function setEnvCommands(directory: string): readonly string[] {
   if (process.platform === 'win32') {
     return [
-      `in cmd:        set "LOCKMESH_DISCOVER=${folder}"`,
-      `in PowerShell: $env:LOCKMESH_DISCOVER = '${folder.replaceAll("'", "''")}'`,
+      `in cmd:        set "LOCKMESH_DISCOVER=${directory}"`,
+      `in PowerShell: $env:LOCKMESH_DISCOVER = '${directory.replaceAll("'", "''")}'`,
     ];
   }
-  const word = /^[\w./-]+$/.test(folder) ? folder : `'${folder.replaceAll("'", "'\\''")}'`;
+  const word = /^[\w./-]+$/.test(directory) ? directory : `'${directory.replaceAll("'", "'\\''")}'`;
   return [`export LOCKMESH_DISCOVER=${word}`];
 }
 
-function sayPage(server: Server): void {
+function printDashboardUrl(server: Server): void {
   const { port } = server.address() as AddressInfo;
   say('demo', `Open the dashboard: ${good(`http://127.0.0.1:${port}`)}`);
 }

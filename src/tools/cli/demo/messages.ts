@@ -16,7 +16,7 @@ export interface WorkerSetup {
 }
 
 /** A message from the main process to a worker. */
-export type WorkerOrder =
+export type WorkerCommand =
   /** Keep the lock after the next grant, until killed, paused or stopped. */
   | { readonly type: 'stay' }
   /** The register's response to the latest request. */
@@ -29,16 +29,16 @@ export type WorkerOrder =
   | { readonly type: 'paused'; readonly pid: number | null };
 
 /** A message from a worker to the main process. */
-export type WorkerNews =
+export type WorkerMessage =
   | RegisterRequest
   | { readonly type: 'ready'; readonly id: string }
   /** The IDs of the current voters. */
   | { readonly type: 'voters'; readonly epoch: number; readonly ids: readonly string[] }
   | { readonly type: 'staying'; readonly token: number }
-  | ({ readonly type: 'woke' } & Waking);
+  | ({ readonly type: 'woke' } & ResumeReport);
 
 /** What a holder observed when it resumed after a pause. */
-export interface Waking {
+export interface ResumeReport {
   /** When the worker resumed. */
   readonly at: number;
   /** The value of `lock.held` immediately after resuming. */
@@ -58,6 +58,6 @@ export type RegisterRequest =
   | { readonly type: 'leave'; readonly token: number; readonly held: boolean };
 
 /** Returns the monotonic time in milliseconds, which is comparable across local processes. */
-export function moment(): number {
+export function monotonicMs(): number {
   return Number(process.hrtime.bigint()) / 1e6;
 }

@@ -25,19 +25,19 @@ export class Register {
   readonly visitors: Visitor[] = [];
   /** The access log, with a line for every enter and leave. */
   readonly log: string[] = [];
-  troubleCount = 0;
+  violationCount = 0;
   /** Whether the result is final. Logging and checks then stop, since the user may steal locks. */
-  isJudged = false;
+  isFinal = false;
   #greatestToken = 0;
   #inside: Visitor | null = null;
   #paused: Visitor | null = null;
-  readonly #onTrouble: (what: string) => void;
+  readonly #onViolation: (what: string) => void;
 
-  constructor(onTrouble: (what: string) => void) {
-    this.#onTrouble = onTrouble;
+  constructor(onViolation: (what: string) => void) {
+    this.#onViolation = onViolation;
   }
 
-  greet(who: string, pid: number): Visitor {
+  addVisitor(who: string, pid: number): Visitor {
     const visitor = { who, pid, entered: 0, wrote: 0, refused: 0 };
     this.visitors.push(visitor);
     return visitor;
@@ -58,7 +58,7 @@ export class Register {
   }
 
   /** Removes a worker that is being killed, and so cannot send `leave`. */
-  vanish(visitor: Visitor): void {
+  markKilled(visitor: Visitor): void {
     if (this.#inside !== visitor) return;
     this.#inside = null;
     this.#note(`gone: ${visitor.who} while inside`);
@@ -66,11 +66,15 @@ export class Register {
 
   #enter(visitor: Visitor, token: number): boolean {
     if (token <= this.#greatestToken) {
-      this.#trouble(`${visitor.who} used token ${token} after token ${this.#greatestToken}`);
+      this.#reportViolation(
+        `${visitor.who} used token ${token} after token ${this.#greatestToken}`,
+      );
       return false;
     }
     if (this.#inside !== null && this.#inside !== this.#paused)
-      this.#trouble(`${visitor.who} acquired the lock while ${this.#inside.who} still held it`);
+      this.#reportViolation(
+        `${visitor.who} acquired the lock while ${this.#inside.who} still held it`,
+      );
     this.#greatestToken = token;
     this.#inside = visitor;
     visitor.entered += 1;
@@ -92,19 +96,19 @@ export class Register {
   #leave(visitor: Visitor, token: number, held: boolean): void {
     if (this.#inside === visitor) this.#inside = null;
     else if (this.#paused === visitor && held)
-      this.#trouble(`${visitor.who} lost the lock but still reported it as held`);
+      this.#reportViolation(`${visitor.who} lost the lock but still reported it as held`);
     if (this.#paused === visitor) this.#paused = null;
     this.#note(`${held ? 'leave' : 'leave, lock already lost'}: ${visitor.who} token ${token}`);
   }
 
-  #trouble(what: string): void {
-    if (this.isJudged) return;
-    this.troubleCount += 1;
+  #reportViolation(what: string): void {
+    if (this.isFinal) return;
+    this.violationCount += 1;
     this.#note(`TROUBLE: ${what}`);
-    this.#onTrouble(what);
+    this.#onViolation(what);
   }
 
   #note(text: string): void {
-    if (!this.isJudged) this.log.push(`${new Date().toISOString()} ${text}\n`);
+    if (!this.isFinal) this.log.push(`${new Date().toISOString()} ${text}\n`);
   }
 }

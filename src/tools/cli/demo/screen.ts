@@ -3,9 +3,9 @@
  * of a terminal. The output is plain text if stdout is not a terminal.
  */
 
-import { hasColour, isScreen, printJson } from '../output.ts';
+import { hasColor, isScreen, printJson } from '../output.ts';
 
-const colours: Readonly<Record<string, number>> = {
+const colors: Readonly<Record<string, number>> = {
   a: 36,
   b: 33,
   c: 35,
@@ -37,14 +37,14 @@ export function chapter(text: string): void {
 export function say(who: string, text: string): void {
   if (isJson) return printJson({ at: Date.now(), who, text });
   const seconds = ((performance.now() - startedAt) / 1_000).toFixed(2).padStart(6);
-  print(`${styled(`${seconds} s`, 2)}  ${styled(who.padEnd(9), colours[who] ?? 1)} ${text}`);
+  print(`${styled(`${seconds} s`, 2)}  ${styled(who.padEnd(9), colors[who] ?? 1)} ${text}`);
 }
 
 /** Replaces the live status line, at most every 40 ms. Does nothing unless on a terminal. */
 export function live(who: string, text: string): void {
   if (isJson || !isScreen() || performance.now() - liveShownAt < 40) return;
   liveShownAt = performance.now();
-  process.stdout.write(`\r\x1b[2K          ${styled(who.padEnd(9), colours[who] ?? 1)} ${text}`);
+  process.stdout.write(`\r\x1b[2K          ${styled(who.padEnd(9), colors[who] ?? 1)} ${text}`);
   isLive = true;
 }
 
@@ -83,5 +83,5 @@ function print(line: string): void {
 }
 
 function styled(text: string, code: number): string {
-  return hasColour() && !isJson ? `\x1b[${code}m${text}\x1b[0m` : text;
+  return hasColor() && !isJson ? `\x1b[${code}m${text}\x1b[0m` : text;
 }

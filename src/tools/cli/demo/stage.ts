@@ -4,20 +4,23 @@
  */
 
 import { describeList } from '../../../peer/api/words.ts';
-import { Child, trouble } from './children.ts';
-import { moment, type RegisterRequest, type WorkerNews } from './messages.ts';
+import { Child, workerFailure } from './children.ts';
+import { monotonicMs, type RegisterRequest, type WorkerMessage } from './messages.ts';
 import { Register, type Visitor } from './register.ts';
 import { duration, live, say } from './screen.ts';
 
 export const lease = 3_000;
 
-type News = WorkerNews & { readonly from: string; readonly seenAt: number };
-type NewsOf<Type extends News['type']> = Extract<News, { readonly type: Type }>;
+type ReceivedMessage = WorkerMessage & { readonly from: string; readonly seenAt: number };
+type MessageOfType<Type extends ReceivedMessage['type']> = Extract<
+  ReceivedMessage,
+  { readonly type: Type }
+>;
 
 export interface StageOptions {
   readonly verbose: boolean;
   /** The discovery directory. */
-  readonly folder: string;
+  readonly directory: string;
   readonly isWatched: boolean;
 }
 
@@ -29,7 +32,7 @@ interface Worker {
 export class Stage {
   readonly register: Register = new Register((what) => say('register', `TROUBLE: ${what}`));
   readonly #workers = new Map<string, Worker>();
-  readonly #watchers = new Set<(news: News) => void>();
+  readonly #watchers = new Set<(message: ReceivedMessage) => void>();
   readonly options: StageOptions;
   /** Number of times that a worker has lost the lock on the register. */
   lossCount = 0;
@@ -59,15 +62,15 @@ export class Stage {
     const round = Math.floor(this.#startCount / 26);
     const name = String.fromCharCode(97 + letter) + (round || '');
     this.#startCount += 1;
-    const { folder, isWatched, verbose } = this.options;
-    const setup = { name, folder, lease, verbose, isWatched };
-    const ready = this.next('ready', (news) => news.from === name);
-    const startedAt = moment();
-    const child = new Child(setup, (news) => this.#hear(worker, news));
-    const worker: Worker = { child, visitor: this.register.greet(name, child.pid) };
+    const { directory, isWatched, verbose } = this.options;
+    const setup = { name, folder: directory, lease, verbose, isWatched };
+    const ready = this.next('ready', (message) => message.from === name);
+    const startedAt = monotonicMs();
+    const child = new Child(setup, (message) => this.#onMessage(worker, message));
+    const worker: Worker = { child, visitor: this.register.addVisitor(name, child.pid) };
     this.#workers.set(name, worker);
     const { id } = await ready;
-    const after = duration(moment() - startedAt);
+    const after = duration(monotonicMs() - startedAt);
     say(name, `started (process ${child.pid}, peer ${id}) and was ready in ${after}`);
     return name;
   }
@@ -75,17 +78,17 @@ export class Stage {
   /** Kills or gracefully stops a worker, and waits until it has exited. */
   async end(name: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
     const { child, visitor } = this.#worker(name);
-    if (signal === 'SIGKILL') this.register.vanish(visitor);
+    if (signal === 'SIGKILL') this.register.markKilled(visitor);
     await child.end(signal);
     this.#workers.delete(name);
   }
 
   /** Waits until the mesh has `count` voters, all of which are running. */
   async untilVoters(count: number): Promise<void> {
-    const isSo = (): boolean => {
+    const hasVoters = (): boolean => {
       return this.voters.length === count && this.voters.every((name) => this.#workers.has(name));
     };
-    if (!isSo()) await this.next('voters', isSo);
+    if (!hasVoters()) await this.next('voters', hasVoters);
     say('mesh', `${count === 1 ? 'the voter is' : 'the voters are'} ${describeList(this.voters)}`);
   }
 
@@ -102,8 +105,8 @@ export class Stage {
   }
 
   /** Makes a worker keep the lock after its next grant, and waits for that grant. */
-  async stays(name: string): Promise<void> {
-    const staying = this.next('staying', (news) => news.from === name);
+  async makeHold(name: string): Promise<void> {
+    const staying = this.next('staying', (message) => message.from === name);
     this.#worker(name).child.order({ type: 'stay' });
     const { token } = await staying;
     say(name, `acquires the lock (token ${token}) and does not release it`);
@@ -115,7 +118,7 @@ export class Stage {
     this.register.pause(visitor);
     this.#announcePaused(child.pid);
     child.pause();
-    return moment();
+    return monotonicMs();
   }
 
   resume(name: string): void {
@@ -128,19 +131,20 @@ export class Stage {
   }
 
   /** Waits for the next matching message. Rejects if a worker exits unexpectedly. */
-  next<Type extends News['type']>(
+  next<Type extends ReceivedMessage['type']>(
     type: Type,
-    matches: (news: NewsOf<Type>) => boolean = () => true,
-  ): Promise<NewsOf<Type>> {
-    const isIt = (news: News): news is NewsOf<Type> => news.type === type;
-    let watcher: (news: News) => void;
-    const found = new Promise<NewsOf<Type>>((resolve) => {
-      watcher = (news) => {
-        if (isIt(news) && matches(news)) resolve(news);
+    matches: (message: MessageOfType<Type>) => boolean = () => true,
+  ): Promise<MessageOfType<Type>> {
+    const hasType = (message: ReceivedMessage): message is MessageOfType<Type> =>
+      message.type === type;
+    let watcher: (message: ReceivedMessage) => void;
+    const found = new Promise<MessageOfType<Type>>((resolve) => {
+      watcher = (message) => {
+        if (hasType(message) && matches(message)) resolve(message);
       };
       this.#watchers.add(watcher);
     }).finally(() => this.#watchers.delete(watcher));
-    return Promise.race([found, trouble]);
+    return Promise.race([found, workerFailure]);
   }
 
   /** Prints each of the next `grantCount` grants on its own line. */
@@ -156,15 +160,16 @@ export class Stage {
     return this.#worker(name).visitor.wrote;
   }
 
-  #hear(worker: Worker, news: WorkerNews): void {
+  #onMessage(worker: Worker, message: WorkerMessage): void {
     const from = worker.visitor.who;
-    const seen = { ...news, from, seenAt: moment() };
-    const isRequest = news.type === 'enter' || news.type === 'write' || news.type === 'leave';
-    if (isRequest && !this.#answer(worker, news)) return;
-    if (news.type === 'ready') this.#namesById.set(news.id, from);
-    if (news.type === 'voters' && news.epoch > this.#voters.epoch) this.#voters = news;
-    if (news.type === 'leave' && !news.held) this.lossCount += 1;
-    if (news.type === 'enter') this.#showGrant(from, news.token);
+    const seen = { ...message, from, seenAt: monotonicMs() };
+    const isRequest =
+      message.type === 'enter' || message.type === 'write' || message.type === 'leave';
+    if (isRequest && !this.#answer(worker, message)) return;
+    if (message.type === 'ready') this.#namesById.set(message.id, from);
+    if (message.type === 'voters' && message.epoch > this.#voters.epoch) this.#voters = message;
+    if (message.type === 'leave' && !message.held) this.lossCount += 1;
+    if (message.type === 'enter') this.#showGrant(from, message.token);
     for (const watcher of [...this.#watchers]) watcher(seen);
   }
 
@@ -176,7 +181,7 @@ export class Stage {
 
   #showGrant(who: string, token: number): void {
     if (this.#linesLeft > 0) say(who, `holds the lock (token ${token})`);
-    else if (!this.register.isJudged) live(who, `token ${token}     writes: ${this.writesLine()}`);
+    else if (!this.register.isFinal) live(who, `token ${token}     writes: ${this.writesLine()}`);
     this.#linesLeft -= 1;
   }
 }

@@ -8,11 +8,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasSignals } from './children.ts';
-import { moment } from './messages.ts';
+import { monotonicMs } from './messages.ts';
 import { bad, chapter, duration, good, say, table, title } from './screen.ts';
 import { lease, type Stage } from './stage.ts';
 
-const startedAt = moment();
+const startedAt = monotonicMs();
 const words = hasSignals
   ? { kill: 'SIGKILL', pause: 'SIGSTOP', resume: 'SIGCONT', stop: 'SIGTERM' }
   : { kill: 'is killed', pause: 'is paused', resume: 'is resumed', stop: 'stops' };
@@ -21,10 +21,10 @@ const words = hasSignals
 export async function runTour(stage: Stage): Promise<boolean> {
   await scaleUp(stage);
   await killVoter(stage, stage.voters[0] ?? '');
-  const wokeWell = await pauseHolder(stage, stage.names[1] ?? '');
+  const detectedLoss = await pauseHolder(stage, stage.names[1] ?? '');
   await roll(stage);
   await scaleDown(stage);
-  return judge(stage, wokeWell);
+  return evaluate(stage, detectedLoss);
 }
 
 function writesWanted(stage: Stage): number {
@@ -46,10 +46,10 @@ async function killVoter(stage: Stage, name: string): Promise<void> {
 }
 
 export async function killHolder(stage: Stage, name: string): Promise<void> {
-  await stage.stays(name);
+  await stage.makeHold(name);
   await sleep(300);
   const takenOver = stage.next('enter');
-  const killedAt = moment();
+  const killedAt = monotonicMs();
   say(name, words.kill);
   const [{ from, seenAt, token }] = await Promise.all([takenOver, stage.end(name, 'SIGKILL')]);
   say(
@@ -64,7 +64,7 @@ export async function killHolder(stage: Stage, name: string): Promise<void> {
  */
 async function pauseHolder(stage: Stage, name: string): Promise<boolean> {
   chapter('4  The holder is paused until its lease expires');
-  await stage.stays(name);
+  await stage.makeHold(name);
   await sleep(300);
   const takenOver = stage.next('enter');
   const pausedAt = stage.pause(name);
@@ -74,13 +74,13 @@ async function pauseHolder(stage: Stage, name: string): Promise<boolean> {
     from,
     `holds the lock (token ${token}): ${good(`took over after ${duration(seenAt - pausedAt)}`)}`,
   );
-  await sleep(Math.max(0, pausedAt + lease + 1_000 - moment()));
+  await sleep(Math.max(0, pausedAt + lease + 1_000 - monotonicMs()));
   const awake = stage.next('woke');
-  const resumedAt = moment();
+  const resumedAt = monotonicMs();
   stage.resume(name);
   say(name, `${words.resume} after ${duration(resumedAt - pausedAt)}`);
   const { at: wokeAt, held, abortedAt, reason, lateWriteTaken } = await awake;
-  const isWell = !held && !lateWriteTaken && reason === 'ERR_LOCK_LOST';
+  const hasDetectedLoss = !held && !lateWriteTaken && reason === 'ERR_LOCK_LOST';
   say(
     name,
     `wakes up ${duration(wokeAt - resumedAt)} later, and lock.held is ${shown(!held, held)}`,
@@ -91,7 +91,7 @@ async function pauseHolder(stage: Stage, name: string): Promise<boolean> {
     'register',
     `${shown(!lateWriteTaken, fate)} a stale write from ${name}, which ignored lock.held`,
   );
-  return isWell;
+  return hasDetectedLoss;
 }
 
 async function roll(stage: Stage): Promise<void> {
@@ -110,12 +110,12 @@ async function scaleDown(stage: Stage): Promise<void> {
 }
 
 async function stopHolder(stage: Stage, name: string): Promise<void> {
-  await stage.stays(name);
+  await stage.makeHold(name);
   const left = stage.next('leave', ({ from }) => from === name);
-  const handedOver = stage.next('enter');
+  const handoff = stage.next('enter');
   const stopped = stage.end(name, 'SIGTERM');
   say(name, `${words.stop}: finishes its work and closes its peer`);
-  const [{ seenAt: leftAt }, { from, seenAt, token }] = await Promise.all([left, handedOver]);
+  const [{ seenAt: leftAt }, { from, seenAt, token }] = await Promise.all([left, handoff]);
   say(
     from,
     `holds the lock (token ${token}): ${good(`handoff took ${duration(seenAt - leftAt)}`)}`,
@@ -123,10 +123,10 @@ async function stopHolder(stage: Stage, name: string): Promise<void> {
   await stopped;
 }
 
-function judge(stage: Stage, wokeWell: boolean): boolean {
+function evaluate(stage: Stage, detectedLoss: boolean): boolean {
   chapter('What the register saw');
-  stage.register.isJudged = true;
-  const { visitors, troubleCount: troubles, log } = stage.register;
+  stage.register.isFinal = true;
+  const { visitors, violationCount: violations, log } = stage.register;
   const logFile = join(mkdtempSync(join(tmpdir(), 'lockmesh-demo-')), 'register.log');
   writeFileSync(logFile, log.join(''));
   const rows = visitors.map((each) => [each.who, each.pid, each.entered, each.wrote, each.refused]);
@@ -141,13 +141,13 @@ function judge(stage: Stage, wokeWell: boolean): boolean {
     'demo',
     `locks lost: ${shown(lossCount === 1, `${lossCount}`)} (expected: 1, from the pause)`,
   );
-  const isSafe = troubles === 0 && enough && refused === 1 && lossCount === 1 && wokeWell;
+  const isSafe = violations === 0 && enough && refused === 1 && lossCount === 1 && detectedLoss;
   const seen =
-    troubles === 0
+    violations === 0
       ? good('no overlapping holders, tokens always increased')
       : bad('see TROUBLE above');
   say('register', `${seen}; stale writes rejected: ${refused}`);
-  title(`${isSafe ? 'Safe' : 'NOT SAFE'}. Finished in ${duration(moment() - startedAt)}`);
+  title(`${isSafe ? 'Safe' : 'NOT SAFE'}. Finished in ${duration(monotonicMs() - startedAt)}`);
   return isSafe;
 }
 

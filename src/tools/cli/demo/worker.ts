@@ -10,11 +10,11 @@ import { createPeer } from '../../../peer/create-peer.ts';
 import type { Lock, Peer } from '../../../peer/index.ts';
 import { print } from '../output.ts';
 import {
-  moment,
+  monotonicMs,
   type RegisterRequest,
-  type Waking,
-  type WorkerNews,
-  type WorkerOrder,
+  type ResumeReport,
+  type WorkerCommand,
+  type WorkerMessage,
   type WorkerSetup,
 } from './messages.ts';
 import { startSideWork } from './side-work.ts';
@@ -37,7 +37,7 @@ async function work(): Promise<void> {
   process.on('SIGTERM', () => stopping.abort());
   process.on('SIGINT', () => {}); // Ctrl-C also reaches workers, but the main process handles it
   process.on('disconnect', exit);
-  process.on('message', (order: WorkerOrder) => {
+  process.on('message', (order: WorkerCommand) => {
     if (order.type === 'stay') shouldStay = true;
     else if (order.type === 'paused') pausedPid = order.pid;
     else if (order.type === 'block') readSync(0, Buffer.alloc(1));
@@ -54,13 +54,13 @@ async function work(): Promise<void> {
     logger: setup.verbose && { debug: () => {}, info: log, warn: log, error: log },
   });
   await peer.ready();
-  tell({ type: 'ready', id: peer.id });
-  const tellVoters = (): void => {
+  send({ type: 'ready', id: peer.id });
+  const sendVoters = (): void => {
     const { epoch, voters } = peer.status();
-    tell({ type: 'voters', epoch, ids: voters.map(({ id }) => id) });
+    send({ type: 'voters', epoch, ids: voters.map(({ id }) => id) });
   };
-  peer.on('configuration', tellVoters);
-  tellVoters();
+  peer.on('configuration', sendVoters);
+  sendVoters();
   if (setup.isWatched) startSideWork(peer, stopping.signal);
 
   try {
@@ -97,21 +97,21 @@ async function visit(peer: Peer): Promise<void> {
 /** Keeps the lock until SIGTERM or the end of a pause, which shows as a jump of the clock. */
 async function stayInside(lock: Lock): Promise<void> {
   shouldStay = false;
-  tell({ type: 'staying', token: lock.token });
+  send({ type: 'staying', token: lock.token });
   const abort = new Promise<number>((resolve) => {
-    lock.signal.addEventListener('abort', () => resolve(moment()));
+    lock.signal.addEventListener('abort', () => resolve(monotonicMs()));
   });
-  for (let last = moment(); !stopping.signal.aborted; last = moment()) {
+  for (let last = monotonicMs(); !stopping.signal.aborted; last = monotonicMs()) {
     await sleep(10);
-    if (moment() - last > 1_000) {
-      tell({ type: 'woke', ...(await lookAround(lock, abort)) });
+    if (monotonicMs() - last > 1_000) {
+      send({ type: 'woke', ...(await reportAfterResume(lock, abort)) });
       return;
     }
   }
 }
 
-async function lookAround(lock: Lock, abort: Promise<number>): Promise<Waking> {
-  const at = moment();
+async function reportAfterResume(lock: Lock, abort: Promise<number>): Promise<ResumeReport> {
+  const at = monotonicMs();
   const { held, token } = lock;
   // Deliberately write after losing the lock, to show that the fencing token stops the write.
   const lateWriteTaken = await ask({ type: 'write', token });
@@ -127,12 +127,12 @@ function log(_fields: object, message: string): void {
 
 /** Resolves to whether the register has accepted the request. */
 function ask(request: RegisterRequest): Promise<boolean> {
-  tell(request);
+  send(request);
   return new Promise((resolve) => {
     onAnswer = resolve;
   });
 }
 
-function tell(news: WorkerNews): void {
-  if (process.connected) process.send?.(news, () => {});
+function send(message: WorkerMessage): void {
+  if (process.connected) process.send?.(message, () => {});
 }

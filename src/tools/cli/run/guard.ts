@@ -9,7 +9,13 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
-import type { End, Limits, News, Order, Program } from './messages.ts';
+import type {
+  GuardMessage,
+  GuardRequest,
+  GuardResult,
+  Program,
+  SignalDeadlines,
+} from './messages.ts';
 import { isMissingFromPath } from './path-search.ts';
 import { hasEnded, killAll, send, signalAll } from './processes.ts';
 
@@ -28,14 +34,14 @@ for (const name of 'ABRT ALRM HUP INT IO PWR QUIT TERM USR1 USR2 VTALRM XCPU'.sp
   process.on(`SIG${name}`, () => {});
 }
 process.on('disconnect', kill);
-process.on('message', (order: Order) => {
+process.on('message', (order: GuardRequest) => {
   if (order.type === 'start') start(order.program, order.limits);
   else if (order.type === 'renew') renew(order.limits);
-  else if (order.type === 'signal') pass(order.signal);
+  else if (order.type === 'signal') forwardSignal(order.signal);
   else kill();
 });
 
-function start({ file, args, env }: Program, limits: Limits): void {
+function start({ file, args, env }: Program, limits: SignalDeadlines): void {
   if (Date.now() >= limits.termAt) return finish({ type: 'cut-short' });
   const fail = (error: unknown): void => {
     const code = error instanceof Error && 'code' in error ? error.code : error;
@@ -59,18 +65,18 @@ function start({ file, args, env }: Program, limits: Limits): void {
 
 function watch(next: readonly number[]): void {
   sessions = next;
-  tell({ type: 'running', sessions });
+  sendToParent({ type: 'running', sessions });
 }
 
 /** Reschedules SIGTERM and SIGKILL, unless one was sent: the command cannot undo its shutdown. */
-function renew({ termAt, killAt }: Limits): void {
+function renew({ termAt, killAt }: SignalDeadlines): void {
   if (isCutShort || sessions.length === 0) return;
   for (const timer of timers) clearTimeout(timer);
   const now = Date.now();
   timers = [setTimeout(terminate, termAt - now), setTimeout(kill, killAt - now)];
 }
 
-function pass(signal: NodeJS.Signals): void {
+function forwardSignal(signal: NodeJS.Signals): void {
   // SIGUSR1 and SIGUSR2 go only to the command, because they would kill its children.
   if (signal !== 'SIGUSR1' && signal !== 'SIGUSR2') signalAll(sessions, signal);
   else if (command?.pid && (command.exitCode ?? command.signalCode) === null)
@@ -95,16 +101,16 @@ function awaitRest(exitCode: number, polls: number): void {
   if (rest.length === 0) {
     return finish(isCutShort ? { type: 'cut-short' } : { type: 'exited', exitCode });
   }
-  if (polls === quietPolls && !isCutShort) tell({ type: 'outlived' });
+  if (polls === quietPolls && !isCutShort) sendToParent({ type: 'outlived' });
   setTimeout(awaitRest, polls < quietPolls ? pollMs : 5 * pollMs, exitCode, polls + 1);
 }
 
 /** Reports the outcome, then kills the guard's whole group, including any process a scan missed. */
-function finish(end: End): void {
-  tell(end, () => send(-process.pid, 'SIGKILL'));
+function finish(end: GuardResult): void {
+  sendToParent(end, () => send(-process.pid, 'SIGKILL'));
 }
 
 /** Sends a message to `lockmesh run`. The callback prevents an uncaught error if it is gone. */
-function tell(news: News, then = (): void => {}): void {
-  process.send?.(news, then);
+function sendToParent(message: GuardMessage, then = (): void => {}): void {
+  process.send?.(message, then);
 }

@@ -4,7 +4,13 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Lock } from '../../../peer/api/lock.ts';
 import type { Peer } from '../../../peer/api/peer.ts';
-import type { End, Limits, News, Order, Program } from './messages.ts';
+import type {
+  GuardMessage,
+  GuardRequest,
+  GuardResult,
+  Program,
+  SignalDeadlines,
+} from './messages.ts';
 import { printNotice } from './notice.ts';
 import { blockUntilEnded, killAll } from './processes.ts';
 
@@ -23,9 +29,9 @@ const renewEvery = 1 / 20;
  * Cap on the deadline, as a fraction of the lease from now. The only voter's lock has no deadline,
  * but it gets one as soon as other peers become voters.
  */
-const trustedMax = 4 / 5;
+const deadlineFractionMax = 4 / 5;
 
-export type Outcome = End | { readonly type: 'unguarded' };
+export type Outcome = GuardResult | { readonly type: 'unguarded' };
 
 export class GuardedCommand {
   readonly #guard: ChildProcess;
@@ -45,10 +51,10 @@ export class GuardedCommand {
     });
     this.#send(GUARD_SCRIPT);
     this.#outcome = new Promise((resolve) => {
-      this.#guard.on('message', (news: News) => {
-        if (news.type === 'running') this.#sessions = news.sessions;
-        else if (news.type === 'outlived') printNotice(outlived);
-        else resolve(news);
+      this.#guard.on('message', (message: GuardMessage) => {
+        if (message.type === 'running') this.#sessions = message.sessions;
+        else if (message.type === 'outlived') printNotice(outlived);
+        else resolve(message);
       });
       // Use `disconnect`, which follows the last message. `exit` may come before that message.
       for (const event of ['disconnect', 'error']) {
@@ -60,11 +66,11 @@ export class GuardedCommand {
   /** Runs the command, and resolves once all of its processes have exited. */
   async run(program: Program, lock: Lock, peer: Peer): Promise<Outcome> {
     let timer: NodeJS.Timeout | undefined;
-    const nextLimits = (): Limits => {
+    const nextLimits = (): SignalDeadlines => {
       const { lease } = peer.status();
       clearTimeout(timer);
       timer = setTimeout(renew, lease * renewEvery);
-      const deadline = Math.min(Date.now() + lease * trustedMax, lock.deadline);
+      const deadline = Math.min(Date.now() + lease * deadlineFractionMax, lock.deadline);
       this.#killAt = deadline - lease * killBefore;
       return { termAt: deadline - lease * termBefore, killAt: this.#killAt };
     };
@@ -83,7 +89,7 @@ export class GuardedCommand {
     return this.#isKilled ? { type: 'cut-short' } : outcome;
   }
 
-  pass(signal: NodeJS.Signals): void {
+  forwardSignal(signal: NodeJS.Signals): void {
     this.#send({ type: 'signal', signal });
   }
 
@@ -107,7 +113,7 @@ export class GuardedCommand {
   }
 
   /** Sends a message to the guard. Errors are ignored, because `#outcome` reports a dead guard. */
-  #send(order: Order | string): void {
+  #send(order: GuardRequest | string): void {
     if (this.#guard.connected) this.#guard.send(order, () => {});
   }
 }

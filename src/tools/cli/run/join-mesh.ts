@@ -15,12 +15,12 @@ export async function joinMesh(options: PeerOptions): Promise<Peer> {
   const { allowSteal, leaseMs, maxClockDrift } = resolved.mesh;
   // Request only the options that were set explicitly. Two `lockmesh run` processes can be a
   // majority of the voters, and their defaults must not replace the service's options.
-  const wish = {
+  const desiredOptions = {
     ...(options.allowSteal !== undefined && { allowSteal }),
     ...(options.lease !== undefined && { leaseMs }),
     ...(options.maxClockDrift !== undefined && { maxClockDrift }),
   };
-  const discovery = { ...resolved.discovery, wish, isCommand: true };
+  const discovery = { ...resolved.discovery, wish: desiredOptions, isCommand: true };
   const wrap = discovery.platform.hasUnlistedPeers ? offerOnlyListed : undefined;
   const peer = await startPeer({ ...resolved, discovery }, wrap);
   warnOfOptions(options, resolved, (warning) => peerParts.get(peer)?.warner.warn(warning));

@@ -7,26 +7,26 @@ export interface Program {
 }
 
 /** When the guard sends SIGTERM and SIGKILL, unless a `renew` message changes these times. */
-export interface Limits {
+export interface SignalDeadlines {
   readonly termAt: number;
   readonly killAt: number;
 }
 
-export type Order =
-  | { readonly type: 'start'; readonly program: Program; readonly limits: Limits }
-  | { readonly type: 'renew'; readonly limits: Limits }
+export type GuardRequest =
+  | { readonly type: 'start'; readonly program: Program; readonly limits: SignalDeadlines }
+  | { readonly type: 'renew'; readonly limits: SignalDeadlines }
   | { readonly type: 'signal'; readonly signal: NodeJS.Signals }
   | { readonly type: 'kill' };
 
 /** The guard's final message, sent when none of the command's processes is running. */
-export type End =
+export type GuardResult =
   | { readonly type: 'exited'; readonly exitCode: number }
   | { readonly type: 'unstarted'; readonly code: string }
   | { readonly type: 'cut-short' };
 
-export type News =
+export type GuardMessage =
   /** The command has started, and its processes are now in these sessions. */
   | { readonly type: 'running'; readonly sessions: readonly number[] }
   /** The command has exited, but some of its child processes are still running. */
   | { readonly type: 'outlived' }
-  | End;
+  | GuardResult;

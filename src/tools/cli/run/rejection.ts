@@ -10,7 +10,7 @@ import { idPrefix } from './run-options.ts';
 export interface Rejection {
   readonly by: AddressStatus;
   /** How long the rejection must last before giving up, since an accepting instance may start. */
-  readonly patienceMs: number;
+  readonly giveUpAfterMs: number;
 }
 
 const aloneMs = 3_000;
@@ -28,7 +28,7 @@ export function rejectionOf({ discovery, id, state }: PeerStatus): Rejection | n
     return result !== 'refuses' && detail !== id && !isMismatch(cause);
   });
   if (by === undefined || others.some(mayAccept)) return null;
-  return { by, patienceMs: others.length === 0 ? aloneMs : unsureMs };
+  return { by, giveUpAfterMs: others.length === 0 ? aloneMs : unsureMs };
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import type { PeerOptions } from '../../../peer/api/options.ts';
 import { messageOf } from '../../../peer/api/words.ts';
-import { isFolderPath } from '../../../peer/options/folder-path.ts';
+import { isDirectoryPath } from '../../../peer/options/folder-path.ts';
 import type { Identity } from '../../../peer/options/resolve-discovery.ts';
 import { newIdentity } from '../../../peer/runtime/identity.ts';
 import { peerId } from '../../../protocol/model/ids.ts';
@@ -35,10 +35,10 @@ const flagsWithVariables = [
 ] as const;
 
 /** Variables specific to one instance. Reusing them would take over its vote or its files. */
-const ofService = /^LOCKMESH_(ADVERTISE|ID|STATE_FILE|TRACE|LINGER|MEMBERS)$/;
-const ofFixedVoters = /^LOCKMESH_(VOTERS|STATEFULSET_\w+|QUORUM|REPLICAS)$/;
-const ofDiscovery = /^LOCKMESH_(DISCOVER|DISCOVERY_DELAY|ZONE)$/;
-const ofListener = /^LOCKMESH_LISTEN_/;
+const instanceVariables = /^LOCKMESH_(ADVERTISE|ID|STATE_FILE|TRACE|LINGER|MEMBERS)$/;
+const fixedVoterVariables = /^LOCKMESH_(VOTERS|STATEFULSET_\w+|QUORUM|REPLICAS)$/;
+const discoveryVariables = /^LOCKMESH_(DISCOVER|DISCOVERY_DELAY|ZONE)$/;
+const listenVariables = /^LOCKMESH_LISTEN_/;
 
 /** Peer ID prefix that distinguishes a `lockmesh run` process from an instance of the service. */
 export const idPrefix = 'run-';
@@ -49,15 +49,15 @@ export function newRunIdentity(): Identity {
 }
 
 export function readOptions(flags: RunFlags): PeerOptions {
-  const ofFlags: Environment = Object.fromEntries(
+  const flagEnv: Environment = Object.fromEntries(
     flagsWithVariables.flatMap((flag) => (flag in flags ? [[variableOf(flag), flags[flag]]] : [])),
   );
   try {
     requireIntactNames(process.env);
     // With `advertise`, the listen port is mapped for that instance, so do not take the port.
     const mapped = process.env.LOCKMESH_ADVERTISE === undefined ? [] : [/^LOCKMESH_LISTEN_PORT$/];
-    const ignored = [ofService, ...mapped, ...outrankedBy(flags)];
-    const env = { ...without(process.env, ignored), ...ofFlags };
+    const ignored = [instanceVariables, ...mapped, ...overriddenBy(flags)];
+    const env = { ...without(process.env, ignored), ...flagEnv };
     // Add the unit, because the flag's parser has already warned if it was missing.
     if (/^\d+$/.test(flags.lease ?? '')) env.LOCKMESH_LEASE = `${flags.lease}ms`;
     // `--secret` is used verbatim, as in the other commands.
@@ -67,36 +67,38 @@ export function readOptions(flags: RunFlags): PeerOptions {
   } catch (error) {
     if (error instanceof Failure) throw error;
     const what = messageOf(error).replace(/LOCKMESH_(\w+)/g, (variable, words: string) => {
-      const isFlag = variable in ofFlags || (words === 'SECRET' && flags.secret !== undefined);
+      const isFlag = variable in flagEnv || (words === 'SECRET' && flags.secret !== undefined);
       return isFlag ? `--${words.toLowerCase().replaceAll('_', '-')}` : variable;
     });
     throw new Failure('usage', what, seeHelp);
   }
 }
 
-function outrankedBy({ discover, secret, secretFile, voters }: RunFlags): readonly RegExp[] {
+function overriddenBy({ discover, secret, secretFile, voters }: RunFlags): readonly RegExp[] {
   return [
-    ...(discover === undefined ? [] : [ofFixedVoters, ofListener]),
-    ...(isFolderPath(discover ?? '') ? [/^LOCKMESH_TLS_/] : []),
-    ...(voters === undefined ? [] : [ofDiscovery, /^LOCKMESH_STATEFULSET_/]),
+    ...(discover === undefined ? [] : [fixedVoterVariables, listenVariables]),
+    ...(isDirectoryPath(discover ?? '') ? [/^LOCKMESH_TLS_/] : []),
+    ...(voters === undefined ? [] : [discoveryVariables, /^LOCKMESH_STATEFULSET_/]),
     ...((secret ?? secretFile) === undefined ? [] : [/^LOCKMESH_SECRET(_FILE)?$/]),
   ];
 }
 
 /** Returns the options to join fixed voters, as a member that has a new ID and does not listen. */
 function memberOptions(own: PeerOptions, env: Environment): PeerOptions {
-  const isOfSet = env.LOCKMESH_STATEFULSET_NAME !== undefined;
+  const isStatefulSet = env.LOCKMESH_STATEFULSET_NAME !== undefined;
   // Reject a single-process mesh, because its lock would not exclude any other process.
-  if (!isOfSet && /^alone$/i.test(env.LOCKMESH_VOTERS?.trim() ?? 'alone')) {
-    const mend =
+  if (!isStatefulSet && /^alone$/i.test(env.LOCKMESH_VOTERS?.trim() ?? 'alone')) {
+    const fix =
       'Set --discover or --voters to the same value that your other peers use. ' +
       'On a single host, you can use any directory that you own, for example: --discover ~/.locks';
-    throw new Failure('usage', 'No mesh specified', mend);
+    throw new Failure('usage', 'No mesh specified', fix);
   }
-  const port = isOfSet ? (env.LOCKMESH_STATEFULSET_PORT ?? env.LOCKMESH_LISTEN_PORT) : undefined;
+  const port = isStatefulSet
+    ? (env.LOCKMESH_STATEFULSET_PORT ?? env.LOCKMESH_LISTEN_PORT)
+    : undefined;
   const member = { ...own, id: newRunIdentity().id, members: true };
-  const ofVoters = without(env, [ofListener]);
-  return optionsFromEnv(member, { ...ofVoters, ...(port && { LOCKMESH_STATEFULSET_PORT: port }) });
+  const memberEnv = without(env, [listenVariables]);
+  return optionsFromEnv(member, { ...memberEnv, ...(port && { LOCKMESH_STATEFULSET_PORT: port }) });
 }
 
 function without(env: Environment, patterns: readonly RegExp[]): Environment {

@@ -11,7 +11,7 @@ import type { Peer } from '../../../peer/api/peer.ts';
 import { printableName } from '../../../peer/api/printable.ts';
 import { messageOf } from '../../../peer/api/words.ts';
 import { nameOf } from '../../../peer/options/checks.ts';
-import { folderOf, isFolderPath } from '../../../peer/options/folder-path.ts';
+import { directoryPathOf, isDirectoryPath } from '../../../peer/options/folder-path.ts';
 import { unreachable } from '../../../protocol/model/assert.ts';
 import { Failure } from '../failure.ts';
 import { GuardedCommand, type Outcome } from './guarded-command.ts';
@@ -22,14 +22,14 @@ import { takeLock } from './take-lock.ts';
 
 const stopping = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM'] as const;
 /** Signals forwarded to the command. Without a listener, each would terminate this process. */
-const passed = [...stopping, 'SIGUSR1', 'SIGUSR2'] as const;
+const forwardedSignals = [...stopping, 'SIGUSR1', 'SIGUSR2'] as const;
 
 /**
  * Window in which a repeated signal is dropped as a duplicate. npm forwards a signal that its whole
  * process group has already received, and many commands abort on a second one. A person takes
  * longer than this to press Ctrl-C again.
  */
-const copyMsMax = 200;
+const duplicateSignalMsMax = 200;
 
 export async function run(name: string, words: readonly string[], flags: RunFlags): Promise<void> {
   const [file = '', ...args] = words;
@@ -41,7 +41,7 @@ export async function run(name: string, words: readonly string[], flags: RunFlag
   let lock: Lock | undefined;
   let peer: Peer | undefined;
   const received = listenToSignals((signal) => {
-    if (lock !== undefined) command.pass(signal);
+    if (lock !== undefined) command.forwardSignal(signal);
     else if (signal !== 'SIGWINCH') wait.abort(signal);
   });
   try {
@@ -52,7 +52,7 @@ export async function run(name: string, words: readonly string[], flags: RunFlag
     const env = { ...process.env, LOCK_TOKEN: String(lock.token), LOCK_HELD: held };
     process.exitCode = exitCodeOf(await command.run({ file, args, env }, lock, peer), file, lock);
   } catch (error) {
-    const signal = passed.find((each) => each === error);
+    const signal = forwardedSignals.find((each) => each === error);
     if (error instanceof ConfigError) throw new Failure('usage', error.message, seeHelp);
     if (signal === undefined) throw error;
     process.exitCode = 128 + constants.signals[signal];
@@ -84,16 +84,16 @@ function requireUsable(name: string): void {
  */
 function heldWith(name: string, { discover, mesh = 'lockmesh', voters }: PeerOptions): string {
   const text = typeof discover === 'string' ? discover : JSON.stringify(voters);
-  const source = isFolderPath(text) ? resolveLinks(folderOf(text)) : text;
+  const source = isDirectoryPath(text) ? resolveLinks(directoryPathOf(text)) : text;
   const key = JSON.stringify([source, mesh, name]);
   const mark = createHash('sha256').update(key).digest('hex').slice(0, 16);
   const outer = process.env.LOCK_HELD?.split(',') ?? [];
   if (!outer.includes(mark)) return [...outer, mark].join(',');
   const what = `An enclosing "lockmesh run" already holds the lock ${printableName(name)}`;
-  const mend =
+  const fix =
     'Remove the nested "lockmesh run" and call the command directly. If the enclosing run has ' +
     'already exited, unset the LOCK_HELD environment variable and try again.';
-  throw new Failure('usage', what, mend);
+  throw new Failure('usage', what, fix);
 }
 
 /**
@@ -112,11 +112,11 @@ function resolveLinks(path: string): string {
 /** Installs signal handlers. Returns a live map from each signal to its last `onSignal` time. */
 function listenToSignals(onSignal: (signal: NodeJS.Signals) => void): ReadonlyMap<string, number> {
   const received = new Map<string, number>();
-  for (const signal of [...passed, 'SIGWINCH'] as const) {
+  for (const signal of [...forwardedSignals, 'SIGWINCH'] as const) {
     const asksToStop = stopping.some((each) => each === signal);
     process.on(signal, () => {
       const now = performance.now();
-      if (asksToStop && now - (received.get(signal) ?? -Infinity) < copyMsMax) return;
+      if (asksToStop && now - (received.get(signal) ?? -Infinity) < duplicateSignalMsMax) return;
       received.set(signal, now);
       onSignal(signal);
     });
@@ -137,10 +137,10 @@ function exitCodeOf(outcome: Outcome, file: string, lock: Lock): number {
       const what = `Cannot start ${printableName(file)}: ${outcome.code}`;
       if (outcome.code !== 'ENOENT')
         throw new Failure('not-executable', what, 'Check that the file is executable.');
-      const mend =
+      const fix =
         'Check the name of the command and your PATH. ' +
         "To run a shell command, use: -- sh -c 'COMMAND'";
-      throw new Failure('not-found', what, mend);
+      throw new Failure('not-found', what, fix);
     }
     case 'cut-short': {
       const { aborted, reason } = lock.signal;

@@ -6,7 +6,7 @@ import type { PeerWarning } from '../../../peer/api/events.ts';
 import type { Lock } from '../../../peer/api/lock.ts';
 import type { Peer } from '../../../peer/api/peer.ts';
 import { printable, printableName } from '../../../peer/api/printable.ts';
-import { silentCure } from '../../../peer/discovery/explanations.ts';
+import { unresponsiveFix } from '../../../peer/discovery/explanations.ts';
 import { commandFor } from '../../report/text.ts';
 import { Failure } from '../failure.ts';
 import { print } from '../output.ts';
@@ -14,7 +14,7 @@ import { printNotice } from './notice.ts';
 import { rejectionOf } from './rejection.ts';
 import type { RunFlags } from './run-options.ts';
 
-export interface Wanted extends RunFlags {
+export interface LockRequest extends RunFlags {
   readonly name: string;
   readonly signal: AbortSignal;
 }
@@ -31,9 +31,9 @@ const meshMsMax = 120_000;
 const retryMs = 100;
 const checkMs = 500;
 
-/** @throws the reason of `wanted.signal`, if it aborts */
-export async function takeLock(peer: Peer, wanted: Wanted): Promise<Lock> {
-  const { ifAvailable, name, signal } = wanted;
+/** @throws the reason of `request.signal`, if it aborts */
+export async function takeLock(peer: Peer, request: LockRequest): Promise<Lock> {
+  const { ifAvailable, name, signal } = request;
   const stop = new AbortController();
   const abort = (): void => stop.abort();
   const explain = watchMesh(peer, abort);
@@ -45,21 +45,21 @@ export async function takeLock(peer: Peer, wanted: Wanted): Promise<Lock> {
   };
   signal.throwIfAborted();
   signal.addEventListener('abort', abort);
-  const timeout = ifAvailable ? answerMsMax : wanted.timeout;
+  const timeout = ifAvailable ? answerMsMax : request.timeout;
   const timers = [
     watchRejection(peer, abort),
     afterMissing(quietMs, () => print([`Waiting for the mesh. ${explain()}`], process.stderr)),
     timeout === undefined ? afterMissing(meshMsMax, abort) : setTimeout(abort, timeout),
   ];
   try {
-    const lock = await claim(peer, { ...wanted, signal: stop.signal });
+    const lock = await claim(peer, { ...request, signal: stop.signal });
     if (lock !== null) return lock;
   } catch (error) {
     signal.throwIfAborted();
     if (!stop.signal.aborted) throw error;
     if (ifAvailable || !hasMesh()) {
-      const mend = 'See: npx lockmesh doctor';
-      throw new Failure('no-mesh', `The command did not run. ${explain()}`, mend);
+      const fix = 'See: npx lockmesh doctor';
+      throw new Failure('no-mesh', `The command did not run. ${explain()}`, fix);
     }
   } finally {
     for (const timer of timers) clearTimeout(timer);
@@ -72,8 +72,8 @@ export async function takeLock(peer: Peer, wanted: Wanted): Promise<Lock> {
  * Acquires the lock, and retries if there is no quorum. The quorum may be missing only briefly, for
  * example while a different `lockmesh run` exits.
  */
-async function claim(peer: Peer, wanted: Wanted): Promise<Lock | null> {
-  const { ifAvailable, name, shared, signal } = wanted;
+async function claim(peer: Peer, request: LockRequest): Promise<Lock | null> {
+  const { ifAvailable, name, shared, signal } = request;
   const options = { mode: shared ? 'shared' : 'exclusive', signal } as const;
   for (;;) {
     try {
@@ -91,7 +91,7 @@ function watchRejection(peer: Peer, giveUp: () => void): NodeJS.Timeout {
   return setInterval(() => {
     const rejection = rejectionOf(peer.status());
     forMs = rejection === null ? 0 : forMs + checkMs;
-    if (rejection !== null && forMs >= rejection.patienceMs) giveUp();
+    if (rejection !== null && forMs >= rejection.giveUpAfterMs) giveUp();
   }, checkMs);
 }
 
@@ -121,7 +121,7 @@ function watchMesh(peer: Peer, giveUp: () => void): () => string {
     const by = rejectionOf(status)?.by;
     if (by !== undefined) {
       const what = `No instance accepted the connection (${by.address}: ${by.detail})`;
-      return `${printable(what)}. ${silentCure(by.cause, false)}`;
+      return `${printable(what)}. ${unresponsiveFix(by.cause, false)}`;
     }
     const waiting = status.discovery?.waiting;
     if (waiting && waiting.code !== 'joining') return waiting.message;

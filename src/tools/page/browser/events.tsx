@@ -6,7 +6,7 @@ import { Sign } from './sign.tsx';
 
 const dayMs = 24 * 60 * 60_000;
 
-export function HandOvers({ handOvers, at: now }: Overview) {
+export function Handoffs({ handOvers, at: now }: Overview) {
   return (
     <section class="card events hand-overs" aria-label="Handoffs">
       <h2>

@@ -3,7 +3,7 @@
 import { useRef, useState } from 'preact/hooks';
 import { formatCount, formatDuration } from '../../report/text.ts';
 import type { ChosenLock } from '../snapshot.ts';
-import { Padlock, Place } from './mesh-map.tsx';
+import { Padlock, QueuePosition } from './mesh-map.tsx';
 
 export function LockDetail({ lock, at }: { lock: ChosenLock; at: number }) {
   return (
@@ -25,7 +25,7 @@ export function LockDetail({ lock, at }: { lock: ChosenLock; at: number }) {
         {lock.waiters.map(({ peer, since }, index) => (
           <li key={index}>
             <svg viewBox="-11 -11 22 22" aria-hidden="true">
-              <Place index={index} />
+              <QueuePosition index={index} />
             </svg>
             <span>{peer}</span>
             <span>waiting for {formatDuration(at - since)}</span>

@@ -4,7 +4,7 @@ import { render } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Question } from '../snapshot.ts';
 import { Addresses } from './addresses.tsx';
-import { HandOvers, Incidents } from './events.tsx';
+import { Handoffs, Incidents } from './events.tsx';
 import { Failure, Header, titleOf } from './header.tsx';
 import { JobList } from './jobs.tsx';
 import { LockDetail } from './lock-detail.tsx';
@@ -15,12 +15,12 @@ import { useSnapshot } from './use-snapshot.ts';
 import { Voters } from './voters.tsx';
 
 function Page() {
-  const [question, setQuestion] = useState(questionInAddress);
+  const [question, setQuestion] = useState(questionFromUrl);
   const [isPaused, setPaused] = useState(false);
   const latest = useSnapshot(question, isPaused);
   const { snapshot, failure } = latest;
   useEffect(() => {
-    window.onhashchange = () => setQuestion(questionInAddress());
+    window.onhashchange = () => setQuestion(questionFromUrl());
   }, []);
   useEffect(() => {
     document.title = titleOf(latest, isPaused);
@@ -59,7 +59,7 @@ function Page() {
                   onSearch={(job) => ask({ ...question, job })}
                 />
               )}
-              <HandOvers {...snapshot} />
+              <Handoffs {...snapshot} />
               <Incidents {...snapshot} />
             </div>
           </div>
@@ -78,7 +78,7 @@ function Page() {
 }
 
 /** Reads the searches and the selected lock from the URL, so that links can be shared. */
-function questionInAddress(): Question {
+function questionFromUrl(): Question {
   const fields = new URLSearchParams(location.hash.slice(1));
   const textOf = (field: string): string => fields.get(field) ?? '';
   return { search: textOf('search'), lock: textOf('lock'), job: textOf('job') };

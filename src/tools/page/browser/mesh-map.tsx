@@ -46,7 +46,7 @@ export function MeshMap(snapshot: Snapshot) {
         ))}
         {waiting.map((spot) => (
           <g key={spot.id} style={badgeAt(spot)}>
-            <Place index={waiters.indexOf(spot.id)} />
+            <QueuePosition index={waiters.indexOf(spot.id)} />
           </g>
         ))}
         {spotsOf(holders).map((spot, index) => (
@@ -66,7 +66,7 @@ function Legend() {
     voter: <Shape health="good" />,
     member: <circle class="dot" r="6" />,
     holder: <Padlock />,
-    waiter: <Place index={0} />,
+    waiter: <QueuePosition index={0} />,
   };
   return (
     <p class="legend" aria-hidden="true">
@@ -173,7 +173,7 @@ export function Padlock() {
   );
 }
 
-export function Place({ index }: { index: number }) {
+export function QueuePosition({ index }: { index: number }) {
   return (
     <g class="place">
       <circle r="9.5" />

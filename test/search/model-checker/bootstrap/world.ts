@@ -8,7 +8,7 @@ import type {
   DiscoveryOutput,
   OwnState,
 } from '../../../../src/protocol/discovery/own-state.ts';
-import type { FoundedMesh, Report } from '../../../../src/protocol/discovery/report.ts';
+import type { BootstrappedMesh, Report } from '../../../../src/protocol/discovery/report.ts';
 import { unreachable } from '../../../../src/protocol/model/assert.ts';
 import { peerId, stamp } from '../../../../src/protocol/model/ids.ts';
 import { Violation } from '../callers.ts';
@@ -71,8 +71,8 @@ export class World {
 
   start(peer: Peer): void {
     const { delayMs, leaseMs } = this.timing;
-    const { Discovery, folder, network } = this.#code;
-    const platform = this.scope.platform === 'dns' ? network : folder;
+    const { Discovery, singleHost, network } = this.#code;
+    const platform = this.scope.platform === 'dns' ? network : singleHost;
     const options = { id: peer.id, startedAt: peer.index, delayMs, leaseMs, platform };
     const discovery = new Discovery(this.#discoveries.constant(options), this.now);
     peer.set('discovery', this.#discoveries.add(discovery));
@@ -206,7 +206,7 @@ export class World {
     }
   }
 
-  #join(peer: Peer, { state }: FoundedMesh): void {
+  #join(peer: Peer, { state }: BootstrappedMesh): void {
     if (state.origin === oldOrigin && peer.get('origin') > oldOrigin) {
       this.reached.add('return to the old mesh');
     }
@@ -294,7 +294,7 @@ export class World {
     });
   }
 
-  #meshOf(peer: Peer): FoundedMesh {
+  #meshOf(peer: Peer): BootstrappedMesh {
     const voters = [this.peers[peer.get('voter')]?.id ?? peerId('exited')];
     const configuration = {
       voters,

@@ -4,7 +4,7 @@ import type { AgreementState } from '../../../../src/protocol/model/configuratio
 import type { State } from '../../../../src/protocol/model/message.ts';
 import type { Save } from '../../../../src/protocol/model/output.ts';
 import type { CoreView } from '../../../../src/sim/model/core-view.ts';
-import { compareFoundings, compareKnown } from '../../../../src/sim/model/mesh-facts.ts';
+import { compareBootstraps, compareKnown } from '../../../../src/sim/model/mesh-facts.ts';
 
 export class SavedSteps {
   readonly #core: CoreView;
@@ -63,14 +63,14 @@ export class SavedSteps {
 
   onReceived(report: State): void {
     const { mesh, steps } = this.#core;
-    if (report.epoch !== mesh.epoch || compareFoundings(report, mesh) !== 0) return;
+    if (report.epoch !== mesh.epoch || compareBootstraps(report, mesh) !== 0) return;
     this.#lagsUntil = Math.min(this.#lagsUntil, steps);
   }
 
   /** Whether the core has saved a state that passes `test`, or does not have to save one. */
   has(test: (kept: AgreementState) => boolean): boolean {
-    const { shownAllIn, start } = this.#core;
-    if (start.options.durableMark === null || this.#lagsUntil >= shownAllIn) return true;
+    const { reportedAllIn, start } = this.#core;
+    if (start.options.durableMark === null || this.#lagsUntil >= reportedAllIn) return true;
     return this.#saved.findLast(test) !== undefined;
   }
 
@@ -91,7 +91,7 @@ export class SavedSteps {
 function covers(one: AgreementState, other: AgreementState): boolean {
   const order = compareKnown(one.state, other.state);
   const isSameEpoch =
-    one.state.epoch === other.state.epoch && compareFoundings(one.state, other.state) === 0;
+    one.state.epoch === other.state.epoch && compareBootstraps(one.state, other.state) === 0;
   if (order < 0 || (isSameEpoch && one.promised < other.promised)) return false;
   return order > 0 || one.isBound || !other.isBound;
 }

@@ -179,10 +179,10 @@ export class StartSteps {
     return isStartQuorumOf(wish, isStranded) ? null : 'no start quorum is stranded (rule 16.7)';
   }
 
-  #isRival({ peer, recovers }: LinkView): boolean {
+  #isRival({ peer, isRecovering }: LinkView): boolean {
     const core = this.#core;
     const wish = wishOf(core, peer);
-    if (!recovers || !wish?.voters.includes(peer)) return false;
+    if (!isRecovering || !wish?.voters.includes(peer)) return false;
     if (isSameOptions(wish, core.start.options)) return false;
     return isStartQuorumOf(wish, (voter) => !wishOf(core, voter) || hasWish(core, voter, wish));
   }

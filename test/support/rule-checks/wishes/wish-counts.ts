@@ -31,7 +31,7 @@ export function allowedTargets(core: CoreView): readonly string[] {
       return voters.filter((voter) => hasWish(core, voter, wish)).length > voters.length / 2;
     });
   const isReady = (voter: PeerId): boolean =>
-    peers.includes(voter) && core.links.get(voter)?.recovers !== true;
+    peers.includes(voter) && core.links.get(voter)?.isRecovering !== true;
   const wishes = peers.flatMap((peer) => wishOf(core, peer) ?? []).filter(isWanted);
   // A closed mesh does not open for a peer that is a member by its own wish.
   const welcome = peers.filter((peer) => {

@@ -13,7 +13,7 @@ import { Checker } from '../../../../src/sim/checks/checker.ts';
 import { describeCore } from '../../../../src/sim/checks/wording.ts';
 import type { CoreView } from '../../../../src/sim/model/core-view.ts';
 import {
-  compareFoundings,
+  compareBootstraps,
   compareKnown,
   isFirst,
   isOtherMesh,
@@ -107,8 +107,8 @@ class WishingCore {
       if (isFirst(state)) this.start.onFounding(state.configuration);
       else if (state.epoch > mesh.epoch) this.#onDecision();
       else this.#onProposal(state);
-    } else if (mesh.foundedAt !== 0 && compareFoundings(mesh, state) !== 0) this.#onMove(state);
-    if (state.epoch !== mesh.epoch || compareFoundings(mesh, state) !== 0) this.#pausedUntil = 0;
+    } else if (mesh.foundedAt !== 0 && compareBootstraps(mesh, state) !== 0) this.#onMove(state);
+    if (state.epoch !== mesh.epoch || compareBootstraps(mesh, state) !== 0) this.#pausedUntil = 0;
     else if (mesh.target && !state.target)
       this.#pausedUntil = time.now + mesh.configuration.leaseMs;
     this.#steps = new StateSteps();
@@ -129,7 +129,7 @@ class WishingCore {
     if (report.fixed?.isDrained && !steps.hasShownDrained) this.#requireDrained();
     if (report.hasAccepted && !steps.hasShownAcceptance) {
       this.consider();
-      if (steps.mayAcceptIn < this.#core.shownAllIn) this.#objectToAcceptance();
+      if (steps.mayAcceptIn < this.#core.reportedAllIn) this.#objectToAcceptance();
     }
     steps.hasShownAcceptance ||= report.hasAccepted;
     steps.hasShownDrained ||= report.fixed?.isDrained === true;
@@ -143,7 +143,7 @@ class WishingCore {
       if (voter === core.peer) return isVoting;
       const known = link?.report ?? mesh;
       if (known.epoch !== mesh.epoch || isOtherMesh(known, mesh)) return false;
-      return !!link && hasTenure(link) && !link.recovers && !link.report?.fixed?.isRecovering;
+      return !!link && hasTenure(link) && !link.isRecovering && !link.report?.fixed?.isRecovering;
     };
     const theirs = [...configuration.voters, ...(target?.voters ?? [])];
     const fits = ({ voters }: MeshOptions): boolean =>
@@ -202,7 +202,7 @@ class WishingCore {
       if (voter === core.peer) return mayVote && this.saves.has((it) => it.promised === ballot);
       const report = links.get(voter)?.report;
       if (report?.promised !== ballot || report.epoch !== epoch) return false;
-      return compareFoundings(report, proposal) === 0 && report.fixed?.isSaved === true;
+      return compareBootstraps(report, proposal) === 0 && report.fixed?.isSaved === true;
     };
     if (!isQuorumOf(mesh.configuration, hasPromised)) {
       this.#object(`proposes ballot ${ballot} without a quorum of saved promises (rule 16.9)`);

@@ -7,7 +7,7 @@ import { Register } from '../../../../src/tools/cli/demo/register.ts';
 function entered() {
   const troubles: string[] = [];
   const register = new Register((what) => troubles.push(what));
-  const [a, b] = [register.greet('a', 100), register.greet('b', 101)];
+  const [a, b] = [register.addVisitor('a', 100), register.addVisitor('b', 101)];
   register.answer(a, { type: 'enter', token: 1 });
   return { register, troubles, a, b };
 }
@@ -19,12 +19,12 @@ test('reports two workers inside, even if one was paused in an earlier visit', (
   register.answer(a, { type: 'enter', token: 2 });
   register.answer(b, { type: 'enter', token: 3 });
   expect(troubles).toEqual(['b acquired the lock while a still held it']);
-  expect(register.troubleCount).toBe(1);
+  expect(register.violationCount).toBe(1);
 });
 
 test('lets a worker follow a killed holder, but only with a greater token', () => {
   const { register, troubles, a, b } = entered();
-  register.vanish(a);
+  register.markKilled(a);
   expect(register.answer(b, { type: 'enter', token: 1 })).toBe(false);
   expect(register.answer(b, { type: 'enter', token: 2 })).toBe(true);
   expect(troubles).toEqual(['b used token 1 after token 1']);

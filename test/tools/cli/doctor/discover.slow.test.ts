@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import type { PeerOptions } from '../../../../src/peer/index.ts';
-import { doctorOfAll } from '../../../../src/tools/cli/doctor-discover.ts';
+import { doctorWithDiscovery } from '../../../../src/tools/cli/doctor-discover.ts';
 import { setupOf } from '../../../../src/tools/observer/create-observer.ts';
 import type { Finding } from '../../../../src/tools/report/findings.ts';
 import { eventually } from '../../../support/eventually.ts';
@@ -12,7 +12,7 @@ import { temporaryFolder } from '../../../support/temporary-folder.ts';
 async function examine(discover: PeerOptions['discover'], options: object = { secret }) {
   const setup = setupOf({ discover, timeout: 2_000, ...options });
   if (!('source' in setup)) throw new Error('no source');
-  const { exitCode, json, lines } = await doctorOfAll(setup);
+  const { exitCode, json, lines } = await doctorWithDiscovery(setup);
   const text = lines.map((line) => (typeof line === 'string' ? line : line.text)).join('\n');
   const { faults } = json as { faults: readonly Finding[] };
   return {

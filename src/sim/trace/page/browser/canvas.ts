@@ -12,28 +12,28 @@ export const overview = byId<HTMLCanvasElement>('overview');
 
 type Surface = 'paper' | 'panel' | 'band';
 type Stroke = 'line' | 'lane' | 'arrow' | 'accent';
-type Lettering = 'ink' | 'soft' | 'bar';
+type TextColor = 'ink' | 'soft' | 'bar';
 /** The name of a CSS variable in style.css. */
-type Colour = Surface | Stroke | Lettering | EventKind | `h${number}`;
+type Color = Surface | Stroke | TextColor | EventKind | `h${number}`;
 
-const colours = new Map<Colour, string>();
+const colors = new Map<Color, string>();
 
-export function colourOf(name: Colour): string {
-  let colour = colours.get(name);
-  if (colour === undefined) {
-    colour = getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim();
-    colours.set(name, colour);
+export function colorOf(name: Color): string {
+  let color = colors.get(name);
+  if (color === undefined) {
+    color = getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim();
+    colors.set(name, color);
   }
-  return colour;
+  return color;
 }
 
-export function colourOfLane(lane: number): string {
-  return colourOf(`h${lane % 8}`);
+export function colorOfLane(lane: number): string {
+  return colorOf(`h${lane % 8}`);
 }
 
 /** Clears the color cache. Call this when the theme changes. */
-export function forgetColours(): void {
-  colours.clear();
+export function clearColorCache(): void {
+  colors.clear();
 }
 
 export function laneGap(): number {

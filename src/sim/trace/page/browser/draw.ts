@@ -6,8 +6,8 @@ import {
   axisHeight,
   type Context,
   chart,
-  colourOf,
-  colourOfLane,
+  colorOf,
+  colorOfLane,
   laneGap,
   laneY,
   resize,
@@ -48,7 +48,7 @@ export function drawAll(): void {
   arrangeRows();
   const height = Math.max(view.height, rowY(rows.length) + 14);
   const context = resize(chart, view.width, height);
-  context.fillStyle = colourOf('paper');
+  context.fillStyle = colorOf('paper');
   context.fillRect(0, 0, view.width, height);
   drawBands(context, height);
   drawAxis(context, height);
@@ -63,11 +63,11 @@ export function drawAll(): void {
 }
 
 function drawBands(context: Context, height: number): void {
-  context.fillStyle = colourOf('band');
+  context.fillStyle = colorOf('band');
   for (let lane = 0; lane < lanes.length; lane += 2) {
     context.fillRect(0, laneY(lane) - laneGap() / 2, view.width, laneGap());
   }
-  context.fillStyle = colourOf('panel');
+  context.fillStyle = colorOf('panel');
   const top = rowY(0) - 22;
   if (rows.length > 0) context.fillRect(0, top, view.width, height - top);
 }
@@ -76,8 +76,8 @@ function drawAxis(context: Context, height: number): void {
   context.font = '11px system-ui, sans-serif';
   context.textAlign = 'center';
   context.textBaseline = 'middle';
-  context.fillStyle = colourOf('soft');
-  context.strokeStyle = colourOf('line');
+  context.fillStyle = colorOf('soft');
+  context.strokeStyle = colorOf('line');
   context.lineWidth = 1;
   const step = 130 / view.scale;
   const first = Math.floor(placeAt(gutter) / step);
@@ -100,12 +100,12 @@ function drawAxis(context: Context, height: number): void {
 
 /** Shades each fault on the lanes that it affects, or marks it on the axis if it affects none. */
 function drawFaults(context: Context): void {
-  const free = lanes.map(() => Number.NEGATIVE_INFINITY);
+  const labelEnds = lanes.map(() => Number.NEGATIVE_INFINITY);
   for (const fault of faults) {
     const left = Math.max(gutter, xOf(placeOf(fault.from)));
     const right = Math.max(left + 3, xOf(placeOf(fault.to)));
     if (right < gutter || left > view.width) continue;
-    context.fillStyle = colourOf('fault');
+    context.fillStyle = colorOf('fault');
     if (fault.lanes.length === 0) context.fillRect(left, axisHeight - 3, right - left, 3);
     for (const lane of fault.lanes) {
       const top = laneY(lane) - laneGap() / 2 + 2;
@@ -115,8 +115,8 @@ function drawFaults(context: Context): void {
       context.fillRect(left, top, right - left, 2);
     }
     const first = Math.min(...fault.lanes);
-    if (right - left < 60 || (free[first] ?? 0) > left) continue;
-    free[first] = drawFaultName(context, { fault, left, right, lane: first });
+    if (right - left < 60 || (labelEnds[first] ?? 0) > left) continue;
+    labelEnds[first] = drawFaultName(context, { fault, left, right, lane: first });
   }
 }
 
@@ -137,7 +137,7 @@ function drawFaultName(context: Context, { fault, left, right, lane }: FaultName
   context.font = '11px system-ui, sans-serif';
   context.textAlign = 'left';
   context.textBaseline = 'top';
-  context.fillStyle = colourOf('ink');
+  context.fillStyle = colorOf('ink');
   context.fillText(fault.what, left + 5, top + 7);
   const end = left + 15 + context.measureText(fault.what).width;
   context.restore();
@@ -146,7 +146,7 @@ function drawFaultName(context: Context, { fault, left, right, lane }: FaultName
 
 function drawLanes(context: Context): void {
   context.lineWidth = 1.5;
-  context.strokeStyle = colourOf('lane');
+  context.strokeStyle = colorOf('lane');
   context.beginPath();
   for (let lane = 0; lane < lanes.length; lane++) {
     context.moveTo(gutter, laneY(lane));
@@ -167,13 +167,13 @@ function drawHolds(context: Context): void {
     if (right < gutter || left > view.width) continue;
     const others = holds.length < 2000 ? overlapsOf(hold) : 0;
     const top = rowY(row) - 9 + others * 4;
-    context.fillStyle = colourOfLane(hold.lane);
+    context.fillStyle = colorOfLane(hold.lane);
     context.beginPath();
     context.roundRect(left, top, right - left, 18, 3);
     context.fill();
     if (others > 0) {
       context.lineWidth = 1.5;
-      context.strokeStyle = hold.mode === 'shared' ? colourOf('paper') : colourOf('violation');
+      context.strokeStyle = hold.mode === 'shared' ? colorOf('paper') : colorOf('violation');
       context.stroke();
     }
     if (right - left < 26) continue;
@@ -181,7 +181,7 @@ function drawHolds(context: Context): void {
     context.beginPath();
     context.rect(left, top, right - left - 4, 18);
     context.clip();
-    context.fillStyle = colourOf('bar');
+    context.fillStyle = colorOf('bar');
     const mode = hold.mode === 'shared' ? ' shared' : '';
     const end = hold.end === 'released' ? '' : ` · ${hold.end}`;
     context.fillText(`${lanes[hold.lane]}${mode} · ${hold.token}${end}`, left + 6, top + 9.5);

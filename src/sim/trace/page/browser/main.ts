@@ -4,7 +4,7 @@
  */
 
 import type { PageEvent, PageHold } from '../page-data.ts';
-import { chart, forgetColours, laneY, overview, rowY } from './canvas.ts';
+import { chart, clearColorCache, laneY, overview, rowY } from './canvas.ts';
 import { drawAll } from './draw.ts';
 import { byId, element } from './elements.ts';
 import {
@@ -23,8 +23,8 @@ import {
   positionOf,
   rows,
   type Settings,
+  scrollIntoView,
   settings,
-  show,
   shown,
   shownAt,
   total,
@@ -48,7 +48,7 @@ function redraw(): void {
 
 function select(index: number): void {
   view.selected = index;
-  if (index >= 0) show(index);
+  if (index >= 0) scrollIntoView(index);
   showDetails();
   redraw();
 }
@@ -96,9 +96,11 @@ function showDetails(): void {
     const prefix = lane === undefined ? '' : `${lane} `;
     panel.append(element('h3', 'Caused by'), jump(event.cause, prefix));
   }
-  const led = (outgoing.get(view.selected) ?? []).filter((message) => !message.isKeepAlive);
-  if (led.length > 0) panel.append(element('h3', 'Led to'));
-  for (const { to } of led.slice(0, 12)) {
+  const sentMessages = (outgoing.get(view.selected) ?? []).filter(
+    (message) => !message.isKeepAlive,
+  );
+  if (sentMessages.length > 0) panel.append(element('h3', 'Led to'));
+  for (const { to } of sentMessages.slice(0, 12)) {
     const row = element('div');
     row.append(jump(to, `${lanes[eventAt(to).lane]} `));
     panel.append(row);
@@ -160,16 +162,16 @@ document.addEventListener('keydown', (event) => {
 
 function nearest(x: number, y: number): number {
   let best = -1;
-  let bestAway = 14 * 14;
+  let bestDistanceSquared = 14 * 14;
   for (let position = firstShownAt(placeAt(x - 14)); position < shown.length; position++) {
     const index = shownAt(position);
     const dx = xOf(placeOf(index)) - x;
     if (dx > 14) break;
     if (eventAt(index).lane < 0) continue;
     const dy = laneY(eventAt(index).lane) - y;
-    if (dx * dx + dy * dy < bestAway) {
+    if (dx * dx + dy * dy < bestDistanceSquared) {
       best = index;
-      bestAway = dx * dx + dy * dy;
+      bestDistanceSquared = dx * dx + dy * dy;
     }
   }
   return best;
@@ -207,10 +209,10 @@ function isBarAt(hold: PageHold, x: number, y: number): boolean {
 chart.addEventListener(
   'wheel',
   (event) => {
-    const isAlong = Math.abs(event.deltaX) > Math.abs(event.deltaY) || event.shiftKey;
-    if (!isAlong && !event.ctrlKey && chart.offsetHeight > view.height) return;
+    const isHorizontal = Math.abs(event.deltaX) > Math.abs(event.deltaY) || event.shiftKey;
+    if (!isHorizontal && !event.ctrlKey && chart.offsetHeight > view.height) return;
     event.preventDefault();
-    if (isAlong) {
+    if (isHorizontal) {
       view.from += (event.deltaX || event.deltaY) / view.scale;
       clampView();
     } else zoom(Math.exp(-event.deltaY * 0.002), event.offsetX);
@@ -245,16 +247,16 @@ function click(id: string, act: () => void): void {
   });
 }
 
-function paint(isDark: boolean): void {
+function setTheme(isDark: boolean): void {
   document.documentElement.dataset.theme = isDark ? 'dark' : 'light';
   byId('dark').setAttribute('aria-pressed', String(isDark));
-  forgetColours();
+  clearColorCache();
   redraw();
 }
 
 toggle('keepAlives', (isOn) => filter({ keepAlives: isOn }));
 toggle('axis', (isOn) => filter({ axis: isOn ? 'time' : 'order' }));
-toggle('dark', paint);
+toggle('dark', setTheme);
 click('in', zoomIn);
 click('out', zoomOut);
 click('fit', zoomToFit);
@@ -273,7 +275,7 @@ new ResizeObserver(() => {
 }).observe(byId('scroll'));
 
 arrange();
-paint(window.matchMedia('(prefers-color-scheme: dark)').matches);
+setTheme(window.matchMedia('(prefers-color-scheme: dark)').matches);
 drawAll();
 filter({});
 if (shown.length > 160) {

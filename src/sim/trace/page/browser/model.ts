@@ -64,7 +64,7 @@ export function placeOf(index: number): number {
 }
 
 /** Returns whether an event or message passes the resource filter. */
-export function isAbout(item: PageEvent | PageMessage): boolean {
+export function matchesResource(item: PageEvent | PageMessage): boolean {
   return settings.resource < 0 || item.resources.includes(settings.resource);
 }
 
@@ -72,7 +72,7 @@ function isShown(event: PageEvent): boolean {
   const kind = kindOf(event);
   if (kind === 'violation' || kind === 'fault') return true;
   if (kind === 'quiet') return settings.keepAlives && settings.resource < 0;
-  return kind === 'life' || isAbout(event);
+  return kind === 'life' || matchesResource(event);
 }
 
 /** Applies the filters, and recomputes the place of every event. */
@@ -89,11 +89,11 @@ export function arrange(): void {
 }
 
 export function arrangeRows(): void {
-  const held = new Set(holds.filter(isAboutHold).map((hold) => hold.resource));
+  const held = new Set(holds.filter(holdMatchesResource).map((hold) => hold.resource));
   rows = [...held].sort((one, other) => one - other);
 }
 
-function isAboutHold(hold: PageHold): boolean {
+function holdMatchesResource(hold: PageHold): boolean {
   return settings.resource < 0 || hold.resource === settings.resource;
 }
 
@@ -159,7 +159,7 @@ export function zoom(factor: number, x: number): void {
   clampView();
 }
 
-export function show(index: number): void {
+export function scrollIntoView(index: number): void {
   const x = xOf(placeOf(index));
   const margin = Math.min(160, (view.width - gutter) / 4);
   if (x < gutter + margin || x > view.width - margin) {
