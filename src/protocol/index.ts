@@ -10,10 +10,10 @@
 
 export type { AgreementSnapshot } from './change/agreement.ts';
 export type { ChangesSnapshot } from './change/changes.ts';
+export type { Obstacle } from './change/desired-configurations.ts';
 export type { FixedIdsSnapshot, SavedStateSnapshot, WishView } from './change/fixed-ids.ts';
 export type { ProposalSnapshot } from './change/proposer.ts';
 export type { StartSnapshot, StartWait } from './change/start.ts';
-export type { Obstacle } from './change/wishes.ts';
 export type { BatchesSnapshot } from './coordinator/batches.ts';
 export type { ClaimData, ClaimState } from './coordinator/claim.ts';
 export type { ClaimView, CoordinatorSnapshot } from './coordinator/coordinator.ts';
@@ -45,13 +45,13 @@ export type { RecordContent, RecordSlot, RecordVersion, StoredRecord } from './m
 export { isName, nameBytesMax, namesMax } from './model/resources.ts';
 export type { Slots } from './model/voter-set.ts';
 export { Node, type NodeSizes, type NodeSnapshot } from './node.ts';
-export type { OldPeersSnapshot } from './records/old-peers.ts';
 export type { OpenPeek } from './records/peeks.ts';
 export type { SlotSnapshot } from './records/record-table.ts';
 export type { RecordsSnapshot } from './records/records.ts';
 export type { CountedAnswer, RequestSnapshot, RequestsSnapshot } from './records/requests.ts';
 export type { CopyState, RestorationSnapshot } from './records/restoration.ts';
 export type { Transfer, TransfersSnapshot } from './records/transfers.ts';
+export type { OldPeersSnapshot } from './records/version2-peers.ts';
 export type { DurableMarkSnapshot } from './voter/durable-mark.ts';
 export type { EndedBucket } from './voter/ended-floors.ts';
 export type { EntrySnapshot, LastAnswer } from './voter/entry.ts';

@@ -3,9 +3,9 @@
  */
 
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { type Bug, bugs, parseBug } from '../search/mutation/bugs.ts';
 import { applyEdit } from '../search/mutation/edit.ts';
-import { plant } from '../search/mutation/plant.ts';
+import { type Bug, bugs, parseBug } from '../search/mutation/mutants.ts';
+import { plant } from '../search/mutation/mutate.ts';
 import { type Run, search } from '../search/mutation/search.ts';
 import { Thread } from '../search/mutation/thread.ts';
 import { textOf } from '../support/sources.ts';

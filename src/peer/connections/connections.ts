@@ -29,13 +29,13 @@ import type { Runtime } from '../runtime/runtime.ts';
 import type { Connection } from '../runtime/transport.ts';
 import { type Applicant, crossing, findObjection, VersionGate } from './admission.ts';
 import { type RedialReason, refusedRedialMsMax } from './backoff.ts';
+import { withEncryption } from './encrypted-connection.ts';
 import { Inbound } from './inbound.ts';
 import { type ObserverGate, observerMark, tooManyObservers } from './observer-gate.ts';
 import type { Port } from './port.ts';
 import { type Refusal, RefusalReports } from './refusal-reports.ts';
 import type { Dialing, LinkStatus, Remote } from './remote.ts';
 import { Remotes, type RemotesOptions } from './remotes.ts';
-import { withEncryption } from './sealed-connection.ts';
 import type { Succession } from './succession.ts';
 
 export interface ConnectionsOptions extends RemotesOptions {

@@ -17,7 +17,7 @@ import { readCause, readFacts } from '../runtime/foreign-text.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Connection } from '../runtime/transport.ts';
 import { wait } from '../runtime/wait.ts';
-import { withEncryption } from './sealed-connection.ts';
+import { withEncryption } from './encrypted-connection.ts';
 
 export interface DialOptions {
   readonly runtime: Runtime;

@@ -10,7 +10,7 @@ import {
   isSettled,
   type Voter,
 } from '../../protocol/discovery/choice.ts';
-import { type Departure, leavesAt } from '../../protocol/discovery/hand-over.ts';
+import { type Departure, leavesAt } from '../../protocol/discovery/handoff.ts';
 import type { Note } from '../../protocol/discovery/report.ts';
 import { stepMsAfter } from '../../protocol/discovery/step-time.ts';
 import type { MeshOptions } from '../../protocol/model/configuration.ts';
@@ -21,8 +21,8 @@ import type { LinkStatus } from '../connections/remote.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { ChangeError, type Proposals } from '../driver/proposals.ts';
 import type { ResolvedDiscovery } from '../options/resolve-discovery.ts';
+import { urlAt } from './discovery-queries.ts';
 import { encodeMessage, parseNote, type Sender } from './messages.ts';
-import { urlAt } from './questions.ts';
 import { Takeovers } from './takeovers.ts';
 
 export type DiscoveryContext = PeerContext & { readonly settings: ResolvedDiscovery };

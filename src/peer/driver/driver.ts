@@ -40,10 +40,10 @@ import { defaultId, type ResolvedOptions } from '../options/resolve-options.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import type { Runtime, WatchedCore } from '../runtime/runtime.ts';
 import { type CoreContext, crashError, noteMark } from './core-context.ts';
-import { PendingReleases } from './departures.ts';
 import type { Unsaved } from './durable-state.ts';
 import { EarlyFrames } from './early-frames.ts';
 import { type Interruption, Interruptions } from './interruptions.ts';
+import { PendingReleases } from './pending-releases.ts';
 
 /** State that a new core inherits, and the callbacks that request its replacement. */
 export interface DriverStart {

@@ -18,7 +18,7 @@ import type { HeldLock } from '../locks/held-lock.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { isWithin, runHoldingNothing } from '../runtime/reentrancy.ts';
 import { wait } from '../runtime/wait.ts';
-import type { DuplicateCampaigns } from './namesakes.ts';
+import type { DuplicateCampaigns } from './duplicate-campaigns.ts';
 import { type CampaignKind, Term } from './term.ts';
 
 export interface CampaignContext extends PeerContext {

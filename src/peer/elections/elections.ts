@@ -14,8 +14,8 @@ import type { Calls } from '../locks/calls.ts';
 import { acquireRequestOf } from '../locks/lock-request.ts';
 import { byteOrderMark, lockName, nameOf, optionsOf, refuse } from '../options/checks.ts';
 import type { CampaignContext } from './campaign.ts';
+import { DuplicateCampaigns } from './duplicate-campaigns.ts';
 import { MeshElection } from './mesh-election.ts';
-import { DuplicateCampaigns } from './namesakes.ts';
 import { StandingSingleton } from './standing-singleton.ts';
 
 /** One election, with all objects that `peer.elect` has returned for it. */

@@ -2,8 +2,8 @@
 
 import type { PeerWarning } from '../api/events.ts';
 import type { ListenServer, PeerOptions } from '../api/options.ts';
+import { isExplicitlyAlone } from '../options/explicitly-alone.ts';
 import { isGeneratedKey } from '../options/generated-key.ts';
-import { isExplicitlyAlone } from '../options/meant-alone.ts';
 import { isLoopback, isPrivate, secretLengthMin } from '../options/resolve-access.ts';
 import { defaultId, type ResolvedOptions } from '../options/resolve-options.ts';
 

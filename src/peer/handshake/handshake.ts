@@ -11,7 +11,7 @@
  * Either side may send `refuse` instead of its next message. Until the other side is authenticated,
  * only the code of a refusal is sent or trusted, so an unauthenticated client cannot convince a
  * peer that it is a duplicate. Such a client does get the listener's ID and proof, and can test
- * guesses of the secret against that proof offline. Link encryption (seal.ts) starts with the
+ * guesses of the secret against that proof offline. Link encryption (link-encryption.ts) starts with the
  * fourth message.
  */
 
@@ -47,7 +47,7 @@ import {
   refuseUnauthenticated,
   refuseVersion,
 } from './handshake-refusals.ts';
-import { type Greetings, type LinkEncryption, negotiateEncryption } from './seal.ts';
+import { type Greetings, type LinkEncryption, negotiateEncryption } from './link-encryption.ts';
 
 /** The peer at the other end. */
 export interface PeerIdentity {

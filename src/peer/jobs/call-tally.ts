@@ -9,8 +9,8 @@
 
 import type { Pauses } from '../events/journal.ts';
 import { mayHave } from './due-times.ts';
-import { clockReadingToleranceMs, isRound } from './fire.ts';
 import { dayMs, type JobRecord, numberAt, type RecentRun } from './job-record.ts';
+import { clockReadingToleranceMs, isRound } from './occurrence.ts';
 
 export interface TalliedCall {
   /** Time of the call, on the monotonic clock. */

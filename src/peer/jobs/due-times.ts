@@ -10,7 +10,7 @@
 
 import type { RecordContent } from '../../protocol/model/record.ts';
 import { OverloadedError } from '../api/errors.ts';
-import { aheadMsMax } from './fire.ts';
+import { aheadMsMax } from './occurrence.ts';
 
 /** Evenly spaced due times. A single time has a step of 0. */
 export type Series = readonly [first: number, last: number, step: number];

@@ -8,7 +8,6 @@ import type { RecordContent, StoredRecord } from '../../protocol/model/record.ts
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { CallTally } from './call-tally.ts';
 import { findInPages, hasTime, type Loss, type Pages, withRoom } from './due-times.ts';
-import type { Occurrence } from './fire.ts';
 import {
   contentOf,
   dayMs,
@@ -20,6 +19,7 @@ import {
   withRun,
 } from './job-record.ts';
 import { noRoomError } from './job-warnings.ts';
+import type { Occurrence } from './occurrence.ts';
 import type { CallStart, JobContext } from './record-access.ts';
 import { recordName } from './record-names.ts';
 

@@ -2,7 +2,7 @@
 
 import type { RecordContent, StoredRecord } from '../../protocol/model/record.ts';
 import { type DueTimes, noDueTimes, type Range, withRange, withTime } from './due-times.ts';
-import type { Occurrence } from './fire.ts';
+import type { Occurrence } from './occurrence.ts';
 
 /**
  * One recorded run.

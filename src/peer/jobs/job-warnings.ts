@@ -5,7 +5,7 @@ import type { PeerWarning } from '../api/events.ts';
 import { describeList, describeNames, describeValue, messageOf, truncate } from '../api/words.ts';
 import { dateOf, isoOf } from '../runtime/iso-time.ts';
 import { pageBytesMax, pagesMax } from './due-times.ts';
-import type { Occurrence } from './fire.ts';
+import type { Occurrence } from './occurrence.ts';
 
 export type Skip = 'overlap' | 'too-old' | 'late';
 

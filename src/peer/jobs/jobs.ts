@@ -32,9 +32,9 @@ import {
 import { wait } from '../runtime/wait.ts';
 import { CallTally } from './call-tally.ts';
 import { type Decided, Decision } from './decision.ts';
-import { aheadMsMax, occurrenceOf } from './fire.ts';
 import { createCall, type JobCall, type JobOccurrence } from './job-call.ts';
 import { futureWarning } from './job-warnings.ts';
+import { aheadMsMax, occurrenceOf } from './occurrence.ts';
 import { type JobContext, keptMs } from './record-access.ts';
 import { type Run, RunLocks } from './run.ts';
 

@@ -13,7 +13,7 @@ import { ConfigError } from '../api/errors.ts';
 import type { ListAddresses } from '../api/options.ts';
 import { describeValue } from '../api/words.ts';
 import { numberOf, type RawOptions, refuseOption } from './checks.ts';
-import { directoryPathOf, isDirectoryPath } from './folder-path.ts';
+import { directoryPathOf, isDirectoryPath } from './directory-path.ts';
 import { parseAddress } from './ip-addresses.ts';
 import { listenOf, type ResolvedListen } from './resolve-access.ts';
 

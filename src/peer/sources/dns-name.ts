@@ -10,7 +10,7 @@ import { isLoopback } from '../options/resolve-access.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
 import { isPoolFull, probePool } from '../runtime/thread-pool.ts';
 import { hostLookups } from '../sockets/websocket-transport.ts';
-import { lookupTimeoutMs, withTimeout } from './answer-time.ts';
+import { lookupTimeoutMs, withTimeout } from './lookup-timing.ts';
 import { machineIps } from './own-addresses.ts';
 
 interface DnsName {

@@ -11,7 +11,7 @@ import { isRecord } from '../options/checks.ts';
 import { addressOf } from '../options/ip-addresses.ts';
 import type { KubernetesSource } from '../options/resolve-discovery.ts';
 import { unmocked } from '../sockets/unmocked.ts';
-import { withTimeout } from './answer-time.ts';
+import { withTimeout } from './lookup-timing.ts';
 import { type HostedPod, readPods } from './pod-objects.ts';
 import {
   KubernetesError,

@@ -6,7 +6,7 @@ import { messageOf } from '../api/words.ts';
 import { parseAddress } from '../options/ip-addresses.ts';
 import { describeAddress } from '../options/resolve-discovery.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
-import { lookupTimeoutMs, nextTurn, withTimeout } from './answer-time.ts';
+import { lookupTimeoutMs, nextTurn, withTimeout } from './lookup-timing.ts';
 
 const addressesMax = 10_000;
 

@@ -9,14 +9,14 @@ import {
   WebSocketTransport,
   type WebSocketTransportOptions,
 } from '../sockets/websocket-transport.ts';
-import { nextTurn } from './answer-time.ts';
 import { listName } from './dns-name.ts';
-import { LivenessFiles, noProof, proofByRefusal } from './end-proof.ts';
+import { LivenessFiles, noProof, proofByRefusal } from './exit-proof.ts';
 import { callList } from './list-function.ts';
+import { nextTurn } from './lookup-timing.ts';
 import { OwnAddresses } from './own-addresses.ts';
-import { PipeDirectory } from './pipe-folder.ts';
+import { PipeDirectory } from './pipe-directory.ts';
 import { findServiceAccount } from './service-account.ts';
-import { SocketDirectory } from './socket-folder.ts';
+import { SocketDirectory } from './socket-directory.ts';
 
 export interface OpenSource {
   readonly discovery: DiscoverySource;

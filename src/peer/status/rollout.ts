@@ -1,8 +1,8 @@
 /** With fixed voters, explains why a peer's mesh options are not in force (protocol section 16). */
 
+import type { Obstacle } from '../../protocol/change/desired-configurations.ts';
 import type { WishView } from '../../protocol/change/fixed-ids.ts';
 import type { StartWait } from '../../protocol/change/start.ts';
-import type { Obstacle } from '../../protocol/change/wishes.ts';
 import {
   isBootstrapped,
   isSameOptions,

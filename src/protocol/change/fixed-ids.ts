@@ -19,8 +19,8 @@ import {
 import type { PeerId } from '../model/ids.ts';
 import type { State } from '../model/message.ts';
 import type { Agreement, BallotRules, Reports } from './agreement.ts';
+import { DesiredConfigurations, type Obstacle } from './desired-configurations.ts';
 import { Start, type StartSnapshot, type StartWait } from './start.ts';
-import { DesiredConfigurations, type Obstacle } from './wishes.ts';
 
 export interface FixedIdsParts extends NodeParts {
   readonly roles: VoterRoles;

@@ -24,7 +24,7 @@ import {
 import type { PeerId } from '../model/ids.ts';
 import type { Recovery } from '../voter/recovery.ts';
 import type { Agreement } from './agreement.ts';
-import type { DesiredConfigurations } from './wishes.ts';
+import type { DesiredConfigurations } from './desired-configurations.ts';
 
 /**
  * The reason why a peer stays in recovery.

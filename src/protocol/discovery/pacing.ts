@@ -1,12 +1,12 @@
 /**
  * Decides when discovery sends its queries and lookups. Nothing here affects mutual exclusion: the
- * conditions in founding.ts require responses, and a late response only delays or restarts a
+ * conditions in bootstrap.ts require responses, and a late response only delays or restarts a
  * bootstrap.
  */
 
+import type { Bootstrap } from './bootstrap.ts';
 import type { Contact, Contacts } from './contacts.ts';
 import { byUrgency, dialMs, freeDials, needsDial } from './dials.ts';
-import type { Bootstrap } from './founding.ts';
 import type { OwnState } from './own-state.ts';
 import { type Platform, pollMs, quickPollMs } from './platform.ts';
 import type { Role } from './role.ts';

@@ -25,7 +25,7 @@ import {
   toDatedRecord,
   toStoredRecord,
 } from '../model/record.ts';
-import type { Version2Peers } from './old-peers.ts';
+import type { Version2Peers } from './version2-peers.ts';
 
 /** The components that the record modules share (protocol section 14). */
 export interface RecordParts extends NodeParts {

@@ -16,12 +16,12 @@ import type { ClaimId, Incarnation, PeerId } from '../model/ids.ts';
 import type { RecordCall } from '../model/input.ts';
 import type { Read, RecordAnswer, RecordMessage, Write } from '../model/message.ts';
 import type { RecordSlot } from '../model/record.ts';
-import { type OldPeersSnapshot, Version2Peers } from './old-peers.ts';
 import { type OpenPeek, Peeks } from './peeks.ts';
 import { type RecordParts, RecordTable, type SlotSnapshot } from './record-table.ts';
 import { Requests, type RequestsSnapshot } from './requests.ts';
 import { Restoration, type RestorationSnapshot } from './restoration.ts';
 import { Transfers, type TransfersSnapshot } from './transfers.ts';
+import { type OldPeersSnapshot, Version2Peers } from './version2-peers.ts';
 
 export interface RecordsSnapshot {
   readonly isInUse: boolean;

@@ -18,9 +18,9 @@ import type { Live, Message, State } from '../../protocol/model/message.ts';
 import type { Output, VoterState } from '../../protocol/model/output.ts';
 import type { Host } from '../world/host.ts';
 import { EntriesKept } from './entries-kept.ts';
-import { ValiditySampler } from './held-looks.ts';
 import type { KeptSession } from './kept-entry.ts';
 import { decidesOn, factsOf, type KnownState, type MeshFacts } from './mesh-facts.ts';
+import { ValiditySampler } from './validity-sampler.ts';
 
 /** A claim, from its request to its end. */
 export interface Claim {

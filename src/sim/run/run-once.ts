@@ -12,11 +12,11 @@ import { Sim } from '../scenario/sim.ts';
 import { type Halt, tasksMax, tasksPerInstantMax } from '../world/kernel.ts';
 import { wallAtZeroMs } from '../world/machine-clock.ts';
 import type { Task } from '../world/schedule.ts';
+import type { GoalTracker } from './goal-tracker.ts';
 import type { ResolvedSim } from './resolve-sim.ts';
 import { RunState, type RunStateFailure, type RunStateSetup } from './run-state.ts';
 import { SimHangError } from './sim-errors.ts';
 import { formatMs } from './waits.ts';
-import type { GoalTracker } from './witness.ts';
 
 /** The body of a simulated test. It is called once per run. If it throws, the run fails. */
 export type Scenario = (sim: Sim) => void | Promise<void>;

@@ -11,13 +11,13 @@ import { TraceRecorder } from '../trace/recorder.ts';
 import { RollingHash } from '../world/rolling-hash.ts';
 import { differenceOf } from './determinism.ts';
 import { fewest } from './fewest.ts';
+import { GoalTracker } from './goal-tracker.ts';
 import { type ResolvedSim, resolveSim } from './resolve-sim.ts';
 import { type OneRun, runOnce, type Scenario } from './run-once.ts';
 import { stepsOf } from './scheduled-faults.ts';
 import { SimDifferenceError, SimFailure, SimGoalsError } from './sim-errors.ts';
 import type { SimOptions } from './sim-options.ts';
 import { formatToken, parseToken, type ReplayTokenFields } from './sim-token.ts';
-import { GoalTracker } from './witness.ts';
 
 /** The result of a simulation in which every seed passed. */
 export interface SimReport {

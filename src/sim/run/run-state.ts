@@ -2,8 +2,8 @@
 
 import { ConfigError } from '../../peer/api/errors.ts';
 import { messageOf } from '../../peer/api/words.ts';
+import { CheckRunner } from '../checks/check-runner.ts';
 import { Violation } from '../checks/checker.ts';
-import { CheckRunner } from '../checks/judge.ts';
 import type { Fault, FaultStep, PlanMesh } from '../faults/fault.ts';
 import { FaultSteps } from '../faults/fault-steps.ts';
 import { Faults } from '../faults/faults.ts';
@@ -16,10 +16,10 @@ import { Points } from '../world/point.ts';
 import { type SeenStep, World } from '../world/world.ts';
 import { Conditions } from './conditions.ts';
 import { EventTrail } from './event-trail.ts';
+import { GoalTracker } from './goal-tracker.ts';
 import { hostOf, instanceOf, meshOf, nameAt, type ResolvedSim } from './resolve-sim.ts';
 import { placeStep } from './scheduled-faults.ts';
 import { AcquireWaits, Waits } from './waits.ts';
-import { GoalTracker } from './witness.ts';
 
 /** Why a run failed. */
 export interface RunStateFailure {

@@ -6,13 +6,13 @@
 import type { DiscoverySource, SourceAnswer } from '../../peer/runtime/discovery-source.ts';
 import type { Directory } from '../../peer/runtime/runtime.ts';
 import type { Transport } from '../../peer/runtime/transport.ts';
-import { SocketDirectory } from './folder.ts';
 import type { Kernel } from './kernel.ts';
 import type { Network } from './network.ts';
 import { SimPod } from './pods.ts';
 import { Stream } from './random.ts';
 import { RunFiles } from './run-files.ts';
 import type { Actor } from './schedule.ts';
+import { SocketDirectory } from './socket-directory.ts';
 
 export interface DiscoverySetting {
   readonly source: 'dns' | 'cluster-ip' | 'folder' | 'kubernetes';

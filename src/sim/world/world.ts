@@ -1,7 +1,7 @@
 /** Holds the hosts, network and true time of one simulated run, and reports events to listeners. */
 
 import type { CoreEnd, CoreStart, WatchedCore, WatchedStep } from '../../peer/runtime/runtime.ts';
-import { CallLoopDetector } from './asks.ts';
+import { CallLoopDetector } from './call-loop-detector.ts';
 import { Effects } from './effects.ts';
 import { Host, type HostSetup } from './host.ts';
 import { Kernel } from './kernel.ts';

@@ -2,7 +2,7 @@
 
 import type { TlsOptions } from '../../peer/api/options.ts';
 import { messageOf } from '../../peer/api/words.ts';
-import { isDirectoryPath } from '../../peer/options/folder-path.ts';
+import { isDirectoryPath } from '../../peer/options/directory-path.ts';
 import { sourceOf } from '../../peer/options/resolve-discovery.ts';
 import { describeUrl, isList } from '../../peer/options/voter-url.ts';
 import { secretsFromEnv, tlsFromEnv } from '../env/access-from-env.ts';

@@ -1,6 +1,6 @@
 /** Implements `lockmesh doctor --discover`: queries every listed address, then checks the mesh. */
 
-import { findPid } from '../../peer/sources/folder-listeners.ts';
+import { findPid } from '../../peer/sources/directory-listeners.ts';
 import { hasQuorum } from '../observer/has-quorum.ts';
 import { ObserverError } from '../observer/observer.ts';
 import { RemoteObserver } from '../observer/remote-observer.ts';

@@ -5,8 +5,8 @@
 import { ConfigError } from '../../peer/api/errors.ts';
 import type { PeerOptions } from '../../peer/api/options.ts';
 import { isRecord, type RawOptions } from '../../peer/options/checks.ts';
+import { aloneOptions } from '../../peer/options/explicitly-alone.ts';
 import { limitNames } from '../../peer/options/limits.ts';
-import { aloneOptions } from '../../peer/options/meant-alone.ts';
 import { resolveOptions } from '../../peer/options/resolve-options.ts';
 import { secretsFromEnv, tlsFromEnv } from './access-from-env.ts';
 import { discoveryFromEnv } from './discovery-from-env.ts';

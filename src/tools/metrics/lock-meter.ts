@@ -11,7 +11,7 @@ import type { Meter, OccurrenceOutcome } from '../../peer/runtime/runtime.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
 import type { Granted, Output } from '../../protocol/model/output.ts';
-import { HandoffTimer, type TimedClaim } from './hand-overs.ts';
+import { HandoffTimer, type TimedClaim } from './handoff-timer.ts';
 import type { Instruments, PeerLabels } from './instruments.ts';
 
 const failureReasons: Partial<Record<ErrorCode, string>> = {

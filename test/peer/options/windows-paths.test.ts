@@ -1,7 +1,7 @@
 /** A slip in a path names another folder, and so gives a second mesh. */
 
 import { expect, test, vi } from 'vitest';
-import { directoryPathOf } from '../../../src/peer/options/folder-path.ts';
+import { directoryPathOf } from '../../../src/peer/options/directory-path.ts';
 
 function folderOn(system: NodeJS.Platform, text: string): string {
   const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue(system);

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { sourceOf } from '../../../src/peer/options/resolve-discovery.ts';
 import { openSource } from '../../../src/peer/sources/open-source.ts';
-import { privateScopeOf } from '../../../src/peer/sources/private-folder.ts';
+import { privateScopeOf } from '../../../src/peer/sources/private-directory.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { expectOneMesh, foundedAt, soon, start } from '../discovery/started-peers.ts';
 import { answerLookUps } from './real-sources.ts';

@@ -6,7 +6,7 @@ import {
   dependsOnOneZone,
   isSettled,
 } from '../../../src/protocol/discovery/choice.ts';
-import { leavesAt } from '../../../src/protocol/discovery/hand-over.ts';
+import { leavesAt } from '../../../src/protocol/discovery/handoff.ts';
 import type { Note } from '../../../src/protocol/discovery/report.ts';
 import { peerId } from '../../../src/protocol/model/ids.ts';
 

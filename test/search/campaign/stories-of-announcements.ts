@@ -14,7 +14,7 @@ import {
   meshOf,
   startFirstInLine,
   waitOf,
-} from './stories-of-founding.ts';
+} from './stories-of-bootstrap.ts';
 import { close } from './stories-of-ordinary-days.ts';
 import { kill, othersThan, quiet } from './stories-of-takeover.ts';
 

@@ -2,7 +2,7 @@
 
 import type { SimNode } from '../../../src/sim/index.ts';
 import type { DeployedRun, DeployedStory } from './deployed-run.ts';
-import { hasQuorum } from './stories-of-founding.ts';
+import { hasQuorum } from './stories-of-bootstrap.ts';
 import { kill, quiet } from './stories-of-takeover.ts';
 
 /** A message takes 1 ms in these stories, so no answer arrives within the gap of its question. */

@@ -3,7 +3,7 @@
 import type { SimNode } from '../../../src/sim/index.ts';
 import type { DeployedRun, DeployedStory } from './deployed-run.ts';
 import { Holders } from './holders.ts';
-import { meshOf } from './stories-of-founding.ts';
+import { meshOf } from './stories-of-bootstrap.ts';
 import { kill, othersThan, quiet } from './stories-of-takeover.ts';
 
 /** Starts holders, and a member without a lock. */

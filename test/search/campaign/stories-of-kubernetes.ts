@@ -13,7 +13,7 @@ import {
   startFirstInLine,
   votes,
   waitOf,
-} from './stories-of-founding.ts';
+} from './stories-of-bootstrap.ts';
 
 /** The API learns of each `podIP`, status and deletion within so many seconds. */
 function pods(lag: number, reuse = 0): Pick<DeployedStory, 'discovery' | 'isBrief'> {

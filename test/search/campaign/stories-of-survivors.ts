@@ -7,7 +7,7 @@ import type { Lock, Peer } from '../../../src/peer/index.ts';
 import type { SimNode } from '../../../src/sim/index.ts';
 import type { DeployedRun, DeployedStory } from './deployed-run.ts';
 import { Holders } from './holders.ts';
-import { hasQuorum, meshOf, startFirstInLine } from './stories-of-founding.ts';
+import { hasQuorum, meshOf, startFirstInLine } from './stories-of-bootstrap.ts';
 import { kill, othersThan, quiet, take, takeEachKind } from './stories-of-takeover.ts';
 
 type Call = (peer: Peer, name: string, work: () => Promise<void>) => Promise<unknown>;

@@ -3,7 +3,7 @@
 import { type Lock, LockmeshError, type Peer } from '../../../src/peer/index.ts';
 import type { SimNode, SimProcess } from '../../../src/sim/index.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
-import { cut } from './stories-of-founding.ts';
+import { cut } from './stories-of-bootstrap.ts';
 
 export type Held = Omit<Lock, 'downgrade'>;
 

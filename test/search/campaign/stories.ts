@@ -6,12 +6,12 @@
 import { keyOf } from '../../../src/sim/world/random.ts';
 import type { DeployedStory } from './deployed-run.ts';
 import { storiesOfAnnouncements } from './stories-of-announcements.ts';
+import { storiesOfFounding } from './stories-of-bootstrap.ts';
 import { storiesOfBusyHosts } from './stories-of-busy-hosts.ts';
 import { storiesOfChange } from './stories-of-change.ts';
 import { storiesOfDiscovery } from './stories-of-discovery.ts';
 import { storiesOfExitedVoters } from './stories-of-exited-voters.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';
-import { storiesOfFounding } from './stories-of-founding.ts';
 import { storiesOfJobs } from './stories-of-jobs.ts';
 import { storiesOfKubernetes } from './stories-of-kubernetes.ts';
 import { storiesOfOrdinaryDays } from './stories-of-ordinary-days.ts';

@@ -3,8 +3,8 @@
  */
 
 import { expect, onTestFinished, test } from 'vitest';
-import { bugNamed, bugs } from '../mutation/bugs.ts';
-import { plant } from '../mutation/plant.ts';
+import { bugNamed, bugs } from '../mutation/mutants.ts';
+import { plant } from '../mutation/mutate.ts';
 import { Thread } from '../mutation/thread.ts';
 import { mutants } from './mutants.ts';
 import { search } from './search.ts';

@@ -3,8 +3,8 @@
  */
 
 import { expect, onTestFinished, test } from 'vitest';
-import { bugNamed } from '../mutation/bugs.ts';
-import { plant } from '../mutation/plant.ts';
+import { bugNamed } from '../mutation/mutants.ts';
+import { plant } from '../mutation/mutate.ts';
 import { Thread } from '../mutation/thread.ts';
 import { Cores } from './cores.ts';
 import type { Mesh } from './mesh.ts';

@@ -1,10 +1,10 @@
 /** Each planted bug is a mistake that the compiler would let through. */
 
 import { expect, test } from 'vitest';
-import { bugs, parseBug } from './bugs.ts';
 import { checkTypes } from './check-types.ts';
-import { plant } from './plant.ts';
-import { ofDiscovery, ofProtocol } from './trace-bugs.ts';
+import { bugs, parseBug } from './mutants.ts';
+import { plant } from './mutate.ts';
+import { ofDiscovery, ofProtocol } from './trace-mutants.ts';
 
 test.each([...bugs, ...ofProtocol, ...ofDiscovery])('$name has no type error', (bug) => {
   expect(() => checkTypes(plant(bug))).not.toThrow();

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import ts from 'typescript';
 import { projectRoot } from '../../support/project-root.ts';
-import type { Changes } from './plant.ts';
+import type { Changes } from './mutate.ts';
 
 const root = projectRoot();
 const { config } = ts.readConfigFile(join(root, 'tsconfig.json'), ts.sys.readFile);

@@ -4,8 +4,8 @@
  */
 
 import { expect, onTestFinished, test } from 'vitest';
-import { parseBug } from './bugs.ts';
-import { plant } from './plant.ts';
+import { parseBug } from './mutants.ts';
+import { plant } from './mutate.ts';
 import { Thread } from './thread.ts';
 
 /** The check of the mutant is a function of `test/support/late-addresses.ts`. */
@@ -19,7 +19,7 @@ function runWith(mutant: string): Promise<unknown> {
 test('a mutant that ignores a late holder announces a lease that is too short', async () => {
   const announcement = await runWith(`late-holder-is-ignored: check lateHolder, rules 13.17
 A holder that is first listed during the wait does not raise the lease of the new mesh.
-@ src/protocol/discovery/founding.ts
+@ src/protocol/discovery/bootstrap.ts
 - report?.isFounding || report?.holdsLocks
 + report?.isFounding`);
   expect(announcement).toMatchObject({ type: 'gather', leaseMs: 0 });

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build } from 'rolldown';
 import { projectRoot } from '../../support/project-root.ts';
-import type { Changes } from './plant.ts';
+import type { Changes } from './mutate.ts';
 
 /** The code of each module, by its absolute path without an extension. */
 export type Modules = ReadonlyMap<string, string>;

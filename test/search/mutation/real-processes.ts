@@ -5,7 +5,7 @@ import { join, relative, sep } from 'node:path';
 import { build } from 'rolldown';
 import { keepsLock } from '../../support/machine/unproven-ends.ts';
 import { projectRoot } from '../../support/project-root.ts';
-import type { Changes } from './plant.ts';
+import type { Changes } from './mutate.ts';
 import type { Failure } from './search.ts';
 
 export async function playCase(check: string, build?: string): Promise<Failure | null> {

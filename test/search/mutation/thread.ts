@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { projectRoot } from '../../support/project-root.ts';
 import { compileModules } from './modules.ts';
-import type { Changes } from './plant.ts';
+import type { Changes } from './mutate.ts';
 
 /** The code of the worker. It loads the compiled modules, and answers each call. */
 const program = `

@@ -2,9 +2,9 @@
 
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { textOf } from '../../support/sources.ts';
-import { plant } from './plant.ts';
+import { plant } from './mutate.ts';
 import { Thread } from './thread.ts';
-import { ofDiscovery, ofProtocol } from './trace-bugs.ts';
+import { ofDiscovery, ofProtocol } from './trace-mutants.ts';
 
 describe.each([
   ['test/protocol/traces', 'test/support/trace.ts', ofProtocol],

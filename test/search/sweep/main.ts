@@ -2,7 +2,7 @@
 
 import { parseArgs } from 'node:util';
 import { printAndExit, select, selectionFlags } from '../../support/run-cases.ts';
-import { bugNamed } from '../mutation/bugs.ts';
+import { bugNamed } from '../mutation/mutants.ts';
 import { findKiller, safetyMutants } from './mutants.ts';
 import { play } from './play.ts';
 import { allSeries, faultPairs, singleFaults } from './sweep.ts';

@@ -1,7 +1,7 @@
 /** Measures the strength of the sweep by running it against mutants. */
 
-import { type Bug, bugs } from '../mutation/bugs.ts';
-import { plant } from '../mutation/plant.ts';
+import { type Bug, bugs } from '../mutation/mutants.ts';
+import { plant } from '../mutation/mutate.ts';
 import { stale } from '../mutation/search.ts';
 import { Thread } from '../mutation/thread.ts';
 import { play } from './play.ts';

@@ -20,7 +20,7 @@ import { behindNginx } from './nginx.ts';
 import { pageCases } from './page.ts';
 import { pageBehindNginx } from './page-proxy.ts';
 import { underPm2 } from './pm2.ts';
-import { keepRunsInFolder, reloadInFolder, scaleInFolder } from './pm2-folder.ts';
+import { keepRunsInFolder, reloadInFolder, scaleInFolder } from './pm2-single-host.ts';
 import { underPrometheus, withPromtool } from './prometheus.ts';
 import { withS3 } from './s3.ts';
 import { withSchedulers } from './schedulers.ts';

@@ -16,10 +16,10 @@ import { type BuiltRelease, build, type Release, releases } from '../../support/
 import { asRoot, type Cases, readFlags, runCases } from '../../support/run-cases.ts';
 import { newKinds } from '../processes/kinds.ts';
 import { Mesh } from '../processes/mesh.ts';
+import { requireFoundings } from './bootstraps.ts';
 import { requireDoctor } from './doctor.ts';
 import { requireStalledBootstraps } from './exited-voters.ts';
 import { requireFleets } from './fleets.ts';
-import { requireFoundings } from './foundings.ts';
 import { requireJobs } from './jobs.ts';
 import { requireKills } from './kills.ts';
 import { requirePrograms, requireTypes } from './programs.ts';

@@ -4,8 +4,8 @@
  */
 
 import assert from 'node:assert/strict';
-import { bugs, onWindows } from '../../search/mutation/bugs.ts';
-import { plant } from '../../search/mutation/plant.ts';
+import { bugs, onWindows } from '../../search/mutation/mutants.ts';
+import { plant } from '../../search/mutation/mutate.ts';
 import { withBuild } from '../../search/mutation/real-processes.ts';
 import { type Cases, readFlags, runCases } from '../../support/run-cases.ts';
 import { cases } from './cases.ts';

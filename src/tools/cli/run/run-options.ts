@@ -2,7 +2,7 @@
 
 import type { PeerOptions } from '../../../peer/api/options.ts';
 import { messageOf } from '../../../peer/api/words.ts';
-import { isDirectoryPath } from '../../../peer/options/folder-path.ts';
+import { isDirectoryPath } from '../../../peer/options/directory-path.ts';
 import type { Identity } from '../../../peer/options/resolve-discovery.ts';
 import { newIdentity } from '../../../peer/runtime/identity.ts';
 import { peerId } from '../../../protocol/model/ids.ts';

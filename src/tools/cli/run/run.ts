@@ -11,7 +11,7 @@ import type { Peer } from '../../../peer/api/peer.ts';
 import { printableName } from '../../../peer/api/printable.ts';
 import { messageOf } from '../../../peer/api/words.ts';
 import { nameOf } from '../../../peer/options/checks.ts';
-import { directoryPathOf, isDirectoryPath } from '../../../peer/options/folder-path.ts';
+import { directoryPathOf, isDirectoryPath } from '../../../peer/options/directory-path.ts';
 import { unreachable } from '../../../protocol/model/assert.ts';
 import { Failure } from '../failure.ts';
 import { GuardedCommand, type Outcome } from './guarded-command.ts';

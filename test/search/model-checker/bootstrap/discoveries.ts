@@ -11,7 +11,7 @@ import type {
 } from '../../../../src/protocol/discovery/own-state.ts';
 import type * as platforms from '../../../../src/protocol/discovery/platform.ts';
 import { projectRoot } from '../../../support/project-root.ts';
-import type { Changes } from '../../mutation/plant.ts';
+import type { Changes } from '../../mutation/mutate.ts';
 import { Numbering } from '../numbering.ts';
 
 export type Code = typeof platforms & { readonly Discovery: typeof Discovery };

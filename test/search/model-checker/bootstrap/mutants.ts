@@ -1,6 +1,6 @@
 /** The mutants of bootstrap that the model checker kills, each with a scope that does so. */
 
-import { type Bug, bugNamed, parseBug } from '../../mutation/bugs.ts';
+import { type Bug, bugNamed, parseBug } from '../../mutation/mutants.ts';
 import type { BootstrapScope } from './scope.ts';
 import { bootstrapScopes } from './scopes.ts';
 
@@ -44,13 +44,13 @@ A peer carries its locks into every mesh that it joins.
 
 const lateExitIsIgnored = parseBug(`late-exit-is-ignored: check explorer, rules 13.17
 A new peer passes a vote on and exits during the last lookup, which is not repeated.
-@ src/protocol/discovery/founding.ts
+@ src/protocol/discovery/bootstrap.ts
 - if (hasExited) this.#repeatLastList();
 + void hasExited;`);
 
 const lateVoteIsIgnored = parseBug(`late-vote-is-ignored: check explorer, rules 13.17
 A peer that is new in the last list passes a vote on afterwards, and the lookup is not repeated.
-@ src/protocol/discovery/founding.ts
+@ src/protocol/discovery/bootstrap.ts
 - if (mayHaveVoted && this.#isAdded(contact)) this.#repeatLastList();
 + void mayHaveVoted;`);
 

@@ -5,8 +5,8 @@
 
 import { parseArgs } from 'node:util';
 import { printAndExit, select, selectionFlags } from '../../../support/run-cases.ts';
-import { bugNamed } from '../../mutation/bugs.ts';
-import { plant } from '../../mutation/plant.ts';
+import { bugNamed } from '../../mutation/mutants.ts';
+import { plant } from '../../mutation/mutate.ts';
 import { loadDiscovery } from './discoveries.ts';
 import { type Mutant, mutants } from './mutants.ts';
 import { bootstrapScopes } from './scopes.ts';

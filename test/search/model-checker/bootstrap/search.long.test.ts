@@ -1,8 +1,8 @@
 /** The model of bootstrap still fits `Discovery`. `npm run test:model` does the full searches. */
 
 import { expect, test } from 'vitest';
-import { bugNamed } from '../../mutation/bugs.ts';
-import { plant } from '../../mutation/plant.ts';
+import { bugNamed } from '../../mutation/mutants.ts';
+import { plant } from '../../mutation/mutate.ts';
 import { findPossible } from '../traverse.ts';
 import { actionsOf } from './actions.ts';
 import { Discoveries, loadDiscovery } from './discoveries.ts';

@@ -15,7 +15,10 @@ import {
   parseEnvelope,
   parseGreeting,
 } from '../../../src/peer/handshake/handshake-messages.ts';
-import { type LinkEncryption, messagesPerKey } from '../../../src/peer/handshake/seal.ts';
+import {
+  type LinkEncryption,
+  messagesPerKey,
+} from '../../../src/peer/handshake/link-encryption.ts';
 import { b, meet, options, replay } from '../../support/handshake-meeting.ts';
 
 const exposed = { isExposed: true, versions: { min: 2, max: 3 } };

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { runSim, type Trace } from '../../../src/sim/index.ts';
-import { HandoffTimer } from '../../../src/tools/metrics/hand-overs.ts';
+import { HandoffTimer } from '../../../src/tools/metrics/handoff-timer.ts';
 
 const claimOn = (name: string) => {
   return { resources: [{ name, mode: 'exclusive' as const }], askedAt: 0 };

@@ -7,7 +7,7 @@ import {
   CallLoopDetector,
   callsPerTaskMax,
   refusalsPerTaskMax,
-} from '../../../src/sim/world/asks.ts';
+} from '../../../src/sim/world/call-loop-detector.ts';
 
 describe('Asks.note()', () => {
   test.each([

@@ -1,6 +1,6 @@
 /** Adds link encryption to a connection, and closes it if a message fails to decrypt. */
 
-import type { LinkEncryption } from '../handshake/seal.ts';
+import type { LinkEncryption } from '../handshake/link-encryption.ts';
 import type { Connection, ConnectionHandlers } from '../runtime/transport.ts';
 
 const decryptionFailure =

@@ -28,8 +28,6 @@ import type { Listener } from '../runtime/transport.ts';
 import { markAsRunning } from '../sockets/dial-cause.ts';
 import { unmocked } from '../sockets/unmocked.ts';
 import type { SocketFiles } from '../sockets/websocket-transport.ts';
-import { nextTurn } from './answer-time.ts';
-import type { ExitProof } from './end-proof.ts';
 import {
   checkNotDeleted,
   checkPath,
@@ -37,14 +35,16 @@ import {
   prepareDirectory,
   socketName,
   startErrorOf,
-} from './folder-checks.ts';
+} from './directory-checks.ts';
 import {
   describeHiddenListener,
   findPid,
   listenersUnder,
   temporaryNameOf,
-} from './folder-listeners.ts';
-import { privateDirectoryWarning } from './private-folder.ts';
+} from './directory-listeners.ts';
+import type { ExitProof } from './exit-proof.ts';
+import { nextTurn } from './lookup-timing.ts';
+import { privateDirectoryWarning } from './private-directory.ts';
 
 const temporaryName = /^[\da-f]{10}\.temp$/;
 

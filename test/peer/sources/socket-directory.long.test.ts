@@ -16,9 +16,9 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { createPeer } from '../../../src/peer/create-peer.ts';
 import type { Connection } from '../../../src/peer/runtime/transport.ts';
 import { WebSocketTransport } from '../../../src/peer/sockets/websocket-transport.ts';
-import { proofByRefusal } from '../../../src/peer/sources/end-proof.ts';
+import { proofByRefusal } from '../../../src/peer/sources/exit-proof.ts';
 import { openSource } from '../../../src/peer/sources/open-source.ts';
-import { SocketDirectory } from '../../../src/peer/sources/socket-folder.ts';
+import { SocketDirectory } from '../../../src/peer/sources/socket-directory.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { dial, leaveSocket } from './real-sources.ts';
 

@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { projectRoot } from '../../support/project-root.ts';
-import type { Bug } from './bugs.ts';
 import { applyEdit } from './edit.ts';
+import type { Bug } from './mutants.ts';
 
 /** The TypeScript of each changed file, by its path from the root of the project. */
 export type Changes = ReadonlyMap<string, string>;

@@ -4,7 +4,7 @@
  * no IPv6, hosts file or mounts.
  */
 
-import { type Bug, parseBug } from './bugs.ts';
+import { type Bug, parseBug } from './mutants.ts';
 
 /** The check of each bug is the name of its trace. `wrong` is what the bug prints instead. */
 type TraceBug = Bug & { readonly wrong: RegExp };
@@ -104,7 +104,7 @@ A peer without a socket file joins a mesh, and can hold locks that no founder wa
     wrong: /b opens/,
     ...parseBug(`deleted-file-is-clear: check restored-file, rules 13.6
 A founder takes a deleted socket file for an ended peer, also after the file is back.
-@ src/protocol/discovery/founding.ts
+@ src/protocol/discovery/bootstrap.ts
 - if (!this.#options.platform.clearsAddresses) return;
 + if (!this.#options.platform.clearsAddresses && result.kind === 'answers') return;`),
   },
@@ -136,7 +136,7 @@ A peer asks a failing source every second, and so keeps it throttled.
     wrong: /c founds mesh 2, clock 7\n(?!.*records)/,
     ...parseBug(`founder-forgets-a-survivor: check survivors-without-a-port, rules 13.7
 A founder does not wait for the records of a peer, so a fire can run again.
-@ src/protocol/discovery/founding.ts
+@ src/protocol/discovery/bootstrap.ts
 - if (clock !== noStamp) this.#survivors.add(id, address);
 + void id;`),
   },
@@ -232,7 +232,7 @@ A holder joins the announced mesh like any other, and so loses a valid lock.
     wrong: /b opens[\s\S]*^nolinks c no/m,
     ...parseBug(`unlinked-holder-counts-as-gathered: check founder-awaits-the-locks, rules 13.17
 A founder opens before a holder has sent its locks, and can grant them again.
-@ src/protocol/discovery/founding.ts
+@ src/protocol/discovery/bootstrap.ts
 - (!holdsLocks || gathered.includes(id))
 + true`),
   },
@@ -240,7 +240,7 @@ A founder opens before a holder has sent its locks, and can grant them again.
     wrong: /b opens mesh 2/,
     ...parseBug(`early-answer-is-trusted: check late-report-leads-back, rules 13.17
 A founder opens although a peer has returned to the old mesh, and has a lock there.
-@ src/protocol/discovery/founding.ts
+@ src/protocol/discovery/bootstrap.ts
 - if (contacts.some((it) => this.#lacksLastAnswer(it))) return asking;
 + void contacts;`),
   },

@@ -45,7 +45,7 @@ export function parseBug(text: string): Bug {
   const [, name, check, rules, description, edits] = shape.exec(text) ?? [];
   if (!name || !check || !rules || !description || !edits) {
     throw new Error(
-      `Cannot read this bug. See test/search/mutation/bugs.ts for the format.\n${text}`,
+      `Cannot read this bug. See test/search/mutation/mutants.ts for the format.\n${text}`,
     );
   }
   const [, ...parts] = edits.split('\n@ ');

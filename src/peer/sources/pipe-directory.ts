@@ -26,14 +26,14 @@ import type { Listener } from '../runtime/transport.ts';
 import { markAsRunning, refusalErrorFor } from '../sockets/dial-cause.ts';
 import { unmocked } from '../sockets/unmocked.ts';
 import type { SocketFiles } from '../sockets/websocket-transport.ts';
-import { nextTurn } from './answer-time.ts';
 import {
   DirectoryError,
   directoryErrorOf,
   makeDirectory,
   socketName,
   startErrorOf,
-} from './folder-checks.ts';
+} from './directory-checks.ts';
+import { nextTurn } from './lookup-timing.ts';
 import { realPathOf } from './system-files.ts';
 
 /** libuv's UV_FS_O_EXLOCK. Node passes this flag through, but does not define it. */

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import type { WatchedCore } from '../../../src/peer/runtime/runtime.ts';
 import type { ClaimId } from '../../../src/protocol/model/ids.ts';
-import { ValiditySampler } from '../../../src/sim/model/held-looks.ts';
+import { ValiditySampler } from '../../../src/sim/model/validity-sampler.ts';
 
 function claimOf(id: number) {
   return { asked: { claim: id as ClaimId }, validForMs: 0, overdueMs: 0 };

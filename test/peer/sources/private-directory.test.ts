@@ -1,7 +1,7 @@
 /** A folder that other containers cannot see gives a warning, unless one container is likely. */
 
 import { expect, test } from 'vitest';
-import { privateScopeOf } from '../../../src/peer/sources/private-folder.ts';
+import { privateScopeOf } from '../../../src/peer/sources/private-directory.ts';
 
 const layer = '1 0 0:1 / / rw - overlay overlay rw\n';
 const disk = '1 0 8:1 / / rw - btrfs /dev/sda rw\n';
