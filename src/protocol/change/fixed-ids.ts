@@ -1,6 +1,6 @@
 /**
  * Adds the rules for fixed `voters` to configuration changes (protocol section 16). Connects the
- * desired configurations (wishes.ts), startup (start.ts) and the state file to the Paxos agreement.
+ * desired configurations, startup (start.ts) and the state file to the Paxos agreement.
  */
 
 import type { NodeContext } from '../coordinator/node-context.ts';
