@@ -89,7 +89,9 @@ export class Bootstrap {
   /** The serial at the restart or, later, the announcement. Only later queries count. */
   #sinceSerial: number;
   /** The moment at which no listed peer had a quorum. */
-  #begun: { readonly at: number; readonly serial: number } | null = null;
+  #begunAt: number | null = null;
+  /** The serial from which the wait has been running with this peer listed. */
+  #listedSerial: number | null = null;
   #announcement: Announcement | null = null;
   /**
    * The *clear* addresses, where no process has an old vote or can bootstrap without this peer. The
@@ -113,7 +115,7 @@ export class Bootstrap {
   }
 
   get begunAt(): number {
-    return this.#begun?.at ?? Infinity;
+    return this.#begunAt ?? Infinity;
   }
 
   /**
@@ -196,7 +198,7 @@ export class Bootstrap {
     const latest = [report, result?.kind === 'answers' ? result.report : null];
     // A peer that has exited cannot report whether it had a quorum just before.
     const isLost = latest.some((it) => it && mayHaveVote(it, unopened) && showsExit(next, it.id));
-    return this.#begun !== null && isLost;
+    return this.#begunAt !== null && isLost;
   }
 
   /**
@@ -214,9 +216,10 @@ export class Bootstrap {
       result.kind === 'answers' ? result.report.clock !== noStamp : contact.result === null;
     if (mayHaveVoted && this.#isAdded(contact)) this.#repeatLastList();
     if (!this.#options.platform.clearsAddresses) return;
-    // Only queries sent during this wait count. After an earlier one, a process at that address may
-    // still have received a vote before the wait began.
-    if (this.#begun === null || serial <= this.#begun.serial || result.kind === 'silent') return;
+    // A query counts only if it was sent during this wait, with this peer listed. After an earlier
+    // one, a process at that address may have received a vote before the wait began, or may have
+    // bootstrapped a mesh without finding this peer (rule 13.6).
+    if (serial <= (this.#listedSerial ?? Infinity) || result.kind === 'silent') return;
     if (result.kind === 'refuses') {
       this.#clear.set(address, this.#clear.get(address) ?? 'refused');
       return;
@@ -257,9 +260,9 @@ export class Bootstrap {
    * Begins the wait once every address has refused or responded. None of them has a quorum, or this
    * object would have been replaced. This peer need not be listed yet.
    */
-  tryToBegin({ contacts, now, serial }: Survey): void {
+  tryToBegin({ contacts, now }: Survey): void {
     const hasAskedAll = this.#watched(contacts, now).every((it) => this.isCurrent(it));
-    if (hasAskedAll) this.#begun ??= { at: now, serial };
+    if (hasAskedAll) this.#begunAt ??= now;
   }
 
   /**
@@ -267,8 +270,9 @@ export class Bootstrap {
    * and that no address is unresponsive.
    */
   advance(survey: Survey): Progress {
-    if (this.#begun === null) return asking;
-    const delayUntil = this.#begun.at + this.#options.delayMs;
+    if (this.#begunAt === null) return asking;
+    this.#listedSerial ??= survey.serial;
+    const delayUntil = this.#begunAt + this.#options.delayMs;
     if (survey.now < delayUntil) return waitUntil('discovery-delay', delayUntil, survey.now);
     if (this.#announcement === null) return this.#tryToAnnounce(survey);
     return this.#tryToOpen(this.#announcement, survey);

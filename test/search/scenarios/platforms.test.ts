@@ -24,6 +24,29 @@ test.each([
   expect(await failureOf(`${story}/1`)).toBe(null);
 });
 
+test('a pod that is listed late does not bootstrap while a hidden pod has a mesh', async () => {
+  await runSim({ nodes: 1, discovery: { source: 'kubernetes' } }, async (sim) => {
+    const { deployment } = sim;
+    deployment.kill(sim.node(0).id, { lag: 0 });
+    await sim.sleep(5_000);
+    const late = deployment.add({ boot: 0, lag: 25_000 });
+    const rival = deployment.add({ boot: 5_000, lag: 0 });
+    deployment.add({ boot: 5_100, lag: 0 });
+    const holders: string[] = [];
+    deployment.run(async ({ id, peer, sleep }) => {
+      await using _lock = await peer.acquire('x');
+      holders.push(id);
+      await sleep(100_000);
+    });
+    await sim.sleep(4_900);
+    deployment.isolate([rival.id], { from: [late.id] });
+    await sim.sleep(4_000);
+    deployment.isolate([rival.id]);
+    await sim.sleep(60_000);
+    expect(holders).toEqual([rival.id]);
+  });
+});
+
 test('a holder needs no notice of a loss if its own release ends a long pause', async () => {
   await runSim({ nodes: 3, discovery: { source: 'kubernetes' } }, async (sim) => {
     const node = sim.node(0);
