@@ -51,7 +51,7 @@ interface Peer {
   mesh: BootstrappedMesh | null;
   clock: number;
   list: readonly string[] | null;
-  obstacle?: string | undefined;
+  blocker?: string | undefined;
   isHidden?: boolean;
   isCut: boolean;
   holdsLocks: boolean;
@@ -66,7 +66,7 @@ const leaseMs = 10_000;
 const stepMs = 50;
 const failure = { type: 'list-failed', detail: 'no answer' } as const;
 const verbs = {
-  found: 'founds',
+  bootstrap: 'founds',
   gather: 'announces',
   open: 'opens',
   join: 'joins',
@@ -130,8 +130,8 @@ class Player {
     else if (command === 'list') set({ list: words.slice(0, -2) }, words.at(-1));
     else if (command === 'extra') this.#extra = words;
     else if (command === 'stopped') this.#stopped = words;
-    else if (command === 'obstacle') set({ obstacle: 'other instances see another list' });
-    else if (command === 'clear') set({ obstacle: undefined });
+    else if (command === 'obstacle') set({ blocker: 'other instances see another list' });
+    else if (command === 'clear') set({ blocker: undefined });
     else if (command === 'hide' || command === 'show') set({ isHidden: command === 'hide' });
     else if (command === 'cut' || command === 'mend') set({ isCut: command === 'cut' });
     else if (command === 'hold' || command === 'release') set({ holdsLocks: command === 'hold' });
@@ -201,7 +201,7 @@ class Player {
       ...lists,
       booting: this.#booting,
       lacksPort: peer.isWorker,
-      obstacle: peer.obstacle,
+      blocker: peer.blocker,
     };
     for (const output of outputs) {
       if (output.type === 'list') {

@@ -17,7 +17,7 @@ export interface RolloutCase extends Omit<RolloutStatus, 'message'> {
 export interface RolloutText {
   readonly what: string;
   readonly why: string;
-  readonly mend: string;
+  readonly fix: string;
 }
 
 /** A `RolloutCase` with its peer lists formatted for use in a sentence. */
@@ -41,7 +41,7 @@ const describers: Record<RolloutCode, Describer> = {
     const role = isMember ? `${who} ${verb(peers, 'is a member', 'are members')}. ` : '';
     return {
       why: role + describeCount(inForce, waitingFor, 'voter'),
-      mend: `To apply the change, ${describeSteps(words)} To cancel the change, ${undo}.`,
+      fix: `To apply the change, ${describeSteps(words)} To cancel the change, ${undo}.`,
     };
   },
   'new-voters': ({ inForce, undo, voters, waitingFor }) => {
@@ -53,24 +53,24 @@ const describers: Record<RolloutCode, Describer> = {
     const todo = steps.filter(Boolean).join('. Then ');
     return {
       why: describeCount(voters, waitingFor, 'new voter'),
-      mend: `To apply the change, ${todo}. To cancel the change, ${undo}.`,
+      fix: `To apply the change, ${todo}. To cancel the change, ${undo}.`,
     };
   },
   absent: ({ awaited, undo }) => ({
     why: `The change cannot be applied until all new voters are running. Waiting for ${awaited}.`,
-    mend: `Start ${awaited}, or check the voter URLs. To cancel the change, ${undo}.`,
+    fix: `Start ${awaited}, or check the voter URLs. To cancel the change, ${undo}.`,
   }),
   recovering: ({ awaited }) => ({
     why:
       'The change cannot be applied until all new voters have finished starting. ' +
       `Waiting for ${awaited}.`,
-    mend: `If this takes longer than two lease periods, check the logs on ${awaited}.`,
+    fix: `If this takes longer than two lease periods, check the logs on ${awaited}.`,
   }),
   'old-version': ({ awaited, blocking, who }) => ({
     why:
       `${blocking ? `${who} cannot acquire locks. ` : ''}The configuration cannot change ` +
       `while an older lockmesh version is running on ${awaited}.`,
-    mend:
+    fix:
       `Upgrade lockmesh on ${awaited} first. During the upgrade, keep using the options that ` +
       'are currently active.',
   }),
@@ -78,13 +78,13 @@ const describers: Record<RolloutCode, Describer> = {
     why:
       'This change cannot be made in one step. The old and new lists must have at least one ' +
       'voter in common, and no more than 32 voters in total.',
-    mend: `First, ${undo}. Then change the voters in two steps, using an intermediate list.`,
+    fix: `First, ${undo}. Then change the voters in two steps, using an intermediate list.`,
   }),
   pending: () => ({
     why:
       'Enough voters have the new options, so the mesh will attempt the change within 8 lease ' +
       'periods.',
-    mend:
+    fix:
       'If the change is still pending after that, check that the voters can write their state ' +
       'files and can reach the new voters.',
   }),
@@ -92,19 +92,19 @@ const describers: Record<RolloutCode, Describer> = {
     why:
       `The mesh configuration has changed, so ${who} ${verb(peers, 'is', 'are')} using the ` +
       'active options instead of the ones passed at startup.',
-    mend: `Restart ${who} with the active options.`,
+    fix: `Restart ${who} with the active options.`,
   }),
   removed: ({ peers, who }) => ({
     what: `${who} ${verb(peers, 'is no longer a voter', 'are no longer voters')}.`,
     why: 'A removed voter can still acquire locks as a member while it is running.',
-    mend: `You can stop ${who}.`,
+    fix: `You can stop ${who}.`,
   }),
   outsiders: ({ awaited, waitingFor }) => ({
     what: `${awaited} ${verb(waitingFor, 'is', 'are')} not among the voters.`,
     why:
       `Setting "members" to false would exclude ${awaited}, so the change cannot be applied ` +
       `while ${verb(waitingFor, 'that peer is', 'those peers are')} running.`,
-    mend:
+    fix:
       'If you are adding a voter, restart the remaining voters one at a time with the new ' +
       `voter list. Otherwise, stop ${awaited}.`,
   }),
@@ -122,21 +122,21 @@ const describers: Record<RolloutCode, Describer> = {
         `${who} cannot acquire locks yet. This mesh does not allow non-voting members, so its ` +
         'configuration must change before a new peer can join. The mesh makes that change ' +
         'automatically only when all voters are running.',
-      mend: `Start ${awaited}.${other}`,
+      fix: `Start ${awaited}.${other}`,
     };
   },
   'mixed-start': ({ awaited, differences, waitingFor, who }) => ({
     what: describeDifferences(differences, who, `on ${waitingFor[0]}`),
     why: `The mesh cannot form because the options on ${who} do not match those on ${awaited}.`,
-    mend: 'Restart the voters with the same options.',
+    fix: 'Restart the voters with the same options.',
   }),
   'start-quorum': ({ awaited, undo, who }) => ({
     why: `${who} cannot vote because too few of the configured voters are responding.`,
-    mend: `Start ${awaited}, or ${undo}.`,
+    fix: `Start ${awaited}, or ${undo}.`,
   }),
   'lost-voters': ({ awaited, voters, who }) => ({
     why: `${who} cannot vote because too few of the active voters are responding.`,
-    mend:
+    fix:
       `${awaited && `Start ${awaited}. `}If you are recovering from a full shutdown, start ` +
       `${listOf(voters)} with identical options. A new mesh will then form after one lease period.`,
   }),
@@ -152,7 +152,7 @@ const describers: Record<RolloutCode, Describer> = {
         `${who} cannot vote because too few of the active voters are responding. ` +
         `A new mesh cannot form while ${awaited} ` +
         `${verb(waitingFor, 'is', 'are')} still voting.`,
-      mend: `Start the missing voters. If they are permanently gone, ${todo}.`,
+      fix: `Start the missing voters. If they are permanently gone, ${todo}.`,
     };
   },
 };

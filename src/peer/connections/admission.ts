@@ -70,7 +70,7 @@ export function findObjection(applicant: Applicant, admission: Admission): Objec
   if (conflict !== null) return conflict;
   const { state } = remote;
   // The dial by the smaller id wins, but only once it is open, because it may never connect.
-  if (state.state === 'dialling' && state.opened && dialedBy === 'them' && peer.id > us) {
+  if (state.state === 'dialing' && state.opened && dialedBy === 'them' && peer.id > us) {
     return crossing;
   }
   return null;

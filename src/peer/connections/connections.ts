@@ -221,7 +221,7 @@ export class Connections {
     if (nowMs < this.#dialsFromMs) return;
     for (const remote of this.#remotes.voters()) {
       if (this.#isClosed || remote.wakeAtMs > nowMs) continue;
-      if (remote.state.state === 'dialling') this.#expireDial(remote, remote.state);
+      if (remote.state.state === 'dialing') this.#expireDial(remote, remote.state);
       else if (remote.url !== null) this.#dial(remote, remote.url, nowMs);
     }
   }
@@ -337,7 +337,7 @@ export class Connections {
     this.#full.delete(peer.id);
     this.#inbound.supersede(peer.id);
     this.#attach(remote, connection);
-    if (before.state === 'dialling' && before.connection !== plain) {
+    if (before.state === 'dialing' && before.connection !== plain) {
       before.connection.destroy(
         'Both peers connected at the same time; keeping the other connection',
       );

@@ -2,7 +2,7 @@
  * Tracks the state of the link to one other peer.
  *
  *                 dial due                 welcomed
- *         waiting ────────▶ dialling ─────────────────▶ up
+ *         waiting ────────▶ dialing ──────────────────▶ up
  *            ▲  ▲──────────────┘ failed, refused         │
  *            └───────────────────────────────────────────┘ lost, dropped
  *
@@ -62,7 +62,7 @@ export type RemoteState =
     };
 
 export interface Dialing {
-  readonly state: 'dialling';
+  readonly state: 'dialing';
   readonly connection: Connection;
   readonly deadlineMs: number;
   /** Whether the connection is open, and the handshake has begun. */
@@ -152,23 +152,23 @@ export class Remote {
     this.address = address;
     const { state } = this;
     if (state.state === 'up') return;
-    if (state.state === 'dialling') state.connection.destroy("The voter's URL has changed");
+    if (state.state === 'dialing') state.connection.destroy("The voter's URL has changed");
     this.#failures = 0;
     this.#refusals = 0;
     this.#state = { state: 'waiting', dialAtMs: this.#dialTimeOrNever(nowMs) };
   }
 
   isDialing(connection: Connection): boolean {
-    return this.#state.state === 'dialling' && this.#state.connection === connection;
+    return this.#state.state === 'dialing' && this.#state.connection === connection;
   }
 
   dialed(connection: Connection, deadlineMs: number): void {
-    this.#state = { state: 'dialling', connection, deadlineMs, opened: false };
+    this.#state = { state: 'dialing', connection, deadlineMs, opened: false };
   }
 
   /** Records that the dial's connection has opened. The handshake gets its own deadline. */
   opened(deadlineMs: number): void {
-    if (this.#state.state !== 'dialling') return;
+    if (this.#state.state !== 'dialing') return;
     this.#state = { ...this.#state, opened: true, deadlineMs };
   }
 
@@ -238,7 +238,7 @@ export class Remote {
   close(reason: string, nowMs: number): void {
     const { state } = this;
     if (state.state === 'up') state.connection.close(reason);
-    if (state.state === 'dialling') state.connection.destroy(reason);
+    if (state.state === 'dialing') state.connection.destroy(reason);
     this.#cause = { code: 'closed', detail: reason };
     this.#lastError = reason;
     if (state.state === 'up') this.#downSinceMs = nowMs;

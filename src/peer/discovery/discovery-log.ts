@@ -125,7 +125,7 @@ export class DiscoveryLog {
   onResign(reason: ResignReason): void {
     const { log, warner } = this.#context;
     const why = {
-      founding: 'it has no quorum',
+      bootstrap: 'it has no quorum',
       'newer-mesh': 'a newer mesh is running',
       pause:
         'it was paused or its wall clock jumped forward. The pause or jump was longer than both ' +

@@ -41,7 +41,7 @@ export interface ResolvedDiscovery {
   /** Whether this peer belongs to `lockmesh run`, rather than to an instance of the service. */
   readonly isCommand?: boolean;
   /** The mesh options that this peer requests. It accepts the others as they are (rule 13.14). */
-  readonly wish: Partial<DesiredOptions>;
+  readonly desiredOptions: Partial<DesiredOptions>;
 }
 
 /** The id and default zone of a process with `discover`. The simulator supplies its own values. */
@@ -81,7 +81,10 @@ function refuseUse(field: string, why: string): never {
 }
 
 /** @throws {ConfigError} for the first invalid option */
-export function discoveryOf(raw: RawOptions, zone: string): Omit<ResolvedDiscovery, 'wish'> {
+export function discoveryOf(
+  raw: RawOptions,
+  zone: string,
+): Omit<ResolvedDiscovery, 'desiredOptions'> {
   const source = sourceOf(raw.discover);
   for (const [name, why] of Object.entries(excluded)) {
     if (raw[name] === undefined) continue;

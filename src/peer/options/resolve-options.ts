@@ -170,7 +170,7 @@ function discoveryPlaceOf(raw: RawOptions, { id, zone }: Identity): Place {
   const discovery = discoveryOf(raw, zone);
   const mesh = meshOf({ ...raw, members: raw.members ?? true }, []);
   const listen = listenFor(discovery.source, raw);
-  return { id, urls: new Map(), mesh, discovery: { ...discovery, wish: mesh }, listen };
+  return { id, urls: new Map(), mesh, discovery: { ...discovery, desiredOptions: mesh }, listen };
 }
 
 function deadlockProbeOf(raw: RawOptions): number {

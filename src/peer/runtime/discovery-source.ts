@@ -7,7 +7,7 @@ import type { Pod } from '../../protocol/discovery/pods.ts';
 
 export interface SourceAnswer extends LookUpResult {
   /** A warning that other instances may not find this peer, with a fix. It may be a false alarm. */
-  readonly doubt?: string | undefined;
+  readonly warning?: string | undefined;
   /** The listed pods, for use in messages. Set only in Kubernetes. */
   readonly pods?: readonly Pod[] | undefined;
 }

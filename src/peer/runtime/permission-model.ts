@@ -16,6 +16,6 @@ export function describeDenial(
   const flags = use === 'read' ? '--allow-fs-read' : '--allow-fs-read and --allow-fs-write';
   // Since Node 25, a socket file also requires the network permission.
   const isNetwork = error.permission === 'Net' || String(error.message).includes('--allow-net');
-  const fix = isNetwork ? '--allow-net' : `${flags} for ${place}`;
-  return `Node's permission model denied access. Start Node with ${fix}`;
+  const requiredFlags = isNetwork ? '--allow-net' : `${flags} for ${place}`;
+  return `Node's permission model denied access. Start Node with ${requiredFlags}`;
 }

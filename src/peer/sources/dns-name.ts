@@ -77,9 +77,7 @@ export async function listName({ name, port }: DnsName): Promise<SourceAnswer> {
   const v6 = all.filter((address) => address.startsWith('['));
   const blocker = faultOfHostsFile(name, answer);
   // IPv6 addresses are extra: dual-stack instances would count twice, and IPv6 may be blocked.
-  return v4.length > 0
-    ? { list: v4, extra: v6, obstacle: blocker }
-    : { list: v6, obstacle: blocker };
+  return v4.length > 0 ? { list: v4, extra: v6, blocker } : { list: v6, blocker };
 }
 
 /**

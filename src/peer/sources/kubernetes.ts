@@ -35,9 +35,9 @@ export async function listPods(
   const facts = evaluatePods(pods, { pod, startedAt, wall });
   const { list } = facts;
   const answer = { ...facts, ...own.checkListing({ list }, describeSource(query)), pods };
-  if (answer.obstacle) return answer;
+  if (answer.blocker) return answer;
   if (own.all.some((address) => list.includes(address))) {
-    return hasQuorum ? answer : { ...answer, obstacle: whyTooSlow(wallNow() - wall) };
+    return hasQuorum ? answer : { ...answer, blocker: whyTooSlow(wallNow() - wall) };
   }
   const selector = `the selector ${query.selector} in namespace ${query.account.namespace}`;
   // An observer has no address, nor does a peer whose port is in use.
@@ -45,7 +45,7 @@ export async function listPods(
     const blocker =
       `${selector} matches no pod with both an IP address and containerPort ` +
       `${query.port}. Check the pods' labels and ports`;
-    return list.length > 0 ? answer : { ...answer, obstacle: blocker };
+    return list.length > 0 ? answer : { ...answer, blocker };
   }
   const self = named ?? all.find(isHere) ?? all.find(mayBeThisPod);
   const blocker = whyUnlisted(self, selector, query.port);
@@ -56,7 +56,7 @@ export async function listPods(
       `${pod?.workload} without any pod that can vote. Add containerPort: ${query.port} back ` +
       'to the pod template.'
     : isWrong && `Discovery lists no pods: ${blocker}.`;
-  return { ...answer, obstacle: blocker, ...(warning && { doubt: warning }) };
+  return { ...answer, blocker, ...(warning && { warning }) };
 }
 
 /** Explains a lookup so slow that it restarts a bootstrapping peer's wait (rule 13.5). */

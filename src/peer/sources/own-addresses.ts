@@ -85,11 +85,11 @@ export class OwnAddresses {
     const list = [...new Set(answer.list)];
     const listed = answer.list.filter((address) => this.#own.includes(address));
     const fault = listed.length > 0 ? whyShared(listed) : this.#whyMissing(answer);
-    const blocker = answer.obstacle ?? (fault && `${source} ${fault}`);
+    const blocker = answer.blocker ?? (fault && `${source} ${fault}`);
     // A peer that listens on more than loopback presumably expects peers on other machines.
     const isLocal = this.#interfaces.size > 0 && listed.every((it) => isLoopback(ipOf(it)));
     const warning = isLocal && listed[0] && !blocker ? describeLocal(listed[0]) : undefined;
-    return { ...answer, list, obstacle: blocker, doubt: warning };
+    return { ...answer, list, blocker, warning };
   }
 
   #whyMissing({ extra = [], list }: SourceAnswer): string | undefined {

@@ -145,7 +145,7 @@ export class SocketDirectory implements DiscoverySource, SocketFiles {
       for (const it of this.#refusing.keys()) if (!this.#hasRefused(it)) this.#refusing.delete(it);
       const answer = hasQuorum ? { list: this.#sockets(socketName) } : this.#listForBootstrap();
       const unlisted = this.#proof.findUnlisted?.(this.#path, answer.list) ?? [];
-      return { ...answer, list: [...answer.list, ...unlisted], doubt: this.#warning };
+      return { ...answer, list: [...answer.list, ...unlisted], warning: this.#warning };
     } catch (error) {
       throw directoryErrorOf(this.#path, error);
     }
@@ -158,7 +158,7 @@ export class SocketDirectory implements DiscoverySource, SocketFiles {
   #listForBootstrap(): SourceAnswer {
     const before = listenersUnder(this.#path);
     const blocker = describeHiddenListener(this.#path);
-    if (before.length > 0 && !existsSync(this.#path)) return { list: [], obstacle: blocker };
+    if (before.length > 0 && !existsSync(this.#path)) return { list: [], blocker };
     const files = this.#sockets(/./);
     const list = files.filter((name) => socketName.test(name));
     // An exited peer's file counts here too, but a bootstrapping peer dials it and lists again.
@@ -167,7 +167,7 @@ export class SocketDirectory implements DiscoverySource, SocketFiles {
     const lasting = listenersUnder(this.#path).filter(
       (it) => before.includes(it) && !files.includes(it),
     );
-    return lasting.length > list.length ? { list, obstacle: blocker } : { list };
+    return lasting.length > list.length ? { list, blocker } : { list };
   }
 
   stayListed(isVoter: boolean, onHidden = (): void => {}): void {

@@ -39,7 +39,7 @@ export function rolloutOf(sources: RolloutSources): RolloutStatus | null {
   const waitingFor = [...found.waitingFor];
   const status = { code, blocking, differences, voters, waitingFor };
   const text = describeRollout({ ...status, peers, inForce: state.configuration.voters });
-  return { ...status, message: `${text.what} ${text.why} ${text.mend}` };
+  return { ...status, message: `${text.what} ${text.why} ${text.fix}` };
 }
 
 /**

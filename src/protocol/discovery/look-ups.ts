@@ -55,11 +55,11 @@ export class LookUps {
     this.#serial = serial;
   }
 
-  onList(now: number, obstacle: string | undefined): void {
+  onList(now: number, blocker: string | undefined): void {
     this.#onAnswer(now);
     this.listSerial = this.#serial;
     this.fault = null;
-    this.blocker = obstacle ? { code: 'not-listed', obstacle } : null;
+    this.blocker = blocker ? { code: 'not-listed', obstacle: blocker } : null;
   }
 
   /** @param isEmpty whether the source reported "no such name", which counts as a response */

@@ -37,7 +37,7 @@ export class Membership {
     }
     // A holder keeps its locks until their deadlines, and the bootstrap waits for that (rule 13.7).
     const isFree = !own.hasQuorum && !own.holdsLocks;
-    if (isFounding && isFree) return this.resign(own, 'founding');
+    if (isFounding && isFree) return this.resign(own, 'bootstrap');
     if (!hasQuorum || mesh === null) return [];
     if (own.mesh?.state.origin === mesh.state.origin) {
       // After a missed configuration change, all the voters that this peer knows may have exited.

@@ -66,10 +66,10 @@ export interface LookUpResult {
    */
   readonly replacesAllVoters?: boolean | undefined;
   /** The bootstrap blocker: why this list must not cause a bootstrap, and the fix (rule 13.4). */
-  readonly obstacle?: string | undefined;
+  readonly blocker?: string | undefined;
 }
 
-export type ResignReason = 'founding' | 'pause' | 'newer-mesh' | 'hidden';
+export type ResignReason = 'bootstrap' | 'pause' | 'newer-mesh' | 'hidden';
 
 export type DiscoveryInput =
   | { readonly type: 'wake' }
@@ -81,9 +81,9 @@ export type DiscoveryInput =
   | { readonly type: 'asked'; readonly report: Report };
 
 /**
- * An action for the peer to perform. `resign`, `join` and `found` (bootstrap) replace the core, and
+ * An action for the peer to perform. `resign`, `join` and `bootstrap` replace the core, and
  * its locks are lost. In single-host mode, a bootstrap uses `gather` and then `open` instead of
- * `found`, and other peers join in between with `follow`. These three keep the locks (rule 13.17).
+ * `bootstrap`, and other peers join in between with `follow`. These three keep the locks (rule 13.17).
  */
 export type DiscoveryOutput =
   | { readonly type: 'list' }
@@ -92,7 +92,7 @@ export type DiscoveryOutput =
   | { readonly type: 'join' | 'follow'; readonly mesh: BootstrappedMesh; readonly clock: Stamp }
   /** `survivors` were in an earlier mesh, and may have its records (rule 14.7). */
   | {
-      readonly type: 'found';
+      readonly type: 'bootstrap';
       readonly address: string;
       readonly clock: Stamp;
       readonly survivors: readonly PeerId[];

@@ -47,7 +47,7 @@ export function questionsDue(view: PacingView, contacts: readonly Contact[]): Du
   const extra = contacts.filter((it) => view.contacts.isExtra(it, now));
   // Require a result from every listed address first. Each peer tries to bootstrap until it finds
   // an older one, and hundreds of peers must not all dial concurrently.
-  const isBootstrapper = view.role === 'founding' && listed.every((it) => it.result !== null);
+  const isBootstrapper = view.role === 'bootstrapping' && listed.every((it) => it.result !== null);
   // Only one peer per host gathers locks, and each batch of dials takes several event loop turns.
   const isGathering = view.bootstrap.isAnnounced && view.platform.carriesLocks;
   return [dueAmong(view, listed, isGathering), dueAmong(view, extra, isBootstrapper)];
@@ -109,7 +109,7 @@ export function lookUpMs(view: PacingView): number {
     const msMax = view.isUnlistable ? platform.blockerLookUpMsMax : platform.memberLookUpMsMax;
     return Math.min(msMax, pollMs + Math.floor(ageMs / 8));
   }
-  const asksAll = role === 'founding' || role === 'searching';
+  const asksAll = role === 'bootstrapping' || role === 'searching';
   const awaitsList = asksAll || !view.knowsAddress || own.phase !== 'open';
   const peer = { hasQuorum: own.hasQuorum, awaitsList, listed: contacts.list.length };
   return Math.max(platform.lookUpMs(peer), backoffMs(view));

@@ -9,7 +9,7 @@ export type Role =
   /** The peer follows and queries a peer ahead in line. Younger peers may follow it in turn. */
   | 'following'
   /** The peer is bootstrapping. It queries all addresses, and younger peers may follow it. */
-  | 'founding'
+  | 'bootstrapping'
   /** The peer cannot bootstrap but is first in line, so it queries all addresses. */
   | 'searching'
   /** The peer cannot bootstrap, and queries the first peer in line. */

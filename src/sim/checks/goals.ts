@@ -222,9 +222,9 @@ export class Goals {
     const cores = [...this.#model.currentCores.values()];
     const hops = cycle.map(({ peer, round, via }) => {
       const core = cores.find((each) => each.core.peer === peer);
-      return { core, target: core?.byNumber.get(via), isBetween: round === via };
+      return { core, target: core?.byNumber.get(via), isIntermediate: round === via };
     });
-    const size = hops.filter(({ isBetween: isIntermediate }) => !isIntermediate).length;
+    const size = hops.filter(({ isIntermediate }) => !isIntermediate).length;
     const roles = new Set(hops.map(({ core }) => core?.isVoter));
     const isShared = hops.some(({ target }) => {
       return (

@@ -16,7 +16,7 @@ export interface Attempt {
 interface Holder extends Attempt {
   isShared: boolean;
   /** Time until which this holder may or may not hold the lock, or `null` if it certainly does. */
-  doubtUntilMs: number | null;
+  uncertainUntilMs: number | null;
   /** Whether no caller holds the lock anymore, although the voters may still have its claim. */
   isOrphan: boolean;
 }
@@ -51,7 +51,7 @@ export class LockModel {
   holds(node: number, name: string, nowMs: number): 'yes' | 'no' | 'maybe' {
     const holder = this.#find(node, name, nowMs);
     if (holder === undefined) return 'no';
-    return holder.doubtUntilMs === null ? 'yes' : 'maybe';
+    return holder.uncertainUntilMs === null ? 'yes' : 'maybe';
   }
 
   /** Returns the possible outcomes of a non-blocking attempt. */
@@ -59,12 +59,12 @@ export class LockModel {
     const rivals = this.#possibleHolders(nowMs).filter((holder) => areRivals(holder, attempt));
     if (!this.#hasQuorum(attempt.node)) {
       const isPossible = this.#reachableCount(attempt.node) >= this.#setup.quorum;
-      const isHeld = rivals.some(({ doubtUntilMs }) => doubtUntilMs === null);
+      const isHeld = rivals.some(({ uncertainUntilMs }) => uncertainUntilMs === null);
       return new Set(['failed', 'taken', ...(isPossible && !isHeld ? ['granted' as const] : [])]);
     }
     const isUnsettled = nowMs < this.#unsettledUntilMs;
     const outcomes = new Set<AttemptOutcome>();
-    if (rivals.some(({ doubtUntilMs }) => doubtUntilMs === null)) outcomes.add('taken');
+    if (rivals.some(({ uncertainUntilMs }) => uncertainUntilMs === null)) outcomes.add('taken');
     else outcomes.add('granted');
     if (rivals.length > 0 || isUnsettled) outcomes.add('taken');
     if (isUnsettled) outcomes.add('failed');
@@ -101,16 +101,16 @@ export class LockModel {
   recordFailedSteal({ name }: Attempt, nowMs: number): void {
     this.#stealPendingUntilMs.set(name, nowMs + 3 * this.#setup.leaseMs);
     for (const holder of this.#possibleHolders(nowMs)) {
-      if (holder.name === name && !holder.isOrphan) this.#doubt(holder, nowMs);
+      if (holder.name === name && !holder.isOrphan) this.#markUncertain(holder, nowMs);
     }
   }
 
   grant(attempt: Attempt, nowMs: number): void {
     // This grant proves that any conflicting holders in doubt have lost the lock.
     this.#holders = this.#holders.filter((holder) => !areRivals(holder, attempt));
-    const holder = { ...attempt, doubtUntilMs: null, isOrphan: false };
+    const holder = { ...attempt, uncertainUntilMs: null, isOrphan: false };
     this.#holders.push(holder);
-    this.#doubt(holder, nowMs);
+    this.#markUncertain(holder, nowMs);
   }
 
   /** Records a downgrade. Nodes that the holder cannot reach still see an exclusive lock. */
@@ -125,11 +125,11 @@ export class LockModel {
     holder.isShared = true;
   }
 
-  /** Records that a node still holds its lock. Clears the doubt once `doubtUntilMs` has passed. */
+  /** Records that a node still holds its lock. Clears the doubt once `uncertainUntilMs` has passed. */
   confirm(node: number, name: string, nowMs: number): void {
     const holder = this.#find(node, name, nowMs);
-    if (holder === undefined || (holder.doubtUntilMs ?? 0) > nowMs) return;
-    if (this.#hasQuorum(node)) holder.doubtUntilMs = null;
+    if (holder === undefined || (holder.uncertainUntilMs ?? 0) > nowMs) return;
+    if (this.#hasQuorum(node)) holder.uncertainUntilMs = null;
   }
 
   /** Records a release. The nodes that the holder can reach learn of it immediately. */
@@ -179,25 +179,25 @@ export class LockModel {
    * orphan and has a quorum. In that case, it stays until `confirm` or `lose` resolves the doubt.
    */
   #possibleHolders(nowMs: number): readonly Holder[] {
-    this.#holders = this.#holders.filter(({ node, doubtUntilMs, isOrphan }) => {
-      if (doubtUntilMs === null || doubtUntilMs >= nowMs) return true;
+    this.#holders = this.#holders.filter(({ node, uncertainUntilMs, isOrphan }) => {
+      if (uncertainUntilMs === null || uncertainUntilMs >= nowMs) return true;
       return !isOrphan && this.#hasQuorum(node);
     });
     return this.#holders;
   }
 
   /** Puts a holder in doubt while voters may still remember a failed steal of its name. */
-  #doubt(holder: Holder, nowMs: number): void {
+  #markUncertain(holder: Holder, nowMs: number): void {
     const untilMs = this.#stealPendingUntilMs.get(holder.name) ?? 0;
     if (untilMs <= nowMs) return;
     const hasQuorum = this.#hasQuorum(holder.node);
-    const doubtUntilMs = hasQuorum ? untilMs : Number.POSITIVE_INFINITY;
-    holder.doubtUntilMs = Math.max(holder.doubtUntilMs ?? 0, doubtUntilMs);
+    const uncertainUntilMs = hasQuorum ? untilMs : Number.POSITIVE_INFINITY;
+    holder.uncertainUntilMs = Math.max(holder.uncertainUntilMs ?? 0, uncertainUntilMs);
   }
 
   #orphan(holder: Holder, nowMs: number): void {
     holder.isOrphan = true;
-    holder.doubtUntilMs ??= nowMs + 2 * this.#setup.leaseMs;
+    holder.uncertainUntilMs ??= nowMs + 2 * this.#setup.leaseMs;
   }
 
   #onTopologyChange(nowMs: number): void {
@@ -208,9 +208,9 @@ export class LockModel {
       if (holder.isOrphan) continue;
       if (!this.#hasQuorum(holder.node)) {
         const keeps = this.#keepsOthersOut(holder.node);
-        holder.doubtUntilMs = keeps ? Number.POSITIVE_INFINITY : nowMs + 2 * leaseMs;
-      } else if (holder.doubtUntilMs === Number.POSITIVE_INFINITY) {
-        holder.doubtUntilMs = nowMs + 2 * leaseMs;
+        holder.uncertainUntilMs = keeps ? Number.POSITIVE_INFINITY : nowMs + 2 * leaseMs;
+      } else if (holder.uncertainUntilMs === Number.POSITIVE_INFINITY) {
+        holder.uncertainUntilMs = nowMs + 2 * leaseMs;
       }
     }
   }

@@ -43,7 +43,7 @@ export interface OneRun {
   readonly messages: number;
   readonly tasks: number;
   readonly effects: Readonly<Record<string, number>>;
-  readonly witness: GoalTracker;
+  readonly goalTracker: GoalTracker;
   /** The goals that were reached, including the built-in goals. */
   readonly witnessed: readonly string[];
   readonly hash: string;
@@ -140,7 +140,7 @@ function reportOf(runState: RunState, { steps }: RunSetup): OneRun {
   return {
     seed,
     failure,
-    witness: goalTracker,
+    goalTracker,
     events: failure === null ? [] : trail.last(eventsMax),
     faults: failure === null ? [] : placed.map((step) => describeStep(step, nameOf)),
     witnessed: runState.witnessed,

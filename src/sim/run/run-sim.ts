@@ -133,7 +133,7 @@ class Seeds {
   readonly #sim: ResolvedSim;
   readonly #scenario: Scenario;
   readonly #describeRepeat: DescribeRepeat;
-  readonly #witness = new GoalTracker();
+  readonly #goalTracker = new GoalTracker();
   readonly #witnessed = new Set<string>();
   readonly #effects = new Map<string, number>();
   readonly #hash = new RollingHash();
@@ -175,8 +175,8 @@ class Seeds {
 
   /** @throws {SimGoalsError} */
   report(needsGoals: boolean): SimReport {
-    for (const goal of this.#sim.goals) this.#witness.note(goal, this.#witnessed.has(goal));
-    const { missed } = this.#witness;
+    for (const goal of this.#sim.goals) this.#goalTracker.note(goal, this.#witnessed.has(goal));
+    const { missed } = this.#goalTracker;
     const { seeds } = this.#sums;
     if (needsGoals && missed.length > 0) throw new SimGoalsError(missed, seeds);
     const effects = [...this.#effects].sort(([one], [other]) => (one < other ? -1 : 1));
@@ -272,7 +272,7 @@ class Seeds {
     sums.messages += run.messages;
     sums.simulatedMs += run.simulatedMs;
     this.#hash.text(run.hash);
-    this.#witness.merge(run.witness);
+    this.#goalTracker.merge(run.goalTracker);
     for (const goal of run.witnessed) this.#witnessed.add(goal);
     for (const [effect, count] of Object.entries(run.effects)) {
       this.#effects.set(effect, (this.#effects.get(effect) ?? 0) + count);

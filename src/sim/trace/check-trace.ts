@@ -157,7 +157,7 @@ class Replay {
   readonly #processes = new Map<string, Running | null>();
   readonly #incarnations = new Set<string>();
   readonly #findings: TraceFinding[] = [];
-  readonly #unjudged: string[] = [];
+  readonly #unchecked: string[] = [];
   readonly #notReplayed: readonly string[];
   readonly #counts = { compared: 0, grants: 0 };
   #eventId = '';
@@ -174,8 +174,8 @@ class Replay {
       if (first.type !== 'start' || !second || second.sequence <= first.sequence + 1) continue;
       this.#missingFirstSteps.add(first.process);
     }
-    if (!trace.some(({ type }) => type === 'step')) this.#unjudged.push('the trace has no steps');
-    if (!isTimed(trace)) this.#unjudged.push(...findUnrecorded(this.#events));
+    if (!trace.some(({ type }) => type === 'step')) this.#unchecked.push('the trace has no steps');
+    if (!isTimed(trace)) this.#unchecked.push(...findUnrecorded(this.#events));
     this.#clock = { at: 0, skewMs };
     this.#model.granted.push(() => {
       this.#counts.grants += 1;
@@ -197,7 +197,7 @@ class Replay {
       else if (running !== null) this.#play(event, running);
     }
     const notReplayed = this.#notReplayed;
-    const unjudged = this.#unjudged.map(printable);
+    const unjudged = this.#unchecked.map(printable);
     return { findings: this.#findings, ...this.#counts, notReplayed, unjudged };
   }
 
@@ -218,13 +218,13 @@ class Replay {
       if (!skipped.includes(name)) new Check(name, model, onViolation).watch(model);
     }
     if (others !== '') {
-      this.#unjudged.push(
+      this.#unchecked.push(
         `protocol rules. Some processes (${others}) ran a different protocol version and ` +
           'could not be replayed, so only their recorded outputs were checked',
       );
     }
     if (late !== '') {
-      this.#unjudged.push(
+      this.#unchecked.push(
         `protocol rules. The first steps of ${late} are missing from the trace. ` +
           'Lock requests made during the missing steps were not checked. Later requests could ' +
           'not be replayed, so only their recorded outputs were checked',
@@ -234,7 +234,7 @@ class Replay {
 
   #begin(event: PeerEvent): Running | null {
     if (event.type !== 'start') {
-      this.#unjudged.push(
+      this.#unchecked.push(
         `process ${event.process}. Its trace has no start event (it begins at event ${event.id})`,
       );
       return null;
@@ -272,7 +272,7 @@ class Replay {
     if (event.sequence !== running.sequence + 1 && running.state !== 'stopped') {
       running.state = 'stopped';
       const gap = `${running.sequence + 1} to ${event.sequence - 1}`;
-      this.#unjudged.push(
+      this.#unchecked.push(
         `process ${event.process} from event ${event.id} onward. Events ${gap} are missing`,
       );
     }
@@ -294,7 +294,7 @@ class Replay {
     const diverge = (state: Running['state'], message: string): void => {
       running.state = state;
       this.#addFinding('replay', message);
-      this.#unjudged.push(
+      this.#unchecked.push(
         `the replay of process ${process} after event ${id}, where it diverged from the recording`,
       );
     };

@@ -53,9 +53,9 @@ function failureOf({
   facts,
   fault,
   what,
-  advice = 'Try a different voter',
+  advice: fix = 'Try a different voter',
 }: ObserverError): Failure {
-  const refused = (fix: string): Failure => new Failure('refused', what, fix);
+  const refused = (cliFix: string): Failure => new Failure('refused', what, cliFix);
   if (facts?.withoutSecret === 'there') {
     return refused('Check the URL, or remove LOCKMESH_SECRET, --secret and --secret-file.');
   }
@@ -70,5 +70,5 @@ function failureOf({
   }
   if (fault === 'tls') return refused('Check --tls-ca-file, --tls-cert-file and --tls-key-file.');
   const isRefused = code === 'too-old' || code === 'version' || code === 'busy';
-  return new Failure(isRefused ? 'refused' : 'unreachable', what, `${advice}.`);
+  return new Failure(isRefused ? 'refused' : 'unreachable', what, `${fix}.`);
 }

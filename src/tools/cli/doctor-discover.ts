@@ -28,7 +28,7 @@ export async function doctorWithDiscovery(setup: SurveySetup): Promise<CommandRe
   const listing: Listing = {
     source,
     results: addressResultsOf(sightings, source),
-    blocker: survey.answer.obstacle,
+    blocker: survey.answer.blocker,
     stopped: survey.answer.stopped,
     pods: survey.answer.pods,
     pidAt: (address) => findPid(source, address),
@@ -63,7 +63,7 @@ function isVoterWithQuorum({ status }: PeerReport): boolean {
   return hasQuorum(status) && status.voters.some(({ self }) => self);
 }
 
-function noListFinding({ what, advice }: ObserverError): Finding {
+function noListFinding({ what, advice: fix }: ObserverError): Finding {
   const why = 'If your instances get the same discovery error, they cannot form a mesh.';
-  return { code: 'no-list', peer: null, urgent: true, what: `${what}.`, why, mend: `${advice}.` };
+  return { code: 'no-list', peer: null, urgent: true, what: `${what}.`, why, mend: `${fix}.` };
 }

@@ -20,21 +20,21 @@ const exitCodes = {
 export class Failure extends Error {
   readonly code: keyof typeof exitCodes;
   /** The suggested fix, as a sentence. */
-  readonly mend: string;
+  readonly fix: string;
 
-  constructor(code: Failure['code'], what: string, mend: string) {
+  constructor(code: Failure['code'], what: string, fix: string) {
     super(/[.?]$/.test(what) ? what : `${what}.`);
     this.code = code;
-    this.mend = mend;
+    this.fix = fix;
   }
 }
 
 export function printFailure(error: unknown, flags: OutputFlags): void {
-  const { code, message, mend } =
+  const { code, message, fix } =
     error instanceof Failure
       ? error
       : new Failure('failed', `The command failed: ${messageOf(error)}`, 'Run it again.');
   process.exitCode = exitCodes[code];
-  print([`${message} ${mend}`], process.stderr);
-  if (flags.json) printJson({ error: { code, what: message, mend } });
+  print([`${message} ${fix}`], process.stderr);
+  if (flags.json) printJson({ error: { code, what: message, mend: fix } });
 }

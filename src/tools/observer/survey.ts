@@ -138,8 +138,8 @@ export class Survey {
           source.timeoutFix,
         );
       this.answer = answer;
-      const { extra = [], list, obstacle = 'discovery found no instances' } = this.answer;
-      return list.length > 0 ? [...list, ...extra] : this.#error(obstacle);
+      const { extra = [], list, blocker = 'discovery found no instances' } = this.answer;
+      return list.length > 0 ? [...list, ...extra] : this.#error(blocker);
     } catch (error) {
       if (error instanceof KubernetesError) return this.#error(error.what, error.fix);
       return this.#error(messageOf(error));
@@ -169,7 +169,7 @@ export class Survey {
 
   #error(
     why: string,
-    advice = 'Use the same discovery source as the running instances',
+    fix = 'Use the same discovery source as the running instances',
     fault: FaultCode | null = 'unresolved',
   ): ObserverError {
     const { name } = this.#setup.source;
@@ -178,7 +178,7 @@ export class Survey {
       url: '',
       peer: null,
       fault,
-      advice,
+      advice: fix,
     });
   }
 

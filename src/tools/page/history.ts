@@ -12,7 +12,7 @@ const ratesMax = 40;
 const gapMsMax = 30_000;
 
 export class History {
-  handOvers: readonly Handoff[] = [];
+  handoffs: readonly Handoff[] = [];
   rates: readonly number[] = [];
   #report: MeshReport | undefined;
   #locks: LocksReport['locks'] = [];
@@ -41,7 +41,7 @@ export class History {
       const name = printableName(lock.name);
       return { at: holder.since, name, from: nameHolders(old), to: nameHolders(lock) };
     });
-    this.handOvers = [...found, ...this.handOvers]
+    this.handoffs = [...found, ...this.handoffs]
       .sort((one, other) => other.at - one.at)
       .slice(0, handoffsMax);
     // A lock has no holder during a handoff, so remember its previous holder.

@@ -51,7 +51,7 @@ export function describeMesh(report: MeshReport, locks: LocksReport, history: Hi
     voters: voterRows(report).map(describeVoter),
     members: report.peers.filter(({ role }) => role === 'member').map(describePeer),
     faults: findingsOf(report),
-    handOvers: history.handOvers,
+    handOvers: history.handoffs,
     incidents: findIncidents(report),
   };
 }

@@ -27,11 +27,11 @@ export function rolloutFindingsOf(report: MeshReport): Finding[] {
     const peers = [...new Set([...(first?.peers ?? []), ...own])];
     cases.set(key, { ...(first ?? each), peers, ...(isAboutOtherPeers && { waitingFor: peers }) });
   }
-  return [...cases.values()].map((found) => {
-    const peer = found.peers[0] ?? null;
-    const text = describeRollout(found);
-    const fix = withProcesses(text.mend, [...found.peers, ...found.waitingFor], report);
-    return { code: 'options', peer, urgent: found.blocking, ...text, mend: fix };
+  return [...cases.values()].map((rollout) => {
+    const peer = rollout.peers[0] ?? null;
+    const { what, why, fix } = describeRollout(rollout);
+    const mend = withProcesses(fix, [...rollout.peers, ...rollout.waitingFor], report);
+    return { code: 'options', peer, urgent: rollout.blocking, what, why, mend };
   });
 }
 

@@ -9,8 +9,8 @@ import { delay, foundingMs, lease, Service, votersOf } from './mesh-world.ts';
 
 test('the doubt of a source gives one warning, and the peer still forms its mesh', async () => {
   const world = new World();
-  const doubt = 'The list has only this machine.';
-  const list = vi.fn(async () => ({ list: ['a:7400'], doubt }));
+  const warning = 'The list has only this machine.';
+  const list = vi.fn(async () => ({ list: ['a:7400'], warning }));
   const options = resolveOptions(
     { discover: 'peers:7400', discoveryDelay: delay, lease, secret: 'a secret', logger: false },
     () => ({ id: peerId('a'), zone: 'a' }),
@@ -21,7 +21,7 @@ test('the doubt of a source gives one warning, and the peer still forms its mesh
   peer.on('warning', ({ type, message }) => type === 'isolated' && messages.push(message));
   await world.run(peer.ready(), foundingMs);
   expect(list.mock.calls.length).toBeGreaterThan(1);
-  expect(messages).toEqual([doubt]);
+  expect(messages).toEqual([warning]);
 });
 
 test.each([[['127.0.0.1:7400']], [['127.0.0.1:7400', '[::1]:7400']]])(

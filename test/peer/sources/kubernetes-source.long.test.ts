@@ -129,7 +129,7 @@ test.each([
   [
     'a host network',
     [pod(ip), pod(ip, { state: 'waiting' }), pod(ip, { port: 80 })],
-    { ...listed, obstacle: undefined },
+    { ...listed, blocker: undefined },
   ],
   [
     'two IP versions',
@@ -186,9 +186,9 @@ test.each([
 
 test('an unlisted member is warned only if no pod is listed', async () => {
   const api = await mockApi(pods(pod('127.0.0.3')));
-  expect((await list(true)).doubt).toBeUndefined();
+  expect((await list(true)).warning).toBeUndefined();
   api.reply = pods();
-  expect((await list(true)).doubt).toMatch(/Discovery lists no pods.*correct the selector/);
+  expect((await list(true)).warning).toMatch(/Discovery lists no pods.*correct the selector/);
 });
 
 const empty = { kind: 'PodList', metadata: {}, items: [] };

@@ -41,13 +41,13 @@ const words = (text: string) => expect.stringContaining(text);
 test.each([
   ['10.0.0.2 10.0.0.3 10.0.0.3', 'localhost', {}],
   ['10.0.0.2 172.17.0.1', 'localhost', {}],
-  ['10.0.0.2 10.0.0.2', 'localhost', { obstacle: words('(10.0.0.2:7400) more than once') }],
-  ['127.0.0.1 127.0.0.1', '127.0.0.1', { obstacle: words('more than once') }],
-  ['172.17.0.1', 'localhost', { obstacle: words('set listen.host to 172.17.0.1') }],
-  ['169.254.172.2', 'localhost', { obstacle: words('(interface eth1)') }],
-  ['10.0.0.9', 'localhost', { obstacle: words('set listen.host to 10.0.0.9') }],
+  ['10.0.0.2 10.0.0.2', 'localhost', { blocker: words('(10.0.0.2:7400) more than once') }],
+  ['127.0.0.1 127.0.0.1', '127.0.0.1', { blocker: words('more than once') }],
+  ['172.17.0.1', 'localhost', { blocker: words('set listen.host to 172.17.0.1') }],
+  ['169.254.172.2', 'localhost', { blocker: words('(interface eth1)') }],
+  ['10.0.0.9', 'localhost', { blocker: words('set listen.host to 10.0.0.9') }],
   ['10.0.0.9', '10.0.0.9', {}],
-  ['127.0.0.1', 'localhost', { doubt: words('set listen.host to 127.0.0.1') }],
+  ['127.0.0.1', 'localhost', { warning: words('set listen.host to 127.0.0.1') }],
   ['127.0.0.1', '127.0.0.1', {}],
 ])('a function lists %s for a listener on %s', async (ips, host, faults) => {
   const list = ips.split(' ').map((ip) => `${ip}:7400`);
@@ -58,7 +58,7 @@ test.each([
   ['localhost', undefined, words('cannot read its network interfaces')],
   ['10.0.0.2', undefined, undefined],
   ['localhost', '10.0.0.2:7400', undefined],
-])('unreadable interfaces, a listener on %s, advertise %s', async (host, advertise, obstacle) => {
+])('unreadable interfaces, a listener on %s, advertise %s', async (host, advertise, blocker) => {
   vi.spyOn(os, 'networkInterfaces').mockImplementation(() => {
     throw new Error('EAFNOSUPPORT');
   });
@@ -66,7 +66,7 @@ test.each([
   const list = ['10.0.0.2:7400'];
   const { discovery } = openSource({ kind: 'function', list: () => list }, {}, advertise);
   discovery.addressesOf(`ws://${host}:7400`);
-  expect(await discovery.list()).toEqual({ list, obstacle });
+  expect(await discovery.list()).toEqual({ list, blocker });
 });
 
 test('IPv6 records beside an IPv4 record are extra addresses', async () => {
@@ -74,7 +74,7 @@ test('IPv6 records beside an IPv4 record are extra addresses', async () => {
   expect(await answerOf('peers.test:7400')).toEqual({
     list: ['10.0.0.3:7400'],
     extra: ['[fd00::2]:7400'],
-    obstacle: words('lists this peer only by its IPv6 address'),
+    blocker: words('lists this peer only by its IPv6 address'),
   });
 });
 
@@ -83,10 +83,10 @@ test.each([
   ['::1 localhost\r\n10.0.0.2\tweb\tPeers.Test\r\n', ['10.0.0.2'], true],
   ['10.0.0.2 web # peers.test\n10.0.0.2 a.peers.test peers.test.org', ['10.0.0.2'], false],
   ['10.0.0.2 peers.test\n10.0.0.3 peers.test', ['10.0.0.2', '10.0.0.3'], false],
-])('the hosts file %j with the answer %j is an obstacle: %s', async (hosts, ips, isObstacle) => {
+])('the hosts file %j with the answer %j is an obstacle: %s', async (hosts, ips, isBlocker) => {
   answerLookUps(() => ips);
-  const { obstacle } = await answerOf('peers.test:7400', { hosts });
-  expect(obstacle).toEqual(isObstacle ? words('maps peers.test to this host') : undefined);
+  const { blocker } = await answerOf('peers.test:7400', { hosts });
+  expect(blocker).toEqual(isBlocker ? words('maps peers.test to this host') : undefined);
 });
 
 test.each([
@@ -109,11 +109,11 @@ test.runIf(os.platform() === 'linux')('a listener without its file is an obstacl
   onTestFinished((await paused.transport.listen(() => {})).close);
   rmSync(path, { recursive: true });
   onTestFinished((await founder.transport.listen(() => {})).close);
-  expect((await founder.discovery.list()).obstacle).toContain(
+  expect((await founder.discovery.list()).blocker).toContain(
     'its socket file is not in that directory',
   );
   await paused.discovery.list();
-  expect((await founder.discovery.list()).obstacle).toBeUndefined();
+  expect((await founder.discovery.list()).blocker).toBeUndefined();
 });
 
 test.runIf(process.geteuid?.() === 0)('a peer that gives up root keeps its file', async () => {

@@ -250,7 +250,7 @@ describe('createPeer rejects', () => {
 test('a bind mount of Docker Desktop works, and gives a warning', async () => {
   mountAs(0x6a656a63);
   const { discovery } = await listenIn(temporaryFolder());
-  expect((await discovery.list()).doubt).toMatch(
+  expect((await discovery.list()).warning).toMatch(
     /Docker Desktop.* not share socket files with the host.* volume/,
   );
 });

@@ -47,11 +47,11 @@ describe('old-voters', () => {
   });
 
   test('gives an added voter no options that it cannot start with', () => {
-    const { mend } = describeRollout({
+    const { fix } = describeRollout({
       ...{ code: 'old-voters', blocking: false, differences: [], peers: ['a', 'd'] },
       ...{ inForce: [...'abc'], voters: [...'abd'], waitingFor: [...'bc'] },
     });
-    expect(mend).toContain('restart a with the active options, then stop d.');
+    expect(fix).toContain('restart a with the active options, then stop d.');
   });
 });
 

@@ -162,7 +162,7 @@ A peer founds although its advertised address refuses, so no other instance can 
 A founder resigns when it announces itself, and so loses a valid lock.
 @ src/protocol/discovery/discovery.ts
 - this.#membership.leave(this.#own);
-+ this.#applyOutputs(this.#membership.resign(this.#own, 'founding'));`),
++ this.#applyOutputs(this.#membership.resign(this.#own, 'bootstrap'));`),
   },
   {
     wrong: /^(?![\s\S]*a→t)/,

@@ -7,7 +7,7 @@ import { answered, observedMesh } from '../../support/observed-mesh.ts';
 test.each([
   [2_000, [1.5], [{ name: 'moved', from: 'b', to: 'c' }]],
   [31_000, [], []],
-])('a second look after %i ms gives the rates %j', async (gapMs, rates, handOvers) => {
+])('a second look after %i ms gives the rates %j', async (gapMs, rates, handoffs) => {
   const { world, a, b, c, observer } = await observedMesh(['a', 'b', 'c']);
   const history = new History();
   async function look(): Promise<void> {
@@ -20,5 +20,5 @@ test.each([
   await world.run(Promise.all([c.acquire('moved'), c.acquire('new'), a.acquire('other')]));
   await world.advance(gapMs);
   await look();
-  expect(history).toMatchObject({ rates, handOvers });
+  expect(history).toMatchObject({ rates, handoffs });
 });

@@ -8,7 +8,7 @@ export interface WorkerSetup {
   /** The name used in the output and the register. It is not the peer ID. */
   readonly name: string;
   /** The discovery directory, passed as the `discover` option. */
-  readonly folder: string;
+  readonly directory: string;
   readonly lease: number;
   readonly verbose: boolean;
   /** Whether the dashboard is served. If so, workers hold the lock longer and take more locks. */

@@ -63,7 +63,7 @@ export class Stage {
     const name = String.fromCharCode(97 + letter) + (round || '');
     this.#startCount += 1;
     const { directory, isWatched, verbose } = this.options;
-    const setup = { name, folder: directory, lease, verbose, isWatched };
+    const setup = { name, directory, lease, verbose, isWatched };
     const ready = this.next('ready', (message) => message.from === name);
     const startedAt = monotonicMs();
     const child = new Child(setup, (message) => this.#onMessage(worker, message));

@@ -20,7 +20,7 @@ import {
 import { startSideWork } from './side-work.ts';
 
 const setup: WorkerSetup = JSON.parse(process.env.DEMO_SETUP ?? '');
-const { name, folder, lease } = setup;
+const { name, directory, lease } = setup;
 
 const stopping = new AbortController();
 let shouldStay = false;
@@ -46,7 +46,7 @@ async function work(): Promise<void> {
   });
 
   const peer = await createPeer({
-    discover: folder,
+    discover: directory,
     lease,
     mesh: 'demo',
     allowSteal: true,

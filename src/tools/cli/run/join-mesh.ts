@@ -20,7 +20,7 @@ export async function joinMesh(options: PeerOptions): Promise<Peer> {
     ...(options.lease !== undefined && { leaseMs }),
     ...(options.maxClockDrift !== undefined && { maxClockDrift }),
   };
-  const discovery = { ...resolved.discovery, wish: desiredOptions, isCommand: true };
+  const discovery = { ...resolved.discovery, desiredOptions, isCommand: true };
   const wrap = discovery.platform.hasUnlistedPeers ? offerOnlyListed : undefined;
   const peer = await startPeer({ ...resolved, discovery }, wrap);
   warnOfOptions(options, resolved, (warning) => peerParts.get(peer)?.warner.warn(warning));

@@ -6,15 +6,15 @@ import { Sign } from './sign.tsx';
 
 const dayMs = 24 * 60 * 60_000;
 
-export function Handoffs({ handOvers, at: now }: Overview) {
+export function Handoffs({ handOvers: handoffs, at: now }: Overview) {
   return (
     <section class="card events hand-overs" aria-label="Handoffs">
       <h2>
         Handoffs <small>sampled every second</small>
       </h2>
-      {handOvers.length === 0 && <p class="dim">No handoffs seen yet.</p>}
+      {handoffs.length === 0 && <p class="dim">No handoffs seen yet.</p>}
       <ol>
-        {handOvers.map(({ at, name, from, to }) => (
+        {handoffs.map(({ at, name, from, to }) => (
           <li key={`${at} ${name}`}>
             <Time at={at} now={now} />
             <code>{name}</code>

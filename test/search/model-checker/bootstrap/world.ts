@@ -191,7 +191,7 @@ export class World {
         return this.#join(peer, output.mesh);
       case 'gather':
         return this.#createMesh(peer);
-      case 'found':
+      case 'bootstrap':
         peer.dropLock();
         this.#createMesh(peer);
         return this.#open(peer);
