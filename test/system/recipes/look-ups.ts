@@ -60,7 +60,7 @@ async function linkToSlowAddress(): Promise<void> {
   const listen = { host: '127.0.0.1', port: 0 };
   const peer = await createPeer({ id: 'a', voters, listen, logger: false });
   assert.equal(await nextMessage(slow), 'asked for an upgrade');
-  assert.equal(peer.status().voters[1]?.reason, 'dialling');
+  assert.equal(peer.status().voters[1]?.reason, 'connecting');
   for (const socket of waiting) socket.destroy();
   await peer.close();
 }
