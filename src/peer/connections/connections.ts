@@ -303,7 +303,8 @@ export class Connections {
   }
 
   #expireDial(remote: Remote, { connection, opened }: Dialing): void {
-    const detail = `${redactUrl(remote.url ?? '')} did not respond within ${this.#dialTimeoutMs} ms`;
+    const url = redactUrl(remote.url ?? '');
+    const detail = `${url} did not respond within ${this.#dialTimeoutMs} ms`;
     connection.destroy(detail);
     // A timeout counts as a refusal only if the connection had opened.
     if (!opened) return this.#onDialFailed(remote, connection, { code: 'timeout', detail });

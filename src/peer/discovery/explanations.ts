@@ -114,7 +114,8 @@ function describeMissing({ addresses, list, unanswered }: WaitContext): string {
 
 function describeUnlisted({ addresses, advertise, list, source }: WaitContext): string {
   const missing = list.length === 0 ? 'not even one for this' : 'but not this';
-  const lists = `discovery (${describeSource(source)}) lists ${summarizeAddresses(list)}, ${missing}`;
+  const listed = summarizeAddresses(list);
+  const lists = `discovery (${describeSource(source)}) lists ${listed}, ${missing}`;
   // `lockmesh run` has an address only if it is listed.
   if (addresses.length === 0) {
     return (

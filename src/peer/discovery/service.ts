@@ -13,7 +13,8 @@ export interface Service {
 
 /** @param namespace the pods' namespace, if the discovery source is Kubernetes */
 export function serviceOf(mesh: string, from: Source, namespace?: string): Service {
-  // Omit the path, because containers may mount the same directory at different paths.
+  // Omit the path, because containers may mount the same directory at different paths. `kind`
+  // becomes part of a string that peers compare, so its values must not be renamed.
   const list = 'port' in from ? describeSource(from) : `a ${from.kind}`;
   const source = namespace === undefined ? list : `${list} in ${namespace}`;
   return { service: `mesh ${mesh} of ${source}`, serviceParts: { mesh, source } };

@@ -45,7 +45,7 @@ export class Takeovers {
     this.#exited = this.#exited.filter((other) => other !== id);
   }
 
-  /** @param note the last peer note received on the link */
+  /** Takes the last peer note that was received on the link. */
   onLinkDown({ address, id, takeoverMs }: Note): void {
     if (address === null || takeoverMs === undefined) return;
     const suspect = { id, address, takeoverMs };

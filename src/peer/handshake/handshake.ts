@@ -11,8 +11,8 @@
  * Either side may send `refuse` instead of its next message. Until the other side is authenticated,
  * only the code of a refusal is sent or trusted, so an unauthenticated client cannot convince a
  * peer that it is a duplicate. Such a client does get the listener's ID and proof, and can test
- * guesses of the secret against that proof offline. Link encryption (link-encryption.ts) starts with the
- * fourth message.
+ * guesses of the secret against that proof offline. Link encryption (link-encryption.ts) starts
+ * with the fourth message.
  */
 
 import { hashOf } from '../../protocol/model/configuration.ts';

@@ -30,15 +30,16 @@ export function skippedWarning(job: string, occurrence: Occurrence, reason: Skip
 export function lateWarning(job: string, occurrence: Occurrence, ms: number): PeerWarning {
   const message =
     `Job ${describeNames([job])} started late, ${ms} ms after it was ` +
-    `triggered${occurrenceInParentheses(occurrence)}. If this keeps happening, the job will fall behind. Check the ` +
-    'load on the instances and the network, or schedule the job less often.';
+    `triggered${occurrenceInParentheses(occurrence)}. If this keeps happening, the job will ` +
+    'fall behind. Check the load on the instances and the network, or schedule the job less often.';
   return { type: 'job-late', message, ...fieldsOf(job, occurrence) };
 }
 
 export function noRoomError(job: string, occurrence: Occurrence): OverloadedError {
   const message =
-    `Cannot run ${describeOccurrence(job, occurrence)}: the mesh ran out of space for job history, so it ` +
-    'cannot prevent a duplicate run. If the voters have reached limits.recordsMax or ' +
+    `Cannot run ${describeOccurrence(job, occurrence)}: the mesh ran out of space for job ` +
+    'history, so it cannot prevent a duplicate run. ' +
+    'If the voters have reached limits.recordsMax or ' +
     "limits.recordBytesMax, raise the limit that was reached. If this job's history is at its " +
     `maximum size (${(pagesMax * pageBytesMax) / 1_000} kB), split the job into several jobs. ` +
     'To run this occurrence anyway, pass a string ID to the job instead of the ' +
@@ -49,9 +50,9 @@ export function noRoomError(job: string, occurrence: Occurrence): OverloadedErro
 export function futureWarning(job: string, occurrence: Occurrence): PeerWarning {
   const message =
     `Job ${describeNames([job])} was called on this instance with a time that is more than an ` +
-    `hour in the future${occurrenceInParentheses(occurrence)}. When that time arrives, the scheduled run may be ` +
-    'skipped as a duplicate. Pass the scheduled time of the occurrence, in milliseconds since ' +
-    'the Unix epoch.';
+    `hour in the future${occurrenceInParentheses(occurrence)}. When that time arrives, the ` +
+    'scheduled run may be skipped as a duplicate. Pass the scheduled time of the occurrence, in ' +
+    'milliseconds since the Unix epoch.';
   return { type: 'job-time', message, ...fieldsOf(job, occurrence) };
 }
 
@@ -124,5 +125,6 @@ function occurrenceInParentheses(occurrence: Occurrence): string {
 
 function occurrenceLabel(occurrence: Occurrence): string {
   if (occurrence.kind === 'untimed') return 'an occurrence';
-  return `occurrence ${occurrence.kind === 'time' ? isoOf(occurrence.value) : describeValue(occurrence.value)}`;
+  if (occurrence.kind === 'time') return `occurrence ${isoOf(occurrence.value)}`;
+  return `occurrence ${describeValue(occurrence.value)}`;
 }

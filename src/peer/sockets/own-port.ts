@@ -148,9 +148,9 @@ const logAfterMs = 10 * retryMs;
 
 function describeWait(options: OwnPort): string {
   return withWorkerFix(
-    `Waiting up to ${options.portTimeoutMs / 1_000} s for ${describeListenAddress(options)} to become free. ` +
-      "This instance's previous process may still be shutting down. If another program is using " +
-      'the port, stop that program or choose a different port.',
+    `Waiting up to ${options.portTimeoutMs / 1_000} s for ${describeListenAddress(options)} to ` +
+      "become free. This instance's previous process may still be shutting down. If another " +
+      'program is using the port, stop that program or choose a different port.',
   );
 }
 

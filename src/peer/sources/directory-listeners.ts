@@ -78,10 +78,10 @@ function targetOf(link: string): string | undefined {
 
 export function describeHiddenListener(directory: string): string {
   return (
-    `a peer is listening on a socket under ${printable(directory)}, but its socket file is not in ` +
-    'that directory. That peer may still be granting locks. If the directory was deleted, find ' +
-    "that peer's process with ss -xlp. Resume the process if it is paused, or terminate it. If " +
-    'each instance has a private directory (for example, with PrivateTmp), switch to a ' +
+    `a peer is listening on a socket under ${printable(directory)}, but its socket file is not ` +
+    'in that directory. That peer may still be granting locks. If the directory was deleted, ' +
+    "find that peer's process with ss -xlp. Resume the process if it is paused, or terminate it. " +
+    'If each instance has a private directory (for example, with PrivateTmp), switch to a ' +
     'directory that they all share'
   );
 }

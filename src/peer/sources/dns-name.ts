@@ -60,8 +60,9 @@ function refuseName(fault: string): never {
 export async function listName({ name, port }: DnsName): Promise<SourceAnswer> {
   const answer = await withTimeout(lookUp(name));
   if (answer === undefined) {
+    const explanation = await explainTimeout();
     throw new Error(
-      `the DNS lookup for ${name} took more than ${lookupTimeoutMs / 1_000} s. ${await explainTimeout()}`,
+      `the DNS lookup for ${name} took more than ${lookupTimeoutMs / 1_000} s. ${explanation}`,
     );
   }
   if (!Array.isArray(answer)) throw new Error(explain(name, answer), { cause: answer });

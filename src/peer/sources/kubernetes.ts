@@ -64,8 +64,8 @@ function whyTooSlow(ms: number): string | undefined {
   if (ms <= listGapMsMax) return undefined;
   return (
     `the Kubernetes API took ${describeMs(ms)} to list the pods. To bootstrap a mesh, a peer ` +
-    `needs a new pod list at least every ${describeMs(listGapMsMax)}. Either reduce the load on the ` +
-    'API server, or create a FlowSchema that gives this service account a higher priority'
+    `needs a new pod list at least every ${describeMs(listGapMsMax)}. Either reduce the load ` +
+    'on the API server, or create a FlowSchema that gives this service account a higher priority'
   );
 }
 

@@ -51,10 +51,10 @@ const explanations = {
 export function privateDirectoryWarning(directory: string): string | undefined {
   if (statfsSync(directory).type === dockerDesktop) {
     return (
-      `The discovery directory ${printable(directory)} is a Docker Desktop bind mount, which does ` +
-      'not share socket files with the host. Instances on the host will form a separate mesh, so ' +
-      'two instances could hold the same lock. Either run all instances in containers that share ' +
-      'one named volume, or run them all on the host.'
+      `The discovery directory ${printable(directory)} is a Docker Desktop bind mount, which ` +
+      'does not share socket files with the host. Instances on the host will form a separate ' +
+      'mesh, so two instances could hold the same lock. Either run all instances in containers ' +
+      'that share one named volume, or run them all on the host.'
     );
   }
   const scope = privateScopeOf(realPathOf(directory), readProc('self/mountinfo'), process.env);

@@ -81,9 +81,9 @@ export type DiscoveryInput =
   | { readonly type: 'asked'; readonly report: Report };
 
 /**
- * An action for the peer to perform. `resign`, `join` and `bootstrap` replace the core, and
- * its locks are lost. In single-host mode, a bootstrap uses `gather` and then `open` instead of
- * `bootstrap`, and other peers join in between with `follow`. These three keep the locks (rule 13.17).
+ * An action for the peer to perform. `resign`, `join` and `bootstrap` replace the core, and its
+ * locks are lost. In single-host mode, `gather` and then `open` take the place of `bootstrap`, and
+ * other peers join in between with `follow`. These three keep the locks (rule 13.17).
  */
 export type DiscoveryOutput =
   | { readonly type: 'list' }

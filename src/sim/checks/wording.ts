@@ -26,7 +26,8 @@ export function describeNames(resources: readonly Resource[]): string {
 /** Describes a host's clock readings, and whether the host is paused. */
 export function describeClocks({ machine }: Host): string {
   const pausedSuffix = machine.isPaused ? ', paused' : '';
-  return `monotonic clock ${machine.monotonicMs()} ms, wall clock ${machine.wallMs()} ms${pausedSuffix}`;
+  const monotonic = `monotonic clock ${machine.monotonicMs()} ms`;
+  return `${monotonic}, wall clock ${machine.wallMs()} ms${pausedSuffix}`;
 }
 
 /** Converts microseconds to milliseconds. */

@@ -106,7 +106,7 @@ export class LockModel {
   }
 
   grant(attempt: Attempt, nowMs: number): void {
-    // This grant proves that any conflicting holders in doubt have lost the lock.
+    // This grant proves that any conflicting uncertain holders have lost the lock.
     this.#holders = this.#holders.filter((holder) => !areRivals(holder, attempt));
     const holder = { ...attempt, uncertainUntilMs: null, isOrphan: false };
     this.#holders.push(holder);
@@ -125,7 +125,7 @@ export class LockModel {
     holder.isShared = true;
   }
 
-  /** Records that a node still holds its lock. Clears the doubt once `uncertainUntilMs` has passed. */
+  /** Records that a node still holds its lock. Clears `uncertainUntilMs` once it has passed. */
   confirm(node: number, name: string, nowMs: number): void {
     const holder = this.#find(node, name, nowMs);
     if (holder === undefined || (holder.uncertainUntilMs ?? 0) > nowMs) return;
@@ -175,8 +175,9 @@ export class LockModel {
   }
 
   /**
-   * Returns the possible holders. A holder whose doubt has expired is dropped, unless it is not an
-   * orphan and has a quorum. In that case, it stays until `confirm` or `lose` resolves the doubt.
+   * Returns the possible holders. A holder whose `uncertainUntilMs` has passed is dropped, unless
+   * it is not an orphan and has a quorum. In that case, it stays until `confirm` or `lose` resolves
+   * the uncertainty.
    */
   #possibleHolders(nowMs: number): readonly Holder[] {
     this.#holders = this.#holders.filter(({ node, uncertainUntilMs, isOrphan }) => {
@@ -186,7 +187,7 @@ export class LockModel {
     return this.#holders;
   }
 
-  /** Puts a holder in doubt while voters may still remember a failed steal of its name. */
+  /** Marks a holder as uncertain while voters may still remember a failed steal of its name. */
   #markUncertain(holder: Holder, nowMs: number): void {
     const untilMs = this.#stealPendingUntilMs.get(holder.name) ?? 0;
     if (untilMs <= nowMs) return;

@@ -140,8 +140,8 @@ export class SimChannel implements AsyncIterable<unknown> {
 const noMessage = Symbol('ended');
 
 /**
- * Parses a message, or returns `noMessage` if it is not valid JSON. `send` produces invalid JSON for a
- * function or a symbol.
+ * Parses a message, or returns `noMessage` if it is not valid JSON. `send` produces invalid JSON
+ * for a function or a symbol.
  */
 function parseMessage(bytes: Uint8Array): unknown {
   try {

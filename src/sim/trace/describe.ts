@@ -119,9 +119,9 @@ export function describeInput(input: Input, show: ShowStamp = describeStamp): st
       const held = holding.length === 0 ? '' : ` holding=${holding}${guess}`;
       const any = alternatives.length === 0 ? '' : ` anyOf=${alternatives}`;
       const linger = `${lingerMs === 0 ? '' : ` linger=${lingerMs}`}${held}${any}`;
-      const bounds = `${describeLimit('timeout', timeoutMs)}${describeLimit('maxHold', maxHoldMs)}${linger}`;
-      const what = `${describeResources(resources)}${describePatience(patience)}${bounds}${describeClaimValue(value)}`;
-      return `acquire claim=${claim} ${what}`;
+      const bounds = `${describeLimit('timeout', timeoutMs)}${describeLimit('maxHold', maxHoldMs)}`;
+      const what = `${describeResources(resources)}${describePatience(patience)}`;
+      return `acquire claim=${claim} ${what}${bounds}${linger}${describeClaimValue(value)}`;
     }
     case 'release':
     case 'heed':
@@ -147,7 +147,8 @@ export function describeInput(input: Input, show: ShowStamp = describeStamp): st
       return `open clock=${show(input.clock)} survivors=[${input.survivors.join(' ')}]`;
     case 'carry': {
       const locks = input.locks.map(({ claim, maxHoldUntil, resources, token, value }) => {
-        const terms = `token=${show(token)}${describeLimit('maxHoldUntil', maxHoldUntil)}${describeClaimValue(value)}`;
+        const limit = describeLimit('maxHoldUntil', maxHoldUntil);
+        const terms = `token=${show(token)}${limit}${describeClaimValue(value)}`;
         return `claim=${claim} ${describeResources(resources)} ${terms}`;
       });
       return `carry ${locks.join('; ')}`;

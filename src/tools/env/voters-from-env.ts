@@ -23,7 +23,8 @@ export function votersFromEnv(env: Environment, options: RawOptions): RawOptions
     if (list === undefined) return readStatefulSet(env, options);
     return refuseVariable(
       'LOCKMESH_VOTERS',
-      `${statefulSetVariable} is also set, and the two variables cannot be combined. Unset one of them`,
+      `${statefulSetVariable} is also set, and the two variables cannot be combined. ` +
+        'Unset one of them',
     );
   }
   if (list !== undefined) return { voters: parseVoters(list) };

@@ -197,7 +197,8 @@ export function findUnresponsiveAddresses(report: MeshReport, { results }: Listi
   const { cause, detail } = unresponsive[0];
   const where = formatPeers(unresponsive.map(({ address }) => address));
   const what = `Could not reach a peer of this mesh at ${where} (${detail}).`;
-  const fix = `${unresponsiveFix(cause, isDirectorySource(askedStatus(report)?.discovery?.source ?? ''))}.`;
+  const source = askedStatus(report)?.discovery?.source ?? '';
+  const fix = `${unresponsiveFix(cause, isDirectorySource(source))}.`;
   const code = 'silent-address';
   return [{ code, peer: null, urgent: false, what, why: harms[code], mend: fix }];
 }

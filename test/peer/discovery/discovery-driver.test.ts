@@ -7,7 +7,7 @@ import { peerId } from '../../../src/protocol/model/ids.ts';
 import { World } from '../../support/world.ts';
 import { delay, foundingMs, lease, Service, votersOf } from './mesh-world.ts';
 
-test('the doubt of a source gives one warning, and the peer still forms its mesh', async () => {
+test('a warning from the source is emitted once, and the peer still forms its mesh', async () => {
   const world = new World();
   const warning = 'The list has only this machine.';
   const list = vi.fn(async () => ({ list: ['a:7400'], warning }));

@@ -83,7 +83,7 @@ test.each([
   ['::1 localhost\r\n10.0.0.2\tweb\tPeers.Test\r\n', ['10.0.0.2'], true],
   ['10.0.0.2 web # peers.test\n10.0.0.2 a.peers.test peers.test.org', ['10.0.0.2'], false],
   ['10.0.0.2 peers.test\n10.0.0.3 peers.test', ['10.0.0.2', '10.0.0.3'], false],
-])('the hosts file %j with the answer %j is an obstacle: %s', async (hosts, ips, isBlocker) => {
+])('the hosts file %j with the answer %j is a blocker: %s', async (hosts, ips, isBlocker) => {
   answerLookUps(() => ips);
   const { blocker } = await answerOf('peers.test:7400', { hosts });
   expect(blocker).toEqual(isBlocker ? words('maps peers.test to this host') : undefined);
@@ -101,7 +101,7 @@ test.each([
   );
 });
 
-test.runIf(os.platform() === 'linux')('a listener without its file is an obstacle', async () => {
+test.runIf(os.platform() === 'linux')('a listener without its file is a blocker', async () => {
   const base = temporaryFolder();
   symlinkSync(base, join(base, 'link'));
   const [path, samePath] = [join(base, 'locks'), join(base, 'link', 'locks')];

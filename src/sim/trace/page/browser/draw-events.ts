@@ -156,7 +156,7 @@ interface Title {
   readonly previousEnd: number;
 }
 
-/** Draws an event's title above its lane if there is room. Returns the new value for `previousEnd`. */
+/** Draws an event's title above its lane if there is room. Returns the new `previousEnd`. */
 function drawTitle(context: Context, { event, kind, x, y, previousEnd }: Title): number {
   context.font = '500 11px system-ui, sans-serif';
   const text = truncate(event.title, 44);
