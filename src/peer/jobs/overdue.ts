@@ -9,15 +9,15 @@ const toleranceMs = 60_000;
 /** Calls `report` a minute after the due time `next`, and then hourly. */
 export function whileOverdue(runtime: Runtime, next: number, report: () => void): Timer {
   let reminder: Reminder | undefined;
-  let isCancelled = false;
+  let isCanceled = false;
   // Defer the timer, so that a wait that finishes within this turn does not need one.
   runtime.endOfTurn(() => {
-    if (isCancelled) return;
+    if (isCanceled) return;
     reminder = new Reminder(runtime, [Math.max(0, next - runtime.wall()) + toleranceMs], report);
   });
   return {
     cancel: () => {
-      isCancelled = true;
+      isCanceled = true;
       reminder?.cancel();
     },
   };
