@@ -1,10 +1,10 @@
-/** The heap of deadlines against a sorted list. */
+/** Compares the deadline heap with a sorted list. */
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Deadlines } from '../../../src/protocol/collections/deadlines.ts';
 
-test('deadlines come in the order of a stable sort, and only those that are pending', () => {
+test('returns only pending items, ordered by deadline and then by insertion', () => {
   const anyStep = fc.tuple(fc.constantFrom('add', 'add', 'take', 'end'), fc.nat(20));
   fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 200, size: 'max' }), (steps) => {
@@ -32,7 +32,7 @@ test('ended items do not pile up behind a pending one', () => {
   expect([1, 2, 3].map(() => deadlines.takeDue(Infinity))).toEqual([0, 10_000, 20_000]);
 });
 
-test('ended items are dropped although no further item is added', () => {
+test('ended items are dropped even if no further item is added', () => {
   let isOver = false;
   const deadlines = new Deadlines<number>((item) => item === 0 || !isOver);
   for (let item = 0; item < 5_000; item++) deadlines.add(item, item);

@@ -1,6 +1,4 @@
-/**
- * A table next to a `Map`: the same whatever comes and goes.
- */
+/** Compares `Table` with `Map` under random insertions and deletions. */
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -54,16 +52,16 @@ function checkAgainstMap<Key extends number | string>(key: fc.Arbitrary<Key>): v
       for (const [each, value] of map) expect(table.get(each)).toBe(value);
     }),
   );
-  // It had to grow.
+  // At least one table must have grown.
   expect(most).toBeGreaterThan(16);
 }
 
 describe('Table', () => {
-  test('is a Map of numbers, in the order of insertion', () => {
+  test('behaves like a Map with number keys, including insertion order', () => {
     checkAgainstMap(anyNumber);
   });
 
-  test('is a Map of texts, in the order of insertion', () => {
+  test('behaves like a Map with string keys, including insertion order', () => {
     checkAgainstMap(anyText);
   });
 });
