@@ -1,4 +1,4 @@
-/** The order of one peer's claims, and its cached locks, in a mesh of one (rules 5.2, 8.2, 8.5). */
+/** Tests claim order and cached locks in a single-peer mesh (rules 5.2, 8.2, 8.5). */
 
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
@@ -25,7 +25,7 @@ function use(node: Node, request: Acquire, ms = 0): number | undefined {
   return granted?.round;
 }
 
-test('a claim is held exactly if no older claim conflicts with it', () => {
+test('a claim is held if and only if no older claim conflicts with it', () => {
   const mode = fc.constantFrom('exclusive', 'exclusive', 'shared');
   const resources = fc.uniqueArray(fc.record({ name: fc.constantFrom('x', 'x', 'y'), mode }), {
     minLength: 1,
@@ -61,14 +61,14 @@ test('a lock stays cached for `linger` after its last release', () => {
   expect(rounds).toEqual([1, 1, 1, 2]);
 });
 
-test('a cached shared lock without tokens is replaced by one new round', () => {
+test('a cached shared lock that runs out of tokens is replaced by one new round', () => {
   const node = loneNode();
   const resources = [{ name: 'x', mode: 'shared' }] as const;
   for (let id = 1; id < 100; id++) use(node, { ...acquire(id), resources, lingerMs: 100 });
   expect(node.sizes).toMatchObject({ rounds: 1, entries: 1 });
 });
 
-test('at `claimsMax`, the cached lock that would expire first makes room', () => {
+test('at `claimsMax`, the cached lock that would expire first is evicted', () => {
   const node = loneNode({ ...defaultLimits, claimsMax: 2 });
   use(node, { ...acquire(1, 'x'), lingerMs: Infinity });
   use(node, { ...acquire(2, 'y'), lingerMs: 100 });
@@ -85,7 +85,7 @@ test('a follower does not count the followers ahead that have given up', () => {
   expect(outputs).toMatchObject([{ claim: 10, failure: { standing: { ahead: 2 } } }]);
 });
 
-/** How often `run` reads the state of a claim: the cost of its work, on any machine. */
+/** Counts how often `run` reads a claim's state, as a machine-independent measure of its cost. */
 function looksOf(node: Node, run: () => void): number {
   let looks = 0;
   for (const claim of node.tables.claims.all()) {
@@ -123,7 +123,7 @@ test('a writer that gives up behind another writer reads none of the waiting rea
   expect(nextInLine(second)).toHaveLength(997);
 });
 
-test('a writer contends a reader again after its downgrade', () => {
+test('a new writer marks a lock as contended again after the lock is downgraded', () => {
   const node = loneNode();
   const resources = [...shared, { name: 'y', mode: 'exclusive' }] as const;
   node.step({ ...acquire(1), resources }, at(0));

@@ -1,6 +1,4 @@
-/**
- * What an observer makes of what the voters say (rule 8.7).
- */
+/** Tests how voters report an election's leader, and how observers use the reports (rule 8.7). */
 
 import { describe, expect, test } from 'vitest';
 import { Leaders } from '../../../src/protocol/coordinator/leaders.ts';
@@ -25,7 +23,7 @@ import { senderOf } from '../voter/voter-rig.ts';
 
 const leaseMs = 1_000;
 
-/** An observer of `x`, and what the voters a, b and c tell it. */
+/** An observer of the election `x`, which receives reports from the voters a, b and c. */
 class Room {
   readonly said: (Observe & { readonly to: PeerId })[] = [];
   readonly #at = nowOf(0);
@@ -53,7 +51,7 @@ class Room {
     return this.leaders;
   }
 
-  /** What the voter says; who leads then, if that has changed. */
+  /** Delivers a voter's report. Returns the new leader, or `undefined` if it has not changed. */
   hear(voter: string, token: number, leader: string | null): string | null | undefined {
     const word: Leader = {
       ...{ type: 'leader', name: 'x', token: stamp(token) },
@@ -77,7 +75,7 @@ class Room {
 }
 
 describe('an observer', () => {
-  test('believes the first that tells, and the greatest token', () => {
+  test('accepts the first report, and then the one with the greatest token', () => {
     const room = new Room();
     expect(room.said.map(({ to, isOn }) => [to, isOn])).toEqual([
       ['a', true],
@@ -90,7 +88,7 @@ describe('an observer', () => {
     expect(room.hear('a', 7, 'q')).toBe(undefined);
   });
 
-  test('believes no smaller token than before, nor one that has ended', () => {
+  test('ignores a token that has ended, or is smaller than the last accepted one', () => {
     const room = new Room();
     room.hear('a', 5, 'p');
     room.hear('c', 7, 'q');
@@ -101,7 +99,7 @@ describe('an observer', () => {
     expect(new Room(9).hear('a', 8, 'r')).toBe(undefined);
   });
 
-  test('goes on believing what one voter says, where others do not know any more', () => {
+  test('keeps the leader while one voter reports it, even if the others know of none', () => {
     const room = new Room();
     for (const voter of ['a', 'b']) room.hear(voter, 5, 'p');
     expect(room.hear('a', 0, null)).toBe(undefined);
@@ -109,7 +107,7 @@ describe('an observer', () => {
     expect(room.hear('b', 5, 'p')).toBe('p');
   });
 
-  test('lets the word of a voter count for a lease after its link', () => {
+  test('counts the report of a voter for one lease after its link closes', () => {
     const room = new Room();
     room.hear('a', 5, 'p');
     room.at(100).onUnlinked(peerId('a'));
@@ -125,7 +123,7 @@ describe('an observer', () => {
     expect(room.said.at(-1)).toMatchObject({ to: 'a', name: 'x', isOn: true });
   });
 
-  test('knows of the claims of its own peer', () => {
+  test('learns of the claims of its own peer without a report from a voter', () => {
     const room = new Room();
     room.leaders.onLeader(null, {
       name: 'x',
@@ -144,7 +142,7 @@ describe('an observer', () => {
     expect(room.take()).toBe(undefined);
   });
 
-  test('hears no more of what it does not observe', () => {
+  test('unsubscribes once when it stops observing a name, and ignores later reports', () => {
     const room = new Room();
     room.hear('a', 5, 'p');
     room.leaders.observe('x', stamp(0));
@@ -177,7 +175,7 @@ describe('a voter', () => {
     return { observers, said };
   }
 
-  test('tells of the greatest token, and not of those before it again', () => {
+  test('reports the leader with the greatest token, and never an earlier one again', () => {
     const { observers, said } = observersOf();
     const entries = [entryOf(5, 'p'), entryOf(7, 'q'), entryOf(6, 'r'), entryOf(9, null)] as const;
     observers.observe(m, 'x');
@@ -189,7 +187,7 @@ describe('a voter', () => {
     expect(said).toEqual(['m x 0 -', 'm x 5 p', 'm x 7 q', 'n x 7 q', 'm x 7 -', 'n x 7 -']);
   });
 
-  test('tells of so many names and no more, until the link is gone', () => {
+  test('limits the names that a peer observes, and forgets them when its link closes', () => {
     const { observers, said } = observersOf(2);
     for (const name of ['x', 'y', 'z', 'x']) observers.observe(m, name);
     expect(said).toEqual(['m x 0 -', 'm y 0 -', 'm x 0 -']);
@@ -201,7 +199,7 @@ describe('a voter', () => {
     expect([said.length, observers.size]).toEqual([4, 0]);
   });
 
-  test('goes on as it was from a snapshot', () => {
+  test('behaves the same after it is restored from a snapshot', () => {
     const { observers } = observersOf();
     const entries = new Map([entryOf(5, 'p'), entryOf(7, 'q')].map((each) => [each.round, each]));
     observers.observe(m, 'x');

@@ -1,4 +1,4 @@
-/** LIVE: which rounds a coordinator still has, in several messages when there are many. */
+/** Tests LIVE, which lists a coordinator's live rounds. A long list takes several messages. */
 
 import { afterEach, expect, test, vi } from 'vitest';
 import { Table } from '../../../src/protocol/collections/table.ts';
@@ -10,7 +10,7 @@ import { now, senderOf, VoterRig } from '../voter/voter-rig.ts';
 
 const from = senderOf('b');
 
-/** A voter that keeps these rounds, each on a name of its own. */
+/** Returns a voter that has these rounds, each on a different name. */
 function voterWith(rounds: readonly number[]): Voter {
   const rig = new VoterRig();
   for (const round of rounds) {
@@ -27,14 +27,14 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-test('ends the rounds that it does not name, in the order heard or not', () => {
+test('LIVE ends the rounds in its range that it omits, in whatever order they arrived', () => {
   const voter = voterWith([7, 3, 5, 1, 9]);
   const rounds = [3, 9].map(roundNumber);
   voter.onLive(from, { type: 'live', first: roundNumber(2), last: roundNumber(9), rounds }, now);
   expect(keptBy(voter)).toEqual([1, 3, 9]);
 });
 
-test('covers all numbers, each once, and ends no round that lives', () => {
+test('the parts of a LIVE cover each round number once, and list every live round', () => {
   const numbers = Array.from({ length: 25_000 }, (_, index) => roundNumber(2 * index + 1));
   const parts = liveOf(numbers, 60_000);
   expect(parts.flatMap(({ rounds }) => rounds)).toEqual(numbers);
@@ -43,7 +43,7 @@ test('covers all numbers, each once, and ends no round that lives', () => {
   expect(parts.at(-1)?.last).toBe(60_000);
 });
 
-test('costs what it names: the voter walks over its entries once for all parts', () => {
+test('a voter iterates over its entries only once for all parts of a LIVE', () => {
   const rounds = Array.from({ length: 500 }, (_, index) => index + 1);
   const voter = voterWith(rounds);
   const walks = [vi.spyOn(Table.prototype, 'keys'), vi.spyOn(Table.prototype, 'values')];

@@ -1,4 +1,4 @@
-/** What votes amount to: every set of three voters' votes against a naive count. */
+/** Tests vote counting. Every combination of three votes is compared with a naive count. */
 
 import { describe, expect, test } from 'vitest';
 import {
@@ -39,7 +39,7 @@ function vote(changes: Partial<CastVote> = {}): CastVote {
   };
 }
 
-/** All that matters of one voter's vote. */
+/** The states of a vote that affect the count. */
 const votes = {
   none: null,
   waits: vote({ pending: [other] }),
@@ -77,7 +77,7 @@ function roundWith(replies: readonly VoterReply[], groups: readonly Group[] = al
 
 const counts = (_: number, { session }: CastVote): boolean => session === 1;
 
-/** Rules 5.2 and 5.3, read word by word. */
+/** A literal implementation of rules 5.2 and 5.3. */
 function expected(states: readonly Case[], quorum: number): string {
   const effective = states.filter((state) => state === 'good' || state.startsWith('floor'));
   if (states.filter((state) => state === 'good').length >= quorum) return 'granted';
@@ -87,7 +87,7 @@ function expected(states: readonly Case[], quorum: number): string {
 }
 
 describe('tally()', () => {
-  test.each([1, 2, 3])('counts every set of votes for a quorum of %i', (quorum) => {
+  test.each([1, 2, 3])('matches a naive count of any three votes: quorum %i', (quorum) => {
     for (const a of cases) {
       for (const b of cases) {
         for (const c of cases) {
@@ -105,7 +105,7 @@ describe('withoutPending()', () => {
   const another = roundId(peerId('b'), incarnation(1), roundNumber(9));
   const waiting = vote({ pending: [other, another] });
 
-  test('makes a vote plain once all have ended, with the greatest token for floor', () => {
+  test('makes a vote unconditional once all listed rounds end, and raises its floor', () => {
     const once = withoutPending(waiting, other, stamp(500));
     expect(isUnconditional(once)).toBe(false);
     const twice = withoutPending(once, another, stamp(300));
@@ -113,25 +113,25 @@ describe('withoutPending()', () => {
     expect(twice.floor).toBe(500);
   });
 
-  test('leaves the floor for one that was never held, and the vote itself alone', () => {
+  test('keeps the floor if the round was never held, and does not mutate the vote', () => {
     expect(withoutPending(waiting, other, null).floor).toBe(waiting.floor);
     expect(waiting.pending.length).toBe(2);
   });
 });
 
-test('refusal() and isAnswered() count what was said on present links', () => {
+test('refusal() and isAnswered() count the replies on current links', () => {
   const busy = reply({ answer: 'busy' });
   const full = reply({ answer: 'overloaded' });
   const late = reply({ answer: 'queued', current: false });
   expect(refusal(roundWith([busy, full, late]))).toBe('busy');
   expect(refusal(roundWith([full, full, late]))).toBe('overloaded');
   expect(refusal(roundWith([busy, late, late]))).toBeNull();
-  // One that is full will say no more.
+  // An `overloaded` refusal does not count as a reply.
   expect(isAnswered(roundWith([busy, full, late], all(1)))).toBe(true);
   expect(isAnswered(roundWith([busy, full, late]))).toBe(false);
 });
 
-describe('of two groups, of which one voter is in both', () => {
+describe('with two groups that share one voter', () => {
   const two: readonly Group[] = [
     { mask: 0b00111, indexes: [0, 1, 2], quorum: 2 },
     { mask: 0b11100, indexes: [2, 3, 4], quorum: 2 },
@@ -142,27 +142,27 @@ describe('of two groups, of which one voter is in both', () => {
   const none = reply({ current: false });
 
   test.each([
-    ['a quorum in each', [good, none, good, good, none], 'granted'],
-    ['a vote in both is one in each', [none, good, good, none, good], 'granted'],
-    ['a quorum in one alone', [good, good, good, none, none], 'short'],
-    ['more votes than two quorums, in one', [good, good, none, good, none], 'short'],
-    ['too low a token in one', [good, good, none, good, high], 'token-too-low'],
+    ['a quorum in each group grants', [good, none, good, good, none], 'granted'],
+    ['the shared vote counts in both groups', [none, good, good, none, good], 'granted'],
+    ['a quorum in only one group is not enough', [good, good, good, none, none], 'short'],
+    ['a majority of all voters is not enough', [good, good, none, good, none], 'short'],
+    ['the token is too low for one group', [good, good, none, good, high], 'token-too-low'],
   ])('%s', (_, replies, result) => {
     expect(tally(roundWith(replies, two), counts)).toBe(result);
   });
 
-  test('one that refuses is enough', () => {
+  test('a refusal by one group refuses the round', () => {
     expect(refusal(roundWith([busy, none, none, busy, none], two))).toBeNull();
     expect(refusal(roundWith([good, good, good, busy, busy], two))).toBe('busy');
   });
 
-  test('all must answer', () => {
+  test('a quorum must reply in each group', () => {
     expect(isAnswered(roundWith([good, good, good, none, none], two))).toBe(false);
     expect(isAnswered(roundWith([good, none, busy, good, none], two))).toBe(true);
   });
 });
 
-test('renewed() lets no vote of the same generation wait again for what has ended', () => {
+test('mergedVote() does not wait again for an ended round within one generation', () => {
   const cast = vote({ pending: [other], floor: stamp(5) });
   const before = vote({ pending: [], floor: stamp(9) });
   expect(mergedVote(cast, before)).toEqual(vote({ pending: [], floor: stamp(9) }));

@@ -1,4 +1,4 @@
-/** How a claim fails that has not begun (rules 5.1, 10.3). */
+/** Tests claims whose round cannot start until a quorum has been seen (rules 5.1, 10.3). */
 
 import { expect, test } from 'vitest';
 import { Node, peerId } from '../../../src/protocol/index.ts';
@@ -8,14 +8,14 @@ import { acquire, at } from '../../support/samples.ts';
 
 const voters = ['a', 'b', 'c'].map((id) => peerId(id));
 
-/** A name on which the voter at `index` decides alone. */
+/** Returns a name whose only voter is the one at `index`. */
 function nameOf(index: number): string {
   const groups = new Groups({ voters, replicas: 1, quorum: 1 });
   const names = Array.from({ length: 100 }, (_, index) => `n${index}`);
   return names.find((name) => groups.groupOf(name).indexes.includes(index)) ?? '';
 }
 
-test('a try waits for no older claim without a quorum, and fails where it has none', () => {
+test('a non-blocking claim needs a quorum, but passes an older claim that has none', () => {
   const node = new Node(nodeOptions({ quorum: 1, replicas: 1, voters }), at(0));
   node.step({ type: 'wake' }, at(1_000));
   node.step(acquire(1, nameOf(0), nameOf(1)), at(1_000));
@@ -29,7 +29,7 @@ test('a try waits for no older claim without a quorum, and fails where it has no
   ]);
 });
 
-test('the first quorum costs each claim the same few looks, however many wait for one name', () => {
+test('the first quorum takes constant work per claim, however many wait for one name', () => {
   const looksPerClaim = (count: number): number => {
     let looks = 0;
     const name = nameOf(0);

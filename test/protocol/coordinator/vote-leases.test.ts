@@ -1,4 +1,4 @@
-/** Until when votes count (rules 6.4 and 6.5). */
+/** Tests how long a coordinator counts a vote (rules 6.4 and 6.5). */
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -35,8 +35,8 @@ function voteOf(of: SessionId): CastVote {
   return { ...of, generation: generation(1), token, pending: [], floor: stamp(0) };
 }
 
-describe('countMs()', () => {
-  test('is shorter than a lease by drift and slack, at any lease', () => {
+describe('voteValidityMs()', () => {
+  test('is shorter than the lease by at least the drift and the slack, for any lease', () => {
     for (const leaseMs of [200, 1_000, 10_000, 60_000]) {
       const ms = voteValidityMs(nodeOptions({ leaseMs, maxClockDrift: 0.01 }));
       expect(ms).toBeLessThanOrEqual(leaseMs * 0.99 - leadSlackMs);
@@ -46,7 +46,7 @@ describe('countMs()', () => {
 });
 
 describe('staleMs()', () => {
-  test('outlasts a fresh vote on the slowest clock, after a suspension that went unnoticed', () => {
+  test('outlasts a fresh vote on the slowest clock, even after an undetected suspension', () => {
     const anyLease = fc.record({
       leaseMs: fc.integer({ min: 100, max: 3_600_000 }),
       maxClockDrift: fc.double({ min: 0, max: 0.2, noNaN: true }),
@@ -66,7 +66,7 @@ describe('staleMs()', () => {
 });
 
 describe('VoteLeases', () => {
-  test('counts a vote for as long after the newest stamp that was echoed', () => {
+  test('counts a vote for `voteValidityMs` after the newest echoed timestamp', () => {
     const leases = leasesOf(options);
     const first = session(1, 1);
     leases.enter(b, first, at(0));
@@ -77,7 +77,7 @@ describe('VoteLeases', () => {
     expect(leases.limitOf(b, voteOf(first))).toBe(1_000 + counted);
   });
 
-  test('counts its own vote without end', () => {
+  test('counts its own vote indefinitely', () => {
     const leases = leasesOf(options);
     const own = session(1, 1);
     leases.enter(0, own, at(0));
@@ -87,7 +87,7 @@ describe('VoteLeases', () => {
   test.each([
     ['session', session(1, 2)],
     ['incarnation', session(2, 1)],
-  ])('lets no newer %s move the limit of an older vote', (_, newer) => {
+  ])('does not let a newer %s extend the limit of an older vote', (_, newer) => {
     const leases = leasesOf(options);
     const first = session(1, 1);
     leases.enter(b, first, at(0));
@@ -98,7 +98,7 @@ describe('VoteLeases', () => {
     expect(leases.limitOf(b, voteOf(newer))).toBe(2_000 + counted);
   });
 
-  test('revives no vote whose session ended after its limit', () => {
+  test('does not revive an expired vote when a new session starts', () => {
     const leases = leasesOf(options);
     const first = session(1, 1);
     const late = at(1_000 + counted);
@@ -109,7 +109,7 @@ describe('VoteLeases', () => {
     expect(leases.limitOf(b, voteOf(first))).toBeLessThanOrEqual(late);
   });
 
-  test('says when stale votes are fresh again', () => {
+  test('reports when an echo makes stale votes fresh again', () => {
     const leases = leasesOf(options);
     leases.enter(b, session(1, 1), at(0));
     expect(leases.renew(b, at(1_000), at(1_000))).toBe(true);
@@ -120,7 +120,7 @@ describe('VoteLeases', () => {
     expect(leases.renew(b, staleAt, staleAt)).toBe(true);
   });
 
-  test('is the same after a snapshot, at another time', () => {
+  test('shifts its limits when a snapshot is restored at a different time', () => {
     const anyStep = fc.record({ of: fc.integer({ min: 1, max: 3 }), echo: fc.nat(20_000) });
     fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 10 }), fc.nat(1_000_000), (steps, shift) => {
@@ -143,7 +143,7 @@ describe('VoteLeases', () => {
   });
 });
 
-/** A session's limit is a moment, too. */
+/** Shifts a session's limit by `ms`, because the limit is a point in time. */
 function movedBy(of: (SessionId & { limit?: number }) | undefined, ms: number): unknown {
   return of?.limit === undefined ? of : { ...of, limit: of.limit + ms };
 }
