@@ -1,4 +1,4 @@
-/** The choice of voters (rules 13.10, 13.14), and the wait of a closing peer (13.12). */
+/** Tests voter selection (rules 13.10, 13.14), and how long a closing peer waits (rule 13.12). */
 
 import { describe, expect, test } from 'vitest';
 import {
@@ -12,7 +12,10 @@ import { peerId } from '../../../src/protocol/model/ids.ts';
 
 const leaseMs = 10_000;
 
-/** `a:zone=x:draining` is peer a. Earlier letters are older, and each peer has its own zone. */
+/**
+ * Parses a peer such as `a:zone=x:draining`, whose ID is a. Earlier letters are older peers, and
+ * each peer has its own zone by default.
+ */
 function peerOf(text: string) {
   const [name = '', ...marks] = text.split(':');
   const mark = (key: string) => marks.find((it) => it.startsWith(`${key}=`))?.split('=')[1];
@@ -50,33 +53,33 @@ describe('the first linked voter proposes', () => {
   test.each([
     ['nothing for two peers', 'a', 'b', null],
     ['three voters for three peers', 'a', 'b c d', 'a b c'],
-    ['nothing while both other peers are new', 'a', 'b:new c:new', null],
+    ['nothing while both other peers are unproven', 'a', 'b:new c:new', null],
     ['three voters once one other peer is proven', 'a', 'b:new c:new d', 'a b d'],
-    ['nothing for a new command', 'a', 'b c:run:new', null],
+    ['nothing for an unproven `lockmesh run`', 'a', 'b c:run:new', null],
     ['three voters with commands that have run for a lease', 'a', 'b:run c:run', 'a b c'],
-    ['a new command if no other successor exists', 'a:leaving', 'b:run:new', 'b'],
+    ['an unproven command if no other successor exists', 'a:leaving', 'b:run:new', 'b'],
     ['no peer whose address fails the test', 'a:leaving', 'b:busy c', 'c'],
-    ['the same voters if one has another address', 'a b:moved c', 'd', 'a b c'],
+    ['the same voters if one has a new address', 'a b:moved c', 'd', 'a b c'],
     ['nothing for a peer without a port', 'a', 'b c:portless', null],
     ['peers of unused zones first', 'a', 'b:zone=a c d:zone=c e', 'a c e'],
-    ['a new peer as its own successor', 'a:leaving', 'b:new', 'b'],
+    ['an unproven peer as its own successor', 'a:leaving', 'b:new', 'b'],
     ['no closing peer', 'a:leaving', 'b:draining c', 'c'],
     ['one draining peer if all close', 'a:leaving', 'b:draining c:draining d:draining', 'b'],
     ['nothing while the only voter drains too', 'a:draining', 'b:draining', null],
-    ['nothing if all work has ended', 'a:leaving', 'b:leaving', null],
-    ['a proven successor before an older new one', 'a b c:gone', 'd:new e', 'a b e'],
+    ['nothing if all peers have finished their work', 'a:leaving', 'b:leaving', null],
+    ['a proven successor before an older unproven one', 'a b c:gone', 'd:new e', 'a b e'],
     ['nothing for a voter whose link has just broken', 'a b c:down', 'd', null],
     ['one voter if no successor exists', 'a b c:gone', '', 'a'],
-    ['no silent voter as the only voter', 'a:leaving b:busy c', '', 'c'],
-    ['a silent voter if no other stays', 'a:leaving b:busy c:leaving', '', 'b'],
+    ['no unresponsive voter as the only voter', 'a:leaving b:busy c', '', 'c'],
+    ['an unresponsive voter if no other stays', 'a:leaving b:busy c:leaving', '', 'b'],
     ['no unlinked peer as the only voter', 'a:leaving b:leaving c:down', 'd', 'd'],
     ['a move to an unused zone', 'a b:zone=a c', 'd:zone=c e', 'a c e'],
     ['unused machines within one zone', 'a:zone=x:on=1', 'b:zone=x:on=1 c:zone=x:on=2 d', 'a c d'],
     ['a move to an unused machine', 'a:zone=x:on=1 b:zone=x:on=1 c', 'd:zone=x:on=2', 'a c d'],
     ['no move between unused machines', 'a:zone=x:on=1 b:zone=x:on=2 c', 'd:zone=x:on=3', null],
-    ['unused zones on one kernel', 'a:on=1', 'b:zone=a:on=1 c:on=1 d:on=1', 'a c d'],
-    ['no peer on the machine of an older release', 'a', 'b:on=a c d', 'a c d'],
-    ['no move to a new peer, or within a zone', 'a b:zone=a c', 'd:zone=c e:new', null],
+    ['unused zones, even on a shared kernel', 'a:on=1', 'b:zone=a:on=1 c:on=1 d:on=1', 'a c d'],
+    ['no peer on the machine of an older-version voter', 'a', 'b:on=a c d', 'a c d'],
+    ['no move to an unproven peer, or within a zone', 'a b:zone=a c', 'd:zone=c e:new', null],
   ])('%s', (_what, voters, members, expected) => {
     expect(chooseTarget(electorateOf(voters, members))?.voters.join(' ') ?? null).toBe(expected);
   });
@@ -91,7 +94,7 @@ describe('the first linked voter proposes', () => {
     ['a b:lease=500 c:lease=500', '', 500],
     ['a b:lease=500 c:lease=600', '', undefined],
     ['a:leaving', 'b:lease=500', 500],
-  ])('the lease of most voters: %s, with the members %j', (voters, members, expected) => {
+  ])('the lease that most voters request: %s, with the members %j', (voters, members, expected) => {
     expect(chooseTarget(electorateOf(voters, members))?.leaseMs).toBe(expected);
   });
 });
@@ -121,7 +124,7 @@ test.each([
 
 test.each([
   ['a member that was dismissed', 'b', 'b:dismisses', 0, 0],
-  ['a member that was not', 'b', 'b', 0, 1_000],
+  ['a member that was not dismissed', 'b', 'b', 0, 1_000],
   ['one of three voters', 'a b c', 'b c', 0, 11_000],
   ['one of two closing voters', 'a b c', 'b:leaving c', 0, 11_000],
   ['the only voter', 'a', 'b', 0, 11_000],
@@ -129,7 +132,7 @@ test.each([
   ['the only voter, after a late epoch', 'a', 'b', 15_000, 22_000],
   ['the only voter, while a member drains', 'a', 'b:draining', 0, 11_000],
   ['the last voters', 'a b c', 'b:leaving c:leaving d:portless', 0, 0],
-])('%s leaves in time', (_who, voters, others, epochAt, expected) => {
+])('leavesAt() returns the exit time of %s', (_who, voters, others, epochAt, expected) => {
   const state = {
     origin: 1,
     epoch: 1,

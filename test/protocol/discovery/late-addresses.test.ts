@@ -1,12 +1,12 @@
-/** In single-host mode, addresses that are first listed after the wait has started (rule 13.17). */
+/** Tests addresses that are first listed after the wait starts in single-host mode (rule 13.17). */
 
 import { expect, test } from 'vitest';
 import { exitDuringLastLookup, lateHolder } from '../../support/late-addresses.ts';
 
-test('an exit during the last lookup repeats it, because a vote may have moved', () => {
+test('the last lookup is repeated if a peer exits during it, as a vote may have moved', () => {
   expect(exitDuringLastLookup()).toMatchObject([{ type: 'list' }, { type: 'open' }]);
 });
 
-test('the new mesh gets the lease of a holder that has answered', () => {
+test('the new mesh uses the lease of a holder that has responded', () => {
   expect(lateHolder()).toMatchObject({ type: 'gather', leaseMs: 600_000 });
 });

@@ -1,4 +1,4 @@
-/** What a founder learns from answers that come late, or that differ from the last (rule 13.5). */
+/** Tests how a bootstrapping peer handles late or changed responses (rule 13.5). */
 
 import { expect, test } from 'vitest';
 import { Discovery } from '../../../src/protocol/discovery/discovery.ts';
@@ -33,7 +33,10 @@ function ownStateAt(now: number): OwnState {
   };
 }
 
-/** b has lost its quorum just before the wait of a. Its answer of second 20 takes 4.5 s. */
+/**
+ * Returns the second in which a announces its bootstrap. Peer b lost its quorum just before a
+ * started to wait. Its response to the query at second 20 takes 4.5 s.
+ */
 function secondOfAnnouncement(
   endOfB: number,
   more = (_now: number): Partial<Report> => ({}),
@@ -67,20 +70,20 @@ function secondOfAnnouncement(
   return Infinity;
 }
 
-test('a late answer does not make an old quorum seem new', () => {
+test('a late response does not make an old quorum seem recent', () => {
   expect(secondOfAnnouncement(Infinity)).toBe(30);
 });
 
-test('a late answer does not hide that a peer of the old mesh has ended', () => {
+test('a late response does not hide that a peer of the old mesh has exited', () => {
   expect(secondOfAnnouncement(20_500)).toBe(54);
 });
 
-test('the wait begins again if another process answers for a peer of the old mesh', () => {
+test('the wait restarts if a different process responds at the address of an old peer', () => {
   const restarted = { id: peerId('c'), mesh: null, lastQuorum: null };
   expect(secondOfAnnouncement(Infinity, (now) => (now < 10_000 ? {} : restarted))).toBe(41);
 });
 
-test('the wait begins again if an older peer shows a new epoch', () => {
+test('the wait restarts if a peer of an earlier version reports a new epoch', () => {
   const older = (now: number) => {
     const mesh = { foundedAt: 0, state: { ...state, epoch: now < 10_000 ? 1 : 2 } };
     return { mesh, clock: stamp(7), lastQuorum: undefined };
@@ -88,10 +91,10 @@ test('the wait begins again if an older peer shows a new epoch', () => {
   expect(secondOfAnnouncement(Infinity, older)).toBe(41);
 });
 
-test('the wait begins again if an address leaves the list before its question', () => {
+test('the wait restarts if an address leaves the list before it is queried', () => {
   const options = { id: peerId('a'), startedAt: 0, delayMs: 30_000, leaseMs: 10_000 };
   const a = new Discovery({ ...options, platform: network }, 0);
-  // One address takes the only dial, and a is paused before it can dial the other.
+  // One address uses the only free dial, and peer a is paused before it can dial the other.
   for (const [second, list] of [['a'], ['a', 'b', 'c']].entries()) {
     a.step({ type: 'wake' }, ownStateAt(second * 1_000));
     a.step({ type: 'listed', list }, ownStateAt(second * 1_000));

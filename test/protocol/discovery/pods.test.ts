@@ -1,9 +1,9 @@
-/** What the state of a pod means for discovery (rules 13.18 to 13.20). */
+/** Tests how pod statuses affect discovery (rules 13.18 to 13.20). */
 
 import { expect, test } from 'vitest';
 import { evaluatePods, type Pod } from '../../../src/protocol/discovery/pods.ts';
 
-/** The container of `own` has started at 100 s. */
+/** Evaluates the pods as seen by `own`, whose container started at 100 s. */
 function judge(own: Partial<Pod>, others: readonly Partial<Pod>[], wall = 110_000) {
   const pods = [own, ...others].map((fields, at): Pod => {
     const name = at === 0 ? 'own' : `other-${at}`;
@@ -14,34 +14,34 @@ function judge(own: Partial<Pod>, others: readonly Partial<Pod>[], wall = 110_00
 
 test.each([
   ['trusts the status of its own container', 100_000, 110_000, []],
-  ['counts as stopped while the status is of its previous container', 98_000, 110_000, ['own']],
+  ['counts as stopped if the status describes its previous container', 98_000, 110_000, ['own']],
   ['trusts any status after a minute', 98_000, 161_000, []],
 ])('a peer %s', (_what, startedAt, wall, stopped) => {
   expect(judge({ startedAt }, [], wall).stopped).toEqual(stopped);
 });
 
 test.each([
-  ['a younger container that has just restarted', 'restarted', 105_000, 110_000, ['other-1']],
-  ['no container of its own age', 'restarted', 100_000, 110_000, []],
-  ['no restart of over a minute ago', 'restarted', 105_000, 166_000, []],
-  ['no first start', 'running', 105_000, 110_000, []],
-] as const)('a peer excuses %s', (_what, container, startedAt, wall, booting) => {
+  ['a younger container that just restarted', 'restarted', 105_000, 110_000, ['other-1']],
+  ['no container of the same age', 'restarted', 100_000, 110_000, []],
+  ['no container that restarted over a minute ago', 'restarted', 105_000, 166_000, []],
+  ['no container that started for the first time', 'running', 105_000, 110_000, []],
+] as const)('the `booting` list has %s', (_what, container, startedAt, wall, booting) => {
   const expected = booting.map((address) => ({ address, startedAt }));
   expect(judge({}, [{ container, startedAt }], wall).booting).toEqual(expected);
 });
 
-test('a Terminating pod stays listed, and does not mark a new pod with its address', () => {
+test('a Terminating pod stays listed, and a new pod at its address is not terminating', () => {
   const answer = judge({}, [{ deletedAt: 1 }, { deletedAt: 1, addresses: ['own'] }]);
   expect(answer).toMatchObject({ list: ['own', 'other-1'], stopped: [], terminating: ['other-1'] });
 });
 
 test.each([
   ['if only its own workload has the port', 'a', ['a', 'a'], true],
-  ['although a Job has the port', 'a', ['a', undefined], true],
+  ['even if a Job has the port', 'a', ['a', undefined], true],
   ['unless another workload keeps the port', 'a', ['a', 'b'], false],
   ['unless it is a worker', 'b', ['a'], false],
   ['unless it belongs to a Job', undefined, ['a', undefined], false],
-])('a pod without the port stops its rollout %s', (_what, own, others, stops) => {
+])('a pod without the port blocks its rolling update %s', (_what, own, others, stops) => {
   const answer = judge(
     { container: null, workload: own },
     others.map((workload) => ({ workload })),

@@ -1,4 +1,6 @@
-/** Many peers without a quorum open few connections, also if none can found (rule 13.4). */
+/**
+ * Tests that peers without a quorum open few connections, even if none can bootstrap (rule 13.4).
+ */
 
 import { expect, test } from 'vitest';
 import { Discovery } from '../../../src/protocol/discovery/discovery.ts';
@@ -9,7 +11,7 @@ import { peerId } from '../../../src/protocol/model/ids.ts';
 
 const list = Array.from({ length: 12 }, (_, at) => `10.0.0.${at + 1}:7400`);
 
-/** @returns how many pairs ask each other, after the source has long answered with `later` */
+/** Counts the pairs that still query each other long after lookups began to return `later`. */
 function pairsAfter(later: DiscoveryInput): number {
   let now = 0;
   const options = { delayMs: 60_000, leaseMs: 10_000, platform: network };
@@ -56,8 +58,8 @@ function pairsAfter(later: DiscoveryInput): number {
 }
 
 test.each<[string, DiscoveryInput]>([
-  ['lists all', { type: 'listed', list }],
+  ['lists all peers', { type: 'listed', list }],
   ['fails', { type: 'list-failed', detail: 'no answer' }],
-])('only the oldest peer asks all others while the source %s', (_, later) => {
+])('only the oldest peer queries all others while the discovery source %s', (_, later) => {
   expect(pairsAfter(later)).toBe(list.length - 1);
 });

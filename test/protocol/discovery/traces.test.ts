@@ -1,4 +1,4 @@
-/** The traces of founding. `-u` writes their outputs anew. */
+/** Plays the bootstrap traces. `-u` regenerates their outputs. */
 
 import { expect, test } from 'vitest';
 import { playTrace } from '../../support/discovery-trace.ts';
