@@ -1,4 +1,4 @@
-/** Which clock is too far ahead: another peer's, or the own one (rules 2.1 and 7.6). */
+/** Tests how a peer detects that a remote clock or its own is too far ahead (rules 2.1 and 7.6). */
 
 import { describe, expect, test } from 'vitest';
 import { ClockBound } from '../../../src/protocol/links/clock-bound.ts';
@@ -11,12 +11,12 @@ import { nodeOptions } from '../../support/node-options.ts';
 const minuteMs = 60_000;
 const wall = wallMs(1_750_000_000_000);
 
-/** The hybrid clock that is so many minutes ahead of the wall clock. */
+/** Returns the stamp that is `minutes` ahead of the wall clock. */
 function ahead(minutes: number): Stamp {
   return stampAt(wallMs(wall + minutes * minuteMs));
 }
 
-/** What a peer with this clock finds when it hears others with theirs, one after the other. */
+/** Returns the result of peer a's check after each clock value that it receives. */
 function judged(
   ours: number,
   heard: readonly (readonly [peer: string, minutes: number])[],
@@ -34,17 +34,17 @@ function judged(
   });
 }
 
-describe('a clock of another peer', () => {
-  test('may be an hour ahead of the wall clock here, and no further', () => {
+describe('a remote clock', () => {
+  test('may be at most an hour ahead of the local wall clock', () => {
     expect(judged(0, [['b', 60]])).toEqual([undefined]);
     expect(judged(0, [['b', 61]])).toEqual(['b 61']);
   });
 
-  test('is not judged by the hybrid clock here, which it may have pushed', () => {
+  test('is not measured against the local hybrid clock, which it may have advanced', () => {
     expect(judged(50, [['b', 100]])).toEqual(['b 100']);
   });
 
-  test('is followed once more than half of the voters have such clocks', () => {
+  test('is accepted once more than half of the voters are as far ahead', () => {
     const heard = [
       ['b', 120],
       ['c', 121],
@@ -53,7 +53,7 @@ describe('a clock of another peer', () => {
     expect(judged(0, heard)).toEqual(['b 120', undefined, undefined]);
   });
 
-  test('is too far ahead even of those, if it is by more than an hour', () => {
+  test('is rejected if it is more than an hour ahead of that majority', () => {
     const heard = [
       ['b', 120],
       ['c', 181],
@@ -61,7 +61,7 @@ describe('a clock of another peer', () => {
     expect(judged(120, heard)).toEqual([undefined, 'c 181']);
   });
 
-  test('of a peer that does not vote never makes another fast clock acceptable', () => {
+  test('does not count toward that majority if its peer is not a voter', () => {
     const heard = [
       ['m', 120],
       ['n', 120],
@@ -71,8 +71,8 @@ describe('a clock of another peer', () => {
   });
 });
 
-describe('the own clock', () => {
-  test('is too far ahead once enough others show that no token is there', () => {
+describe('the local clock', () => {
+  test('is too far ahead once enough voters show that no token that high was granted', () => {
     expect(
       judged(120, [
         ['b', 0],
@@ -81,7 +81,7 @@ describe('the own clock', () => {
     ).toEqual([undefined, 'a 120']);
   });
 
-  test('is right where more than half of the voters have such clocks', () => {
+  test('is accepted if more than half of the voters are as far ahead', () => {
     expect(
       judged(120, [
         ['b', 120],
@@ -90,7 +90,7 @@ describe('the own clock', () => {
     ).toEqual([undefined, undefined]);
   });
 
-  test('stays where one vote decides: no other voter need know its tokens', () => {
+  test('is accepted with a quorum of one, because no other voter need know its tokens', () => {
     expect(
       judged(
         120,
@@ -104,7 +104,7 @@ describe('the own clock', () => {
     ).toEqual([undefined, undefined]);
   });
 
-  test('is judged by one other voter if all must vote: that one knows every token', () => {
+  test('is rejected by one voter if the quorum is unanimous, as each knows every token', () => {
     expect(judged(120, [['b', 0]], ['a', 'b', 'c'], 3)).toEqual(['a 120']);
   });
 });

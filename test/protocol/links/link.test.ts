@@ -1,4 +1,4 @@
-/** What a turn of several inputs leaves to be sent on a link, and when an idle one speaks. */
+/** Tests how a link merges and orders the messages of one turn, and when it sends heartbeats. */
 
 import { expect, test } from 'vitest';
 import {
@@ -29,7 +29,7 @@ function newLink(): Link {
   return new Link(peerId('b'), incarnation(1), nowOf(0));
 }
 
-/** What leaves when these are queued in one turn. */
+/** Returns the messages that are sent if these are queued in one turn. */
 function left(...messages: readonly Message[]): readonly Message[] {
   const link = newLink();
   for (const message of messages) link.queue(message);
@@ -40,7 +40,7 @@ function frameOf(link: Link, now = 0): Frame {
   return link.takeFrame(token, nowOf(now + 1));
 }
 
-/** So many rounds, with long names. */
+/** Returns PREPAREs for `count` rounds with long names. */
 function prepares(count: number): readonly Message[] {
   return Array.from({ length: count }, (_, index) => {
     const name = `${index}`.padEnd(1_000, 'x');
@@ -48,12 +48,12 @@ function prepares(count: number): readonly Message[] {
   });
 }
 
-test('a RELEASE takes the place of the COMMIT that has not left yet', () => {
+test('a RELEASE replaces the unsent COMMIT of its round', () => {
   const other: Message = { type: 'abort', round: roundNumber(2) };
   expect(left(commit, other, release)).toEqual([release, other]);
 });
 
-test('a RELEASE follows a repeated PREPARE, so no entry is left', () => {
+test('a RELEASE does not overtake a repeated PREPARE, which would leave an entry behind', () => {
   expect(left(commit, prepare, release)).toEqual([commit, prepare, release]);
 });
 
@@ -83,13 +83,13 @@ test('no echo overtakes an INQUIRE, not even on a full link', () => {
   ]);
 });
 
-test('a newer VOTE takes the place of an older one of the same generation', () => {
+test('a newer VOTE replaces an unsent one of the same generation', () => {
   const older = vote(1, ['a/1/1' as never]);
   expect(left(older, release, vote(1, []))).toEqual([vote(1, []), release]);
   expect(left(older, vote(2, []))).toEqual([older, vote(2, [])]);
 });
 
-test('what does not fit into one frame follows in order, with later messages behind it', () => {
+test('messages that do not fit in one frame follow in order, ahead of later messages', () => {
   const link = newLink();
   const messages = [...prepares(300), commit];
   for (const message of messages) link.queue(message);
@@ -102,7 +102,7 @@ test('what does not fit into one frame follows in order, with later messages beh
   expect(frames.map(({ stamp: at }) => at)).toEqual(frames.map((_, index) => index + 1));
 });
 
-test('a RELEASE takes the place of a COMMIT that waits, not of one that has left', () => {
+test('a RELEASE replaces a COMMIT in the backlog, but not one that was already sent', () => {
   const link = newLink();
   const last = roundNumber(999);
   const ended: Message = { type: 'release', round: last, token };
@@ -116,7 +116,7 @@ test('a RELEASE takes the place of a COMMIT that waits, not of one that has left
   expect([...first, ...rest]).toEqual([...messages, ended, release]);
 });
 
-test('a full link sends empty frames, and keeps what waits', () => {
+test('a full link sends empty frames, and keeps its queued messages', () => {
   const link = newLink();
   link.queue(commit);
   link.isFull = true;
@@ -125,18 +125,18 @@ test('a full link sends empty frames, and keeps what waits', () => {
   expect(frameOf(link)).toMatchObject({ sequence: 2, messages: [commit] });
 });
 
-test('an idle link speaks six times a lease, and every 3 s with a long lease (rule 6.2)', () => {
+test('an idle link sends a heartbeat every lease/6, or every 3 s if sooner (rule 6.2)', () => {
   expect([600, 18_000, 600_000].map((leaseMs) => newLink().keepAliveAt(leaseMs))).toEqual([
     100, 3_000, 3_000,
   ]);
 });
 
 test.each([
-  ['lay in the socket', { stamp: 200, echo: 100 }, 4_876],
+  ['waited in the socket', { stamp: 200, echo: 100 }, 4_876],
   ['comes from a slow clock', { stamp: 5_050, echo: 100 }, 0],
   ['comes from a clock that was set forward', { stamp: 90_000, echo: 100 }, 0],
-  ['answers after its clocks have stood still', { stamp: 200, echo: 5_099 }, 0],
-])('the transit of a frame that %s is never too long (rule 14.8)', (_, { stamp, echo }, ms) => {
+  ['was sent after a pause of both clocks', { stamp: 200, echo: 5_099 }, 0],
+])('transitMs() is a lower bound for a frame that %s (rule 14.8)', (_, { stamp, echo }, ms) => {
   const [link, frame] = [newLink(), frameOf(newLink())];
   link.receive({ ...frame, stamp: leaseTimeMs(100) }, nowOf(100), 0.01);
   link.receive(
