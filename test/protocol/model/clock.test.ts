@@ -27,7 +27,7 @@ const anyEvent = fc.oneof(
 );
 
 describe('HybridClock', () => {
-  test('gives stamps greater than all given and seen before, and not behind the wall clock', () => {
+  test('issues stamps above all issued or seen before, and not behind the wall clock', () => {
     fc.assert(
       fc.property(fc.array(anyEvent, { maxLength: 50 }), (events) => {
         const clock = new HybridClock(noStamp);
@@ -54,7 +54,7 @@ describe('HybridClock', () => {
     );
   });
 
-  test('gives no two peers the same ticket, however many they take in one millisecond', () => {
+  test('never issues two peers the same ticket, however many they take in a millisecond', () => {
     const [one, other] = [new HybridClock(noStamp), new HybridClock(noStamp)];
     const wall = wallMs(epoch + 1_000);
     const takes = Array.from({ length: 1_000 }, () => [
@@ -65,10 +65,10 @@ describe('HybridClock', () => {
     for (const [mine = noStamp, theirs = noStamp] of takes) expect(theirs - mine).toBe(1);
   });
 
-  test('is not carried away by tickets, however many two peers take from each other', () => {
+  test('limits its lead over the wall clock when two peers take many tickets in turn', () => {
     const [one, other] = [new HybridClock(noStamp), new HybridClock(noStamp)];
     const wall = wallMs(epoch + 1_000);
-    // Left to itself, each of 100,000 would take 32 stamps: 1,562 ms.
+    // Without the limit, each of the 100,000 tickets would use 32 stamps, or 781 ms in total.
     for (let turn = 0; turn < 50_000; turn += 1) {
       other.merge(one.takeTicket(wall, { slot: 0, leadMsMax }));
       one.merge(other.takeTicket(wall, { slot: 1, leadMsMax }));
@@ -77,7 +77,7 @@ describe('HybridClock', () => {
     expect(aheadMs(one.last, wall)).toBeLessThan(leadMsMax + 100_000 / 4_096);
   });
 
-  test('runs into the next milliseconds when a millisecond has no stamps left', () => {
+  test('overflows into the next millisecond when a millisecond has no stamps left', () => {
     const clock = new HybridClock(noStamp);
     const wall = wallMs(epoch + 1_000);
     const first = clock.tick(wall);
@@ -88,7 +88,7 @@ describe('HybridClock', () => {
 });
 
 describe('stampAt()', () => {
-  test('is the least stamp of a millisecond', () => {
+  test('returns the smallest stamp of a millisecond', () => {
     fc.assert(
       fc.property(anyWall, (wall) => {
         fc.pre(wall >= epoch);
@@ -99,17 +99,17 @@ describe('stampAt()', () => {
     );
   });
 
-  test('is no stamp before 2024', () => {
+  test('returns `noStamp` for a time before 2024', () => {
     expect(stampAt(wallMs(epoch - 1))).toBe(noStamp);
     expect(stampAt(wallMs(0))).toBe(noStamp);
   });
 
-  test('of the last moment of 41 bits is a safe integer still', () => {
+  test('stays a safe integer in the last millisecond that fits in 41 bits', () => {
     expect(Number.isSafeInteger(stampAt(wallMs(epoch + 2 ** 41 - 1)) + 4_095)).toBe(true);
   });
 });
 
-test('stampAfter() is as many milliseconds further on', () => {
+test('stampAfter() advances a stamp by the given milliseconds', () => {
   const wall = wallMs(epoch + 5);
   expect(stampAfter(stampAt(wall), 20)).toBe(stampAt(wallMs(wall + 20)));
 });

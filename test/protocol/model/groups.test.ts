@@ -1,4 +1,4 @@
-/** Who decides on a name, and how many groups there are. */
+/** Tests how names are assigned to voter groups, and how the groups are counted. */
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -26,18 +26,18 @@ function claim(...names: string[]): Resource[] {
 }
 
 describe('Groups', () => {
-  test('are all voters where there are as many replicas', () => {
+  test('uses all voters if `replicas` equals the number of voters', () => {
     const groups = groupsOf(nine, 9);
     const { indexes } = groups.groupOf('x');
     expect(indexes).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8]);
     expect(groups.groupsOf(claim('x', 'y'))).toEqual([groups.groupOf('x')]);
   });
 
-  test('are those that every peer has computed since the first version', () => {
+  test('computes the same groups as every version since the first', () => {
     const groups = groupsOf(nine, 3);
     const names = ['', 'x', 'orders/17', 'grüße', '\u{1f512}', 'x'.repeat(1_024)];
     const indexes = names.map((name) => groups.groupOf(name).indexes);
-    // Computed by another program, from the formula in protocol.md.
+    // A separate program computed these from the formula in rule 10.1.
     expect(indexes).toEqual([
       [4, 5, 7],
       [0, 3, 4],
@@ -48,7 +48,7 @@ describe('Groups', () => {
     ]);
   });
 
-  test('are of so many voters, and do not change but for one that is added', () => {
+  test('picks `replicas` voters, and an added voter displaces at most one of them', () => {
     let changed = 0;
     const sizes = { count: fc.integer({ min: 5, max: 31 }), half: fc.integer({ min: 0, max: 2 }) };
     fc.assert(
@@ -68,7 +68,7 @@ describe('Groups', () => {
     expect(changed).toBeGreaterThan(0);
   });
 
-  test('share out names evenly', () => {
+  test('distributes names evenly', () => {
     const groups = groupsOf(nine, 3);
     const load = nine.map(() => 0);
     const counts = new Map<number, number>();
@@ -82,7 +82,7 @@ describe('Groups', () => {
     for (const names of load) expect(Math.abs(names - 14_000)).toBeLessThan(500);
   });
 
-  test('of a claim are each once, with all their voters', () => {
+  test('lists each group of a claim once, along with all their voters', () => {
     const groups = divided(nine, 3);
     const names = Array.from({ length: 40 }, (_, index) => `n${index}`);
     const { groups: all, indexes } = groups.groupsOf(claim(...names));
@@ -93,7 +93,7 @@ describe('Groups', () => {
   });
 });
 
-describe('with some voters away', () => {
+describe('with some voters unavailable', () => {
   const mesh = { voters: nine, replicas: 3, quorum: 2 };
 
   test.each([
@@ -102,21 +102,21 @@ describe('with some voters away', () => {
     [7, 77],
     [2, 7],
     [1, 0],
-  ])('%i of nine that vote are a quorum in %i groups of 84', (voting, quorate) => {
+  ])('%i of nine voters form a quorum in %i of 84 groups', (voting, quorate) => {
     expect(countGroups(mesh, voting)).toEqual({ all: 84, quorate });
     const votes = nine.map((_, index) => index < voting);
     expect(groupsWithout(mesh, votes, 1_000)).toHaveLength(84 - quorate);
     expect(voting >= quorumOfAllGroups(mesh)).toBe(quorate === 84);
   });
 
-  test('the groups without a quorum are named, as many as are asked for', () => {
+  test('groupsWithout() lists the groups without a quorum, up to the given limit', () => {
     const votes = nine.map((_, index) => index > 1);
     const without = groupsWithout(mesh, votes, 3);
     const [a, b] = nine;
     expect(without).toEqual([2, 3, 4].map((index) => [a, b, nine[index]]));
   });
 
-  test('large numbers of groups are counted, not made', () => {
+  test('a large number of groups is counted without enumerating them', () => {
     const voters = Array.from({ length: 32 }, (_, index) => peerId(`v${index}`));
     const large = { voters, replicas: 15, quorum: 8 };
     expect(countGroups(large, 32)).toEqual({ all: 565_722_720, quorate: 565_722_720 });

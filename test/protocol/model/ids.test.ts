@@ -1,4 +1,4 @@
-/** Ids are told by their characters as the patterns tell them that say what they are. */
+/** Compares the character-by-character ID checks with the regular expressions that define IDs. */
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -14,7 +14,7 @@ import {
 const peerIdPattern = /^[A-Za-z0-9_.-]{1,64}$/;
 const roundIdPattern = /^([A-Za-z0-9_.-]{1,64})\/([0-9a-z]{1,11})\/([0-9a-z]{1,11})$/;
 
-/** Characters within the patterns, next to them, and far away. */
+/** Characters inside the patterns' ranges, adjacent to them, and far outside them. */
 const unit = fc.constantFrom(...'azAZ09_.-//@[`{:,^\u0000\u007f\u0080\u0161\n\ud800é');
 const text = fc.string({ unit, maxLength: 70 });
 const almost = fc
@@ -24,7 +24,7 @@ const almost = fc
   );
 const fit = fc.stringMatching(/^[A-Za-z0-9_.-]{60,66}$/);
 
-test('isPeerId() and isRoundId() take what their patterns match', () => {
+test('isPeerId() and isRoundId() accept exactly what their patterns match', () => {
   let taken = 0;
   fc.assert(
     fc.property(fc.oneof(text, almost, fit), (each) => {
@@ -37,7 +37,7 @@ test('isPeerId() and isRoundId() take what their patterns match', () => {
   expect(taken).toBeGreaterThan(1_000);
 });
 
-test('isRoundId() takes the greatest there are, and no more', () => {
+test('isRoundId() accepts the longest possible ID, and rejects a longer one', () => {
   const most = roundNumber(Number.MAX_SAFE_INTEGER);
   const longest = roundId(peerId('x'.repeat(64)), incarnation(most), most);
   expect([isRoundId(longest), isRoundId(`x${longest}`), isRoundId(`${longest}0`)]).toEqual([
@@ -47,7 +47,7 @@ test('isRoundId() takes the greatest there are, and no more', () => {
   ]);
 });
 
-test('neither takes what is no text', () => {
+test('isPeerId() and isRoundId() reject values that are not strings', () => {
   for (const value of [undefined, null, 1, ['a'], {}]) {
     expect([isPeerId(value), isRoundId(value)]).toEqual([false, false]);
   }

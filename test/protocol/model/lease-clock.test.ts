@@ -1,4 +1,4 @@
-/** The clock on which a coordinator counts its leases (rule 6.7). */
+/** Tests the clock that a coordinator uses to measure its leases (rule 6.7). */
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -11,7 +11,7 @@ import {
   stepLeaseClock,
 } from '../../../src/protocol/model/lease-clock.ts';
 
-/** What both clocks do between two readings. */
+/** How far each clock moves between two readings. */
 interface Move {
   readonly monotonicMs: number;
   readonly wallMs: number;
@@ -19,7 +19,7 @@ interface Move {
 
 const start: Time = { now: timeMs(1_000), wall: wallMs(1_750_000_000_000) };
 
-/** What the lease clock shows after each move. */
+/** Returns the lease clock's reading after each move. */
 function readings(moves: readonly Move[]): number[] {
   let clock = startLeaseClock(start);
   let { now, wall } = start;
@@ -53,7 +53,7 @@ describe('the lease clock', () => {
     );
   });
 
-  test('shows every suspension, but for the slack that limits are shortened by', () => {
+  test('includes the time that the monotonic clock missed during suspensions', () => {
     fc.assert(
       fc.property(
         fc.array(fc.record({ monotonicMs: fc.nat(5_000), missed: fc.nat(5_000) })),
@@ -68,7 +68,7 @@ describe('the lease clock', () => {
     );
   });
 
-  test('adds a leap forward once, and nothing for one back', () => {
+  test('adds a forward jump of the wall clock once, and ignores a backward jump', () => {
     const moves = [
       { monotonicMs: 10, wallMs: 30_010 },
       { monotonicMs: 10, wallMs: 10 },
@@ -78,7 +78,7 @@ describe('the lease clock', () => {
     expect(readings(moves)).toEqual([31_010, 31_020, 31_030, 31_040]);
   });
 
-  test('sees a suspension after a clock was set back', () => {
+  test('detects a suspension after the wall clock was set back', () => {
     const moves = [
       { monotonicMs: 10, wallMs: -60_000 },
       { monotonicMs: 10, wallMs: 5_010 },
@@ -86,7 +86,7 @@ describe('the lease clock', () => {
     expect(readings(moves)).toEqual([1_010, 6_020]);
   });
 
-  test('does not add up the jitter of two clocks that are read one after the other', () => {
+  test('does not accumulate the jitter from reading two clocks one after the other', () => {
     const jitters = fc.array(fc.integer({ min: 0, max: leadSlackMs }), { maxLength: 200 });
     fc.assert(
       fc.property(jitters, (offsets) => {

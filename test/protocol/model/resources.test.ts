@@ -1,4 +1,4 @@
-/** Which claims conflict, which goes first, and what may be a name. */
+/** Tests conflicts between claims, their priority order, and the validation of names. */
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -36,12 +36,12 @@ describe('conflicts()', () => {
     ['two readers', [shared('x')], [shared('x')], false],
     ['different names', [exclusive('x')], [exclusive('y')], false],
     ['one name of several', [shared('x'), exclusive('y')], [shared('x'), shared('y')], true],
-    ['several shared ones', [shared('x'), shared('y')], [shared('x'), shared('y')], false],
+    ['several shared names', [shared('x'), shared('y')], [shared('x'), shared('y')], false],
   ])('%s', (_, a, b, expected) => {
     expect(conflicts(a, b)).toBe(expected);
   });
 
-  test('is mutual', () => {
+  test('is symmetric', () => {
     fc.assert(
       fc.property(anyClaim, anyClaim, (a, b) => {
         expect(conflicts(a, b)).toBe(conflicts(b, a));
@@ -51,7 +51,7 @@ describe('conflicts()', () => {
 });
 
 describe('isBefore()', () => {
-  test('orders any two different priorities one way only, and is transitive', () => {
+  test('is a strict total order on priorities', () => {
     fc.assert(
       fc.property(anyPriority, anyPriority, anyPriority, (a, b, c) => {
         const isSteal = (it: Priority): boolean => it.patience === 'steal';
@@ -62,7 +62,7 @@ describe('isBefore()', () => {
     );
   });
 
-  test('takes what steals, then the smaller ticket, and of equal ones the smaller id', () => {
+  test('puts stealing claims first, then the smaller ticket, then the smaller peer ID', () => {
     const [a, b] = [peerId('a'), peerId('b')];
     const of = (peer: PeerId, ticket: number, patience: Patience = 'wait'): Priority => {
       return { ticket: stamp(ticket), peer, patience };
@@ -76,7 +76,7 @@ describe('isBefore()', () => {
 });
 
 describe('isName()', () => {
-  test('counts bytes of UTF-8', () => {
+  test('measures the length in UTF-8 bytes', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 2 * nameBytesMax }), (text) => {
         const bytes = Buffer.byteLength(text);
@@ -86,13 +86,13 @@ describe('isName()', () => {
   });
 
   test.each([
-    ['empty', '', false],
+    ['an empty string', '', false],
     ['a lone surrogate', 'a\ud800', false],
-    ['the longest', 'x'.repeat(1_024), true],
-    ['one byte more', 'x'.repeat(1_025), false],
-    ['the longest of two bytes', 'ü'.repeat(512), true],
-    ['one of those more', 'ü'.repeat(513), false],
-    ['no string', 5, false],
+    ['the longest name', 'x'.repeat(1_024), true],
+    ['one byte too long', 'x'.repeat(1_025), false],
+    ['the longest name of two-byte characters', 'ü'.repeat(512), true],
+    ['one two-byte character too long', 'ü'.repeat(513), false],
+    ['not a string', 5, false],
   ])('%s', (_, value, expected) => {
     expect(isName(value)).toBe(expected);
   });
