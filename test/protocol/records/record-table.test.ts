@@ -1,4 +1,4 @@
-/** A peer keeps the latest record of each name, for as long as asked, and within its limits. */
+/** Tests that a peer keeps each name's latest record until it expires, within the limits. */
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -20,7 +20,7 @@ function tableOf(limits: Partial<Limits> = {}) {
   const host = { options: { ...options, resultPrefix: 'r' }, at: nowOf(0) };
   const locked = new Set<string>();
   const table = new RecordTable(host, (name) => locked.has(name));
-  /** The names that are left at this time. */
+  /** Advances the time to `ms`, and returns the names that remain. */
   const namesAt = (ms: number): string[] => {
     host.at = nowOf(ms);
     table.expire();
@@ -56,7 +56,7 @@ describe('versions (rule 14.1)', () => {
       return { name: 'x', promised: stamp(promise), record };
     });
 
-  test('any order of copies leaves the greatest version, with its greatest age', () => {
+  test('merging in any order keeps the greatest version, with its greatest age', () => {
     fc.assert(
       fc.property(fc.array(anySlot, { minLength: 1 }), (slots) => {
         const { table } = tableOf();
@@ -69,7 +69,7 @@ describe('versions (rule 14.1)', () => {
     );
   });
 
-  test('a peer is sure of a record that it has seen at a quorum, until a later one comes', () => {
+  test('isSure() holds for a record seen at a quorum, until a later version arrives', () => {
     const { table } = tableOf();
     table.learn('x', recordOf({ serial: 2 }));
     table.merge(slotOf('x', { serial: 1 }));
@@ -79,7 +79,7 @@ describe('versions (rule 14.1)', () => {
     expect(table.isSure('x')).toBe(false);
   });
 
-  test('a record counts as a copy until a write passes the promise (rule 14.2)', () => {
+  test('a record counts as a copy until a write satisfies the promise (rule 14.2)', () => {
     const { table } = tableOf();
     table.copy({ ...slotOf('x'), promised: stamp(2) });
     table.merge({ ...slotOf('x', null), promised: stamp(3) });
@@ -96,7 +96,7 @@ describe('expiry (rule 14.8)', () => {
     ['a new record', { keepMs: 5_000 }, 5_000 + leaseMs],
     ['an older record', { keepMs: 5_000, ageMs: 2_000 }, 3_000 + leaseMs],
     ['an expired record', { keepMs: 5_000, ageMs: 9_000 }, leaseMs],
-  ])('%s stays for a lease beyond its time', (_, record, endMs) => {
+  ])('%s is kept for one lease after it expires', (_, record, endMs) => {
     const { namesAt, table } = tableOf();
     table.merge(slotOf('x', record));
     expect([namesAt(endMs - 1), namesAt(endMs)]).toEqual([['x'], []]);
@@ -112,7 +112,7 @@ describe('expiry (rule 14.8)', () => {
     expect(namesAt(1_900)).toEqual([]);
   });
 
-  test('a later write with a shorter time does not end the record sooner', () => {
+  test('a later write with a shorter `keepMs` does not make the record expire sooner', () => {
     const { namesAt, table } = tableOf();
     table.merge(slotOf('x', { keepMs: 5_000 }));
     table.merge(slotOf('x', { serial: 2 }));
@@ -135,13 +135,13 @@ describe('limits (rule 14.9)', () => {
     ['a new name with a byte too many', 'y', 1_001, false],
     ['a known name that grows to the limit', 'x', 6_000, true],
     ['a known name that grows beyond it', 'x', 6_001, false],
-  ])('with 5000 of 6000 bytes taken, recordBytesMax decides on %s', (_, name, bytes, hasRoom) => {
+  ])('with 5000 of 6000 bytes used, hasRoom() checks %s', (_, name, bytes, hasRoom) => {
     const { table } = tableOf({ recordBytesMax: 6_000 });
     table.merge(slotOf('x', sized(5_000)));
     expect(table.hasRoom(name, recordOf(sized(bytes)))).toBe(hasRoom);
   });
 
-  test('a full table takes each copy, and lets a known record grow to 4 KiB or shrink', () => {
+  test('a full table accepts every copy, and lets a known record grow to 4 KiB', () => {
     const { table } = tableOf({ recordBytesMax: 10, recordsMax: 1 });
     table.copy(slotOf('x'));
     table.copy(slotOf('y', sized(9_000)));
@@ -151,7 +151,7 @@ describe('limits (rule 14.9)', () => {
     expect([fits('x', 4_096), fits('x', 4_097), fits('y', 9_000)]).toEqual([true, false, true]);
   });
 
-  test.each([{ recordsMax: 1 }, { recordBytesMax: 100 }])('expiry makes room in %o', (limits) => {
+  test.each([{ recordsMax: 1 }, { recordBytesMax: 100 }])('expiry frees space in %o', (limits) => {
     const { namesAt, table } = tableOf(limits);
     table.merge(slotOf('x', sized(50)));
     table.merge(slotOf('x', { ...sized(100), serial: 2 }));
@@ -160,7 +160,7 @@ describe('limits (rule 14.9)', () => {
     expect(table.hasRoom('y', recordOf(sized(100)))).toBe(true);
   });
 
-  test('history stays for 35 days, and takes no room', () => {
+  test('history is kept for 35 days, and does not count toward the limits', () => {
     const { namesAt, table } = tableOf({ recordBytesMax: 100 });
     table.merge(slotOf('x', { ...sized(100), isHistory: true }));
     expect(namesAt(35 * dayMs - 1)).toEqual(['x']);
@@ -168,7 +168,7 @@ describe('limits (rule 14.9)', () => {
     expect(namesAt(35 * dayMs)).toEqual([]);
   });
 
-  test('history takes a fifth of recordsMax, and the first to expire goes first', () => {
+  test('history is limited to a fifth of recordsMax, and the first to expire is evicted', () => {
     const { namesAt, table } = tableOf({ recordsMax: 10 });
     for (const [keepMs, name] of ['x', 'y', 'z'].entries()) {
       table.merge(slotOf(name, { keepMs, isHistory: true }));
@@ -188,7 +188,7 @@ test('a restored table has the same records and history, and they expire at the 
   expect([other.namesAt(3_999), other.namesAt(4_000)]).toEqual([['x', 'y'], ['x']]);
 });
 
-test('history has its own limit of bytes, and the oldest goes first (rule 14.9)', () => {
+test('history has its own byte limit, and the oldest is evicted first (rule 14.9)', () => {
   const { namesAt, table } = tableOf({ recordBytesMax: 250 });
   for (const [keepMs, name] of [...'xyz'].entries()) {
     table.merge(slotOf(name, { ...sized(100), keepMs, isHistory: true }));
@@ -200,7 +200,7 @@ describe('results (rule 14.9)', () => {
   const limits = [{ recordsMax: 4 }, { recordBytesMax: 400 }];
   const value = 'v'.repeat(98);
 
-  test.each(limits)('take half of %o, until they expire', (limit) => {
+  test.each(limits)('use up to half of %o, until they expire', (limit) => {
     const { namesAt, table } = tableOf(limit);
     table.merge(slotOf('r1', { value }));
     expect([table.resultLoad, table.hasRoom('r2', recordOf({ value }))]).toEqual([0.5, true]);
@@ -210,7 +210,7 @@ describe('results (rule 14.9)', () => {
     expect([table.resultLoad, table.hasRoom('r3', null)]).toEqual([0, true]);
   });
 
-  test.each(limits)('leave the other half of %o, however many were copied', (limit) => {
+  test.each(limits)('leave half of %o free, however many were copied', (limit) => {
     const { table } = tableOf(limit);
     for (const name of ['r1', 'r2', 'r3', 'r4', 'x1']) table.copy(slotOf(name, { value }));
     expect(table.hasRoom('x2', recordOf({ value }))).toBe(true);
@@ -218,7 +218,7 @@ describe('results (rule 14.9)', () => {
     expect(table.hasRoom('x3', null)).toBe(false);
   });
 
-  test.each([{ recordsMax: 10 }, { recordBytesMax: 200 }])('leave history first in %o', (limit) => {
+  test.each([{ recordsMax: 10 }, { recordBytesMax: 200 }])('are evicted first in %o', (limit) => {
     const { namesAt, table } = tableOf(limit);
     for (const [keepMs, name] of ['x1', 'r1', 'r2'].entries()) {
       table.merge(slotOf(name, { value, keepMs, isHistory: true }));
