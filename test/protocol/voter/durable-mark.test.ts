@@ -1,4 +1,4 @@
-/** Which votes wait for the state file, and what is written to it (rules 7.5 and 7.6). */
+/** Tests which votes wait for the state file, and which mark is saved (rules 7.5 and 7.6). */
 
 import { describe, expect, test } from 'vitest';
 import { noStamp, stampAfter } from '../../../src/protocol/model/clock.ts';
@@ -7,8 +7,8 @@ import { DurableMark } from '../../../src/protocol/voter/durable-mark.ts';
 
 const token = stamp(1_000_000);
 
-describe('a durable mark', () => {
-  test('covers a vote only once it has been written, a second ahead', () => {
+describe('DurableMark', () => {
+  test('requests a mark one second ahead, and covers a vote only once it is saved', () => {
     const mark = new DurableMark(noStamp);
     mark.askFor(token);
     expect(mark.covers(token)).toBe(false);
@@ -17,7 +17,7 @@ describe('a durable mark', () => {
     expect(mark.covers(token)).toBe(true);
   });
 
-  test('after recovery is never below the floor, however small the first token is', () => {
+  test('requests a mark above the recovery floor, however small the first token is', () => {
     const mark = new DurableMark(noStamp);
     const floor = stampAfter(token, 3_000_000);
     mark.startFrom(floor);

@@ -1,4 +1,4 @@
-/** Floors in buckets: never too small, bounded, and the same after a snapshot. */
+/** Tests that bucketed floors are never too small, use bounded memory, and survive a snapshot. */
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -23,7 +23,7 @@ function floorsAfter(endings: readonly Ending[], buckets: number): EndedFloors {
 }
 
 describe('EndedFloors', () => {
-  test('is the greatest token of those that share a bucket, by mode', () => {
+  test('returns the greatest conflicting token among the names that share a bucket', () => {
     fc.assert(
       fc.property(fc.array(anyEnding), fc.integer({ min: 1, max: 300 }), (endings, buckets) => {
         const floors = floorsAfter(endings, buckets);
@@ -40,7 +40,7 @@ describe('EndedFloors', () => {
     );
   });
 
-  test('keeps no more than it has buckets, and all of it in a snapshot', () => {
+  test('stores at most one item per bucket, and restores all of them from a snapshot', () => {
     fc.assert(
       fc.property(fc.array(anyEnding), fc.integer({ min: 1, max: 300 }), (endings, buckets) => {
         const floors = floorsAfter(endings, buckets);
@@ -61,7 +61,7 @@ describe('EndedFloors', () => {
     const floors = new EndedFloors(1_000);
     const names = Array.from({ length: 1_000 }, (_, index) => `order:${index}`);
     const used = new Set(names.map((name) => floors.bucketOf(name)));
-    // Of balls thrown by chance, 632 buckets would have one.
+    // A uniformly random hash would use about 632 buckets.
     expect(used.size).toBeGreaterThan(550);
   });
 });

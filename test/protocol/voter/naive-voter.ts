@@ -1,6 +1,6 @@
 /**
- * A voter as section 4 of protocol.md says it, with a plain list and no haste: what each
- * entry's vote should be is worked out anew whenever one asks.
+ * A reference model of the voter in section 4 of the specification. It uses a plain list, and
+ * recomputes each entry's vote on every request.
  */
 
 import type { PeerId, RoundId, RoundNumber, Stamp } from '../../../src/protocol/model/ids.ts';
@@ -26,15 +26,15 @@ export interface NaiveEntry {
   inquired: boolean;
 }
 
-/** How things stand for an entry. */
+/** The reply that an entry should currently have. */
 export type NaiveAnswer = { readonly type: 'queued' } | NaiveVote;
 
 export interface NaiveVote {
   readonly type: 'vote';
   readonly after: readonly RoundId[];
-  /** The least that its owner must reckon by what has ended. */
+  /** The minimum floor that the coordinator must derive from the ended rounds. */
   readonly floorEnded: number;
-  /** The floor that a vote has now at least, and at most. */
+  /** Lower and upper bounds on the vote's current floor. */
   readonly floorMin: number;
   readonly floorMax: number;
 }
@@ -42,15 +42,15 @@ export interface NaiveVote {
 interface Ending {
   readonly resources: readonly Resource[];
   readonly token: Stamp;
-  /** Those that stood ahead of it then: they need not be told (rule 4.6). */
+  /** The entries that were ahead when the round ended. They need no new vote (rule 4.6). */
   readonly untold: Set<NaiveEntry>;
-  /** What goes on: of one that is shared from then on. */
+  /** The shared resources that remain after a downgrade. Empty if the round has ended. */
   readonly left: readonly Resource[];
 }
 
 export class NaiveVoter {
   readonly lookAhead: number;
-  /** Those that are ranked, and then the others by priority. */
+  /** The ranked entries. The `#waiting` entries follow them in priority order. */
   #ranked: NaiveEntry[] = [];
   #waiting: NaiveEntry[] = [];
   readonly #endings: Ending[] = [];
@@ -84,7 +84,7 @@ export class NaiveVoter {
     this.#settle();
   }
 
-  /** Rule 4.6; `token` is what it ended with, if it may have been held. */
+  /** Rule 4.6. `token` is the round's last token, or `null` if it cannot have been held. */
   end(entry: NaiveEntry, token: Stamp | null): void {
     const { entries } = this;
     const untold = new Set(entries.slice(0, entries.indexOf(entry)));
@@ -94,7 +94,7 @@ export class NaiveVoter {
     this.#settle();
   }
 
-  /** Its owner is told all anew. */
+  /** Records that the entry's coordinator gets a new reply, which covers all ended rounds. */
   told(entry: NaiveEntry): void {
     for (const { untold } of this.#endings) untold.delete(entry);
   }
@@ -105,7 +105,7 @@ export class NaiveVoter {
     if (!this.#ranked.includes(entry) || ahead.length > this.lookAhead) return { type: 'queued' };
     const held = ahead.filter(({ committed }) => committed).map(({ token }) => token);
     const endings = this.#endings.filter(({ resources }) => bounds(resources, entry.resources));
-    // Who still waits for one that is shared now is to be told at its end.
+    // An entry that still waits for a downgraded round learns its token when that round ends.
     const told = endings.filter(({ untold, left }) => {
       return !untold.has(entry) && !conflicts(left, entry.resources);
     });
@@ -120,7 +120,7 @@ export class NaiveVoter {
     };
   }
 
-  /** Rule 8.9: it stays where it is, and those that come to share it exceed its token. */
+  /** Rule 8.9: the entry keeps its position, and new readers must exceed its token. */
   share(entry: NaiveEntry): void {
     const { entries } = this;
     const untold = new Set(entries.slice(0, entries.indexOf(entry)));
@@ -131,7 +131,9 @@ export class NaiveVoter {
     this.#settle();
   }
 
-  /** Rule 8.8: whether it is held, and one that steals waits for it with a greater token. */
+  /**
+   * Rule 8.8: whether the entry is held, and a stealing round with a greater token waits for it.
+   */
   isStolen(entry: NaiveEntry): boolean {
     const { entries } = this;
     if (!entry.committed) return false;
@@ -147,7 +149,7 @@ export class NaiveVoter {
     this.told(entry);
     this.#waiting.push(entry);
     this.#waiting.sort((one, other) => (goesBefore(one, other) ? -1 : 1));
-    // Rule 4.3: whoever stands undecided ahead of one that goes before it is asked.
+    // Rule 4.3: inquire each ranked, undecided entry that conflicts and has a lower priority.
     for (const other of this.#ranked) {
       if (other.committed || !conflicts(other.resources, entry.resources)) continue;
       if (isBefore(entry, other)) other.inquired = true;
@@ -165,7 +167,7 @@ export class NaiveVoter {
     this.#ranked.push(entry);
   }
 
-  /** Rule 4.2: whoever has its turn is voted for, and so ranked. */
+  /** Rule 4.2: votes for each entry that is eligible, which ranks it. */
   #settle(): void {
     const next = this.#waiting.find((entry) => {
       const ahead = this.#aheadOf(entry);
@@ -187,13 +189,13 @@ export class NaiveVoter {
   }
 }
 
-/** By priority, and of one peer's in the order of its rounds. */
+/** Orders entries by priority, and breaks ties by round number. */
 function goesBefore(one: NaiveEntry, other: NaiveEntry): boolean {
   const isTied = !isBefore(one, other) && !isBefore(other, one);
   return isTied ? one.round < other.round : isBefore(one, other);
 }
 
-/** Whether the token of a round that ended on `ended` bounds one on `resources`. */
+/** Whether the token of a round that ended on `ended` counts in the floor for `resources`. */
 function bounds(ended: readonly Resource[], resources: readonly Resource[]): boolean {
   return ended.some((left) =>
     resources.some((right) => left.name === right.name && excludes(left, right)),

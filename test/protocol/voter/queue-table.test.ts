@@ -1,6 +1,7 @@
 /**
- * A voter's queues next to a plain list: who stands ahead of whom, who is asked to give way, and
- * that the memory of what ended is bounded, and never too small.
+ * Compares a voter's queues with a plain list: the order of the entries, and which ones get
+ * INQUIRE. Also checks that the floors from ended rounds use bounded memory and are never too
+ * small.
  */
 
 import fc from 'fast-check';
@@ -19,7 +20,7 @@ import { WaitGraph } from '../../../src/protocol/voter/wait-graph.ts';
 import { anySteps, entryOf, now, TablePair } from './table-pair.ts';
 
 describe('QueueTable', () => {
-  test('knows who stands ahead and behind, and whom to ask, whatever came and went', () => {
+  test('finds the entries ahead, behind and to inquire, after any sequence of changes', () => {
     fc.assert(
       fc.property(anySteps, fc.integer({ min: 1, max: 4 }), (steps, max) => {
         const pair = new TablePair(1_000, max);
@@ -35,7 +36,7 @@ describe('QueueTable', () => {
             expect(isBlocked(entry)).toBe(pair.isBlocked(entry));
           }
           expect(new WaitGraph().waitsForHolder(entry)).toBe(pair.waitsForHeld(entry));
-          // In any order: what was seen for one is not looked at again for the next.
+          // Reuse one graph in a scrambled order, because it skips entries that it has visited.
           const other = pair.list[(7 * index) % pair.list.length] ?? entry;
           expect(ahead.waitsForHolder(other)).toBe(pair.waitsForHeld(other));
           const later = pair.list.slice(index + 1);
@@ -48,7 +49,7 @@ describe('QueueTable', () => {
     );
   });
 
-  test('has the floor of every token that ended, while no names share a bucket', () => {
+  test('has the exact floor of the ended tokens if no names share a bucket', () => {
     fc.assert(
       fc.property(anySteps, (steps) => {
         const pair = new TablePair();
@@ -60,7 +61,7 @@ describe('QueueTable', () => {
     );
   });
 
-  test('has no smaller floor with few buckets, nor a greater one than they account for', () => {
+  test('with few buckets, a floor is never too small, nor above that of its buckets', () => {
     let greater = 0;
     fc.assert(
       fc.property(anySteps, fc.integer({ min: 1, max: 3 }), (steps, buckets) => {
@@ -81,7 +82,7 @@ describe('QueueTable', () => {
     expect(greater).toBeGreaterThan(10);
   });
 
-  test('is the same after a snapshot', () => {
+  test('is the same after it is restored from a snapshot', () => {
     fc.assert(
       fc.property(anySteps, fc.integer({ min: 1, max: 5 }), (steps, idleResourcesMax) => {
         const pair = new TablePair(idleResourcesMax);
@@ -103,7 +104,7 @@ describe('QueueTable', () => {
     );
   });
 
-  test('makes a floor that is raised count for what is there and what is to come', () => {
+  test('applies a raised `leastFloor` to both existing and future entries', () => {
     const table = new QueueTable({ idleResourcesMax: 10, lookAhead: 8 });
     const before = entryOf(1, [{ name: 'x', mode: 'shared' }], 1);
     const after = entryOf(2, [{ name: 'y', mode: 'shared' }], 2);

@@ -1,6 +1,4 @@
-/**
- * A voter's queues next to a plain list of what they hold and what has ended.
- */
+/** Applies the same steps to a voter's queues and to a plain list, which is the reference model. */
 
 import fc from 'fast-check';
 import { expect } from 'vitest';
@@ -38,7 +36,7 @@ const resourcesOf = (maxLength: number): fc.Arbitrary<Resource[]> =>
 
 const ticket = fc.integer({ min: 1, max: 50 });
 
-/** Add an entry; commit, rank, unrank or share the one at a place, or take it out, held or not. */
+/** Adds an entry, or commits, ranks, unranks, downgrades or removes the entry at `place`. */
 type Step = Add | End | Change;
 
 interface Add {
@@ -67,7 +65,7 @@ const change = fc.record({ type: fc.constantFrom('commit', 'rank', 'unrank', 'sh
 const stepsOf = (most: number): fc.Arbitrary<Step[]> =>
   fc.array(fc.oneof(addOf(most), end, change), { minLength: 10, maxLength: 60 });
 
-/** Of entries that stand on one resource each, or on up to five. */
+/** Step sequences whose entries have either one resource each, or up to five. */
 export const anySteps: fc.Arbitrary<Step[]> = fc.oneof(
   { weight: 1, arbitrary: stepsOf(1) },
   { weight: 3, arbitrary: stepsOf(names.length) },
@@ -96,15 +94,15 @@ export function entryOf(number: number, resources: readonly Resource[], of: numb
   });
 }
 
-/** A table next to a plain list of what it holds and what has ended. */
+/** A `QueueTable`, paired with plain lists of its entries and of the rounds that have ended. */
 export class TablePair {
   readonly table: QueueTable;
   readonly lookAhead: number;
-  /** The ranked entries in order. The others stand behind them by priority. */
+  /** The ranked entries in order. The `waiting` entries follow them in priority order. */
   ranked: Entry[] = [];
   waiting: Entry[] = [];
   readonly ended: Ended[] = [];
-  /** How much had ended when each entry was made. */
+  /** The length of `ended` when each entry was added. */
   readonly endedBefore: Map<Entry, number> = new Map();
   readonly asked: Set<Entry> = new Set();
   #count = 0;
@@ -194,7 +192,7 @@ export class TablePair {
     this.waiting.sort(byPriority);
   }
 
-  /** `behind` must hold only conflicts, and all conflicts that may get a vote. */
+  /** `behind` must contain only conflicting entries, including all that may get a vote. */
   #checkBehind(entry: Entry, behind: readonly Entry[], before: readonly Entry[]): void {
     this.#checkFound(entry.resources, behind, before.slice(before.indexOf(entry) + 1));
   }
@@ -229,12 +227,15 @@ export class TablePair {
     return this.ahead(entry).some((other) => isHeld(other) || this.waitsForHeld(other));
   }
 
-  /** The greatest token that ended on what `entry` asks for. */
+  /** Returns the greatest token among the ended rounds that conflict with `entry`. */
   floorFor(entry: Entry): number {
     return greatest(this.ended.filter(({ resources }) => conflicts(resources, entry.resources)));
   }
 
-  /** The same, with what had ended before on the names that share a bucket with its own. */
+  /**
+   * Like `floorFor`, but also counts rounds in the same buckets that ended before `entry` was
+   * added.
+   */
   floorMost(entry: Entry, buckets: EndedFloors): number {
     const inBuckets = (resources: readonly Resource[]): Resource[] =>
       resources.map(({ name, mode }) => ({ name: `${buckets.bucketOf(name)}`, mode }));
@@ -247,7 +248,7 @@ export class TablePair {
   }
 }
 
-/** A removed entry must keep no other entry alive. */
+/** A removed entry must not reference other entries, which would keep them in memory. */
 function checkLeft(entry: Entry): void {
   for (let place = entry.place; place !== null; place = place.sibling) {
     const { next, nextExclusive, previous, previousExclusive } = place;

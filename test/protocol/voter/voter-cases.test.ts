@@ -1,11 +1,11 @@
-/** Single cases of a voter: its limits, a YIELD, and what it tells a holder. */
+/** Tests individual voter scenarios: limits, YIELD, and the messages that a holder receives. */
 
 import { describe, expect, test } from 'vitest';
 import { type Mode, timeMs } from '../../../src/protocol/index.ts';
 import { exclusively } from '../../support/samples.ts';
 import { now, VoterRig } from './voter-rig.ts';
 
-test('a voter repeats no answer that has not changed', () => {
+test('a voter does not resend an unchanged reply', () => {
   const rig = new VoterRig();
   for (const round of [1, 2]) rig.ask(round, { resources: exclusively(`${round}`) });
   rig.commit(1);
@@ -24,7 +24,7 @@ test.each([
   expect(rig.said.map(({ type }) => type)).toEqual(expected);
 });
 
-test('a bounded hold is kept until it is over by the slowest clock that a holder may have', () => {
+test('a voter keeps an entry until `maxHold` has passed on the slowest allowed clock', () => {
   const [maxClockDrift, maxHoldMs] = [0.2, 3_600_000];
   const rig = new VoterRig({}, { maxClockDrift });
   rig.ask(1, { committed: true, maxHoldMs });
@@ -45,19 +45,19 @@ describe('a full voter', () => {
     expect(rig.said[2]).toMatchObject({ reason: 'overloaded' });
   });
 
-  test('takes a stealing claim beyond waitersMax, but not beyond entriesMax', () => {
+  test('accepts a stealing claim beyond waitersMax, but not beyond entriesMax', () => {
     const rig = new VoterRig({ waitersMax: 2, entriesMax: 3 }, { allowSteal: true });
     for (const round of [1, 2, 3]) rig.ask(round);
     for (const round of [4, 5]) rig.ask(round, { patience: 'steal' });
     expect(rig.told('refuse')).toEqual([3, 5]);
   });
 
-  test('keeps the oldest tickets of a name, in whatever order they come', () => {
+  test('keeps the oldest tickets for a name, in whatever order they arrive', () => {
     const rig = new VoterRig({ waitersMax: 3, lookAhead: 0 });
     // The first round has a vote, so it keeps its place.
     for (const round of [50, 40, 30, 60, 20, 35]) rig.ask(round);
     expect(rig.told('refuse')).toEqual([60, 40, 35]);
-    // A round that waits for several names leaves all of them.
+    // An evicted round with several names leaves all of its queues.
     for (const round of [90, 91]) rig.ask(round, { resources: exclusively('y') });
     rig.ask(92, { resources: exclusively('y', 'z') });
     rig.ask(93, { resources: exclusively('z') });
@@ -68,7 +68,7 @@ describe('a full voter', () => {
 });
 
 describe('a YIELD', () => {
-  test('forgets no floor, however few resources are tracked', () => {
+  test('does not lose a floor, however few resources are tracked', () => {
     const rig = new VoterRig({ idleResourcesMax: 1 });
     rig.ask(1, { resources: exclusively('v'), ticket: 50 });
     rig.ask(2, { resources: exclusively('w'), ticket: 40 });
@@ -94,7 +94,7 @@ describe('a YIELD', () => {
   });
 });
 
-describe('a holder that may linger, behind an undecided round (rule 8.3)', () => {
+describe('the holder of a cacheable lock, behind an undecided round (rule 8.3)', () => {
   /** Round 1 has the vote. Round 2 is held by the votes of other voters. */
   function heldBehindUndecided(mode: Mode): VoterRig {
     const rig = new VoterRig();

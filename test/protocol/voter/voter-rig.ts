@@ -1,4 +1,4 @@
-/** One voter that votes. A test sends it the messages of coordinators, and reads its answers. */
+/** A single voter that has left recovery. Tests send it messages and read its replies. */
 
 import assert from 'node:assert/strict';
 import {
@@ -28,7 +28,7 @@ export function senderOf(id: string): Sender {
 export class VoterRig {
   readonly voter: Voter;
   readonly said: Said[] = [];
-  /** How often the voter has read an entry: the cost of its work, on any machine. */
+  /** How often the voter has read an entry, as a machine-independent measure of its cost. */
   looks = 0;
   readonly #senders = new Map<number, Sender>();
 
@@ -44,12 +44,12 @@ export class VoterRig {
     return this.#senders.size + 1;
   }
 
-  /** The rounds that the voter keeps. */
+  /** The rounds for which the voter has an entry. */
   get kept(): number[] {
     return [...this.voter.sessions.entries()].map(({ round }) => round);
   }
 
-  /** The round of each answer of this type, in order. */
+  /** Returns the round number of each reply of this type, in order. */
   told(type: Said['type']): number[] {
     return this.said.flatMap((said) => (said.type === type && 'round' in said ? said.round : []));
   }

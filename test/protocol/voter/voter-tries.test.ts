@@ -1,4 +1,4 @@
-/** Tries that a voter keeps: none waits for what is held, and to see to that costs little. */
+/** Tests that no non-blocking claim waits for a holder at a voter, and that the check is cheap. */
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -8,7 +8,7 @@ import { WaitGraph } from '../../../src/protocol/voter/wait-graph.ts';
 import { exclusively } from '../../support/samples.ts';
 import { VoterRig } from './voter-rig.ts';
 
-/** Tries that wait for a held round, and whose coordinators have not been told. */
+/** Returns the non-blocking entries that wait for a held round but have not been refused. */
 function untold({ voter }: VoterRig): Entry[] {
   return [...voter.sessions.entries()].filter((entry) => {
     const isOpen =
@@ -58,23 +58,23 @@ function take(rig: VoterRig, step: Step): void {
   else if (wasSent(entry, notice.inquire)) rig.yield(entry.round);
 }
 
-test('a try is refused when a round ahead of it gives way to a held one', () => {
+test('a non-blocking claim is refused when a round ahead of it yields to a held round', () => {
   const rig = new VoterRig({ lookAhead: 1 });
   rig.ask(1, { resources: exclusively('v', 'w'), ticket: 50 });
   rig.ask(2, { resources: exclusively('v'), ticket: 20 });
   expect(wasSent(rig.entry(1), notice.inquire)).toBe(true);
-  // Rounds 3 and 4 get no vote behind a round that is asked to give way.
+  // Rounds 3 and 4 get no vote, because they are behind an inquired round.
   rig.ask(3, { resources: exclusively('w'), ticket: 60 });
   rig.ask(4, { resources: exclusively('w'), patience: 'try', ticket: 70 });
   rig.commit(2);
-  // Round 5 takes the last place with a vote on v.
+  // Round 5 takes the last position on v that gets a vote.
   rig.ask(5, { resources: exclusively('v'), ticket: 30 });
   expect(wasSent(rig.entry(4), notice.refuse)).toBe(false);
   rig.yield(1);
   expect(rig.told('refuse')).toContain(4);
 });
 
-test('a grant looks only at the tries for its own name, of a thousand names', () => {
+test('a grant reads only the non-blocking claims for its own name, among 1,000 names', () => {
   const rig = new VoterRig();
   for (let round = 1; round <= 4_000; round += 1) {
     rig.ask(round, { resources: exclusively(`job:${round % 1_000}`), patience: 'try' });
@@ -86,7 +86,7 @@ test('a grant looks only at the tries for its own name, of a thousand names', ()
   expect(looks).toBeLessThan(1_000 * 300);
 });
 
-test('a thousand tries for one name cost few looks each, in any order of tickets', () => {
+test('1,000 non-blocking claims for one name take few reads each, in any ticket order', () => {
   const rig = new VoterRig();
   for (let turn = 0; turn < 1_000; turn += 1) {
     rig.ask(rig.next, { patience: 'try', ticket: 10_000 - turn });

@@ -1,22 +1,25 @@
-/** However many wait for one key, each event looks at few of them: counted, not timed. */
+/**
+ * Tests that each event reads only a few entries, however many claims wait for one name. The tests
+ * count reads instead of measuring time.
+ */
 
 import { describe, expect, test } from 'vitest';
 import type { Resource } from '../../../src/protocol/index.ts';
 import { now, senderOf, VoterRig } from './voter-rig.ts';
 
-/** A voter with a queue on one key. */
+/** A voter with a queue for one name. */
 class Crowd extends VoterRig {
   constructor() {
     super({ waitersMax: 20_000 });
   }
 
-  /** @param lateMs by how much its ticket is older than its turn */
+  /** @param lateMs how many positions earlier the ticket is than the claim's arrival order */
   join(mode: Resource['mode'] = 'exclusive', lateMs: number = 0): void {
     const ticket = 1_000 + 10 * (this.next - lateMs);
     this.ask(this.next, { resources: [{ name: 'x', mode }], ticket });
   }
 
-  /** Gives back whatever is asked for, the last asked first, until nothing is. */
+  /** Replies to each INQUIRE with YIELD, newest first, until none is left. */
   giveAllBack(): void {
     let answered = 0;
     while (answered < this.said.length) {
@@ -29,7 +32,7 @@ class Crowd extends VoterRig {
     }
   }
 
-  /** The newest rounds, and so the first by ticket where each comes with a smaller one. */
+  /** Returns the IDs of the newest rounds, which are first in priority if tickets decrease. */
   newest(count: number): string[] {
     const rounds = Array.from({ length: count }, (_, index) => this.next - 1 - index);
     return rounds.map((round) => `b/1/${round.toString(36)}`);
@@ -42,7 +45,7 @@ function crowdOf(waiters: number, mode: Resource['mode'] = 'exclusive'): Crowd {
   return crowd;
 }
 
-/** Twenty grants from the front, each with a newcomer at the end. */
+/** Grants and releases the first twenty rounds, and adds a new waiter after each. */
 function turns(crowd: Crowd): void {
   for (let round = 1; round <= 20; round += 1) {
     crowd.commit(round);
@@ -52,17 +55,17 @@ function turns(crowd: Crowd): void {
 }
 
 describe('With 10,000 waiters', () => {
-  test('a grant costs hardly more looks than with 10', () => {
+  test('a grant takes hardly more reads than with 10', () => {
     const few = crowdOf(10);
     const many = crowdOf(10_000);
     const looks = many.looksOf(() => turns(many));
-    // A newcomer far behind names holders, which are looked for among the first.
+    // The reply to a new waiter lists the holders, so the voter also reads the first entries.
     expect(looks).toBeLessThan(few.looksOf(() => turns(few)) + 20 * 48);
     expect(few.looks).toBeGreaterThan(20);
     expect(many.lastVote(20)).toMatchObject({ after: [] });
   });
 
-  test('giving up in the middle costs few looks', () => {
+  test('aborting a claim in the middle of the queue takes few reads', () => {
     const crowd = crowdOf(10_000);
     const looks = crowd.looksOf(() => {
       for (let round = 5_000; round < 5_020; round += 1) crowd.abort(round);
@@ -75,7 +78,7 @@ describe('With 10,000 waiters', () => {
     const looks = crowd.looksOf(() => {
       for (let late = 0; late < 100; late += 1) crowd.join('exclusive', 5_000);
     });
-    // The first is looked for, the others stand near it.
+    // Only the first claim needs a long search, because the others are inserted near it.
     expect(looks).toBeLessThan(7 * 5_000 + 100 * 200);
     expect(crowd.told('inquire')).toEqual([]);
     const back = crowd.looksOf(() => crowd.join('exclusive'));
@@ -109,7 +112,7 @@ describe('With 10,000 waiters', () => {
     expect(crowd.told('inquire')).toHaveLength(9);
   });
 
-  test('readers that end one by one cost few looks each, with a writer behind them', () => {
+  test('readers that release one by one take few reads each, with a writer behind them', () => {
     const crowd = crowdOf(10_000, 'shared');
     crowd.join();
     const looks = crowd.looksOf(() => {

@@ -1,4 +1,4 @@
-/** The voter against a naive reading of its rules: any sequence of messages, the same votes. */
+/** Checks that `Voter` casts the same votes as a naive model, for any sequence of messages. */
 
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
@@ -22,7 +22,7 @@ import { now, senderOf } from './voter-rig.ts';
 
 const peers = ['b', 'c', 'd'].map(senderOf);
 
-/** A step picks an entry by its place, counted around. */
+/** A step selects an entry by its index, modulo the number of entries. */
 const pick = { place: fc.nat(1_000) };
 
 const anyResources: fc.Arbitrary<Resource[]> = fc.uniqueArray(
@@ -60,15 +60,15 @@ const anyStep = fc.oneof(
 
 type Step = typeof anyStep extends fc.Arbitrary<infer T> ? T : never;
 
-/** Both voters, fed with the same steps. */
+/** The real voter and the naive model, which receive the same steps. */
 class Pair {
   readonly voter: Voter;
   readonly naive: NaiveVoter;
-  /** The last thing said of each round. */
+  /** The latest VOTE or QUEUED for each round. */
   readonly said = new Map<string, Message>();
   readonly inquiries: string[] = [];
   revocations = 0;
-  /** Rounds that their owners have ended, with the token if held: all peers hear of it. */
+  /** Rounds whose coordinators announced their end to all peers, with the token if held. */
   readonly #heard = new Map<string, number>();
   #rounds = 0;
 
@@ -97,7 +97,7 @@ class Pair {
     const id = roundId(from.peer, from.incarnation, round);
     const stamps = { ticket: stamp(ticket), token: stamp(ticket) };
     const entry = { id, peer: from.peer, round, resources, patience, ...stamps };
-    // A quorum has recorded what steals (rule 8.8).
+    // Treat every stealing round as already recorded by a quorum (rule 8.8).
     const lingers = patience === 'steal';
     this.voter.onPrepare(from, prepareOf(round, { resources, patience, ticket, lingers }), now);
     this.naive.prepare(entry);
@@ -122,7 +122,7 @@ class Pair {
         return this.voter.onPrepare(from, prepareOf(round, entry), now);
       }
       case 'yield':
-        // Only the undecided yield.
+        // Only undecided rounds yield.
         if (entry.committed || kept?.generation === 0 || kept === undefined) return;
         this.naive.yield(entry);
         return this.voter.onYield(from, { type: 'yield', round, generation: kept.generation }, now);
@@ -152,7 +152,7 @@ class Pair {
     this.voter.onLive(from, { type: 'live', ...range, rounds }, now);
   }
 
-  /** All of one peer's entries go at once, as if nothing had been heard of it for a lease. */
+  /** Expires a peer's session with all its entries, as if it had sent nothing for a lease. */
   #expire(peer: number): void {
     const from = senderAt(peer);
     for (const entry of this.naive.entries.filter((each) => each.peer === from.peer)) {
@@ -172,18 +172,19 @@ class Pair {
   }
 
   /**
-   * A vote names those ahead, in any order, since those that do not conflict have none; and besides
-   * only whose owners have said that they ended.
+   * A vote must list the conflicting rounds ahead. It may list them in any order, because rounds
+   * that do not conflict with each other are unordered. Any other round that it lists must be one
+   * whose coordinator has announced its end.
    */
   #checkWaits({ after }: Vote, answer: NaiveVote, { committed }: NaiveEntry): void {
     if (answer.after.length === 0) assert.deepEqual(after, []);
-    // A holder's vote may still name the holders that it passes (rule 4.10).
+    // A holder's vote may still list the holders that it bypasses (rule 4.10).
     const passed = this.naive.entries.filter((other) => committed && other.committed);
     const open = after.filter((id) => !this.#heard.has(id) && !passed.some((it) => it.id === id));
     assert.deepEqual(open.sort(), [...answer.after].sort());
   }
 
-  /** Whether the owners know what they should; plainly asserted, since it is asked so often. */
+  /** Checks that each coordinator has the right reply. Uses `assert` because it runs so often. */
   check(): void {
     assert.equal(this.voter.table.size, this.naive.entries.length);
     for (const entry of this.naive.entries) {
@@ -195,9 +196,9 @@ class Pair {
       if (entry.inquired && !entry.committed) continue;
       assert.equal(said.token, entry.token);
       this.#checkWaits(said, answer, entry);
-      // A holder has its token.
+      // A holder's token is final, so its floor does not matter.
       if (entry.committed) continue;
-      // What it need not have been told, it reckons itself: the tokens of those that it waited for.
+      // The coordinator itself adds the tokens of the rounds that it waited for to the floor.
       const heard = said.after.map((id) => this.#heard.get(id) ?? 0);
       assert.ok(Math.max(said.floor, ...heard) >= answer.floorEnded);
       if (answer.floorMin >= entry.token) assert.ok(said.floor >= answer.floorMin);
@@ -214,7 +215,7 @@ class Pair {
 }
 
 describe('Voter', () => {
-  test('votes as a naive reading of the rules would', () => {
+  test('casts the same votes as a naive implementation of the rules', () => {
     let votes = 0;
     let queued = 0;
     let inquiries = 0;
