@@ -1,4 +1,4 @@
-/** Any frame that the protocol may send, for property tests. */
+/** Generates arbitrary valid frames for property tests. */
 
 import fc from 'fast-check';
 import {
@@ -32,7 +32,7 @@ const anyId = fc
   .tuple(anyPeer, fromOne, anyRound)
   .map(([peer, of, round]) => roundId(peer, incarnation(of), round));
 
-/** The peer refuses a text that begins with a byte order mark, before the core gets it. */
+/** The peer rejects a string that begins with a byte order mark before it reaches the core. */
 const anyText = fc
   .string({ unit: 'binary', maxLength: 300 })
   .filter((text) => !text.startsWith('\ufeff'));

@@ -1,4 +1,4 @@
-/** Frames survive the wire, and nothing that comes over it can make the parser throw. */
+/** Tests that frames survive encoding and parsing, and that no input makes the parser throw. */
 
 import fc from 'fast-check';
 import { Unpackr } from 'msgpackr/pack';
@@ -9,11 +9,11 @@ import { type Frame, leaseTimeMs, stamp } from '../../../src/protocol/index.ts';
 import { exclusively, prepareOf } from '../../support/samples.ts';
 import { anyFrame } from './arbitrary-frames.ts';
 
-/** Another reader of MessagePack. */
+/** An independent MessagePack decoder. */
 const other = new Unpackr({ int64AsType: 'number', mapsAsObjects: true, useRecords: false });
 
 describe('encodeFrame()', () => {
-  test('writes what any reader of MessagePack takes for nested arrays', () => {
+  test('writes standard MessagePack that decodes to nested arrays', () => {
     fc.assert(
       fc.property(anyFrame, (frame) => {
         const bytes = encodeFrame(frame);
@@ -27,7 +27,7 @@ describe('encodeFrame()', () => {
     );
   });
 
-  test('gives bytes that parse to the same frame, also after later frames were written', () => {
+  test('returns bytes that parse to the same frame, even after more frames are encoded', () => {
     fc.assert(
       fc.property(fc.array(anyFrame, { maxLength: 20 }), (frames) => {
         const written = frames.map((frame) => encodeFrame(frame));
@@ -57,7 +57,7 @@ describe('encodeFrame()', () => {
 });
 
 describe('parseFrame()', () => {
-  test('throws on nothing', () => {
+  test('rejects arbitrary JSON values without throwing', () => {
     fc.assert(
       fc.property(fc.jsonValue({ maxDepth: 6 }), (value) => {
         expect(parseFrame(encode(value)).ok).toBe(false);
@@ -66,7 +66,7 @@ describe('parseFrame()', () => {
     );
   });
 
-  test('throws on no frame of which a part was replaced', () => {
+  test('never throws if a part of a frame is replaced', () => {
     let refused = 0;
     fc.assert(
       fc.property(anyFrame, fc.nat(), fc.jsonValue(), (frame, place, value) => {
@@ -79,7 +79,7 @@ describe('parseFrame()', () => {
     expect(refused).toBeGreaterThan(500);
   });
 
-  test('throws on no bytes', () => {
+  test('never throws on arbitrary bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         parseFrame(bytes);
@@ -88,7 +88,7 @@ describe('parseFrame()', () => {
     );
   });
 
-  test('throws on no frame of which bytes were changed; what it takes, it can write', () => {
+  test('never throws on a corrupted frame, and can re-encode any that it accepts', () => {
     let taken = 0;
     let refused = 0;
     const change = fc.tuple(fc.nat(), fc.nat(255));
@@ -102,7 +102,7 @@ describe('parseFrame()', () => {
           return;
         }
         taken += 1;
-        // What it takes is what the reader of all values finds there.
+        // The accepted frame must match what the general-purpose decoder reads from these bytes.
         const decoded = decode(bytes);
         const again = decode(encodeFrame(parsed.frame));
         expect(again).toEqual(decoded);
@@ -113,7 +113,7 @@ describe('parseFrame()', () => {
     expect(refused).toBeGreaterThan(200);
   });
 
-  test('refuses every proper beginning of a frame, and what has more', () => {
+  test('rejects every truncated frame, and a frame with a trailing byte', () => {
     fc.assert(
       fc.property(anyFrame, fc.nat(255), (frame, more) => {
         const bytes = encodeFrame(frame);
@@ -130,13 +130,13 @@ describe('parseFrame()', () => {
     );
   });
 
-  test('is none the worse for what it has refused', () => {
+  test('parses a valid frame after rejecting an invalid one', () => {
     const frame = frameOf(['x']);
     expect(parseFrame(Uint8Array.of(0xc1)).ok).toBe(false);
     expect(parseFrame(encodeFrame(frame))).toEqual({ ok: true, frame });
   });
 
-  test('takes numbers as other writers spell them', () => {
+  test('accepts integers that a different encoder wrote as floats', () => {
     const frame = frameOf(['x']);
     const ticket = frame.clock;
     const bytes = encode([1, 1, 0, ticket, [[5, 1, ['x'], ticket, ticket, 0, 0, []]]]);
@@ -145,18 +145,18 @@ describe('parseFrame()', () => {
   });
 
   test.each([
-    ['no array', {}, 'frame should be an array of 5, is an object'],
-    ['a short one', [1, 1, 0, 0], 'frame should be an array of 5, is an array of 4'],
+    ['a frame that is not an array', {}, 'frame should be an array of 5, is an object'],
+    ['a short array', [1, 1, 0, 0], 'frame should be an array of 5, is an array of 4'],
     [
       'a sequence of 0',
       [0, 1, 0, 0, []],
       /^frame: sequence should be a whole number from 1 to .* 0$/,
     ],
     ['a fraction', [1, 1.5, 0, 0, []], /^frame: stamp should be a whole number from 1 to .* 1\.5$/],
-    ['less than nothing', [1, 1, -1, 0, []], /^frame: echo should be a whole number from 0 .* -1$/],
-    ['text for a number', [1, 1, 0, 'x', []], /^frame: clock should be a whole number .* "x"$/],
+    ['a negative echo', [1, 1, -1, 0, []], /^frame: echo should be a whole number from 0 .* -1$/],
+    ['a string clock', [1, 1, 0, 'x', []], /^frame: clock should be a whole number .* "x"$/],
     [
-      'half a surrogate',
+      'a lone surrogate',
       Buffer.from('9501010000919805 0191a3eda080 0101000090'.replaceAll(' ', ''), 'hex'),
       /^prepare: resources should be text, is bad text at byte 11/,
     ],
@@ -166,7 +166,7 @@ describe('parseFrame()', () => {
       /^prepare: resources should be text, is bad text at byte 11/,
     ],
     [
-      'what is not plain',
+      'an extension type',
       Buffer.from('9501d6ff000000000000', 'hex'),
       /^frame: stamp should be .* no value: Extension type 0xd6 at byte 2/,
     ],
@@ -176,48 +176,48 @@ describe('parseFrame()', () => {
       /messages should be an array of 0 to 100000/,
     ],
     [
-      'an unsafe number',
+      'an unsafe integer',
       Buffer.from('95cf002000000000000001000090', 'hex'),
       /sequence should be .* no value: Integer at byte 1 is beyond/,
     ],
-  ])('refuses %s', (_, value, error) => {
+  ])('rejects %s', (_, value, error) => {
     const result = parseFrame(value instanceof Uint8Array ? value : encode(value));
     expect(result.ok ? '' : result.error).toMatch(error);
   });
 
   test.each([
     ['an unknown message', [99], /^message: tag should be a whole .* 1 to 30, is 99/],
-    ['no message', null, /^message should be an array of 1 to 9, is null/],
+    ['not an array', null, /^message should be an array of 1 to 9, is null/],
     ['an empty message', [], /^message should be an array of 1 to 9, is an array of 0/],
     ['a field too many', [3, 0], 'recovered should be an array of 1, is an array of 2'],
     ['a field too few', [11, 5], 'commit should be an array of 3, is an array of 2'],
     [
-      'no name',
+      'no names',
       [5, 1, [], 1, 1, 0, 0, []],
       /^prepare: resources should be an array of 1 to 256, is an array of 0/,
     ],
-    ['a name twice', [5, 1, ['x', ['x']], 1, 1, 0, 0, []], /should be distinct names, is "x"/],
+    ['a duplicate name', [5, 1, ['x', ['x']], 1, 1, 0, 0, []], /should be distinct names, is "x"/],
     [
-      'one of many names twice',
+      'a duplicate among many names',
       [5, 1, [...'abcdefghijka'], 1, 1, 0, 0, []],
       /distinct names, is "a"/,
     ],
-    ['a steal of shared', [5, 1, [['x']], 1, 1, 8, 0, []], /exclusive ones of a/],
+    ['stealing a shared lock', [5, 1, [['x']], 1, 1, 8, 0, []], /exclusive ones of a/],
     ['an empty name', [5, 1, [''], 1, 1, 0, 0, []], /be a name, is ""/],
     [
-      'a name of two',
+      'a shared resource with two names',
       [5, 1, [['x', 'y']], 1, 1, 0, 0, []],
       /should be an array of 1, is an array of 2/,
     ],
-    ['a strange round id', [6, 1, 1, 1, ['a/b'], 1], /after should be round ids, is "a\/b"/],
+    ['an invalid round ID', [6, 1, 1, 1, ['a/b'], 1], /after should be round ids, is "a\/b"/],
     [
-      'a holder of a strange name',
+      'a holder with an invalid peer ID',
       [8, 1, 0, [['a b', 1]], 0],
       /holder: peer should be a peer id, is "a b"/,
     ],
-    ['a lone holder', [8, 1, 0, [['a']], 0], /holders should be an array of 2, is an array of 1/],
+    ['a short holder', [8, 1, 0, [['a']], 0], /holders should be an array of 2, is an array of 1/],
     [
-      'more values than one',
+      'more than one value',
       [5, 1, ['x'], 1, 1, 0, 0, ['p', 'q']],
       /^prepare: value should be an array of 0 to 1, is an array of 2/,
     ],
@@ -227,19 +227,19 @@ describe('parseFrame()', () => {
       /^leader: leader should be text of at most 1024 bytes/,
     ],
     [
-      'half a leader',
+      'an incomplete leader',
       [20, 'x', 1, ['p']],
       'leader: leader should be an array of 0 or 2, is an array of 1',
     ],
     [
-      'a leader of a strange name',
+      'a leader with an invalid peer ID',
       [20, 'x', 1, ['a b', '']],
       'leader: leader should be a peer id, is "a b"',
     ],
     ['an election without a name', [19, '', 1], 'observe: name should be a name, is ""'],
-    ['neither on nor off', [19, 'x', 2], /^observe: isOn should be a whole number from 0 to 1/],
+    ['an invalid boolean', [19, 'x', 2], /^observe: isOn should be a whole number from 0 to 1/],
     ['a record without a name', [24, 1, '', 1], 'read: name should be a name, is ""'],
-    ['half a record', [25, 1, 'x', [1, 1]], /^write: record should be an array of 6/],
+    ['an incomplete record', [25, 1, 'x', [1, 1]], /^write: record should be an array of 6/],
     [
       'a record that is too long',
       [25, 1, 'x', [1, 1, 0, 0, 0, 'v'.repeat(90_001)]],
@@ -252,8 +252,8 @@ describe('parseFrame()', () => {
       [29, Array(1_001).fill(['x', 1, []]), 0],
       /^copy: slots should be an array of 0 to 1000/,
     ],
-    ['an unknown end of a copy', [29, [], 3], /^copy: ends should be a whole .* 0 to 2/],
-  ])('refuses a message: %s', (_, message, error) => {
+    ['an unknown `ends` in a copy', [29, [], 3], /^copy: ends should be a whole .* 0 to 2/],
+  ])('rejects a message: %s', (_, message, error) => {
     const result = parseFrame(encode([1, 1, 0, 0, [message]]));
     expect(result.ok ? '' : result.error).toMatch(error);
   });
@@ -265,7 +265,7 @@ function frameOf(names: readonly string[]): Frame {
   return { sequence: 1, stamp: leaseTimeMs(1), echo: leaseTimeMs(0), clock, messages };
 }
 
-/** The value with its `place`-th part, counted depth first, replaced. */
+/** Returns the value with its `place`-th part, counted depth first, replaced. */
 function replaced(value: unknown, place: number, by: unknown): unknown {
   const count = countParts(value);
   let left = place % count;
