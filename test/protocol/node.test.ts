@@ -1,4 +1,4 @@
-/** The contract of a node's loop: what a driver may rely on. */
+/** Tests the behavior of `Node` that a driver may rely on. */
 
 import assert from 'node:assert/strict';
 import { describe, expect, test } from 'vitest';
@@ -31,14 +31,14 @@ const options = nodeOptions({ prepareTimeoutMs: 300, quorum: 1, voters: [peerId(
 const types = (outputs: readonly Output[]): string[] => outputs.map(({ type }) => type);
 
 describe('Node', () => {
-  test('grants at once in a mesh of one', () => {
+  test('grants a lock immediately in a single-peer mesh', () => {
     const node = new Node(options, at(1));
     expect(types(node.step(acquire(1, 'x'), at(1)))).toContain('granted');
     expect(node.holds(claimId(1), at(1_000_000))).toBe(true);
     expect(node.nextWake()).toBeUndefined();
   });
 
-  test('names a released claim in no output, though time grants it in that very step', () => {
+  test('emits nothing for a released claim, even if an expiry grants it in that step', () => {
     const node = new Node(options, at(1));
     node.step({ ...acquire(1, 'x'), maxHoldMs: 100 }, at(1));
     node.step(acquire(2, 'x'), at(2));
@@ -47,14 +47,14 @@ describe('Node', () => {
     expect(node.claims()).toEqual([]);
   });
 
-  test('ignores frames, breaks and releases of what it does not know', () => {
+  test('ignores the release of an unknown claim and the closing of an unknown link', () => {
     const node = new Node(options, at(1));
     node.step({ type: 'wake' }, at(1));
     expect(node.step({ type: 'release', claim: claimId(9) }, at(2))).toEqual([]);
     expect(node.step({ type: 'link-down', peer: peerId('b') }, at(3))).toEqual([]);
   });
 
-  test('may be woken early, late and twice', () => {
+  test('tolerates early, late and repeated wake-ups', () => {
     const node = new Node(options, at(1));
     node.step(acquire(1, 'x'), at(1));
     node.step({ ...acquire(2, 'x'), timeoutMs: 100 }, at(2));
@@ -64,7 +64,7 @@ describe('Node', () => {
     expect(node.step({ type: 'wake' }, at(5_000))).toEqual([]);
   });
 
-  test('wants no wake-up for the timeout of a claim that was granted or is gone', () => {
+  test('requests no wake-up for the timeout of a granted or released claim', () => {
     const node = new Node(options, at(1));
     node.step({ ...acquire(1, 'x'), timeoutMs: 1_000 }, at(1));
     node.step({ ...acquire(2, 'x'), timeoutMs: 1_000 }, at(2));
@@ -72,19 +72,19 @@ describe('Node', () => {
     expect(node.nextWake()).toBeUndefined();
   });
 
-  test('says nothing of an older link in the step that brings the newer one', () => {
+  test('emits no frame or unlink for an old link in the step that replaces it', () => {
     for (const later of [400, 600]) {
       const { node } = meshOfThree();
       node.step({ type: 'flush' }, at(4));
       const input: Input = { type: 'link-up', peer: peerId('b'), incarnation: incarnation(1) };
-      // The older one is due for a keep-alive by then, or silent for too long.
+      // By then, the old link is due for a keep-alive, or has been unresponsive for too long.
       const about = node.step(input, at(later)).filter((output) => speaksOf(output, 'b'));
       expect(types(about)).not.toContain('frame');
       expect(types(about)).not.toContain('unlink');
     }
   });
 
-  test('keeps what waits for a full link, and sends it once the link has drained', () => {
+  test('buffers messages for a full link, and sends them once the link has drained', () => {
     const { node } = meshOfThree();
     node.step({ type: 'flush' }, at(4));
     node.step(acquire(1, 'x'), at(10));
@@ -100,7 +100,7 @@ describe('Node', () => {
     expect(node.unsent).toBe(false);
   });
 
-  test('judges silence also while messages wait for full links', () => {
+  test('detects unresponsive voters even while messages wait for full links', () => {
     const { node } = meshOfThree();
     node.step({ type: 'flush' }, at(4));
     node.step(acquire(1, 'x'), at(10));
@@ -113,7 +113,7 @@ describe('Node', () => {
     expect(outputs).toContainEqual({ type: 'failed', claim: 1, failure });
   });
 
-  test('calls no voter silent that still answers what it was asked before', () => {
+  test('restarts the reply timeout of later rounds when a voter replies to the oldest', () => {
     const { node, hear } = meshOfThree();
     for (const claim of [1, 2, 3]) node.step(acquire(claim, `${claim}`), at(10));
     node.step({ type: 'flush' }, at(10));
@@ -146,7 +146,7 @@ describe('Node', () => {
     expect(node.unsent).toBe(false);
   });
 
-  test('asks a voter that dropped its entry for another one when the claim is granted', () => {
+  test('sends a committed PREPARE after the grant to a voter that refused the round', () => {
     const { node, hear } = meshOfThree();
     node.step(acquire(1, 'x'), at(10));
     hear('b', [{ type: 'refuse', round: roundNumber(1), reason: 'overloaded', holders: [] }]);
@@ -157,7 +157,7 @@ describe('Node', () => {
     expect(lastSentTo(sent, 'c')).toMatchObject({ type: 'commit', round: 1 });
   });
 
-  test('asks a voter again that had no room for a claim', () => {
+  test('retries a voter that refused a claim as overloaded', () => {
     const { node, hear } = meshOfThree();
     node.step(acquire(1, 'x'), at(10));
     const round = roundNumber(1);
@@ -170,7 +170,7 @@ describe('Node', () => {
     expect(lastSentTo(sent, 'c')).toBeUndefined();
   });
 
-  test('reads no other round when it asks a full voter again', () => {
+  test('reads no other round when it retries an overloaded voter', () => {
     const { node, hear } = meshOfThree();
     node.step(acquire(1, 'x'), at(10));
     hear('c', [voteFor(node)], 10);
@@ -184,7 +184,7 @@ describe('Node', () => {
     expect(lastSentTo(wakeUntil(node, 315), 'b')).toMatchObject({ type: 'prepare', round });
   });
 
-  test('keeps a claim whose vote is said again, though its ending was forgotten', () => {
+  test('keeps a lock if a repeated vote lists a round whose end has been forgotten', () => {
     const { node, hear } = meshOfThree({ ...defaultLimits, endingsMax: 1 });
     const [one, two] = [roundNumber(1), roundNumber(2)];
     const after = [roundId(peerId('b'), incarnation(1), one)];
@@ -198,7 +198,7 @@ describe('Node', () => {
     expect(node.holds(claimId(1), at(20))).toBe(true);
   });
 
-  test('lets nothing that follows on the same link take a refusal back', () => {
+  test('does not let later messages on the same link undo a refusal', () => {
     const { node, hear } = meshOfThree();
     node.step({ ...acquire(1, 'x'), patience: 'try' }, at(10));
     const round = roundNumber(1);
@@ -211,7 +211,7 @@ describe('Node', () => {
     );
   });
 
-  test('ends a claim with an error when all that can be reached are full', () => {
+  test('fails a claim with `no-quorum` if every other reachable voter is overloaded', () => {
     const { node, hear } = meshOfThree();
     node.step({ type: 'link-down', peer: peerId('c') }, at(9));
     node.step(acquire(1, 'x'), at(10));
@@ -223,7 +223,7 @@ describe('Node', () => {
     );
   });
 
-  test('refuses thousands of tries at once without running out of stack', () => {
+  test('refuses thousands of non-blocking claims in one frame without a stack overflow', () => {
     const voters = [peerId('a'), peerId('b')];
     const node = new Node({ ...options, quorum: 2, replicas: voters.length, voters }, at(1));
     const peer = peerId('b');
@@ -239,7 +239,7 @@ describe('Node', () => {
     expect(node.sizes.entries).toBe(1);
   });
 
-  test('gives up a link that speaks of stamps from the future', () => {
+  test('closes a link if a token exceeds the clock value of its frame', () => {
     const node = new Node(
       { ...options, quorum: 2, replicas: 2, voters: [peerId('a'), peerId('b')] },
       at(1),
@@ -255,17 +255,17 @@ describe('Node', () => {
     expect(outputs).toEqual([{ type: 'unlink', peer, reason: 'stamp' }]);
   });
 
-  test('does not take its own standstill for the silence of others', () => {
+  test('does not mistake its own pause for unresponsive voters', () => {
     const { node } = meshOfThree();
     node.step(acquire(1, 'x'), at(10));
     node.step({ type: 'flush' }, at(10));
-    // Paused until then, since a wake was due long before. The pause counts for 75 of 300 ms.
+    // The wake-up is long overdue, so the node was paused. The pause counts as 75 of the 300 ms.
     expect(types(node.step({ type: 'wake' }, at(5_000)))).not.toContain('failed');
     expect(types(wakeUntil(node, 5_224))).not.toContain('failed');
     expect(types(wakeUntil(node, 5_225))).toContain('failed');
   });
 
-  test('starts the time for an answer when the question leaves', () => {
+  test('starts the reply timeout when the request is sent', () => {
     const { node } = meshOfThree();
     node.step(acquire(1, 'x'), at(10));
     node.step({ ...acquire(2, 'y'), patience: 'try' }, at(10));
@@ -276,8 +276,8 @@ describe('Node', () => {
     expect(endsBy(590)).toEqual(['failed', 'failed', 'looked']);
   });
 
-  describe.each([1, 10, 50, 200])('with a call in each turn of %d ms', (turnMs) => {
-    /** The first turn in which the node has this output. No voter answers. */
+  describe.each([1, 10, 50, 200])('with a new claim in each event loop turn of %d ms', (turnMs) => {
+    /** Returns the first turn in which the node emits a wanted output. No voter replies. */
     function turnOf(first: Input, isWanted: (output: Output) => boolean): number {
       const { node } = meshOfThree();
       node.step(first, at(10));
@@ -298,13 +298,13 @@ describe('Node', () => {
       acquire(1, 'x'),
       { ...acquire(1, 'x'), patience: 'try' },
       { type: 'look', look: lookNumber(1), name: null },
-    ])('ends a question without answers: $type $patience', (question) => {
+    ])('times out a request that gets no replies: $type $patience', (question) => {
       const isEnd = (it: Output) =>
         it.type === 'looked' || (it.type === 'failed' && it.claim === 1);
       expect(turnOf(question, isEnd)).toBe(1 + Math.ceil(300 / countedMs));
     });
 
-    test('closes a silent link', () => {
+    test('closes an unresponsive link', () => {
       const turn = turnOf({ type: 'wake' }, ({ type }) => type === 'unlink');
       expect(turn).toBeLessThanOrEqual(Math.ceil(options.leaseMs / countedMs));
     });
@@ -323,7 +323,7 @@ describe('tickets', () => {
   const peer = peerId('b');
   const voters = [peerId('a'), peer];
 
-  test('a peer that takes very many tickets at once is not refused for its clock', () => {
+  test('a burst of tickets does not put a clock so far ahead that its link is closed', () => {
     const options = nodeOptions({ leaseMs: 10_000, maxClockAheadMs: 1_000, voters });
     const node = new Node(options, at(1));
     for (let claim = 1; claim <= 150_000; claim += 1) {
@@ -339,7 +339,7 @@ describe('tickets', () => {
     expect(heard.map(({ type }) => type)).not.toContain('unlink');
   });
 
-  test('what had to wait for a quorum begins with tickets and tokens in one order', () => {
+  test('claims that waited for a quorum start with tickets and tokens in the same order', () => {
     const node = new Node(nodeOptions({ voters }), at(1));
     node.step(acquire(1, 'x'), at(1));
     node.step(acquire(2, 'x'), at(1));
@@ -354,12 +354,12 @@ describe('tickets', () => {
       expect(ticket).toBeGreaterThan(stampAt(at(2).wall));
     }
     const [first = stamp(0), second = stamp(0)] = prepares.map(({ ticket }) => ticket);
-    // Neighbours on one name take adjacent stamps (rule 5.9).
+    // Consecutive claims on one name take adjacent stamps (rule 5.9).
     expect(second - first).toBe(1);
   });
 });
 
-/** Wakes it whenever it wants to be, up to a moment. */
+/** Wakes the node at each time that it requests, up to `ms`. */
 function wakeUntil(node: Node, ms: number): Output[] {
   const outputs: Output[] = [];
   for (let due = node.nextWake(); due !== undefined && due <= ms; due = node.nextWake()) {
@@ -368,7 +368,7 @@ function wakeUntil(node: Node, ms: number): Output[] {
   return outputs;
 }
 
-/** Links a voter that votes already, and lets it say that it knows of no vote forgotten. */
+/** Links a voter that is not in recovery, and delivers its HELLO and SETTLED. */
 function meet(node: Node, id: string): void {
   const peer = peerId(id);
   const of = incarnation(1);
@@ -381,12 +381,12 @@ function meet(node: Node, id: string): void {
   node.step({ type: 'frame', peer, frame: { ...head, messages } }, at(3));
 }
 
-/** A held round 1 on x, and tries behind it. */
+/** Returns a PREPARE on x. Round 1 is committed, and all other rounds are non-blocking. */
 function prepare(round: number): Prepare {
   return prepareOf(round, round === 1 ? { committed: true } : { patience: 'try' });
 }
 
-/** Node a of a, b and c, which have met and vote; and a way to have it hear what b and c say. */
+/** Returns node a, linked to the voters b and c, and a function that delivers their messages. */
 function meshOfThree(limits: Limits = defaultLimits): {
   readonly node: Node;
   readonly hear: (from: string, messages: readonly Message[], ms?: number) => readonly Output[];
@@ -406,7 +406,7 @@ function meshOfThree(limits: Limits = defaultLimits): {
   return { node, hear };
 }
 
-/** A plain yes to the node's first claim. */
+/** Returns an unconditional vote for the node's first claim. */
 function voteFor(node: Node): Vote {
   const token = node.claims()[0]?.token ?? stamp(0);
   const [round, given] = [roundNumber(1), generation(1)];

@@ -1,6 +1,7 @@
 /**
- * A snapshot has the whole state. Each trace is played with cores that are replaced by their own
- * snapshots after each step, so a field that `restore` forgets changes the output.
+ * Checks that a snapshot contains the whole state. Each trace is played with cores that are
+ * restored from their own snapshots after each step, so a field that `restore` omits changes the
+ * output.
  */
 
 import { readdirSync, readFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * Each trace still gives its output. `npx vitest run test/protocol/traces.test.ts --update` writes
- * the outputs anew: read the difference before you commit it.
+ * Checks that each trace produces its recorded output. To regenerate the outputs, run
+ * `npx vitest run test/protocol/traces.test.ts --update`. Review the diff before you commit it.
  */
 
 import { readdirSync, readFileSync } from 'node:fs';
