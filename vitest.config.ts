@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineConfig, type ViteUserConfig } from 'vitest/config';
 
-/** The suffix of a test file gives its tier. The first pattern that matches counts. */
+/** The suffix of a test file determines its tier. The first matching pattern wins. */
 const projects = Object.entries({
   slow: /\.slow\.test/, // npm run test:slow
   long: /\.long\.test/, // npm run test:long
@@ -12,15 +12,15 @@ const projects = Object.entries({
 
 /**
  * Test files share a process and its modules, because loading them takes longer than most tests.
- * A file that replaces timers or modules gets its own process, so the next file cannot meet them.
+ * A file that mocks timers or modules gets its own process, so that it cannot affect other files.
  */
 const replacesSharedState =
   /useFakeTimers|mock\.timers|vi\.(mock|doMock|resetModules)\(|syncBuiltinESMExports/;
 
-function testsIn(folder: string): string[] {
-  return readdirSync(join(import.meta.dirname, folder), { recursive: true, encoding: 'utf8' })
+function testsIn(directory: string): string[] {
+  return readdirSync(join(import.meta.dirname, directory), { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.test.ts') && !path.includes('node_modules'))
-    .map((path) => `${folder}/${path.replaceAll('\\', '/')}`);
+    .map((path) => `${directory}/${path.replaceAll('\\', '/')}`);
 }
 
 const files = ['test', 'bench'].flatMap(testsIn).map((path) => ({
@@ -31,7 +31,7 @@ const files = ['test', 'bench'].flatMap(testsIn).map((path) => ({
 
 const config: ViteUserConfig = defineConfig({
   test: {
-    // One more than cores: some tests wait for sockets and for other processes.
+    // One more than two cores, because some tests wait for sockets or other processes.
     maxWorkers: 3,
     restoreMocks: true,
     unstubEnvs: true,
