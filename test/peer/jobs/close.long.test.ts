@@ -1,9 +1,9 @@
-/** A closing peer takes an unfinished write back (rule 15.1). */
+/** A closing peer undoes an unfinished write (rule 15.1). */
 
 import { expect, test } from 'vitest';
 import { due, threeWithJob } from './job-world.ts';
 
-test.each([[due], ['text'], [undefined]])('close() at any step loses no fire %j', async (fire) => {
+test.each([[due], ['text'], [undefined]])('close() at any step loses no run (%j)', async (fire) => {
   for (let steps = 0, isMore = true; isMore; steps += 3) {
     const { world, a, b, job } = await threeWithJob();
     await world.run(a.runOnce('in use', () => {}));

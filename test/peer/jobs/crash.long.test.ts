@@ -10,7 +10,7 @@ import { freePorts } from '../../support/free-ports.ts';
 const pem = (name: string) =>
   readFileSync(new URL(`../../support/certificates/${name}.pem`, import.meta.url), 'utf8');
 
-/** Both records are written in one turn, and TLS sends only the first one at once. */
+/** Both records are written in one turn, and TLS sends only the first one immediately. */
 const program = `
   import { createPeer } from 'lockmesh';
   const options = JSON.parse(process.argv[1]);

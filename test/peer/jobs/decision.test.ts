@@ -1,4 +1,4 @@
-/** A peer with version 2 of the wire knows of a fire only by its lock (rule 15.8). */
+/** A version 2 peer detects an occurrence only by its lock (rule 15.8). */
 
 import { expect, test } from 'vitest';
 import { voterOptions } from '../../support/world.ts';
@@ -14,7 +14,7 @@ async function besideOldPeer() {
   return { ...mesh, old };
 }
 
-test('the lock of a fire outlasts its run, and the record outlasts the lock', async () => {
+test("an occurrence's lock outlasts its run, and its record outlasts the lock", async () => {
   const { world, a, b, job, old } = await besideOldPeer();
   job.options = { remember: lease };
   expect(await job.fire([a, b], due)).toBe(1);
@@ -25,7 +25,7 @@ test('the lock of a fire outlasts its run, and the record outlasts the lock', as
   expect(await job.fire([a, b], due)).toBe(0);
 });
 
-test('a fire whose lock the old peer holds does not run, even after that lock ends', async () => {
+test('an occurrence that a version 2 peer locked is skipped, even after the release', async () => {
   const { world, a, b, job, old } = await besideOldPeer();
   const lock = await world.run(old.acquire(lockName));
   expect(await job.fire([a], due)).toBe(0);
@@ -34,7 +34,7 @@ test('a fire whose lock the old peer holds does not run, even after that lock en
   expect(await job.fire([b], due + 1_000)).toBe(1);
 });
 
-test('a call that took so long that an old lock may have ended is skipped', async () => {
+test('a call is skipped if it took so long that a version 2 lock may be gone', async () => {
   const { world, a, job } = await besideOldPeer();
   const call = job.call(a, due);
   world.stall(lease / 2 + 1);

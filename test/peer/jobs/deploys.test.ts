@@ -1,4 +1,4 @@
-/** The mesh remembers a fire while its processes come and go (protocol.md, section 14). */
+/** The mesh remembers an occurrence while its processes are replaced (section 14). */
 
 import { expect, test } from 'vitest';
 import { meshOf, openPeer, voterOptions } from '../../support/world.ts';
@@ -6,7 +6,7 @@ import { changingMesh } from '../change-world.ts';
 import { folder, Service, votersOf } from '../discovery/mesh-world.ts';
 import { due, JobWorld, lease, threeWithJob } from './job-world.ts';
 
-test('through a restart of each fixed voter, with no call in between', async () => {
+test('a run is remembered after each fixed voter restarts, with no call in between', async () => {
   const { a, b, c, job } = await threeWithJob();
   await job.fire([a], due);
   const next = [await job.restart(a), await job.restart(b), await job.restart(c)];
@@ -14,7 +14,7 @@ test('through a restart of each fixed voter, with no call in between', async () 
   expect(job.warningsOf('records')).toEqual([]);
 });
 
-test('if the only other voter that knew it has restarted', async () => {
+test('a run is remembered after one of its two voters restarts and the other crashes', async () => {
   const { world, a, b, c, job } = await threeWithJob();
   world.network.cut('c', 'a', 'b');
   await job.fire([a], due);
@@ -25,7 +25,7 @@ test('if the only other voter that knew it has restarted', async () => {
   expect(await job.fire([next, c], due)).toBe(0);
 });
 
-test('a voter that restarts while another is missing warns, and goes on', async () => {
+test('a voter that restarts while another is down warns, and keeps running jobs', async () => {
   const { a, b, c, job } = await threeWithJob();
   await job.fire([a], due);
   await job.world.run(c.close());
@@ -34,13 +34,13 @@ test('a voter that restarts while another is missing warns, and goes on', async 
   expect([await job.fire([next], due), await job.fire([next], due + 1_000)]).toEqual([0, 1]);
 });
 
-test('the first job of a mesh does not wait for a voter that is silent', async () => {
+test('the first job in a mesh does not wait for an unresponsive voter', async () => {
   const { a, b, job } = await threeWithJob();
   job.world.network.silence('c', 'a', 'b');
   expect([await job.fire([a, b], due), job.warningsOf('records')]).toEqual([1, []]);
 });
 
-test('a single voter gets it back from a member that has started since', async () => {
+test('a restarted single voter recovers a run from a member that joined later', async () => {
   const { world, a, m } = await meshOf(['a', 'm']);
   const job = new JobWorld(world);
   const options = { ...voterOptions('a', ['a']), members: true };
@@ -54,7 +54,7 @@ test('a single voter gets it back from a member that has started since', async (
   expect(await job.fire([next, member], due)).toBe(0);
 });
 
-test('through a change of all voters', async () => {
+test('a run is remembered after all voters are replaced', async () => {
   const { world, m, n, replaceAll } = await changingMesh();
   const job = new JobWorld(world);
   await job.fire([m], due);
@@ -63,7 +63,7 @@ test('through a change of all voters', async () => {
   expect([await job.fire([n], due), await job.fire([n], due + 1_000)]).toEqual([0, 1]);
 });
 
-test('through a rolling update with discover', async () => {
+test('a run is remembered after a rolling update with discover', async () => {
   const service = new Service();
   const job = new JobWorld(service.world);
   const old = await service.form('a', 'b', 'c');
@@ -78,7 +78,7 @@ test('through a rolling update with discover', async () => {
   expect([await job.fire(next, due), await job.fire(next, due + 1_000)]).toEqual([0, 1]);
 });
 
-test('but a peer that was paused brings back no result that has expired', async () => {
+test('a peer that was paused does not revive an expired result', async () => {
   const service = new Service();
   const { world } = service;
   const [a] = await service.form('a', 'b', 'c');
@@ -88,7 +88,7 @@ test('but a peer that was paused brings back no result that has expired', async 
   expect(await world.run(a.runOnce('x', () => 'new', { keep: 60_000 }))).toBe('new');
 });
 
-test('if the only voter crashes in the work, before the other instance has called', async () => {
+test('a later call does not repeat a run if the only voter crashes during the work', async () => {
   const service = new Service(folder);
   const job = new JobWorld(service.world);
   const [a, b] = await service.form('a', 'b');
@@ -101,7 +101,7 @@ test('if the only voter crashes in the work, before the other instance has calle
   expect(job.runs).toEqual([a.id]);
 });
 
-test('if its records need many copies', async () => {
+test('results survive voter restarts even if their transfer takes many messages', async () => {
   const { world, a, b, c, job } = await threeWithJob();
   const names = Array.from({ length: 12 }, (_, at) => `result ${at}`);
   const once = (peer: typeof a, text: string) =>
@@ -113,7 +113,7 @@ test('if its records need many copies', async () => {
   expect((await once(next, 'y')).map((result) => result[0])).toEqual(Array(12).fill('x'));
 });
 
-test('if only a survivor knows it, and another peer founds the next mesh', async () => {
+test('a run known to only one survivor is kept when a different peer bootstraps', async () => {
   const service = new Service(folder);
   const job = new JobWorld(service.world);
   const [a, b, c, d, e] = [
@@ -131,7 +131,7 @@ test('if only a survivor knows it, and another peer founds the next mesh', async
   expect(await job.fire([d], due)).toBe(0);
 });
 
-test('but a replaced result does not come back once its short successor has expired', async () => {
+test('a replaced result is not revived after its short-lived replacement expires', async () => {
   const { world, a, b, c, m: idle } = await meshOf(['a', 'b', 'c', 'm']);
   await world.run(
     idle.runOnce('x', () => 'revoked', { keep: 1e6 }),
@@ -147,7 +147,7 @@ test('but a replaced result does not come back once its short successor has expi
   expect(await world.run(idle.runOnce('x', () => 'new', { keep: 1e6 }))).toBe('new');
 });
 
-test('a quorum that restarts together warns, although no voter is missing', async () => {
+test('voters warn if a quorum restarts together, even though no voter is missing', async () => {
   const { a, b, c, job } = await threeWithJob();
   await job.fire([a], due);
   await job.world.advance(100);

@@ -1,11 +1,11 @@
-/** What many due times cost, and what happens at their limit (rule 15.3). */
+/** The cost of recording many due times, and the behavior at the storage limit (rule 15.3). */
 
 import { expect, test } from 'vitest';
 import { Stream } from '../../../src/sim/world/random.ts';
 import { due } from './job-world.ts';
 import { dayMs, RecordedJob } from './recorded-job.ts';
 
-test('thousands of days run once each, in random order', async () => {
+test('thousands of daily due times run once each, in random order', async () => {
   const job = new RecordedJob();
   const days = Array.from({ length: 3_000 }, (_, at) => due - at * dayMs);
   const random = new Stream(1);
@@ -13,7 +13,7 @@ test('thousands of days run once each, in random order', async () => {
   for (const day of random.shuffled(days)) expect(await job.call(day)).toBe('done');
 });
 
-test('a job with an irregular fire each second stays exact and cheap', async () => {
+test('irregular due times about a second apart are recorded exactly and cheaply', async () => {
   const [job, random] = [new RecordedJob(), new Stream(1)];
   const times: number[] = [];
   while (job.now < 1.4 * dayMs) {
@@ -23,7 +23,7 @@ test('a job with an irregular fire each second stays exact and cheap', async () 
     const old = times.find((time) => time >= job.wall - dayMs) ?? 0;
     expect(await job.call(old)).toBe('done');
     if (job.now > dayMs) expect(await job.call(old + 1)).toBe('new');
-    // Full voters take a record of this size (rule 14.9).
+    // Voters accept a record of this size even when they are full (rule 14.9).
     expect(job.sizes[0]).toBeLessThan(4_000);
   }
   expect(await job.call(times[0] ?? 0)).toBe('new');
@@ -31,7 +31,7 @@ test('a job with an irregular fire each second stays exact and cheap', async () 
   expect(job.cost.bytes / times.length).toBeLessThan(11_000);
 }, 300_000);
 
-test('beyond the limit, only calls among the lost times fail, and only for a while', async () => {
+test('beyond the limit, only calls in the dropped range fail, and only temporarily', async () => {
   const job = new RecordedJob();
   const hourAt = (at: number): number => due - at * 3_600_000;
   await job.call(2 * due);

@@ -1,4 +1,4 @@
-/** The due times of a job are known exactly, in little room (rule 15.3). */
+/** A job's due times are recorded exactly and compactly (rule 15.3). */
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -6,7 +6,7 @@ import { withTime } from '../../../src/peer/jobs/due-times.ts';
 import { due } from './job-world.ts';
 import { dayMs, RecordedJob } from './recorded-job.ts';
 
-test('for a day, a job knows the same times as a Set, in any order and with crashes', async () => {
+test('for a day, the recorded times match a Set, in any order and despite crashes', async () => {
   let paged = 0;
   const call = fc.tuple(fc.integer({ min: -300, max: 100 }), fc.nat(dayMs / 300), fc.nat(9));
   const calls = fc.array(call, { maxLength: 300, size: 'max' });
@@ -28,7 +28,7 @@ test('for a day, a job knows the same times as a Set, in any order and with cras
 });
 
 test.each([1, 30])(
-  'an irregular time is known for %i days, and then takes no room',
+  'an irregular time is remembered for %i days, and then takes no space',
   async (days) => {
     const job = new RecordedJob();
     if (days > 1) job.rememberMs = days * dayMs;
@@ -47,14 +47,14 @@ test.each([1, 30])(
   },
 );
 
-test('the fires of two clocks that differ by minutes take two series', () => {
+test('due times from two clocks that differ by minutes need at most two series', () => {
   const times = Array.from({ length: 500 }, (_, at) =>
     [0, 1_800].map((by) => due + 1e3 * (at + by)),
   );
   expect(times.flat().reduce(withTime, []).length).toBeLessThanOrEqual(2);
 });
 
-test('clocks that were a year ahead stop no fire once they are corrected', async () => {
+test('clocks that were a year ahead block no occurrence once they are corrected', async () => {
   const job = new RecordedJob();
   job.wallAtZero += 365 * dayMs;
   for (let at = 70; at > 0; at--) await job.call(job.wall - at ** 3);
@@ -62,7 +62,7 @@ test('clocks that were a year ahead stop no fire once they are corrected', async
   expect(await job.call(due)).toBe('new');
 });
 
-test('a daily catch-up of 60 days runs none of them again', async () => {
+test('a daily backfill of the same 60 days repeats none of them', async () => {
   const job = new RecordedJob();
   for (const verdict of ['new', 'done', 'done', 'done']) {
     for (let day = 1; day <= 60; day++) expect(await job.call(due - day * dayMs)).toBe(verdict);

@@ -7,13 +7,13 @@ import { World } from '../../support/world.ts';
 test.each([
   [100, 1],
   [0, 24],
-])('of jobs that block for %d ms, at most %d share a turn', async (ms, expected) => {
+])('if each job blocks for %d ms, at most %d run in one event-loop turn', async (ms, expected) => {
   const world = new World();
   const pacer = new JobPacer({ ...world.runtime('a'), endOfTurn: setImmediate });
   const counts = { holding: 0, inTurn: 0, inTurnMax: 0 };
   const job = async () => {
     await pacer.admit('claim');
-    // No job holds its lock while it waits for the work of another.
+    // No job holds its lock while it waits for a different job's work.
     expect(++counts.holding).toBe(1);
     await pacer.admit('work');
     counts.holding--;

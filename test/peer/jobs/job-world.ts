@@ -1,4 +1,4 @@
-/** Meshes on the manual clock in which all peers have one job. */
+/** Meshes on the manual clock in which all peers share one job. */
 
 import type { PeerWarning } from '../../../src/peer/api/events.ts';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
@@ -9,12 +9,12 @@ import { type Mesh, meshOfThree, openPeer, voterOptions, type World } from '../.
 
 export const lease = 10_000;
 
-/** The whole second at which the world begins. */
+/** The wall clock time at which the world starts, which is a whole second. */
 export const due: number = Date.UTC(2026, 0, 1);
 
 export class JobWorld {
   readonly world: World;
-  /** The peer of each run, in order. */
+  /** The id of the peer that started each run, in order. */
   readonly runs: string[] = [];
   readonly warnings: PeerWarning[] = [];
   options: Omit<SingletonOptions, 'per'> = {};
@@ -29,7 +29,7 @@ export class JobWorld {
     return Math.floor(this.world.wallAtZero + this.world.now);
   }
 
-  /** Makes the singleton anew, as a scheduled method does. @returns whether the peer ran it */
+  /** Calls a new singleton, as a scheduled method does. @returns whether the peer ran the work */
   async call(peer: Peer, fire?: Fire): Promise<boolean> {
     if (!this.#heard.has(peer)) peer.on('warning', (warning) => this.warnings.push(warning));
     this.#heard.add(peer);
@@ -41,14 +41,14 @@ export class JobWorld {
     return (await peer.singleton('job', work, { per: 'fire', ...this.options })(fire)) === true;
   }
 
-  /** Calls on each peer in turn. @returns how many runs began */
+  /** Calls the job on each peer in turn. @returns the number of runs that started */
   async fire(peers: readonly Peer[], fire?: Fire): Promise<number> {
     const before = this.runs.length;
     for (const peer of peers) await this.world.run(this.call(peer, fire));
     return this.runs.length - before;
   }
 
-  /** The next runs work until the returned function is called. */
+  /** Makes later runs block until the returned function is called. */
   holdWork(): () => void {
     let finish = (): void => {};
     const finished = new Promise<void>((resolve) => {

@@ -1,4 +1,4 @@
-/** The voters know the last run of each job (rule 15.7). */
+/** The voters record the last run of each job (rule 15.7). */
 
 import { expect, test } from 'vitest';
 import { knownRuns } from '../../../src/tools/observer/voter-runs.ts';

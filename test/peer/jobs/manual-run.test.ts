@@ -47,7 +47,7 @@ test('waits for the running attempt', async () => {
   expect(starts).toEqual(['0#1 at 1', '0#2 at 6']);
 });
 
-test('does not reopen a due time that a faster clock has run', async () => {
+test('does not make the schedule repeat a due time that ran on a faster clock', async () => {
   const { run, starts, world } = await oneJob();
   await world.advance(60_000);
   world.wallAtZero -= 20_000;
@@ -56,7 +56,7 @@ test('does not reopen a due time that a faster clock has run', async () => {
   expect(starts).toEqual(['60#1 at 60', '60#2 at 41', '120#1 at 120']);
 });
 
-test('rejects at maxHold, and the failure is recorded at once', async () => {
+test('rejects at maxHold, and records the failure immediately', async () => {
   const { peer, run, world } = await oneJob({ maxHold: 3_000, work: () => gate().opened });
   await expect(world.run(run(), 4_000)).rejects.toMatchObject({ reason: 'max-hold' });
   const { driver } = peerParts.get(peer)?.core ?? expect.unreachable();

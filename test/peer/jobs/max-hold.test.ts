@@ -1,4 +1,4 @@
-/** With `maxHold`, work that hangs keeps no later caller out (rules 15.1, 15.9). */
+/** With `maxHold`, hung work does not block later callers (rules 15.1, 15.9). */
 
 import { expect, test } from 'vitest';
 import { errorOf } from '../../support/waiting.ts';
@@ -8,7 +8,7 @@ import { due, threeWithJob } from './job-world.ts';
 const maxHold = 1_000;
 const cut = { code: 'ERR_LOCK_LOST', reason: 'max-hold' };
 
-test('the waiters of a hung runOnce get the result of the next work', async () => {
+test('callers that wait for a hung runOnce get the result of the next run', async () => {
   const { world, a, peers } = await meshOfThree();
   const hung = errorOf(a.runOnce('x', () => new Promise(() => {}), { maxHold }));
   await world.settle();
@@ -33,7 +33,7 @@ test.each([
   expect([await job.fire([b], fire), await job.fire([b], fire && fire + 1_000)]).toEqual([0, 1]);
 });
 
-test('each of two overlapping runs without a time has its whole maxHold', async () => {
+test('each of two overlapping runs without a due time gets its full maxHold', async () => {
   const { world, a, job } = await threeWithJob();
   job.options = { maxHold };
   const finish = job.holdWork();
@@ -45,7 +45,7 @@ test('each of two overlapping runs without a time has its whole maxHold', async 
   expect(await world.run(Promise.all([first, second]))).toMatchObject([cut, true]);
 });
 
-test('an endless drain does not wait for the bounded run that has called it', async () => {
+test('an infinite drain does not wait for the run with maxHold that started it', async () => {
   const { world, a, job } = await threeWithJob();
   job.options = { maxHold: 60_000 };
   job.work = () => a.close({ drain: Infinity });
@@ -54,7 +54,7 @@ test('an endless drain does not wait for the bounded run that has called it', as
   expect(a.status().state).toBe('closed');
 });
 
-test('a maxHold of 0 is refused', async () => {
+test('a maxHold of 0 is rejected', async () => {
   const { a } = await meshOfThree();
   const why = 'maxHold must be a positive number of milliseconds, received 0';
   expect(() => a.singleton('x', () => {}, { per: 'fire', maxHold: 0 })).toThrow(why);

@@ -1,4 +1,4 @@
-/** Which call runs a fire (protocol.md, section 15). */
+/** Which call runs an occurrence (section 15). */
 
 import { describe, expect, test } from 'vitest';
 import { errorOf } from '../../support/waiting.ts';
@@ -6,8 +6,8 @@ import { framesFrom, isSettled } from '../../support/world.ts';
 import { partsOf } from '../change-world.ts';
 import { due, lease, threeWithJob } from './job-world.ts';
 
-describe('a fire with a due time', () => {
-  test('is not repeated by an instance that makes up for hundreds of fires', async () => {
+describe('an occurrence with a due time', () => {
+  test('is not repeated by an instance that catches up on hundreds of occurrences', async () => {
     const { a, b, job } = await threeWithJob();
     const times = Array.from({ length: 200 }, (_, at) => due - 1_000 * (200 - at));
     for (const time of times) await job.fire([a], time);
@@ -16,13 +16,13 @@ describe('a fire with a due time', () => {
     expect([job.runs.length, late.includes(true), job.warnings]).toEqual([200, false, []]);
   });
 
-  test('runs if it comes late, and no instance has run it', async () => {
+  test('runs if the call is late and no instance has run it', async () => {
     const { a, b, job } = await threeWithJob();
     for (const second of [0, 1, 2, 4, 5]) await job.fire([a], due + 1_000 * second);
     expect(await job.fire([b, a], due + 3_000)).toBe(1);
   });
 
-  test('runs once in a backfill from the newest day, beside the live schedule', async () => {
+  test('runs once in a newest-first backfill that overlaps the live schedule', async () => {
     const { a, b, job } = await threeWithJob();
     const days = Array.from({ length: 70 }, (_, at) => due - 86_400_000 * (at + 1));
     const times = days.flatMap((day, at) => (at % 10 === 0 ? [day, due + 100 * at] : day));
@@ -31,7 +31,7 @@ describe('a fire with a due time', () => {
     expect(job.warnings).toEqual([]);
   });
 
-  test('is refused if full voters may have lost it, and the job goes on', async () => {
+  test('is rejected if full voters may have dropped it, and other occurrences run', async () => {
     const { world, a, b, job } = await threeWithJob({ limits: { recordsMax: 2 } });
     const timeAt = (at: number): number => due - 1_000 * at ** 3;
     for (let at = 70; at > 0; at--) expect(await job.fire([a], timeAt(at))).toBe(1);
@@ -41,7 +41,7 @@ describe('a fire with a due time', () => {
     expect([await job.fire([b, a], timeAt(71)), await job.fire([b, a], due)]).toEqual([1, 1]);
   });
 
-  test('in the future is refused if full voters cannot keep it, and never runs twice', async () => {
+  test('in the future is rejected if the voters are full, and never runs twice', async () => {
     const { world, a, b, job } = await threeWithJob({ limits: { recordsMax: 1 } });
     const times = Array.from({ length: 64 }, (_, at) => due + 3_000_000 - 40_000 * at);
     for (const time of times) expect(await job.fire([a], time)).toBe(1);
@@ -51,7 +51,7 @@ describe('a fire with a due time', () => {
     for (const time of times) expect(await job.fire([b], time)).toBe(0);
   });
 
-  test('far in the future warns, runs once, and blocks no later fire', async () => {
+  test('far in the future warns, runs once, and blocks no later occurrence', async () => {
     const { a, b, job } = await threeWithJob();
     for (let at = 1; at <= 70; at++) expect(await job.fire([a, b], 2 * due + at ** 3)).toBe(1);
     expect(job.warningsOf('job-time')[0]).toMatch(
@@ -61,13 +61,13 @@ describe('a fire with a due time', () => {
     expect(await job.fire([b, a], due + 1_000)).toBe(1);
   });
 
-  test('is not stopped by many wrong times in the next hour', async () => {
+  test('is not blocked by many incorrect due times within the next hour', async () => {
     const { a, b, job } = await threeWithJob();
     for (let at = 0; at < 70; at++) await job.fire([a], due + 1_800_000 + 5 * at ** 3);
     expect(await job.fire([b, a], due)).toBe(1);
   });
 
-  test('runs for each round time, also if only one instance passes it', async () => {
+  test('runs for each multiple of 50 ms, even if only one instance passes it', async () => {
     const { peers, job } = await threeWithJob();
     for (const peer of [...peers, ...peers]) {
       await job.world.advance(50);
@@ -75,7 +75,7 @@ describe('a fire with a due time', () => {
     }
   });
 
-  test('is learned by all losers with the same read lock', async () => {
+  test('is read under a shared lock by the calls that lose', async () => {
     const { world, a, b, c, job } = await threeWithJob();
     const frames = framesFrom(world, 'c');
     await world.run(Promise.all([a, b, c].map((peer) => job.call(peer, due))));
@@ -83,7 +83,7 @@ describe('a fire with a due time', () => {
     expect([job.runs, reads]).toMatchObject([['a'], [{ token: 0 }, { token: 0 }]]);
   });
 
-  test('runs for each exact time that all instances pass, however close they are', async () => {
+  test('runs for each exact time that all instances pass, even closely spaced ones', async () => {
     const { peers, job } = await threeWithJob();
     for (let at = 0; at < 12; at++) {
       await job.world.advance(5);
@@ -101,7 +101,7 @@ describe('a fire with a due time', () => {
 
   test('runs once if each instance reads its own clock, and warns once', async () => {
     const { a, b, job } = await threeWithJob();
-    // The first instance reads a whole second, then the second one does, and then neither.
+    // The first instance reads a whole second, then the other instance does, then neither.
     for (const [ofA, ofB] of [
       [0, 2],
       [-2, 0],
@@ -117,8 +117,8 @@ describe('a fire with a due time', () => {
   });
 });
 
-describe('a text', () => {
-  test.each([['noon'], [12]])('such as %j is remembered for remember, no longer', async (text) => {
+describe('an occurrence identified by a string', () => {
+  test.each([['noon'], [12]])('such as %j expires after `remember`', async (text) => {
     const { a, b, c, job } = await threeWithJob();
     job.options = { remember: 60_000 };
     expect(await job.fire([a, b], text)).toBe(1);
@@ -129,7 +129,7 @@ describe('a text', () => {
     expect(await job.fire([b, c], text)).toBe(1);
   });
 
-  test('is another fire than that of a job whose name and text read the same', async () => {
+  test('is distinct from one of a different job with the same lock name', async () => {
     const { world, a, b } = await threeWithJob();
     const runs: string[] = [];
     const call = (peer: typeof a, name: string, text: string, remember: number) => {
@@ -148,7 +148,7 @@ describe('a text', () => {
     expect(runs).toEqual(['mail', 'mail@x']);
   });
 
-  test('is skipped while an older peer holds its lock, also if its name is ambiguous', async () => {
+  test('is skipped while an older peer holds its lock, even if the name is ambiguous', async () => {
     const { world, a, b, job } = await threeWithJob();
     const lock = await world.run(a.acquire('job@x@y'));
     expect(await job.fire([b], 'x@y')).toBe(0);
@@ -156,14 +156,14 @@ describe('a text', () => {
     expect(await job.fire([b], 'x@y')).toBe(1);
   });
 
-  test('may fill the name of its lock', async () => {
+  test('may make its lock name as long as the limit allows', async () => {
     const { peers, job } = await threeWithJob();
     for (const end of 'xy') expect(await job.fire(peers, `${'ü'.repeat(509)}${end}`)).toBe(1);
   });
 });
 
-describe('a fire without a time', () => {
-  test('is the next one of the others when its last winner has stopped', async () => {
+describe('an occurrence without a due time', () => {
+  test('runs on a different instance after the previous winner has closed', async () => {
     const { a, b, c, job } = await threeWithJob();
     expect(await job.fire([a, b, c])).toBe(1);
     await job.world.run(a.close());
@@ -171,7 +171,7 @@ describe('a fire without a time', () => {
     expect(await job.fire([c, b])).toBe(1);
   });
 
-  test('is not repeated by a scheduler that makes up for a pause', async () => {
+  test('is not repeated by a scheduler that catches up after a pause', async () => {
     const { a, b, job } = await threeWithJob();
     await job.fire([a, b]);
     for (let at = 0; at < 40; at++) await job.fire([a]);
@@ -208,7 +208,7 @@ describe('a fire without a time', () => {
     expect([await job.fire([b]), await job.fire([b])]).toEqual([0, 1]);
   });
 
-  test('has the time of its scheduler, if the application has replaced Date', async () => {
+  test("uses its scheduler's time if the application has replaced Date", async () => {
     const { world, a, b, job } = await threeWithJob();
     partsOf(b).runtime.applicationWall = () => job.wall - 3 * lease;
     await job.fire([a]);
@@ -228,7 +228,7 @@ describe('a fire without a time', () => {
     }
   });
 
-  test('stands for its own due time at each call, and for no other', async () => {
+  test('matches every call with its own due time, and no other due time', async () => {
     const { a, b, job } = await threeWithJob();
     await job.fire([a]);
     const now = job.wall - (job.wall % 1_000);
@@ -236,7 +236,7 @@ describe('a fire without a time', () => {
     expect(await job.fire([b, b, a], now)).toBe(0);
   });
 
-  test('stands for no time of a backfill, however long remember is', async () => {
+  test('matches no due time in a backfill, however long remember is', async () => {
     const { a, b, job } = await threeWithJob();
     job.options = { remember: 7 * 86_400_000 };
     await job.fire([a]);
@@ -251,7 +251,7 @@ describe('a fire without a time', () => {
     expect(await job.fire([b])).toBe(1);
   });
 
-  test('is not repeated if a first call is late, and its clock is behind', async () => {
+  test('is not repeated by a peer whose first call is late and whose clock is behind', async () => {
     const { world, a, b, job } = await threeWithJob();
     await job.fire([a]);
     await world.advance(1_000);
@@ -268,7 +268,7 @@ describe('a fire without a time', () => {
     expect(await job.fire([b])).toBe(1);
   });
 
-  test('costs no fire later if the scheduler has dropped some', async () => {
+  test('runs on an instance whose scheduler dropped earlier occurrences', async () => {
     const { a, b, job } = await threeWithJob();
     await job.fire([a, b]);
     for (let second = 0; second < 16; second++) {
@@ -279,7 +279,7 @@ describe('a fire without a time', () => {
     expect(await job.fire([b])).toBe(1);
   });
 
-  test('leaves the name of the job to the locks of the application', async () => {
+  test("leaves the job's name free for the application's own locks", async () => {
     const { world, a } = await threeWithJob();
     const guarded = a.singleton('job', (own) => a.locks.request('job', () => own.name), {
       per: 'fire',
@@ -301,7 +301,7 @@ describe('a fire without a time', () => {
     finish();
   });
 
-  test('is skipped with a warning while a long run works on another instance', async () => {
+  test('is skipped with a warning during a long run on a different instance', async () => {
     const { world, a, b, job } = await threeWithJob();
     job.holdWork();
     void job.call(a);
@@ -310,7 +310,7 @@ describe('a fire without a time', () => {
     expect([job.runs, job.warningsOf('job-skipped').length]).toEqual([['a'], 1]);
   });
 
-  test('runs once, and warns of nothing, while long runs overlap on one instance', async () => {
+  test('runs once, without warnings, while long runs overlap on one instance', async () => {
     const { world, a, b, job } = await threeWithJob();
     const finish = job.holdWork();
     const calls = [job.call(a), job.call(b)];
@@ -330,9 +330,9 @@ describe('a fire without a time', () => {
 describe('overlap: false', () => {
   test.each([
     ['a due time', (at: number) => due + 1_000 * at],
-    ['a text', (at: number) => `fire ${at}`],
+    ['a string', (at: number) => `fire ${at}`],
     ['no time', () => undefined],
-  ])('skips a fire with %s while a run works, and reports it once', async (_, fireAt) => {
+  ])('skips an occurrence with %s during a run, and warns once', async (_, fireAt) => {
     const { world, a, peers, job } = await threeWithJob();
     job.options = { overlap: false };
     const finish = job.holdWork();
@@ -345,7 +345,7 @@ describe('overlap: false', () => {
     expect(await job.fire(peers.toReversed(), fireAt(2))).toBe(1);
   });
 
-  test('keeps the runs of one task of node-cron apart, also beyond its lease', async () => {
+  test('prevents overlapping runs of a node-cron task, even beyond its lease', async () => {
     const { world, a, b } = await threeWithJob();
     const [one, other] = [
       a.runCoordinator({ overlap: false }),
@@ -370,7 +370,7 @@ describe('overlap: false', () => {
   });
 });
 
-test('each fire waits its own lease for a quorum', async () => {
+test('each call waits a full lease for a quorum', async () => {
   const { world, a, job } = await threeWithJob();
   world.network.cut('a', 'b', 'c');
   const first = errorOf(job.call(a, due));
@@ -407,7 +407,7 @@ test('a job warns once if its work starts more than a lease after the call', asy
 describe('many jobs that are due together', () => {
   const names = Array.from({ length: 300 }, (_, at) => `job ${at}`);
 
-  test.each([[due], [undefined]])('run once each for the fire %j', async (fire) => {
+  test.each([[due], [undefined]])('run once each for the occurrence %j', async (fire) => {
     const { world, peers } = await threeWithJob();
     const frames = framesFrom(world, 'c');
     const calls = peers.flatMap((peer) =>
@@ -415,12 +415,12 @@ describe('many jobs that are due together', () => {
     );
     const runs = (await world.run(Promise.all(calls), 100)).filter(Boolean);
     expect(runs.sort()).toEqual(names.toSorted());
-    // A READ goes to two voters. Most calls that lose need none.
+    // A READ goes to two voters. Most losing calls do not need to send one.
     const reads = frames.flatMap(({ messages }) => messages.filter(({ type }) => type === 'read'));
     expect(reads.length / 2).toBeLessThan(0.7 * names.length);
   });
 
-  test('skip no fire by a copy while a holder could take its run back', async () => {
+  test('are not skipped based on a local copy while a holder could undo its write', async () => {
     const { world, a, b } = await threeWithJob();
     const callAll = () =>
       names.slice(0, 20).map((name) => a.singleton(name, () => name, { per: 'fire' })(due));
@@ -433,7 +433,7 @@ describe('many jobs that are due together', () => {
     expect((await world.run(again)).filter(Boolean)).toEqual([]);
   });
 
-  test('run on one instance alone, also if a holder blocks some', async () => {
+  test('run if only one instance calls them, even while some are blocked by a holder', async () => {
     const { world, a, b } = await threeWithJob();
     await world.run(b.acquire(names.slice(0, 200).map((name) => `lockmesh:job:${name}`)));
     const calls = names.map((name) => a.singleton(name, () => name, { per: 'fire' })(due));
@@ -441,7 +441,7 @@ describe('many jobs that are due together', () => {
   });
 });
 
-test('full voters refuse a new job, and go on with the known ones', async () => {
+test('full voters reject a new job, and existing jobs keep running', async () => {
   const { world, a, peers, job } = await threeWithJob({ limits: { recordsMax: 4 } });
   await job.fire(peers, due);
   await world.run(a.singleton('second', () => {}, { per: 'fire' })(due));
@@ -451,7 +451,7 @@ test('full voters refuse a new job, and go on with the known ones', async () => 
   expect(await job.fire(peers, due + 1_000)).toBe(1);
 });
 
-describe('a task of node-cron that outlasts its lease', () => {
+describe('a node-cron task that outlasts its lease', () => {
   const key = (second: number) => `x:${new Date(due + 1_000 * second).toISOString()}`;
 
   test('runs until onComplete, so a drain waits for each of its runs', async () => {
@@ -466,7 +466,7 @@ describe('a task of node-cron that outlasts its lease', () => {
     await world.run(closed);
   });
 
-  test('keeps few locks if it never completes, and lets a drain end in time', async () => {
+  test('holds only a few locks if it never completes, and a drain ends on time', async () => {
     const { world, a } = await threeWithJob();
     const coordinator = a.runCoordinator();
     for (let second = 0; second < 12; second++)
@@ -477,7 +477,7 @@ describe('a task of node-cron that outlasts its lease', () => {
   });
 });
 
-test('a drain waits for a call between its claims', async () => {
+test('a drain waits for a call that is between two claims', async () => {
   const { world, a, b, job } = await threeWithJob();
   const calls = [job.call(a, due), job.call(b, due + 1_000)];
   const closed = b.close({ drain: 60_000 });
@@ -485,7 +485,7 @@ test('a drain waits for a call between its claims', async () => {
   await world.run(closed);
 });
 
-test('a draining peer runs the fire that it has begun to decide', async () => {
+test('a draining peer runs an occurrence whose call started before the drain', async () => {
   const { world, a, job } = await threeWithJob();
   const call = job.call(a, due);
   const closed = a.close({ drain: 60_000 });

@@ -1,4 +1,4 @@
-/** Work does not start if the voters grant its lock, but cannot give its record. */
+/** Work does not start if the voters grant its lock but cannot return its record. */
 
 import { expect, test, vi } from 'vitest';
 import { encodeFrame, parseFrame } from '../../../src/peer/codec/frame-codec.ts';
@@ -8,7 +8,7 @@ import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
 import { isSettled, meshOfThree, openPeer, voterOptions, World } from '../../support/world.ts';
 import { lease } from './job-world.ts';
 
-test('each unanswered read fails after its own three leases, and frees its lock', async () => {
+test('each unanswered read fails three leases after it starts, and frees its lock', async () => {
   const { world, a, b } = await meshOfThree();
   world.network.onSend = ({ from, bytes }) => {
     const parsed = parseFrame(bytes);
@@ -32,7 +32,7 @@ test('each unanswered read fails after its own three leases, and frees its lock'
   expect(await world.run(b.runOnce('first', () => 'of b'))).toBe('of b');
 });
 
-test('runOnce asks for an upgrade if most voters keep no records', async () => {
+test('runOnce suggests an upgrade if most voters store no records', async () => {
   const world = new World();
   const ids = ['a', 'b', 'c'];
   const a = await openPeer(world, voterOptions('a', ids));

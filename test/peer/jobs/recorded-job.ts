@@ -1,4 +1,4 @@
-/** The calls of one job, with a `Map` in place of the voters. So weeks of fires take seconds. */
+/** One job's calls, with a `Map` in place of the voters, so that weeks of runs take seconds. */
 
 import { Pauses } from '../../../src/peer/events/journal.ts';
 import { CallTally } from '../../../src/peer/jobs/call-tally.ts';
@@ -14,7 +14,7 @@ export class RecordedJob {
   now = 0;
   wallAtZero: number = due;
   rememberMs = 10_000;
-  /** Of all reads and writes. */
+  /** Totals for all reads and writes. */
   readonly cost = { requests: 0, bytes: 0 };
   readonly #records = new Map<string, RecordContent & { readonly at: number }>();
   readonly #tally = new CallTally();
@@ -24,12 +24,12 @@ export class RecordedJob {
     return this.wallAtZero + this.now;
   }
 
-  /** Of the records that have not expired. The job's own record is the first. */
+  /** The sizes of the unexpired records, starting with the job's own record. */
   get sizes(): number[] {
     return [...this.#records.keys()].flatMap((name) => this.#get(name)?.value.length ?? []);
   }
 
-  /** @param crashes whether the caller ends before it writes the job's own record */
+  /** @param crashes whether the caller crashes before it writes the job's own record */
   async call(value: number, crashes = false): Promise<Verdict> {
     const records = {
       start: () => ({ at: this.now, wall: this.wall }),

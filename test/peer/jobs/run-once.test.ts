@@ -10,7 +10,7 @@ import { lease, threeWithJob } from './job-world.ts';
 
 const never = (): Promise<never> => new Promise(() => {});
 
-test('callers on all peers share one run, also without keep', async () => {
+test('callers on all peers share one run, even without keep', async () => {
   const { world, peers } = await meshOfThree();
   const work = vi.fn(async () => 'token');
   const calls = [...peers, ...peers].map((peer) => peer.runOnce('x', work));
@@ -58,7 +58,7 @@ test.each([
   [{ refresh: () => {} }, /result.refresh would not be preserved/],
   [new (class Token {})(), /: result would not be preserved/],
 ])(
-  'a result that cannot be shared reaches its caller, with a warning (%#)',
+  'a result that cannot be shared is returned to its caller, with a warning (%#)',
   async (result, why) => {
     const { world, a, b } = await meshOfThree();
     const onWarning = vi.fn();
@@ -71,7 +71,7 @@ test.each([
   },
 );
 
-test('if the work throws, only its caller gets the error, and the next one runs', async () => {
+test('if the work throws, only its caller gets the error, and the next one retries', async () => {
   const { world, a, b } = await meshOfThree();
   const failed = errorOf(a.runOnce('x', () => Promise.reject(new Error('no network'))));
   const work = vi.fn(() => 'token');
@@ -80,7 +80,7 @@ test('if the work throws, only its caller gets the error, and the next one runs'
   expect([String(await failed), work.mock.calls.length]).toEqual(['Error: no network', 1]);
 });
 
-test('if its instance crashes, the next caller runs the work', async () => {
+test('if the instance that runs the work crashes, the next caller runs it', async () => {
   const { world, a, b } = await meshOfThree();
   void a.runOnce('x', never).catch(() => {});
   await world.settle();
@@ -92,7 +92,7 @@ test('if its instance crashes, the next caller runs the work', async () => {
 test.each([
   [50, 'old'],
   [110, 'new'],
-])('a wait of one lease adds only its clock drift to keep: %i ms late is %s', async (ms, value) => {
+])('a one-lease wait extends keep only by clock drift: %i ms late gets %s', async (ms, value) => {
   const { world, a, c, m } = await meshOf(['a', 'b', 'c', 'm'], { maxClockDrift: 0.01 });
   const keep = 1_000;
   await world.run(c.runOnce('x', () => 'old', { keep }));
@@ -112,7 +112,7 @@ test('a waiter whose machine is suspended still gets the result', async () => {
   const waiter = b.runOnce('x', () => 'again');
   await world.settle();
   finish();
-  // Only b's monotonic clock stands still, so the result is older than its wait by that clock.
+  // Only b's monotonic clock stops, so by that clock the result is older than b's call.
   const { runtime } = partsOf(b);
   const start = runtime.monotonic();
   await world.step();
@@ -121,7 +121,7 @@ test('a waiter whose machine is suspended still gets the result', async () => {
   expect(await world.run(waiter)).toBeUndefined();
 });
 
-test('a signal ends the wait of its own caller only', async () => {
+test("a signal cancels only its own caller's wait", async () => {
   const { world, a, b, job } = await threeWithJob();
   const finish = job.holdWork();
   void a.runOnce('x', async () => job.work());
@@ -137,7 +137,7 @@ test('a signal ends the wait of its own caller only', async () => {
   expect(states).toEqual(['rejected', 'fulfilled', 'rejected']);
 });
 
-test('work that waits for its own name fails, and does not hang', async () => {
+test('work that waits for its own name fails instead of hanging', async () => {
   const { world, peer } = await onePeer();
   const nested = errorOf(peer.runOnce('x', () => peer.runOnce('x', () => 1)));
   expect(await world.run(nested, 2 * lease)).toMatchObject({ code: 'ERR_REENTRANT' });
@@ -154,7 +154,7 @@ test('two calls on one peer that wait for each other fail as a deadlock', async 
   expect(both).toMatchObject([{ value: 1 }, { reason: { code: 'ERR_DEADLOCK' } }]);
 });
 
-test('a caller that joins a long wait judges the result by its own call', async () => {
+test("a caller that joins a long wait checks the result's age as of its own call", async () => {
   const { world, a, b, job } = await threeWithJob();
   await world.run(a.runOnce('x', () => 'old', { keep: 1_000 }));
   const finish = job.holdWork();
@@ -174,7 +174,7 @@ test('an object without a prototype, and -0, count as plain data', async () => {
   expect(await world.run(b.runOnce('x', never, { keep: 1_000 }))).toEqual({ zero: 0 });
 });
 
-test('all callers of a peer without a quorum fail together', async () => {
+test('all callers on a peer without a quorum fail together', async () => {
   const { world, a } = await meshOfThree();
   world.network.cut('a', 'b', 'c');
   const errors = Promise.all([1, 2, 3].map(() => errorOf(a.runOnce('x', never))));
@@ -189,7 +189,7 @@ test.each([
     'the "keep" option must be a non-negative number of milliseconds, received -1',
   ],
   [['x', never, { ttl: 5 }], 'unknown option "ttl". Valid options: holding, keep, maxHold, signal'],
-])('invalid arguments are refused (%#)', async (args, why) => {
+])('invalid arguments are rejected (%#)', async (args, why) => {
   const { peer } = await onePeer();
   const call = peer.runOnce(...(args as Parameters<typeof peer.runOnce>));
   await expect(call).rejects.toThrow(`Cannot run once: ${why}`);
@@ -213,7 +213,7 @@ test('a failure wakes only the next waiter', async () => {
   expect(listens.mock.calls.length + checks.mock.calls.length).toBeLessThan(10);
 });
 
-test('a result grows older while its write waits for the voters', async () => {
+test('a result ages while its write waits for the voters', async () => {
   const { world, a } = await meshOfThree();
   const first = a.runOnce('x', () => world.network.silence('a', 'b', 'c'), { keep: 500 });
   await world.advance(1_000);
@@ -222,7 +222,7 @@ test('a result grows older while its write waits for the voters', async () => {
   expect(await world.run(Promise.all([first, late]))).toEqual([undefined, 'new']);
 });
 
-test('a result grows older while other work blocks its reader', async () => {
+test("a result ages while other work blocks the reader's event loop", async () => {
   const { world, a, m } = await meshOf(['a', 'b', 'c', 'm']);
   await world.run(
     Promise.all([a.runOnce('x', () => 'old', { keep: 500 }), m.runOnce('y', () => 1)]),
@@ -233,7 +233,7 @@ test('a result grows older while other work blocks its reader', async () => {
   expect(await world.run(m.runOnce('x', () => 'new', { keep: 500 }))).toBe('new');
 });
 
-/** The member m and the voter c keep the result `old`. */
+/** A mesh in which member m and voter c have cached the result `old`. */
 async function withKeptResult() {
   const mesh = await meshOf(['a', 'b', 'c', 'm']);
   const get = (peer: typeof mesh.a, text = 'new') => peer.runOnce('x', () => text, { keep: 1e6 });
@@ -242,7 +242,7 @@ async function withKeptResult() {
   return { ...mesh, get };
 }
 
-test.each(['m', 'c'] as const)('%s misses a replacement, and still drops its copy', async (id) => {
+test.each(['m', 'c'] as const)('%s drops its copy even if it misses the update', async (id) => {
   const { world, a, get, [id]: peer } = await withKeptResult();
   world.network.cut('c', 'a');
   await world.run(a.runOnce('x', () => 'short'));
@@ -250,7 +250,7 @@ test.each(['m', 'c'] as const)('%s misses a replacement, and still drops its cop
   expect(await world.run(get(peer))).toBe('new');
 });
 
-test('frequent calls never wait for silent voters, and a rare call waits 250 ms', async () => {
+test('frequent calls never wait for unresponsive voters; a rare call waits 250 ms', async () => {
   const { world, m, get } = await withKeptResult();
   world.network.silence('m', 'a', 'b', 'c');
   for (let count = 0; count < 10; count++) {
@@ -261,7 +261,7 @@ test('frequent calls never wait for silent voters, and a rare call waits 250 ms'
   expect(await world.run(get(m), 250)).toBe('old');
 });
 
-test('a kept result waits neither for running work, nor for a quorum', async () => {
+test('a cached result is returned without waiting for running work or a quorum', async () => {
   const { world, a, m, get } = await withKeptResult();
   void a.runOnce('x', never).catch(() => {});
   await world.advance(1_000);
@@ -280,14 +280,14 @@ test('a trace does not show the result', async () => {
   expect(new Set(values)).toEqual(new Set(['"value":"************"']));
 });
 
-test('an error has the name that the caller gave', async () => {
+test('an error reports the name that the caller passed', async () => {
   const { peer } = await onePeer({ limits: { claimsMax: 1 } });
   await peer.acquire('other');
   const error = await errorOf(peer.runOnce('x', never));
   expect(error).toMatchObject({ code: 'ERR_OVERLOADED', names: ['x'] });
 });
 
-test('a call that has begun before a drain gets no replaced result', async () => {
+test('a call that started before a drain does not get a replaced result', async () => {
   const { world, a, m } = await meshOf(['a', 'b', 'c', 'm']);
   const token = (peer: typeof a, value: string, keep: number) =>
     peer.runOnce('x', () => value, { keep });
@@ -298,7 +298,7 @@ test('a call that has begun before a drain gets no replaced result', async () =>
   expect(await world.run(call, 1_000)).toBe('new');
 });
 
-test('waiters on the instance keep what is not enumerable, and others get the data', async () => {
+test('local waiters get non-enumerable properties, and other peers get only the data', async () => {
   const { world, a, b } = await meshOfThree();
   const onWarning = vi.fn();
   a.on('warning', onWarning);

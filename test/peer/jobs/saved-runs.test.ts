@@ -62,7 +62,7 @@ test.each([
   expect(starts).toEqual(['3600#1 at 3600', '3600#2 at 3632', '3600#3 at 3695'].slice(0, count));
 });
 
-test('the warnings announce the extra attempt of catchUp', async () => {
+test('warnings count the extra attempt that catchUp allows', async () => {
   const { start } = host();
   await start({ work: hang });
   const { warnings } = await start({ work: fail });
@@ -95,7 +95,7 @@ test.skipIf(isWindows)('only the user can read the files', async () => {
   expect(modes).toEqual([0o700, 0o700, 0o600]);
 });
 
-test('format 1 is read, and the late lines of paused writers do not count', async () => {
+test('format 1 is read, and late lines from paused writers are ignored', async () => {
   const { path, start } = host();
   const directory = join(path, 'df9867ff9d6a162b9bde0872cde2ffec');
   mkdirSync(directory, { recursive: true });
@@ -129,14 +129,14 @@ test.each<[string, (text: string) => string]>([
   expect((await start()).warnings()).toEqual([]);
 });
 
-test('after a crash during a rotation, the previous file counts', async () => {
+test('after a crash during a rotation, the previous file is used', async () => {
   const { files, start } = host();
   await start();
   writeFileSync(join(dirname(files()[0] ?? ''), '10'), '');
   expect((await start()).starts).toEqual([]);
 });
 
-test('a job runs while it cannot be saved, and saves resume afterwards', async () => {
+test('a job runs even if its run cannot be saved, and saving resumes later', async () => {
   const { files, path, start } = host();
   writeFileSync(path, '');
   const { starts, warnings } = await start();

@@ -1,4 +1,4 @@
-/** `peer.schedule` on the manual clock. The campaign adds deploys, pauses and foundings. */
+/** `peer.schedule` on the manual clock. The campaign adds deploys, pauses and bootstraps. */
 
 import { describe, expect, test, vi } from 'vitest';
 import { describeFailure } from '../../../src/peer/jobs/schedule-warnings.ts';
@@ -8,7 +8,7 @@ import { due as zero } from './job-world.ts';
 import { error, fail, hour, scheduleOn, type Work } from './schedule-on.ts';
 
 describe('a due time', () => {
-  test('runs on one of three instances, and warns of nothing', async () => {
+  test('runs on one of three instances, without warnings', async () => {
     const mesh = await meshOfThree();
     const { jobs, starts, warnings } = scheduleOn(mesh, '*/5 * * * * *', { retries: 2 });
     await mesh.world.advance(10_000);
@@ -17,7 +17,7 @@ describe('a due time', () => {
     expect(warnings()).toEqual([]);
   });
 
-  test('is the latest one after a long run, and the others give a warning', async () => {
+  test('is skipped with a warning after a long run, unless it is the latest', async () => {
     const mesh = await meshOfThree();
     const { opened, open } = gate();
     const { starts, warnings } = scheduleOn(mesh, 5_000, { work: () => opened });
@@ -33,7 +33,7 @@ describe('a due time', () => {
     ]);
   });
 
-  test('lets the event loop turn first, if the last run has blocked it until then', async () => {
+  test('yields to the event loop first if the previous run blocked it until then', async () => {
     const mesh = await onePeer();
     const { endOfTurn } = mesh.world.runtime('other');
     const events: string[] = [];
@@ -46,7 +46,7 @@ describe('a due time', () => {
     expect(events).toEqual(['run', 'turn', 'run', 'turn']);
   });
 
-  test('waits for a run by hand, and warns that it is late', async () => {
+  test("waits while the application holds the job's lock, and warns that it is late", async () => {
     const mesh = await onePeer();
     const lock = await mesh.peer.acquire('job');
     const { starts, warnings } = scheduleOn(mesh, 60_000);
@@ -69,7 +69,7 @@ describe('a due time', () => {
 });
 
 describe('a failed attempt', () => {
-  test('is repeated after growing pauses, until no attempt is left', async () => {
+  test('is retried with a growing backoff until no attempts are left', async () => {
     const mesh = await onePeer();
     const { starts, warnings } = scheduleOn(mesh, 300_000, { retries: 5, work: fail });
     await mesh.world.advance(590_000);
@@ -98,7 +98,7 @@ describe('a failed attempt', () => {
     expect(warnings()).toEqual([{ type: 'job-failed', message, cause, ...fields }]);
   });
 
-  test('keeps its cause in the record, also beside a long message', () => {
+  test('keeps its cause in the record, even if the message is truncated', () => {
     const long = new Error('x'.repeat(1_000), { cause: error });
     expect(describeFailure(long, 200)).toBe(`${'x'.repeat(178)}: The database is away`);
   });
@@ -135,14 +135,14 @@ describe('a failed attempt', () => {
     expect(starts).toEqual(['0#3 at 5', '0#4 at 6']);
   });
 
-  test('gives way to the next due time', async () => {
+  test('is no longer retried once the next occurrence is due', async () => {
     const mesh = await onePeer();
     const { starts } = scheduleOn(mesh, 4_000, { retries: 9, work: fail });
     await mesh.world.advance(7_500);
     expect(starts).toEqual(['4#1 at 4', '4#2 at 5', '8#1 at 8']);
   });
 
-  test('may have hung until maxHold, and warns once on its instance', async () => {
+  test('is retried, with one warning, if it hung until maxHold', async () => {
     const mesh = await onePeer();
     const work: Work = ({ attempt }) => attempt === 1 && gate().opened;
     const { starts, warnings } = scheduleOn(mesh, 20_000, { maxHold: 3_000, retries: 2, work });
@@ -151,7 +151,7 @@ describe('a failed attempt', () => {
     expect(warnings()).toMatchObject([{ cause: { reason: 'max-hold' } }]);
   });
 
-  test.each([0, 1])('may have been cut by a close, with %d retries', async (retries) => {
+  test.each([0, 1])('is reported if close() interrupts it, with %d retries', async (retries) => {
     const mesh = await meshOfThree();
     const work: Work = ({ attempt, signal }, peer) => {
       return attempt === 1 && Promise.race([untilAborted(signal), peer.close({ drain: 2_000 })]);
@@ -166,7 +166,7 @@ describe('a failed attempt', () => {
     [1, 1, ['60#2 at 61']],
     [0, 3, []],
     [3, 0, []],
-  ])('with %d retries, and %d after a deploy, goes on with %j', async (before, retries, later) => {
+  ])('with %d retries, then %d after a deploy, leads to %j', async (before, retries, later) => {
     const mesh = await onePeer();
     const old = scheduleOn(mesh, 60_000, { retries: before, work: fail });
     await mesh.world.advance(59_500);
@@ -250,7 +250,7 @@ describe('catchUp', () => {
     expect(starts).toEqual(expected);
   });
 
-  test('runs nothing and warns of nothing after a deploy has moved the job', async () => {
+  test('causes no extra run and no warning after a deploy has moved the due time', async () => {
     const mesh = await onePeer();
     const old = scheduleOn(mesh, '3 * * * * *');
     await mesh.world.advance(4_000);
@@ -260,7 +260,7 @@ describe('catchUp', () => {
     expect([old.starts, starts, warnings()]).toEqual([['3#1 at 3'], ['64#1 at 64'], []]);
   });
 
-  test.each([zero, undefined])("takes a singleton's fire at %s for finished", async (fire) => {
+  test.each([zero, undefined])("treats a singleton's run at %s as finished", async (fire) => {
     const mesh = await onePeer();
     const singleton = mesh.peer.singleton('job', fail, { per: 'fire' });
     await expect(mesh.world.run(singleton(fire))).rejects.toBe(error);
@@ -285,7 +285,7 @@ describe('a wall clock that steps', () => {
   });
 });
 
-describe('a stop', () => {
+describe('stopping a schedule', () => {
   test('waits for the attempt, does not abort it, and leaves no timer', async () => {
     const mesh = await onePeer();
     const { opened, open } = gate();
@@ -300,7 +300,7 @@ describe('a stop', () => {
     expect(mesh.world.timers.size).toBe(0);
   });
 
-  test('does not wait for a read that gets no answer', async () => {
+  test('does not wait for a read that gets no response', async () => {
     const { world, a } = await meshOfThree();
     const { stop } = scheduleOn({ world, peer: a }, hour, { retries: 1 });
     while (a.status().held === 0) await world.step();
@@ -311,7 +311,7 @@ describe('a stop', () => {
     expect(a.status().held).toBe(0);
   });
 
-  test('returns at once within the attempt', async () => {
+  test('returns immediately when called from within the attempt', async () => {
     const mesh = await onePeer();
     const { stop } = scheduleOn(mesh, 2_000, { work: (): unknown => stop() });
     await mesh.world.advance(1_000);
@@ -358,7 +358,7 @@ test.each<[unknown, object, string]>([
   [hour, { maxHold: 0 }, 'Cannot schedule: maxHold'],
   [hour, { catchUp: true }, 'the "catchUp" option must'],
   [hour, {}, 'has a schedule with that name'],
-])('%j with %j is refused: %s', async (when, options, words) => {
+])('%j with %j is rejected: %s', async (when, options, words) => {
   const { peer } = await onePeer();
   peer.schedule('job', hour, fail);
   const call = () => peer.schedule('job', when as string, fail, options);
@@ -366,7 +366,7 @@ test.each<[unknown, object, string]>([
   expect(call).toThrow(words);
 });
 
-test('a closed peer takes no schedule', async () => {
+test('schedule() throws on a closed peer', async () => {
   const { peer, world } = await onePeer();
   await world.run(peer.close());
   expect(() => peer.schedule('job', hour, fail)).toThrow('the peer was closed');

@@ -1,6 +1,4 @@
-/**
- * Work that all instances begin, and one does.
- */
+/** Singletons with `per: 'fire'`: every instance calls the job, and one of them runs it. */
 
 import { describe, expect, test } from 'vitest';
 import type { Lock } from '../../../src/peer/api/lock.ts';
@@ -9,7 +7,7 @@ import { isSettled, meshOfThree, onePeer, voterOptions } from '../../support/wor
 
 const at = new Date('2025-12-31T03:00:00Z');
 
-/** Three peers, each with the same singleton, and the peers that did its work, in order. */
+/** Three peers with the same singleton. `done` lists the peers that ran the work, in order. */
 async function three({ remember }: { remember?: number } = {}) {
   const { world, peers } = await meshOfThree();
   const done: string[] = [];
@@ -25,14 +23,14 @@ async function three({ remember }: { remember?: number } = {}) {
 }
 
 describe('a singleton', () => {
-  test('is run once for a fire, by one of those that begin it', async () => {
+  test('runs once per occurrence, on one of the instances that call it', async () => {
     const { world, done, jobs } = await three();
     const all = await world.run(Promise.all(jobs.map((job) => job(at))));
     expect(all.filter((result) => result !== undefined)).toEqual([`by ${done[0]}`]);
     expect(done).toHaveLength(1);
   });
 
-  test('is not run again by one whose clock is slow, and is for the next fire', async () => {
+  test('is not repeated by an instance with a slow clock, which can run the next one', async () => {
     const { world, done, jobs } = await three({ remember: 5_000 });
     for (const [index, job] of jobs.entries()) {
       expect(await world.run(job({ date: at }))).toBe(index === 0 ? 'by a' : undefined);
@@ -42,7 +40,7 @@ describe('a singleton', () => {
     expect(done).toEqual(['a', 'c']);
   });
 
-  test('without a time is one fire for as long as it is remembered', async () => {
+  test('without a due time runs once for all peers that call it within remember', async () => {
     const { world, peers, done, jobs } = await three({ remember: 3_000 });
     for (const job of jobs) {
       void job();
@@ -58,10 +56,10 @@ describe('a singleton', () => {
     ['no time, as setInterval does', undefined],
     ['its own object, as croner does', { currentRun: () => new Date() }],
     ['a function, as cron does', () => {}],
-  ])('runs each fire once if the scheduler gives %s', async (_, fire) => {
+  ])('runs each occurrence once if the scheduler passes %s', async (_, fire) => {
     const { world, done, jobs } = await three();
     for (let fires = 1; fires <= 5; fires += 1) {
-      // The instances begin in another order each time.
+      // The instances call in a different order each time.
       for (const at of [0, 1, 2]) {
         void jobs[(at + fires) % 3]?.(fire);
         await world.advance(20);
@@ -71,7 +69,7 @@ describe('a singleton', () => {
     }
   });
 
-  test('runs fires without a time at once, and rejects both if their lock is lost', async () => {
+  test('runs calls without a due time concurrently, and rejects both on a lost lock', async () => {
     const { world, a, b } = await meshOfThree();
     let runs = 0;
     const job = a.singleton('long', () => new Promise(() => (runs += 1)), { per: 'fire' });
@@ -83,12 +81,12 @@ describe('a singleton', () => {
       { code: 'ERR_PEER_CLOSED' },
       { code: 'ERR_PEER_CLOSED' },
     ]);
-    // The work never ends, so its lock must expire.
+    // The work never settles, so its lock must expire.
     await world.advance(12_000);
     expect(await world.run(b.singleton('long', () => 'b', { per: 'fire' })())).toBe('b');
   });
 
-  test('holds its lock at each fire without a time, whenever the last one ends', async () => {
+  test('holds its lock in each run without a due time, whenever the last run ends', async () => {
     const { world, peers } = await meshOfThree();
     for (let turns = 0; turns < 20; turns += 1) {
       let finish = (): void => {};
@@ -110,7 +108,7 @@ describe('a singleton', () => {
     }
   });
 
-  test('without a time is refused while its peer drains', async () => {
+  test('without a due time is rejected while its peer drains', async () => {
     const { world, peers, done, jobs } = await three();
     const [a] = peers;
     const lock = a.acquire('busy');
@@ -122,7 +120,7 @@ describe('a singleton', () => {
     await (await lock).release();
   });
 
-  test('without a time is run by another instance once the last one is forgotten', async () => {
+  test('without a due time runs on a different peer once the last run is forgotten', async () => {
     const { world, done, jobs } = await three({ remember: 3_000 });
     for (const second of [0, 2, 4]) {
       void jobs[0]?.();
@@ -156,7 +154,7 @@ describe('a singleton', () => {
     expect(runs).toHaveLength(1);
   });
 
-  test('holds its lock for as long as it runs, though it is remembered for less', async () => {
+  test('holds its lock for the whole run, even if remember is shorter', async () => {
     const { world, a, b } = await meshOfThree();
     let finish = (): void => {};
     const work = (): Promise<void> => new Promise((resolve) => (finish = resolve));
@@ -170,7 +168,7 @@ describe('a singleton', () => {
     expect(await world.run(other('text'))).toBe('b');
   });
 
-  test('rejects where no quorum votes: nothing is run that another may run, too', async () => {
+  test('rejects without a quorum, and does not run the work', async () => {
     const { world, peer } = await onePeer(voterOptions('a', ['a', 'b', 'c']));
     let runs = 0;
     const job = peer.singleton('x', () => (runs += 1), { per: 'fire' });
@@ -180,7 +178,7 @@ describe('a singleton', () => {
 });
 
 describe('a peer that closes', () => {
-  test('waits for the work that runs, and not for what is remembered', async () => {
+  test('waits for running work, but not for remembered runs to expire', async () => {
     const { world, a, b, c } = await meshOfThree();
     let finish = (): void => {};
     const work = () => new Promise<void>((resolve) => (finish = resolve));
@@ -218,7 +216,7 @@ describe('a peer that closes', () => {
 });
 
 describe('a run coordinator', () => {
-  test('says yes to one for each key, for as long as it is asked to remember', async () => {
+  test('returns true to one caller per key, until the requested time has passed', async () => {
     const { world, peers } = await meshOfThree();
     const coordinators = peers.map((peer) => peer.runCoordinator());
     const ask = async (index: number, key: string): Promise<boolean | undefined> => {

@@ -1,4 +1,4 @@
-/** A stop lets work end, and loses no fire that has not begun (rule 15.1). */
+/** Stopping a peer lets running work finish, and loses no unstarted occurrence (rule 15.1). */
 
 import { describe, expect, test } from 'vitest';
 import type { Lock } from '../../../src/peer/api/lock.ts';
@@ -28,7 +28,7 @@ const withHolding: Record<string, Ask> = {
   'a permit': (peer, options) => peer.semaphore('s', 3).request({ ...options }, yes),
   'the only permit': (peer, options) => isGranted(peer.semaphore('s', 1).acquire(options)),
   runOnce: (peer, options) => peer.runOnce('y', yes, options),
-  'a kept result': (peer, options) => peer.runOnce('kept', () => false, { keep, ...options }),
+  'a cached result': (peer, options) => peer.runOnce('kept', () => false, { keep, ...options }),
 };
 
 const asks: Record<string, Ask> = {
@@ -36,7 +36,7 @@ const asks: Record<string, Ask> = {
   tryAcquire: (peer) => isGranted(peer.tryAcquire('y')),
   tryAcquireAny: (peer) => isGranted(peer.tryAcquireAny(['y', 'z'])),
   'a free permit': (peer) => isGranted(peer.semaphore('s', 3).tryAcquire()),
-  'a fire': (peer) => peer.singleton('y', yes, { per: 'fire' })(due),
+  'an occurrence': (peer) => peer.singleton('y', yes, { per: 'fire' })(due),
 };
 
 describe('a drain', () => {
@@ -53,7 +53,7 @@ describe('a drain', () => {
     await world.run(left);
   });
 
-  test.each(Object.entries(withHolding))('admits %s only for a held lock', async (_, ask) => {
+  test.each(Object.entries(withHolding))('admits %s only if holding a lock', async (_, ask) => {
     const { world, a } = await meshOfThree();
     await world.run(a.runOnce('kept', yes, { keep }));
     const [held, released] = await world.run(Promise.all([a.acquire('x'), a.acquire('w')]));
@@ -63,7 +63,7 @@ describe('a drain', () => {
     expect(await world.run(errorOf(ask(a, { holding: [released] })))).toMatchObject(closed);
   });
 
-  test('admits the calls of a schedule, and ends those that outlast it', async () => {
+  test('admits calls from a scheduled run, and rejects those that outlast the drain', async () => {
     const { world, a, b } = await meshOfThree();
     await world.run(b.acquire('busy'));
     const answers: unknown[] = [];
@@ -90,7 +90,7 @@ describe('close() within a job', () => {
     },
   };
 
-  test.each(Object.entries(calls))('loses no other fire (%s)', async (_, call) => {
+  test.each(Object.entries(calls))("loses no other job's run (%s)", async (_, call) => {
     const { world, a, b } = await meshOfThree();
     const started: string[] = [];
     const names = [...'pqrstu'];
@@ -101,7 +101,7 @@ describe('close() within a job', () => {
     expect(started.toSorted()).toEqual(names);
   });
 
-  test('node-cron runs a fire that was recorded just before', async () => {
+  test('lets node-cron run an occurrence that was recorded just before the close', async () => {
     const { world, a, b } = await meshOfThree();
     const closer = a.singleton('closer', () => void a.close(), { per: 'fire' });
     const first = a.runCoordinator().shouldRun('task', keep);
@@ -111,7 +111,7 @@ describe('close() within a job', () => {
   });
 });
 
-test('a waiter does not overtake the write that takes a run back', async () => {
+test('a waiter does not overtake the write that undoes a run', async () => {
   await runSim({ nodes: 5, seeds: [1, 2, 3] }, async (sim) => {
     const runs: string[] = [];
     const call = (id: string) =>

@@ -1,4 +1,4 @@
-/** The due times of a schedule, also in the nights in which clocks change. */
+/** The due times of a schedule, including when daylight saving time starts or ends. */
 
 import { describe, expect, test } from 'vitest';
 import { ambiguityOf } from '../../../src/peer/jobs/cron-dialects.ts';
@@ -34,7 +34,7 @@ test.each([
   [berlin, '2026-10-24T23:00Z'],
   ['America/Santiago', '2026-09-06T02:00Z'],
   ['Australia/Lord_Howe', '2026-04-04T13:30Z'],
-])('in %s after %s, instances agree on the due times whenever they ask', (zone, from) => {
+])('in %s after %s, instances agree on the due times whenever they compute them', (zone, from) => {
   const texts = [
     '*/30 * * * *',
     '15,45 0-3 * * *',
@@ -180,7 +180,7 @@ test.each([
   expect(call).toThrow(words);
 });
 
-describe('a numeric weekday beside ?', () => {
+describe('a numeric weekday combined with ?', () => {
   test.each([
     ['0 0 9 ? * 2', '2 as Tuesday', 'TUE', 'MON'],
     ['0 9 ? * 1-5', '1 as Monday and 5 as Friday', 'MON-FRI', 'SUN-THU'],

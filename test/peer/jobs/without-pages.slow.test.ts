@@ -1,4 +1,6 @@
-/** Peers of the release without pages share a job's record with today's peers (rule 15.3). */
+/**
+ * Peers of release 0.1.0, which has no pages, share a job's record with current peers (rule 15.3).
+ */
 
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -34,7 +36,7 @@ async function meshOf(...opens: [typeof openPeer, typeof openPeer, typeof openPe
   return { world, job: new JobWorld(world), peers: peers as Peer[] };
 }
 
-test.each([1, 2])('no fire runs twice in an upgrade and a rollback, seed %i', async (seed) => {
+test.each([1, 2])('nothing runs twice in an upgrade and a rollback, seed %i', async (seed) => {
   const first = seed === 1 ? openOld : openPeer;
   const second = seed === 1 ? openPeer : openOld;
   const { world, job, peers } = await meshOf(first, first, first);
@@ -59,7 +61,7 @@ test.each([1, 2])('no fire runs twice in an upgrade and a rollback, seed %i', as
   for (const time of ran) expect(await job.fire(peers, time)).toBe(0);
 });
 
-test('times that an old peer drops below its horizon are skipped, for a day', async () => {
+test('times that a 0.1.0 peer drops below its horizon are skipped for a day', async () => {
   const { world, job, peers } = await meshOf(openOld, openPeer, openPeer);
   const [old, others] = [peers.slice(0, 1), peers.slice(1)];
   const days = Array.from({ length: 96 }, (_, at) => due - (at + 1) * dayMs);
@@ -75,7 +77,7 @@ test('times that an old peer drops below its horizon are skipped, for a day', as
   }
 });
 
-test('a backfill runs on new peers while an old peer runs the regular schedule', async () => {
+test('a backfill runs on new peers while a 0.1.0 peer runs the regular schedule', async () => {
   const { world, job, peers } = await meshOf(openOld, openPeer, openPeer);
   for (let at = 1; at <= 100; at++) {
     await world.advance(1_000);
@@ -86,7 +88,7 @@ test('a backfill runs on new peers while an old peer runs the regular schedule',
   }
 });
 
-test('the horizon of an old peer whose clock was a year ahead stops no fire', async () => {
+test('the horizon of a 0.1.0 peer whose clock was a year ahead blocks no occurrence', async () => {
   const { world, job, peers } = await meshOf(openOld, openPeer, openPeer);
   world.wallAtZero += 365 * dayMs;
   await world.advance(30_000);
@@ -95,7 +97,7 @@ test('the horizon of an old peer whose clock was a year ahead stops no fire', as
   expect(await job.fire(peers.slice(1), due)).toBe(1);
 });
 
-test('a text runs once, whether an old or a new peer calls first', async () => {
+test('a string occurrence runs once, whether a 0.1.0 peer or a new peer calls first', async () => {
   const { job, peers } = await meshOf(openOld, openPeer, openPeer);
   for (const text of ['x', 'x@y']) {
     expect(await job.fire(peers, `${text} 1`)).toBe(1);
@@ -103,7 +105,7 @@ test('a text runs once, whether an old or a new peer calls first', async () => {
   }
 });
 
-test('a fire runs once if the upgrade also adds the due time', async () => {
+test('an occurrence runs once if the upgrade also adds the due time', async () => {
   const { world, job, peers } = await meshOf(openOld, openPeer, openPeer);
   await world.advance(due + 60_002 - job.wall);
   expect(await job.fire(peers.slice(0, 1))).toBe(1);
