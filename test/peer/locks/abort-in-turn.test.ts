@@ -1,6 +1,6 @@
 /**
- * A signal that aborts before the caller can know of the grant ends the call: it rejects with the
- * reason, and nothing stays held.
+ * If a signal aborts before the caller can observe the grant, the call rejects with the signal's
+ * reason, and no lock stays held.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -23,7 +23,7 @@ const calls: Readonly<Record<string, Call>> = {
   'elect().run()': (peer, signal) => peer.elect('x').run(() => 'called', { signal }),
 };
 
-/** A peer that grants `x` and `y` at the call itself. */
+/** Peers that grant `x` and `y` synchronously, during the call. */
 const places: Readonly<Record<string, () => Promise<{ world: World; peer: MeshPeer }>>> = {
   alone: onePeer,
   'of three, with the locks cached': async () => {
@@ -36,8 +36,8 @@ const places: Readonly<Record<string, () => Promise<{ world: World; peer: MeshPe
   },
 };
 
-describe.each(Object.entries(places))('at a peer %s', (_, open) => {
-  test.each(Object.entries(calls))('%s rejects', async (_name, call) => {
+describe.each(Object.entries(places))('on one peer %s', (_, open) => {
+  test.each(Object.entries(calls))('%s rejects if aborted immediately', async (_name, call) => {
     const { world, peer } = await open();
     const controller = new AbortController();
     const called = call(peer, controller.signal);
@@ -51,7 +51,7 @@ describe.each(Object.entries(places))('at a peer %s', (_, open) => {
 test.each([
   ['acquire()', calls['acquire()']],
   ['locks.request()', calls['locks.request()']],
-])('%s rejects if its signal aborts in the turn of the grant', async (_, call) => {
+])('%s rejects if its signal aborts in the same turn as the grant', async (_, call) => {
   const { world, peer } = await onePeer();
   const lock = await peer.acquire('x');
   const controller = new AbortController();

@@ -1,6 +1,4 @@
-/**
- * One of several locks, and semaphores, as an application sees them.
- */
+/** `acquireAny()` and semaphores, tested through the public API. */
 
 import { describe, expect, test } from 'vitest';
 import type { Lock } from '../../../src/peer/api/lock.ts';
@@ -15,7 +13,7 @@ import {
 } from '../../support/world.ts';
 
 describe('acquireAny()', () => {
-  test('grants one, and says which', async () => {
+  test('grants one of the locks, and reports its name', async () => {
     const { world, a, b } = await meshOfThree();
     const [first, second] = [a.acquireAny(['x', 'y']), b.acquireAny(['x', 'y'])];
     await world.settle();
@@ -24,7 +22,7 @@ describe('acquireAny()', () => {
     expect((await first).names).toHaveLength(1);
   });
 
-  test('keeps nothing of the others', async () => {
+  test('leaves the other locks free', async () => {
     const { world, a, b } = await meshOfThree();
     const { name } = await world.run(a.acquireAny(['x', 'y', 'z']));
     const rest = ['x', 'y', 'z'].filter((other) => other !== name);
@@ -44,7 +42,7 @@ describe('acquireAny()', () => {
     expect(new Set(commits.map(({ round }) => round)).size).toBe(1);
   });
 
-  test('keeps none of the others lingering', async () => {
+  test('caches none of the other locks, even with linger', async () => {
     const { world, peers } = await meshOfThree();
     const lock = await world.run(peers[0].acquireAny(['x', 'y', 'z'], { linger: 5_000 }));
     lock;
@@ -52,14 +50,14 @@ describe('acquireAny()', () => {
     expect(answer.held.map(({ name }) => name)).toEqual([lock.name]);
   });
 
-  test('gives one each to two who wait, when both are free at once', async () => {
+  test('grants one lock to each of two waiters when both are released together', async () => {
     const { world, a, b } = await meshOfThree();
     const held = [b.acquire('x'), b.acquire('y')];
     await world.settle();
     const waiting = a.acquireAny(['x', 'y']);
     expect(await isSettled(world, waiting)).toBe(false);
     const holders = b.acquireAny(['x', 'y']);
-    // Both are free at once, and the two who wait get one each.
+    // Both locks are released together, and each waiter gets one.
     for (const lock of await Promise.all(held)) void lock.release();
     await world.settle();
     expect([(await waiting).name, (await holders).name].toSorted()).toEqual(['x', 'y']);
@@ -76,7 +74,7 @@ describe('acquireAny()', () => {
     expect(c.status()).toMatchObject({ held: 1, pending: 0 });
   });
 
-  test('tells who is in the way when time is over', async () => {
+  test('names a holder when it times out', async () => {
     const { world, a, b, c } = await meshOfThree();
     const held = [a.acquire('x'), b.acquire('y')];
     await world.run(Promise.all(held));
@@ -91,7 +89,7 @@ describe('acquireAny()', () => {
     expect(await world.run(c.tryAcquireAny(['x', 'y']))).toBe(null);
   });
 
-  test('gives the first where the peer decides alone, and asks for no more', async () => {
+  test('grants the first free lock in a single-peer mesh, and claims no others', async () => {
     const { peer } = await onePeer();
     const locks = [];
     for (let count = 0; count < 3; count += 1) locks.push(await peer.acquireAny(['x', 'y', 'z']));
@@ -99,7 +97,7 @@ describe('acquireAny()', () => {
     expect(await peer.tryAcquireAny(['x', 'y', 'z'])).toBe(null);
   });
 
-  test('takes one that the callback around it does not hold', async () => {
+  test('picks a lock that the enclosing callback does not hold', async () => {
     const peer = await openPeer(new World());
     await peer.locks.request('x', async () => {
       expect((await peer.acquireAny(['x', 'y'])).name).toBe('y');
@@ -108,7 +106,7 @@ describe('acquireAny()', () => {
 });
 
 describe('a semaphore', () => {
-  test('lets so many in, on whatever peers, each to a slot of its own', async () => {
+  test('admits as many holders as it has permits, across peers, each in its own slot', async () => {
     const { world, peers } = await meshOfThree();
     const all = [0, 1, 2, 3, 4].map((at) => peers[at % 3]?.semaphore('exports', 3).acquire());
     await world.settle();
@@ -125,7 +123,7 @@ describe('a semaphore', () => {
     expect(now.filter(Boolean)).toHaveLength(1);
   });
 
-  test('has no permit to try for when all are held, and tokens that grow', async () => {
+  test("returns null from tryAcquire() when full, and a slot's token increases", async () => {
     const { world, a, b } = await meshOfThree();
     const mine = a.semaphore('gpu', 2);
     const held = [mine.acquire(), mine.acquire()];
@@ -138,17 +136,17 @@ describe('a semaphore', () => {
     expect(next?.token).toBeGreaterThan(first?.token ?? Number.POSITIVE_INFINITY);
   });
 
-  test('is asked for in one frame to each voter', async () => {
+  test('requests a permit in one frame per voter', async () => {
     const { world, peers } = await meshOfThree();
     const frames = framesFrom(world, 'a');
     expect((await world.run(peers[0].semaphore('exports', 8).acquire())).held).toBe(true);
-    // PREPAREs of all, and then the COMMIT of one and the ABORTs of the others.
+    // Each voter gets the PREPAREs in one frame, then one COMMIT and any ABORTs in another.
     expect(frames).toHaveLength(4);
   });
 });
 
 describe('a semaphore in the callback form', () => {
-  test('holds a permit while the callback runs, and releases it however it ends', async () => {
+  test('holds a permit while the callback runs, and releases it on return or throw', async () => {
     const { world, a, b } = await meshOfThree();
     const pool = a.semaphore('gpu', 1);
     let finish = (): void => {};
@@ -168,7 +166,7 @@ describe('a semaphore in the callback form', () => {
     expect([a.status().held, b.status().held]).toEqual([0, 0]);
   });
 
-  test('rejects at once if the permit is lost, also while the callback runs on', async () => {
+  test('rejects immediately if the permit is lost, even while the callback runs', async () => {
     const { world, peers } = await meshOfThree();
     let signal: AbortSignal | undefined;
     const ran = peers[0].semaphore('gpu', 1).request({ maxHold: 1_000 }, (permit) => {

@@ -1,4 +1,4 @@
-/** Callers of one peer that share a round on a hot lock (rule 5.9). */
+/** Batches: callers on one peer that share a round on a hot lock (rule 5.9). */
 
 import { expect, test } from 'vitest';
 import type { AcquireOptions } from '../../../src/peer/api/lock.ts';
@@ -27,7 +27,7 @@ async function tokensReserved(world: World, peer: Peer, options: AcquireOptions 
   return prepare === undefined ? 0 : prepare.token - prepare.ticket + 1;
 }
 
-/** Takes x so many times, and notes each grant. */
+/** Acquires and releases x repeatedly, and records each grant. */
 async function loop(peer: Peer, times: number, grants: { id: string; token: number }[]) {
   for (let left = times; left > 0; left -= 1) {
     const lock = await peer.acquire('x');
@@ -36,7 +36,7 @@ async function loop(peer: Peer, times: number, grants: { id: string; token: numb
   }
 }
 
-test('callers that ask again at once do not keep a hot lock from another peer', async () => {
+test('callers that immediately reacquire a hot lock do not starve a different peer', async () => {
   const { world, a, b } = await hotMesh();
   const first = await world.run(b.acquire('x'));
   const grants: { id: string; token: number }[] = [];
@@ -49,7 +49,7 @@ test('callers that ask again at once do not keep a hot lock from another peer', 
   expect(tokens).toEqual([...new Set(tokens)].sort((one, other) => one - other));
 });
 
-test.each([4, 9])('no claim passes a claim that is 10 ms older (steps of %i ms)', async (ms) => {
+test.each([4, 9])('no claim overtakes one that is over 10 ms older (%i ms steps)', async (ms) => {
   const { world, a, b, c } = await hotMesh();
   await heat(world, b);
   const holder = await world.run(c.acquire('x'));
@@ -65,7 +65,7 @@ test.each([4, 9])('no claim passes a claim that is 10 ms older (steps of %i ms)'
   expect(Math.max(...leads)).toBeLessThanOrEqual(10);
 });
 
-test('a batch needs no network for its hand-overs, but ends with its tokens', async () => {
+test('a batch hands off the lock without messages until its tokens run out', async () => {
   const { world, a } = await hotMesh();
   const calls = Array.from({ length: 11 }, () => a.acquire('x'));
   await world.settle();
@@ -86,7 +86,7 @@ test('a claim in a batch is granted although the first claim gives up', async ()
   expect((await world.run(second)).held).toBe(true);
 });
 
-test('a steal ends the holder of a batch, and goes before the rest of that batch', async () => {
+test("a steal takes the lock from a batch's holder, ahead of the rest of the batch", async () => {
   const { world, a, b } = await hotMesh();
   const [first, second] = [a.acquire('x'), a.acquire('x')];
   const holder = await world.run(first);
@@ -117,13 +117,13 @@ test('no batch opens while a voter is missing', async () => {
   expect(await tokensReserved(world, a)).toBe(1);
 });
 
-test('no batch opens if one vote decides', async () => {
+test('no batch opens if there is only one voter', async () => {
   const { world, m } = await meshOf(['a', 'm']);
   await heat(world, m);
   expect(await tokensReserved(world, m)).toBe(1);
 });
 
-test('a claim behind the last holder of a batch opens the next batch at once', async () => {
+test('a claim behind the last holder of a batch opens the next batch immediately', async () => {
   const { world, a } = await hotMesh();
   await world.run(a.acquire('x'));
   expect(await tokensReserved(world, a)).toBe(10);

@@ -1,6 +1,4 @@
-/**
- * Calls on a core that grants a claim in the same step in which another is withdrawn.
- */
+/** `Calls`, on a fake core that grants a claim in the same step in which another is withdrawn. */
 
 import { expect, test } from 'vitest';
 import { PeerClosedError } from '../../../src/peer/api/errors.ts';
@@ -28,7 +26,7 @@ class Core {
     this.#granted.clear();
   }
 
-  /** Once for each claim, as a core does. */
+  /** Grants each claim at most once, as a real core does. */
   grant(claim: ClaimId | undefined, token: number): void {
     if (claim === undefined) expect.unreachable('a claim that was asked for');
     if (this.#granted.has(claim)) return;
@@ -37,7 +35,7 @@ class Core {
   }
 }
 
-test('any of several that is given up rejects, and holds nothing', async () => {
+test('an aborted acquireAny() rejects, and holds nothing', async () => {
   const core = new Core();
   const abort = new AbortController();
   const asked = core.calls.acquireAny(['x', 'y', 'z'], { signal: abort.signal });
@@ -48,7 +46,7 @@ test('any of several that is given up rejects, and holds nothing', async () => {
   expect(core.calls).toMatchObject({ grants: { held: { size: 0 } }, waiting: { size: 0 } });
 });
 
-test('any of several that is granted holds one', async () => {
+test('a granted acquireAny() holds exactly one lock', async () => {
   const core = new Core();
   const asked = core.calls.acquireAny(['x', 'y', 'z']);
   const [first] = core.open;
@@ -58,7 +56,7 @@ test('any of several that is granted holds one', async () => {
   expect(core.calls).toMatchObject({ grants: { held: { size: 1 } }, waiting: { size: 0 } });
 });
 
-test('when all is given up, nothing is granted', async () => {
+test('withdrawAll() rejects every call, and holds nothing', async () => {
   const core = new Core();
   const asked = [core.calls.acquireAny(['x', 'y']), core.calls.acquireAny(['z'])];
   const error = new PeerClosedError('The peer was closed');
@@ -77,7 +75,7 @@ test('a grant for which no call waits is released', () => {
   expect(core.calls).toMatchObject({ grants: { held: { size: 0 } }, waiting: { size: 0 } });
 });
 
-test('a core that ends grants nothing: the next core is asked for what waits', async () => {
+test('a stopped core grants nothing, and waiting calls move to the next core', async () => {
   const core = new Core();
   const asked = [core.calls.acquire('x'), core.calls.acquire('x')];
   const [first, second] = core.open;

@@ -1,6 +1,4 @@
-/**
- * The calls of a peer, for tests that play the core themselves.
- */
+/** Builds a peer's `Calls` for tests that supply their own fake core. */
 
 import { Life } from '../../../src/peer/driver/core-context.ts';
 import type { Driver } from '../../../src/peer/driver/driver.ts';

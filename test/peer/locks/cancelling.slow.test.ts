@@ -1,6 +1,6 @@
 /**
- * A call may be given up at any moment, between any two things that happen: nothing of it is left
- * at any peer, and whoever waits gets what it asked for.
+ * A call may be aborted between any two steps. It leaves no state on any peer, and the next caller
+ * acquires the locks.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -9,7 +9,7 @@ import type { Peer } from '../../../src/peer/api/peer.ts';
 import type { WatchedCore } from '../../../src/peer/runtime/runtime.ts';
 import { meshOfThree } from '../../support/world.ts';
 
-/** Asks, and gives up by the signal; resolves with what there is to release, if anything. */
+/** Makes a call that `signal` can abort. Resolves with the lock to release, if any. */
 type Call = (peer: Peer, signal: AbortSignal) => Promise<Pick<Lock, 'release'> | null>;
 
 const calls: Readonly<Record<string, Call>> = {
@@ -35,7 +35,7 @@ const calls: Readonly<Record<string, Call>> = {
 
 const names = ['x', 'y', 'z', 'pool#0', 'pool#1'];
 
-/** How the call came out, given up after so many things have happened. */
+/** Aborts the call after `count` steps, and returns its outcome. */
 async function giveUpAfter(count: number, call: Call, isBusy: boolean): Promise<string> {
   const cores: WatchedCore[] = [];
   const watcher = { onStep() {}, onStart: (core: WatchedCore) => void cores.push(core) };
@@ -63,7 +63,7 @@ async function giveUpAfter(count: number, call: Call, isBusy: boolean): Promise<
   await (await other)?.release();
   await world.settle();
   await (await answered)?.release();
-  // Whoever asks now gets all of it at once.
+  // The next caller acquires all the locks without waiting.
   const next = await world.run(b.acquire(names, { linger: 0 }));
   await next.release();
   await world.settle();
@@ -78,13 +78,13 @@ describe.each(Object.entries(calls))('%s', (name, call) => {
   test.each([
     { where: 'of a free lock', isBusy: false },
     { where: 'behind a holder', isBusy: true },
-  ])('$where leaves nothing, whenever it is given up', async ({ isBusy }) => {
+  ])('$where leaves no state behind, whenever it is aborted', async ({ isBusy }) => {
     const outcomes: string[] = [];
     for (let count = 0; outcomes.at(-1)?.endsWith('before') !== true; count += 1) {
       outcomes.push(await giveUpAfter(count, call, isBusy));
       if (isBusy && !name.startsWith('try') && count > 24) break;
     }
-    // It was given up before anything was sent, and at many moments after.
+    // The call was aborted before anything was sent, and at many later steps.
     expect(outcomes.slice(0, 6)).toEqual(Array.from({ length: 6 }, () => 'given up'));
   });
 });

@@ -1,5 +1,6 @@
 /**
- * `close()` while a callback runs under a lock: no other caller gets the lock beside the callback.
+ * If a peer closes while a callback holds a lock, other callers wait until the callback finishes or
+ * the lock expires.
  */
 
 import { describe, expect, test, vi } from 'vitest';
@@ -19,10 +20,10 @@ const kinds: readonly (readonly [string, string, Start])[] = [
   ['a lock with linger', 'x', (peer, work) => peer.locks.request('x', { linger: 5_000 }, work)],
   ['a permit', 'x#0', (peer, work) => peer.semaphore('x', 1).request(work)],
   ['a job', 'x@1', (peer, work) => peer.singleton('x', work, { per: 'fire' })(1)],
-  ['a standing job', 'x', (peer, work) => peer.singleton('x', work, { per: 'always' })],
+  ['a singleton worker', 'x', (peer, work) => peer.singleton('x', work, { per: 'always' })],
   ['a leader', 'x', (peer, work) => peer.elect('x').run(work)],
   [
-    'a job of a run coordinator',
+    'a node-cron task',
     'cron:x',
     async (peer, work) => {
       const coordinator = peer.runCoordinator();
@@ -38,7 +39,7 @@ const kinds: readonly (readonly [string, string, Start])[] = [
   ],
 ];
 
-/** Peer a works until `open` is called, and peer b waits for its lock. */
+/** Peer a runs its work until `open` is called, and peer b waits for the same lock. */
 async function busy(name: string, start: Start) {
   const mesh = await meshOfThree();
   const { opened, open } = gate();
@@ -71,7 +72,7 @@ describe.each(kinds)('the lock of %s', (_, name, start) => {
   });
 });
 
-test('the signal aborts at once, and a callback that obeys it delays nothing', async () => {
+test('the signal aborts immediately, and a callback that obeys it causes no delay', async () => {
   const { world, a, b } = await meshOfThree();
   const call = errorOf(a.locks.request('x', ({ signal }) => untilAborted(signal)));
   await world.settle();
@@ -89,7 +90,7 @@ test('a callback that hangs keeps only its own lock', async () => {
   expect(await world.run(b.tryAcquire('x'))).toBeNull();
 });
 
-test('the other callers of the closing peer do not get the lock', async () => {
+test('other callers on the closing peer do not get the lock', async () => {
   const { world, a } = await meshOfThree({ linger: 5_000 });
   const { opened, open } = gate();
   const work = vi.fn(() => opened);
@@ -122,7 +123,7 @@ test('a lock that is lost while close() waits is reported, and ends the wait', a
   expect(onLost).toHaveBeenCalledTimes(1);
 });
 
-test('a listener of the signal may call close() again', async () => {
+test('an abort listener may call close() again', async () => {
   const { world, peer } = await onePeer();
   const onClose = vi.fn();
   peer.on('close', onClose);
@@ -157,7 +158,7 @@ describe('close() within a callback', () => {
     },
   );
 
-  test('does not wait for a drain that waits for this callback, but for other work', async () => {
+  test('lets a pending drain stop waiting for this callback, but not for other work', async () => {
     const { world, a } = await meshOfThree();
     const other = await world.run(a.acquire('other'));
     void a.elect('x').run((signal) => untilAborted(signal).then(() => a.close()));
@@ -183,10 +184,10 @@ describe('close() within a callback', () => {
   });
 });
 
-test('a peer that a fault closes also releases the lock when the callback ends', async () => {
+test('a peer closed by a fault also releases the lock when the callback finishes', async () => {
   const start: Start = (peer, work) => errorOf(peer.locks.request('x', work));
   const { world, a, open, next } = await busy('x', start);
-  // The supervisor reports a fault in the same way if another process has the id.
+  // The supervisor reports a fault in the same way if a different process uses this peer's id.
   peerParts.get(a)?.calls.grants.loseAll('failed');
   const closed = a.close();
   await world.advance(999);

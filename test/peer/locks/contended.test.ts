@@ -1,11 +1,9 @@
-/**
- * A polite holder, as an application sees it.
- */
+/** `lock.contended`, which signals to a holder that a different caller is waiting. */
 
 import { expect, test } from 'vitest';
 import { meshOfThree } from '../../support/world.ts';
 
-test('lock.contended aborts when another peer waits, and the lock is held on', async () => {
+test('lock.contended aborts when another peer waits, and the lock stays held', async () => {
   const { world, a, b } = await meshOfThree();
   const lock = await world.run(a.acquire('x'));
   const { contended } = lock;
@@ -33,7 +31,7 @@ test('lock.contended aborts if a waiter exists before it is first read', async (
   expect(free.aborted).toBe(false);
 });
 
-test('lock.contended aborts for a claim of the same peer, also a lingering one', async () => {
+test('lock.contended aborts for a waiter on the same peer, with or without linger', async () => {
   const { world, a } = await meshOfThree();
   for (const linger of [0, 1_000]) {
     const lock = await world.run(a.acquire('x', { linger }));
@@ -48,7 +46,7 @@ test('lock.contended aborts for a claim of the same peer, also a lingering one',
   }
 });
 
-test('lock.contended of a lock that has ended is read without harm', async () => {
+test('lock.contended does not abort if it is first read after the release', async () => {
   const { world, a, b } = await meshOfThree();
   const lock = await world.run(a.acquire('x'));
   await lock.release();

@@ -1,6 +1,4 @@
-/**
- * Claims that wait in a circle: the youngest fails, and nobody else is disturbed.
- */
+/** Deadlock detection: the youngest claim in a cycle fails, and the others are unaffected. */
 
 import { describe, expect, test } from 'vitest';
 import { DeadlockError, type DeadlockedClaim } from '../../../src/peer/api/errors.ts';
@@ -10,7 +8,7 @@ import type { MeshPeer } from '../../../src/peer/mesh-peer.ts';
 import { errorOf, gate } from '../../support/waiting.ts';
 import { isSettled, meshOf, meshOfThree } from '../../support/world.ts';
 
-/** Three peers, of which a holds x and b holds y. */
+/** Three peers, where a holds x and b holds y. */
 async function twoHolders(options: PeerOptions = {}) {
   const { world, a, b, c } = await meshOfThree(options);
   const [x, y] = [await world.run(a.acquire('x')), await world.run(b.acquire('y'))];
@@ -18,7 +16,7 @@ async function twoHolders(options: PeerOptions = {}) {
 }
 
 describe('acquire() with holding', () => {
-  test('fails for the youngest of two that wait for each other', async () => {
+  test('fails the younger of two claims that wait for each other', async () => {
     const { world, a, b, x, y } = await twoHolders();
     const older = a.acquire('y', { holding: [x] });
     await world.advance(10);
@@ -95,7 +93,7 @@ describe('acquire() with holding', () => {
     for (const far of ['l', 'm', 'n', 'o', 'p', 'q', 'r']) {
       const reading = d.acquire('k', { mode: 'shared' });
       const [z, f] = [await world.run(a.acquire('z')), await world.run(b.acquire(far))];
-      // c holds nothing, and keeps a from reading k, since it waits for what b holds.
+      // c holds nothing, but waits for b's lock and thereby blocks a from reading k.
       const between = c.acquire(['k', far]);
       await world.advance(5);
       const older = a.acquire('k', { mode: 'shared', holding: [z] });
@@ -110,7 +108,7 @@ describe('acquire() with holding', () => {
       await (await older).release();
       await world.advance(100);
     }
-    // With all names in one group, its voter sees for whom c waits.
+    // If all names are in one group, that group's voter sees which holder c is waiting for.
     expect(ways).toContain('b l → z, a z → k, c  → k l');
     expect(ways.some((way) => !way.includes('c'))).toBe(true);
 
@@ -119,11 +117,11 @@ describe('acquire() with holding', () => {
     }
   });
 
-  test('finds one in which a reader waits behind a writer', async () => {
+  test('finds a cycle in which a reader waits behind a writer', async () => {
     const { world, a, b, c } = await meshOfThree();
     const x = await world.run(a.acquire('x'));
     const y = await world.run(b.acquire('y', { mode: 'shared' }));
-    // a could read y, but for the writer that waits.
+    // a could share y if the writer were not waiting.
     const writer = c.acquire('y');
     await world.advance(5);
     const older = errorOf(b.acquire('x', { holding: [y] }));
@@ -160,7 +158,7 @@ describe('acquire() with holding', () => {
     expect([(await forY).held, (await forX).held]).toEqual([true, true]);
   });
 
-  test('leaves out what it waits for no more, after its timeout or signal', async () => {
+  test('reports no deadlock once a claim in the cycle has timed out', async () => {
     const { world, a, b, x, y } = await twoHolders();
     const older = errorOf(a.acquire('y', { holding: [x], timeout: 900 }));
     const younger = b.acquire('x', { holding: [y], timeout: 60_000 });
@@ -170,7 +168,7 @@ describe('acquire() with holding', () => {
     expect((await world.run(younger)).held).toBe(true);
   });
 
-  test('never looks where deadlockProbeAfter is Infinity', async () => {
+  test('never checks for deadlocks if deadlockProbeAfter is Infinity', async () => {
     const options = { deadlockProbeAfter: Number.POSITIVE_INFINITY };
     const { world, a, b, x, y } = await twoHolders(options);
     const all = [a.acquire('y', { holding: [x] }), b.acquire('x', { holding: [y] })];
@@ -178,7 +176,7 @@ describe('acquire() with holding', () => {
     expect(await isSettled(world, Promise.race(all))).toBe(false);
   });
 
-  test('finds it once the voters that know of it can be reached', async () => {
+  test('finds a cycle even if the link between its two peers is cut', async () => {
     const { world, a, b, x, y } = await twoHolders();
     world.network.cut('a', 'b');
     await world.settle();
@@ -206,7 +204,7 @@ describe('locks.request()', () => {
     expect([one, other]).toContainEqual(expect.any(DeadlockError));
   });
 
-  test('waits for its own callback as in browsers, and with holding: [] for others', async () => {
+  test("keeps waiting for its own callback's lock, or in a cycle with holding: []", async () => {
     const { world, a, b } = await meshOfThree();
     const y = await world.run(b.acquire('y'));
     let again: Promise<unknown> = Promise.resolve();
@@ -260,7 +258,7 @@ describe('a cycle with other kinds of lock', () => {
     expect((await world.run(older)).held).toBe(true);
   });
 
-  test('is no deadlock if one claim steals: the previous holder loses its lock', async () => {
+  test('is not a deadlock if one claim steals: the previous holder loses its lock', async () => {
     const { world, a, b, x, y } = await twoHolders({ allowSteal: true });
     const older = a.acquire('y', { holding: [x] });
     await world.advance(5);
@@ -273,7 +271,7 @@ describe('a cycle with other kinds of lock', () => {
   });
 });
 
-test('finds the one cycle among many claims of a caller, a few claims at a time', async () => {
+test("finds the only cycle among a caller's many claims, checking a few at a time", async () => {
   const { world, a, b, c } = await meshOfThree();
   const [x, z] = [await world.run(a.acquire('x')), await world.run(b.acquire('z'))];
   for (let at = 0; at < 40; at++) {

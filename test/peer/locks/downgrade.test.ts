@@ -1,6 +1,4 @@
-/**
- * Locks that their holders share after a while.
- */
+/** `downgrade()`, which turns a held exclusive lock into a shared lock. */
 
 import { describe, expect, test } from 'vitest';
 import { LockLostError } from '../../../src/peer/api/errors.ts';
@@ -9,7 +7,7 @@ import { isSettled, meshOfThree, onePeer } from '../../support/world.ts';
 const reader = { name: 'x', mode: 'shared' } as const;
 
 describe('downgrade()', () => {
-  test('lets readers in, of all peers, with greater tokens, and is held on', async () => {
+  test('admits readers on all peers with greater tokens, and the lock stays held', async () => {
     const { world, peers } = await meshOfThree();
     const lock = await world.run(peers[0].acquire('x'));
     const waiting = peers.map((peer) => peer.acquire(reader));
@@ -23,7 +21,7 @@ describe('downgrade()', () => {
     }
   });
 
-  test('lets readers of its own peer in at once', async () => {
+  test('admits readers on its own peer immediately', async () => {
     const { world, a } = await meshOfThree();
     const lock = await world.run(a.acquire('x'));
     let isIn = false;
@@ -36,14 +34,14 @@ describe('downgrade()', () => {
     expect(isIn).toBe(true);
   });
 
-  test('keeps writers waiting until all who share it are done', async () => {
+  test('keeps a writer waiting until the lock is released, ahead of later readers', async () => {
     const { world, a, b, c } = await meshOfThree();
     const lock = await world.run(a.acquire('x'));
     const writing = c.acquire('x');
     await world.settle();
     await lock.downgrade();
     expect(await isSettled(world, writing)).toBe(false);
-    // It comes after the writer.
+    // This reader queues behind the writer.
     const late = b.acquire(reader);
     expect(await isSettled(world, late)).toBe(false);
     await lock.release();
@@ -53,7 +51,7 @@ describe('downgrade()', () => {
     expect((await world.run(late)).token).toBeGreaterThan(written.token);
   });
 
-  test('shares all the names of the lock', async () => {
+  test("applies to all of the lock's names", async () => {
     const { world, a, b } = await meshOfThree();
     const lock = await world.run(a.acquire(['x', 'y', { name: 'z', mode: 'shared' }]));
     expect(lock.mode).toBe('exclusive');
@@ -65,7 +63,7 @@ describe('downgrade()', () => {
     expect(held.map(({ mode }) => mode)).toEqual(['shared', 'shared', 'shared']);
   });
 
-  test('of a lock with linger keeps the next claim of its peer waiting', async () => {
+  test("of a lock with linger keeps its peer's next exclusive claim waiting", async () => {
     const { world, a, b } = await meshOfThree();
     const lock = await world.run(a.acquire('x', { linger: 60_000 }));
     const next = a.acquire('x', { linger: 60_000 });
@@ -76,7 +74,7 @@ describe('downgrade()', () => {
     expect((await world.run(next)).token).toBeGreaterThan(lock.token);
   });
 
-  test('is sent again after a broken link returns', async () => {
+  test('is sent again after a broken link reconnects', async () => {
     const { world, a, b } = await meshOfThree({ lease: 1_000 });
     const lock = await world.run(a.acquire('x'));
     const waiting = b.acquire(reader);
@@ -116,7 +114,7 @@ describe('downgrade()', () => {
     expect((await peer.acquire('y')).held).toBe(true);
   });
 
-  test('rejects with the loss of a lock that is lost', async () => {
+  test('rejects with the reason for the loss if the lock was lost', async () => {
     const { world, peer } = await onePeer();
     const lock = await peer.acquire('x', { maxHold: 100 });
     world.stall(200);

@@ -1,6 +1,4 @@
-/**
- * `close({ drain })`: what a peer still does for its application before it closes.
- */
+/** `close({ drain })`: the calls that a peer still serves before it closes. */
 
 import { expect, test } from 'vitest';
 import { PeerClosedError } from '../../../src/peer/api/errors.ts';
@@ -28,7 +26,7 @@ test('a waiting claim is granted, and the peer closes once the last lock is rele
   expect(a.status()).toMatchObject({ held: 0, pending: 0, state: 'closed' });
 });
 
-test('peer.closing aborts as the drain begins, and ends only the waits that have it', async () => {
+test('peer.closing aborts when the drain starts, and cancels only calls that use it', async () => {
   const { world, a } = await meshOfThree();
   const lock = await world.run(a.acquire('x', { signal: a.closing }));
   const impatient = errorOf(a.acquire('x', { signal: a.closing }));
@@ -41,7 +39,7 @@ test('peer.closing aborts as the drain begins, and ends only the waits that have
   expect((await world.run(patient)).held).toBe(true);
 });
 
-test.each([0, drain])('a listener of peer.closing can release, with the drain %i', async (ms) => {
+test.each([0, drain])('a peer.closing listener can release a lock (drain %i)', async (ms) => {
   const { world, a } = await meshOfThree();
   const lock = await world.run(a.acquire('x'));
   a.closing.addEventListener('abort', () => void lock.release());
@@ -49,7 +47,7 @@ test.each([0, drain])('a listener of peer.closing can release, with the drain %i
   expect([lock.held, lock.signal.aborted]).toEqual([false, false]);
 });
 
-test('the error of work that outlasts the drain claims no release', async () => {
+test('work that outlasts the drain gets an error that does not report a release', async () => {
   const { world, a, b } = await meshOfThree();
   const failed = errorOf(a.locks.request('x', () => new Promise(() => {})));
   await world.run(a.close({ drain: 100 }), 1_200);
@@ -57,7 +55,7 @@ test('the error of work that outlasts the drain claims no release', async () => 
   expect(await world.run(b.tryAcquire('x'))).toBeNull();
 });
 
-test('claims of the closing peer that wait for each other all finish', async () => {
+test('queued claims for the same lock all finish while their peer drains', async () => {
   const { world, a, b } = await meshOfThree({ linger: 5_000 });
   const order: string[] = [];
   const calls = ['a1', 'a2', 'b1', 'a3'].map((call) => {
@@ -73,7 +71,7 @@ test('claims of the closing peer that wait for each other all finish', async () 
   expect(order.toSorted()).toEqual(['a1', 'a2', 'a3', 'b1']);
 });
 
-test('calls that wait in line for a permit finish, and new ones are refused', async () => {
+test('calls that are queued for a permit finish, and new calls are rejected', async () => {
   const { world, a } = await meshOfThree();
   const semaphore = a.semaphore('cards', 1);
   let done = 0;
@@ -89,7 +87,7 @@ test('calls that wait in line for a permit finish, and new ones are refused', as
   expect(done).toBe(12);
 });
 
-test('what still waits at the end rejects, and what is held is released', async () => {
+test('when the drain times out, waiting calls reject and held locks are released', async () => {
   const { world, a, b } = await meshOfThree();
   const locks = [await world.run(a.acquire('own')), await world.run(b.acquire('theirs'))];
   const calls = [a.acquire('theirs'), a.semaphore('cards', 1).acquire()];
@@ -108,7 +106,7 @@ test('what still waits at the end rejects, and what is held is released', async 
   expect(codes).toEqual(['ERR_PEER_CLOSED', 'granted', ...Array(8).fill('ERR_PEER_CLOSED')]);
 });
 
-test('a claim that gives up is not waited for', async () => {
+test('a drain does not wait for a claim that has timed out or been aborted', async () => {
   const { world, a, b } = await meshOfThree();
   await world.run(b.acquire('x'));
   const stop = new AbortController();
@@ -122,7 +120,7 @@ test('a claim that gives up is not waited for', async () => {
   expect((await results).map(({ status }) => status)).toEqual(['rejected', 'rejected']);
 });
 
-test('close() aborts a leader and waits for its work, and no campaign wins', async () => {
+test("close() aborts a leader, waits for its work, and ends its peer's campaigns", async () => {
   const { world, a, b } = await meshOfThree();
   const log: string[] = [];
   const { opened, open } = gate();
@@ -151,7 +149,7 @@ test('close() aborts a leader and waits for its work, and no campaign wins', asy
   await world.run(next, 1_000);
 });
 
-test('an endless drain waits for no lock of the job that has called it', async () => {
+test('an infinite drain does not wait for the locks of the job that started it', async () => {
   const { world, a } = await meshOfThree();
   const job = a.singleton('x', () => a.close({ drain: Infinity }), { per: 'fire', overlap: false });
   void job('today').catch(() => {});

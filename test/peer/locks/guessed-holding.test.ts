@@ -1,7 +1,7 @@
 /**
- * What a call waits for within a callback of `locks.request`, if it does not say what its caller
- * holds. Queues, event emitters and servers run code in the async context of a callback that does
- * not wait for it.
+ * Calls made within a `locks.request` callback without the `holding` option. The peer can only
+ * guess whether the callback awaits them: queues, event emitters and servers run code in the async
+ * context of a callback that does not wait for that code.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -11,10 +11,10 @@ import type { MeshPeer } from '../../../src/peer/mesh-peer.ts';
 import { errorOf, gate, warningsOf } from '../../support/waiting.ts';
 import { isSettled, meshOfThree, onePeer, type World } from '../../support/world.ts';
 
-/** The default. */
+/** The default lease. */
 const leaseMs = 10_000;
 
-/** Runs `call` within a callback that holds `name` until it is told to end. */
+/** Runs `call` within a callback that holds `name` until `end` is called. */
 async function within(
   world: World,
   { peer, name }: { readonly peer: MeshPeer; readonly name: string },
@@ -31,14 +31,14 @@ async function within(
   return { outcome, end };
 }
 
-describe('a call within a callback that holds the name', () => {
+describe('a call within a callback that holds the same lock', () => {
   const waits: [string, (peer: MeshPeer) => Promise<unknown>][] = [
     ['acquire', (peer) => peer.acquire('x')],
     ['acquireAny', (peer) => peer.acquireAny(['x'])],
     ['locks.request', (peer) => peer.locks.request('x', (lock) => lock)],
   ];
 
-  test.each(waits)('is granted once the callback has ended, by %s', async (_, call) => {
+  test.each(waits)('is granted once the callback has finished (%s)', async (_, call) => {
     const { world, peer } = await onePeer();
     const { outcome, end } = await within(world, { peer, name: 'x' }, () => call(peer));
     await world.advance(leaseMs - 100);
@@ -47,7 +47,7 @@ describe('a call within a callback that holds the name', () => {
     expect(await world.run(outcome)).toMatchObject({ name: 'x' });
   });
 
-  test.each(waits)('fails after a lease if the callback waits for it, by %s', async (_, call) => {
+  test.each(waits)('fails after a lease if the callback awaits it (%s)', async (_, call) => {
     const { world, a: peer } = await meshOfThree();
     const warnings = warningsOf(peer);
     const callback = errorOf(peer.locks.request('x', () => call(peer)));
@@ -62,7 +62,7 @@ describe('a call within a callback that holds the name', () => {
   test.each<[string, (peer: MeshPeer) => Promise<Lock>]>([
     ['acquire', (peer) => peer.acquire('x', { holding: [] })],
     ['acquireAny', (peer) => peer.acquireAny(['x'], { holding: [] })],
-  ])('waits for as long as the callback takes if %s says holding: []', async (_, call) => {
+  ])('waits as long as the callback runs if %s is given holding: []', async (_, call) => {
     const { world, peer } = await onePeer();
     const warnings = warningsOf(peer);
     const { outcome, end } = await within(world, { peer, name: 'x' }, () => call(peer));
@@ -73,7 +73,7 @@ describe('a call within a callback that holds the name', () => {
     expect(warnings).toEqual([]);
   });
 
-  test('fails at once if it says that it holds the lock', async () => {
+  test('fails immediately if it lists the lock in holding', async () => {
     const { world, peer } = await onePeer();
     const calls: ((lock: Lock) => Promise<unknown>)[] = [
       (lock) => peer.acquire('x', { holding: [lock] }),
@@ -98,7 +98,7 @@ describe('a call within a callback that holds the name', () => {
 });
 
 describe('calls within callbacks that wait for each other', () => {
-  test('fail for one of them once both have waited for a lease', async () => {
+  test('fail with one DeadlockError once both have waited for a lease', async () => {
     const { world, a, b } = await meshOfThree();
     const { opened: bothHold, open: go } = gate();
     const one = await within(world, { peer: a, name: 'x' }, () =>
@@ -121,7 +121,7 @@ describe('calls within callbacks that wait for each other', () => {
     expect(await world.run(Promise.all([one.outcome, other.outcome]))).toContainEqual(error);
   });
 
-  test('do not fail a call that says what it holds before that time', async () => {
+  test('do not fail a call with explicit holding before it has waited for a lease', async () => {
     const { world, a, b } = await meshOfThree();
     const y = await world.run(b.acquire('y'));
     // The callback on a does not wait for this call.
@@ -134,7 +134,7 @@ describe('calls within callbacks that wait for each other', () => {
     expect(await world.run(stated)).toMatchObject({ name: 'x', held: true });
   });
 
-  test('fail in the end if the youngest says what it holds', async () => {
+  test('eventually fail even if the youngest call has explicit holding', async () => {
     const { world, a, b } = await meshOfThree();
     const y = await world.run(b.acquire('y'));
     await within(world, { peer: a, name: 'x' }, () => a.acquire('y'));

@@ -1,4 +1,4 @@
-/** Work that goes on after its signal has aborted: the peer waits for it, and says so. */
+/** If work keeps running after its signal has aborted, the peer waits for it and warns. */
 
 import { describe, expect, test } from 'vitest';
 import type { LeaderWork } from '../../../src/peer/api/election.ts';
@@ -9,7 +9,7 @@ import { isSettled, meshOfThree, onePeer } from '../../support/world.ts';
 
 const forEver = (): Promise<never> => new Promise(() => {});
 
-/** Each starts the work, and returns the call that stops it. */
+/** Each function starts the work, and returns a function that stops it. */
 const starts = {
   election: (peer: Peer, work: LeaderWork<unknown>) => {
     const election = peer.elect('x');
@@ -49,7 +49,7 @@ describe.each(['election', 'singleton'] as const)('the work of the %s', (kind) =
     ]);
   });
 
-  test('that blocks its stop is reported seldom, until it settles', async () => {
+  test('that blocks a stop is reported at long intervals until it settles', async () => {
     const { world, peer } = await onePeer();
     const ignored = ignoredBy(peer);
     const { opened, open } = gate();
@@ -109,7 +109,7 @@ describe.each(['election', 'singleton'] as const)('the work of the %s', (kind) =
   });
 });
 
-test('work that blocks resign() is reported with the reason and the cure', async () => {
+test('work that blocks resign() is reported with the reason and the fix', async () => {
   const { world, peer } = await onePeer();
   const ignored = ignoredBy(peer);
   const election = peer.elect('x');
@@ -127,7 +127,7 @@ test('work that blocks resign() is reported with the reason and the cure', async
   ]);
 });
 
-test('the repeats of the warning do not keep the process of an open peer alive', async () => {
+test("the timer that repeats the warning does not keep an open peer's process alive", async () => {
   const repeats: (() => void)[] = [];
   const collector: Collector = {
     watch: (target) => () => target,
@@ -148,9 +148,9 @@ test('the repeats of the warning do not keep the process of an open peer alive',
 });
 
 test.each([
-  ['a fire', (peer: Peer, work: () => unknown) => peer.singleton('x', work, { per: 'fire' })()],
+  ['a job', (peer: Peer, work: () => unknown) => peer.singleton('x', work, { per: 'fire' })()],
   ['runOnce', (peer: Peer, work: () => unknown) => peer.runOnce('x', work)],
-])('no call waits for %s that ignores a lost lock', async (_, call) => {
+])('later calls do not wait for %s that ignores a lost lock', async (_, call) => {
   const { world, a } = await meshOfThree({ lease: 1_000 });
   const first = errorOf(call(a, forEver));
   await world.settle();

@@ -1,12 +1,10 @@
-/**
- * A lock that stays with its peer after the release, as an application sees it.
- */
+/** Cached locks (`linger`), which stay with their peer after they are released. */
 
 import { describe, expect, test } from 'vitest';
 import { framesFrom, meshOfThree, onePeer } from '../../support/world.ts';
 
-describe('a lock that lingers', () => {
-  test('is granted again at no message, with a greater token', async () => {
+describe('a cached lock', () => {
+  test('is granted again without messages, with a greater token', async () => {
     const { world, a } = await meshOfThree();
     const lock = await world.run(a.acquire('x', { linger: 1_000 }));
     const frames = framesFrom(world, 'a');
@@ -19,7 +17,7 @@ describe('a lock that lingers', () => {
     expect(frames).toEqual([]);
   });
 
-  test('is waited for at no message by claims of its peer, in the order asked', async () => {
+  test("is granted to its peer's waiters in request order, without messages", async () => {
     const { world, a } = await meshOfThree();
     const first = a.acquire('x', { linger: 1_000 });
     await world.settle();
@@ -38,7 +36,7 @@ describe('a lock that lingers', () => {
     expect(frames).toEqual([]);
   });
 
-  test('is reported as held when a waiter of the same peer times out', async () => {
+  test('is reported as held when a waiter on the same peer times out', async () => {
     const { world, a } = await meshOfThree();
     await world.run(a.acquire('x', { linger: 1_000 }));
     const waiting = [50, 40].map((timeout) => a.acquire('x', { linger: 1_000, timeout }));
@@ -58,7 +56,7 @@ describe('a lock that lingers', () => {
     ]);
   });
 
-  test('goes to another peer that asks, and so does it to a try', async () => {
+  test('passes to a different peer that requests it, even with tryAcquire()', async () => {
     const { world, a, b, c } = await meshOfThree();
     const first = await world.run(a.acquire('x', { linger: Number.POSITIVE_INFINITY }));
     await first.release();
@@ -76,7 +74,7 @@ describe('a lock that lingers', () => {
     expect((await world.run(b.acquire('x'))).held).toBe(true);
   });
 
-  test('does so by the option of its peer, and not where the claim says otherwise', async () => {
+  test("is enabled by the peer's linger option, unless the claim overrides it", async () => {
     const { peer } = await onePeer({ linger: 1_000 });
     const waitFor = async (options: { linger?: number }): Promise<number> => {
       const lock = await peer.acquire('x', options);

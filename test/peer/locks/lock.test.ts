@@ -1,6 +1,4 @@
-/**
- * The lock that a holder has in hand: how it ends, and what it says then.
- */
+/** The `Lock` object: how it is released or lost, and what it reports afterward. */
 
 import { describe, expect, test, vi } from 'vitest';
 import { LockLostError } from '../../../src/peer/api/errors.ts';
@@ -9,7 +7,7 @@ import type { Peer } from '../../../src/peer/api/peer.ts';
 import { parseFrame } from '../../../src/peer/codec/frame-codec.ts';
 import { framesFrom, isSettled, meshOfThree, onePeer } from '../../support/world.ts';
 
-/** A voter of three that holds x, and cannot hear the others any more. */
+/** One of three voters holds x, and then stops receiving messages from the other two. */
 async function cutOffHolder() {
   const { world, a, b } = await meshOfThree();
   const lock = await world.run(a.acquire('x'));
@@ -19,7 +17,7 @@ async function cutOffHolder() {
   return { world, lock, waiting };
 }
 
-test('more names than a call takes are locked in sorted batches, by several peers', async () => {
+test('several peers can lock more names than one call accepts, in sorted batches', async () => {
   const { world, peers } = await meshOfThree();
   const names = Array.from({ length: 500 }, (_, at) => `article:${at}`).sort();
   const order = async (peer: Peer): Promise<number> => {
@@ -36,7 +34,7 @@ test('more names than a call takes are locked in sorted batches, by several peer
 });
 
 describe('release()', () => {
-  test('gives the lock back once, however often it is called', async () => {
+  test('releases the lock only once, however often it is called', async () => {
     const { peer } = await onePeer();
     const lock = await peer.acquire('x');
     await lock.release();
@@ -46,7 +44,7 @@ describe('release()', () => {
     expect(next.held).toBe(true);
   });
 
-  test('resolves once the release has been sent, many in one frame for each peer', async () => {
+  test('resolves once the release is sent, and releases share one frame per peer', async () => {
     const { world, a } = await meshOfThree();
     const locks = await world.run(Promise.all(['x', 'y', 'z'].map((name) => a.acquire(name))));
     const frames = framesFrom(world, 'a');
@@ -78,7 +76,7 @@ describe('release()', () => {
     expect(await isSettled(world, lock.release())).toBe(true);
   });
 
-  test('resolves when a heartbeat takes the release before the end of the turn', async () => {
+  test('resolves when a heartbeat carries the release before the end of the turn', async () => {
     const { world, lock } = await cutOffHolder();
     world.stall(2_000);
     const released = lock.release();
@@ -103,7 +101,7 @@ describe('release()', () => {
     expect(await isSettled(world, released)).toBe(true);
   });
 
-  test('does not abort the signal: the holder knows', async () => {
+  test('does not abort the signal', async () => {
     const { peer } = await onePeer();
     const lock = await peer.acquire('x');
     const { signal } = lock;
@@ -112,7 +110,7 @@ describe('release()', () => {
     expect(() => lock.throwIfLost()).not.toThrow();
   });
 
-  test('is what await using calls', async () => {
+  test('is called by await using', async () => {
     const { peer } = await onePeer();
     {
       await using lock = await peer.acquire('x');
@@ -135,13 +133,13 @@ describe('a lock whose lease runs out', () => {
     expect((await waiting).token).toBeGreaterThan(lock.token);
   });
 
-  test('is held until its deadline, by the clock of each look', async () => {
+  test('is held until its deadline, because each check reads the clock', async () => {
     const { world, lock } = await cutOffHolder();
     const wall = (): number => world.wallAtZero + world.now;
     await world.advance(2_000);
     const { deadline } = lock;
     expect(deadline - wall()).toBeGreaterThan(5_000);
-    // No timer rings from here on.
+    // No timer fires from here on.
     world.stall(deadline - wall() - 1);
     expect(lock.held).toBe(true);
     world.stall(2);
@@ -150,7 +148,7 @@ describe('a lock whose lease runs out', () => {
     expect(lock.signal.aborted).toBe(false);
   });
 
-  test('throwIfLost() throws even where no timer could ring yet, and aborts', async () => {
+  test('throws from throwIfLost() and aborts its signal, even before any timer fires', async () => {
     const { world, lock } = await cutOffHolder();
     const { signal } = lock;
     expect(() => lock.throwIfLost()).not.toThrow();
@@ -160,7 +158,7 @@ describe('a lock whose lease runs out', () => {
     expect(() => lock.throwIfLost()).toThrow(signal.reason);
   });
 
-  test('stays lost when the others are heard again', async () => {
+  test('stays lost when the network recovers', async () => {
     const { world, lock } = await cutOffHolder();
     world.stall(60_000);
     world.network.mend('a', 'b', 'c');
@@ -170,13 +168,13 @@ describe('a lock whose lease runs out', () => {
     expect(() => lock.throwIfLost()).toThrow(LockLostError);
   });
 
-  test('has an aborted signal also for who asks for it only afterwards', async () => {
+  test('has an aborted signal even if the signal is first read after the loss', async () => {
     const { world, lock } = await cutOffHolder();
     await world.advance(25_000);
     expect(lock.signal.reason).toBeInstanceOf(LockLostError);
   });
 
-  test('ends with a wall clock set forward, as if suspended, not with one set back', async () => {
+  test('is lost if the wall clock jumps forward (a suspend), but not backward', async () => {
     const { world, lock } = await cutOffHolder();
     world.wallAtZero -= 3_600_000;
     expect(lock.held).toBe(true);
@@ -186,7 +184,7 @@ describe('a lock whose lease runs out', () => {
 });
 
 describe('a lock with a maxHold', () => {
-  test('is lost when that has passed, also in a mesh of one', async () => {
+  test('is lost after maxHold, even in a single-peer mesh', async () => {
     const { world, peer } = await onePeer();
     const lock = await peer.acquire('x', { maxHold: 1_000 });
     expect(lock.deadline).toBeLessThanOrEqual(lock.acquiredAt + 1_000);
@@ -199,7 +197,7 @@ describe('a lock with a maxHold', () => {
   });
 });
 
-test('a listener of the signal may close the peer', async () => {
+test('an abort listener may close the peer', async () => {
   const { world, peer } = await onePeer();
   const lock = await peer.acquire('x', { maxHold: 100 });
   const onClose = vi.fn();

@@ -1,5 +1,5 @@
 /**
- * Calls within a callback that holds a lock: none of them waits without a word.
+ * Calls within a callback that holds a lock are granted, fail or warn instead of hanging silently.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -10,7 +10,7 @@ import { isSettled, meshOf, meshOfThree } from '../../support/world.ts';
 
 const shared = { mode: 'shared' } as const;
 
-/** A reader whose callback calls `inner` once a writer of peer b waits. It ends at `end.open()`. */
+/** A reader whose callback calls `inner` once a writer on b waits, and returns at `end.open()`. */
 async function readWithin<T>(inner: (peer: Peer, outer: Lock) => T, id: 'a' | 'm' = 'a') {
   const mesh = await meshOf(['a', 'b', 'c', 'm']);
   const [begin, end] = [gate(), gate()];
@@ -38,7 +38,7 @@ describe('a shared lock within the same shared lock', () => {
     ['tryAcquire', 'a', (peer: Peer) => peer.tryAcquire('x', shared)],
     ['tryAcquire', 'm', (peer: Peer) => peer.tryAcquire('x', shared)],
     ['holding', 'a', (peer: Peer, it: Lock) => peer.acquire('x', { ...shared, holding: [it] })],
-  ] as const)('passes a writer by %s on %s, who waits for both locks', async (_, id, read) => {
+  ] as const)('overtakes a writer (%s on %s), which waits for both locks', async (_, id, read) => {
     const { world, end, writer, result } = await readWithin(read, id);
     const inner = await world.run(result);
     end.open();
@@ -48,7 +48,7 @@ describe('a shared lock within the same shared lock', () => {
     expect((await world.run(writer)).token).toBeGreaterThan(inner?.token ?? Infinity);
   });
 
-  test('leaves the outer lock held at its release, and at its own maxHold', async () => {
+  test('leaves the outer lock held when it is released or reaches its own maxHold', async () => {
     const { world, a, writer, result } = await readWithin((peer) => {
       return Promise.all([
         peer.acquire('x', shared),
@@ -110,7 +110,7 @@ describe('a shared lock within the same shared lock', () => {
 });
 
 describe('a call that may wait for its own caller', () => {
-  test('warns within a second, for each place, and names both places', async () => {
+  test('warns within a second per call site, and names the inner and outer calls', async () => {
     const { world, a } = await meshOfThree();
     const warnings = warningsOf(a);
     const save = () => a.acquire('x');
@@ -155,7 +155,7 @@ describe('a call that may wait for its own caller', () => {
   });
 });
 
-describe('callers that cross a permit with a lock', () => {
+describe('callers that take a permit and a lock in opposite orders', () => {
   /** Peer a holds the lock and wants a permit. Peer b holds all permits, and wants the lock. */
   async function cross(permits: number) {
     const { world, a, b } = await meshOfThree();
@@ -173,18 +173,18 @@ describe('callers that cross a permit with a lock', () => {
     return { world, warnings, codes: Promise.all(calls) };
   }
 
-  test('fail with one permit, as with locks', async () => {
+  test('fail with ERR_DEADLOCK if the semaphore has one permit', async () => {
     const { world, codes } = await cross(1);
     expect((await world.run(codes, 11_000)).sort()).toEqual(['ERR_DEADLOCK', undefined]);
   });
 
-  test('are warned with more permits', async () => {
+  test('get a warning if the semaphore has several permits', async () => {
     const { world, warnings } = await cross(3);
     await world.advance(900);
     expect(warnings).toMatchObject([{ message: expect.stringContaining('caller holds "x"') }]);
   });
 
-  test('are not warned while the line of the semaphore moves', async () => {
+  test("get no warning while the semaphore's queue is moving", async () => {
     const { world, a, b } = await meshOfThree();
     const warnings = warningsOf(a);
     const pool = a.semaphore('pool', 2);
@@ -198,7 +198,7 @@ describe('callers that cross a permit with a lock', () => {
     expect(warnings).toEqual([]);
   });
 
-  test('are not warned if no call waits for the lock, or if it is that of a leader', async () => {
+  test("get no warning if no call waits for the lock, or if it is a leader's lock", async () => {
     const { world, a, b } = await meshOfThree();
     const warnings = warningsOf(a);
     const wait = (): Promise<unknown> => a.semaphore('pool', 2).acquire();

@@ -1,5 +1,5 @@
 /**
- * More callers than there is room for: some are granted, and the others are told so.
+ * When there are more callers than `limits.waitersMax`, some are granted and the rest are rejected.
  */
 
 import { expect, test } from 'vitest';
@@ -7,7 +7,7 @@ import type { MeshPeer } from '../../../src/peer/mesh-peer.ts';
 import { errorOf } from '../../support/waiting.ts';
 import { meshOfThree, type World } from '../../support/world.ts';
 
-test('peers that fill one name at once are granted about as many locks as may wait', async () => {
+test('peers that flood one lock concurrently get about waitersMax grants', async () => {
   const { world, peers } = await meshOfThree({ limits: { waitersMax: 100 } });
   const outcomes = new Map<string, number>();
   const note = (outcome: string): void => {
@@ -29,7 +29,7 @@ test('peers that fill one name at once are granted about as many locks as may wa
   expect(outcomes.get('granted')).toBeGreaterThanOrEqual(90);
 });
 
-/** Three peers, with one holder of `x` in this mode, and as many waiters as there may be. */
+/** Three peers that each request `x` in this mode, which fills its queue. */
 async function fullQueue(
   mode: 'exclusive' | 'shared',
 ): Promise<{ world: World; peers: readonly [MeshPeer, MeshPeer, MeshPeer] }> {
@@ -47,20 +47,20 @@ test.each<[string, (peer: MeshPeer) => Promise<unknown>]>([
   ['tryAcquire() of a shared lock', (peer) => peer.tryAcquire('x', { mode: 'shared' })],
   ['tryAcquireAny()', (peer) => peer.tryAcquireAny(['x'])],
   ['locks.request()', (peer) => peer.locks.request('x', { ifAvailable: true }, (lock) => lock)],
-])('%s finds a lock taken, however many wait for it', async (_, call) => {
+])('%s gets null for a held lock, even if its queue is full', async (_, call) => {
   const { world, peers } = await fullQueue('exclusive');
   for (const peer of peers) {
     expect(await world.run(call(peer))).toBe(null);
   }
 });
 
-test('acquire() that does not wait names the holder, however many wait', async () => {
+test('acquire() with timeout: 0 names the holder, even if the queue is full', async () => {
   const { world, peers } = await fullQueue('exclusive');
   const tried = await world.run(errorOf(peers[2].acquire('x', { timeout: 0 })));
   expect(tried).toMatchObject({ code: 'ERR_LOCK_TIMEOUT', holders: [{ peer: 'a' }] });
 });
 
-test('tryAcquire() is refused if a lock could be shared, but for the limit', async () => {
+test('tryAcquire() rejects if only the full queue prevents it from sharing the lock', async () => {
   const { world, peers } = await fullQueue('shared');
   const tried = await world.run(errorOf(peers[0].tryAcquire('x', { mode: 'shared' })));
   expect(tried).toMatchObject({ code: 'ERR_OVERLOADED' });

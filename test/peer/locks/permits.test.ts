@@ -15,7 +15,7 @@ import {
   type World,
 } from '../../support/world.ts';
 
-/** Makes calls. The list of their permits grows in the order of the grants. */
+/** Requests permits, and returns a live list of them in the order of the grants. */
 function ask(peer: Peer, permits: number, calls: number | readonly PermitOptions[]): Permit[] {
   const granted: Permit[] = [];
   for (const options of typeof calls === 'number' ? Array(calls).fill({}) : calls) {
@@ -40,7 +40,7 @@ function roundsOf(world: World, id: string): () => number {
 }
 
 describe('a free permit', () => {
-  test.each([1, 2, 1_024])('of %i takes one round, as a lock does', async (permits) => {
+  test.each([1, 2, 1_024])('out of %i takes one round, as a lock does', async (permits) => {
     const { world, a } = await meshOfThree();
     const rounds = roundsOf(world, 'a');
     await (await world.run(a.semaphore('pool', permits).acquire())).release();
@@ -48,7 +48,7 @@ describe('a free permit', () => {
     expect(rounds()).toBe(2);
   });
 
-  test('is found by each of three voters that ask at once, without a second round', async () => {
+  test('is found in one round when three voters request permits concurrently', async () => {
     const { world, peers } = await meshOfThree();
     const rounds = roundsOf(world, 'b');
     const granted = peers.map((peer) => ask(peer, 99, 33));
@@ -58,7 +58,7 @@ describe('a free permit', () => {
   });
 
   test.each(['a', 'm'] as const)(
-    'is found by %s among taken ones, and kept in mind',
+    'is found by %s among held permits, and its slot is remembered',
     async (id) => {
       const mesh = await meshOf(['a', 'b', 'c', 'm']);
       const { world, b } = mesh;
@@ -112,7 +112,7 @@ describe('under a backlog', () => {
     expect(await isSettled(world, second)).toBe(false);
   });
 
-  test('a raised number is used at once, and a call keeps below its own number', async () => {
+  test('a higher permit count applies immediately, and each call obeys its own count', async () => {
     const { world, a } = await meshOfThree();
     const few = ask(a, 2, 6);
     await world.settle();
@@ -139,7 +139,7 @@ describe('under a backlog', () => {
     expect(granted[2]?.[0]?.signal.reason).toMatchObject({ reason: 'max-hold' });
   });
 
-  test('calls that each have another maxHold get their turns, beside other calls', async () => {
+  test('calls that each have a different maxHold are not starved by other calls', async () => {
     const { world, a, b } = await meshOfThree();
     const terms = Array.from({ length: 60 }, (_, at) => ({ maxHold: 60_000 + at }));
     const granted = [ask(b, 8, 60), ask(a, 8, terms)];
@@ -150,7 +150,7 @@ describe('under a backlog', () => {
     expect(granted[1]?.length).toBeGreaterThanOrEqual(32);
   });
 
-  test('a call with its own maxHold does not stay behind a permit that is held long', async () => {
+  test('a call with its own maxHold does not get stuck behind a long-held permit', async () => {
     const { world, peer } = await onePeer();
     const taken = ask(peer, 2, 2);
     const own = ask(peer, 2, [{}, {}, { maxHold: 60_000 }]);
@@ -167,13 +167,13 @@ describe('under a backlog', () => {
   });
 
   test.each([
-    { slot: 'the first slot that moves', keptCount: 0, passes: 1 },
+    { slot: 'the first freed slot', keptCount: 0, passes: 1 },
     { slot: 'any other slot', keptCount: 1, passes: 2 },
-  ])('$slot passes the oldest call only $passes time(s)', async ({ keptCount, passes }) => {
+  ])('$slot bypasses the oldest call only $passes time(s)', async ({ keptCount, passes }) => {
     const { world, peer } = await onePeer();
     const taken = ask(peer, 40, 40);
     await world.settle();
-    // This call gives its terms to the claims on the first slots, and then gives up.
+    // This call supplies the terms for the claims on the first slots, and then times out.
     ask(peer, 40, [{ timeout: 1 }]);
     const oldest = ask(peer, 40, [{ maxHold: 60_000 }]);
     const younger = ask(peer, 40, 100);
@@ -183,7 +183,7 @@ describe('under a backlog', () => {
     expect([oldest.length, younger.length]).toEqual([1, keptCount + passes]);
   });
 
-  test('calls that give up leave no claim', async () => {
+  test('calls that time out or are aborted leave no claim', async () => {
     const { world, a, b } = await meshOfThree();
     ask(b, 40, 40);
     await world.settle();
@@ -213,7 +213,7 @@ describe('under a backlog', () => {
   });
 });
 
-describe('tries for a full semaphore', () => {
+describe('non-blocking calls on a full semaphore', () => {
   test('share one search', async () => {
     const { world, a, b } = await meshOfThree();
     ask(b, 100, 100);
@@ -224,7 +224,7 @@ describe('tries for a full semaphore', () => {
     expect(rounds()).toBe(50 + 100);
   });
 
-  test('ask for no permit that their own peer holds, after the first', async () => {
+  test('request no permit that their own peer holds, except for the first attempt', async () => {
     const { world, a } = await meshOfThree();
     ask(a, 100, 100);
     await world.settle();
@@ -245,7 +245,7 @@ describe('tries for a full semaphore', () => {
 });
 
 test.each(['cut', 'silence'] as const)(
-  'after a %s, all calls fail when a lock does',
+  'after a network %s, all calls fail as quickly as a lock request does',
   async (fault) => {
     const { world, a } = await meshOfThree();
     world.network[fault]('a', 'b', 'c');
@@ -265,7 +265,7 @@ test.each(['cut', 'silence'] as const)(
   },
 );
 
-test('each call waits its own time for a quorum, and is served if the quorum returns', async () => {
+test('each call has its own quorum timeout, and is served if the quorum returns', async () => {
   const { world, a } = await meshOfThree();
   world.network.silence('a', 'b', 'c');
   const calls: Promise<unknown>[] = [];
@@ -286,7 +286,7 @@ test('each call waits its own time for a quorum, and is served if the quorum ret
   expect(await world.run(Promise.all(calls))).toEqual(['ERR_NO_QUORUM', 'ERR_NO_QUORUM', 'served']);
 });
 
-test('with replicas, a try without any quorum waits twice at most', async () => {
+test('with replicas, tryAcquire() without any quorum waits for at most two timeouts', async () => {
   const { world, a } = await meshOf(['a', 'b', 'c', 'd', 'e'], { replicas: 3 });
   world.network.cut('a', 'b', 'c', 'd', 'e');
   const tried = errorOf(a.semaphore('pool', 100).tryAcquire());

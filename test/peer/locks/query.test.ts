@@ -1,6 +1,4 @@
-/**
- * What a peer tells of the whole mesh: who holds, who waits, and who did not answer.
- */
+/** Mesh-wide queries, which list holders, waiters, and the voters that did not respond. */
 
 import { describe, expect, test } from 'vitest';
 import { PeerClosedError } from '../../../src/peer/api/errors.ts';
@@ -15,7 +13,7 @@ import {
 
 const anyTime = expect.any(Number);
 
-test('tells of all peers who holds, and who waits, in the order in which they will', async () => {
+test('lists the holders and waiters on all peers, with the waiters in grant order', async () => {
   const { world, a, b, c } = await meshOfThree();
   const { token } = await world.run(a.acquire('x'));
   for (const peer of [b, c, a]) {
@@ -36,7 +34,7 @@ test('tells of all peers who holds, and who waits, in the order in which they wi
   expect(all.held.map(({ name, clientId }) => `${clientId} ${name}`)).toEqual(['a x', 'c y']);
 });
 
-test('tells since when, by this machine', async () => {
+test('reports `since` by the local wall clock', async () => {
   const { world, a, b } = await meshOfThree();
   const before = Math.floor(world.wallAtZero + world.now);
   await world.run(a.acquire('x'));
@@ -47,7 +45,7 @@ test('tells since when, by this machine', async () => {
   expect(snapshot.pending).toMatchObject([{ since: before + 1_500 }]);
 });
 
-test('tells of what was released meanwhile nothing', async () => {
+test('does not list a released lock', async () => {
   const { world, a, b } = await meshOfThree();
   const lock = await world.run(a.acquire('x'));
   await lock.release();
@@ -56,8 +54,8 @@ test('tells of what was released meanwhile nothing', async () => {
   expect(answer).toEqual({ held: [], pending: [], unanswered: [], truncated: false });
 });
 
-describe('names the voters that do not answer', () => {
-  test('at once those that are out of reach', async () => {
+describe('lists the voters that do not respond', () => {
+  test('immediately if they are unreachable', async () => {
     const { world, a, b } = await meshOfThree();
     const { token } = await world.run(b.acquire('x'));
     world.network.cut('a', 'c');
@@ -66,14 +64,14 @@ describe('names the voters that do not answer', () => {
     expect(answer).toMatchObject({ held: [{ clientId: 'b', token }], unanswered: ['c'] });
   });
 
-  test('at once those whose link breaks meanwhile', async () => {
+  test('immediately if their link breaks during the query', async () => {
     const { world, a } = await meshOfThree();
     const asked = a.query({ scope: 'mesh' });
     world.network.cut('a', 'b');
     expect((await world.run(asked)).unanswered).toEqual(['b']);
   });
 
-  test('after prepareTimeout those that are silent', async () => {
+  test('after prepareTimeout if they are unresponsive', async () => {
     const { world, a } = await meshOfThree();
     world.network.silence('a', 'b');
     const asked = a.query({ scope: 'mesh' });
@@ -83,7 +81,7 @@ describe('names the voters that do not answer', () => {
   });
 });
 
-describe('asks about a name once at a time, for all who ask meanwhile', () => {
+describe('concurrent queries for the same name', () => {
   test('later callers share one new query, and get the newer state', async () => {
     const { world, a, b } = await meshOfThree();
     const frames = framesFrom(world, 'b');
@@ -97,7 +95,7 @@ describe('asks about a name once at a time, for all who ask meanwhile', () => {
     expect(messages.filter(({ type }) => type === 'look')).toHaveLength(2 * 2);
   });
 
-  test('and all of them reject when the peer is closed', async () => {
+  test('all callers are rejected when the peer is closed', async () => {
     const { a } = await meshOfThree();
     const asked = Array.from({ length: 3 }, () => a.query({ scope: 'mesh' }));
     void a.close();
@@ -108,7 +106,7 @@ describe('asks about a name once at a time, for all who ask meanwhile', () => {
   });
 });
 
-test('works alone, and from a peer that does not vote', async () => {
+test('works on a single voter and on a member', async () => {
   const { world, a, m } = await meshOf(['a', 'm']);
   const { token } = await world.run(a.acquire('x'));
   for (const peer of [a, m]) {
@@ -117,7 +115,7 @@ test('works alone, and from a peer that does not vote', async () => {
   }
 });
 
-test('with replicas, asks the voters of one name, or all voters for all names', async () => {
+test("with replicas, queries one name's voters, or all voters if no name is given", async () => {
   const { world, b, c } = await meshOf(['a', 'b', 'c', 'd', 'e'], { replicas: 3 });
   const names = ['u', 'v', 'w', 'x', 'y', 'z'];
   const { token } = await world.run(b.acquire(names));
@@ -134,8 +132,8 @@ test('with replicas, asks the voters of one name, or all voters for all names', 
   expect([without.length > 0, without.length < names.length]).toEqual([true, true]);
 });
 
-describe('knows its own claims for certain, whatever voters know', () => {
-  test('when it keeps a lock for itself, or waits for one that it keeps', async () => {
+describe("lists its own peer's claims exactly, whatever the voters know", () => {
+  test('when it caches a lock, or has local waiters for a cached lock', async () => {
     const { world, a, b } = await meshOfThree({ linger: 60_000 });
     const first = a.acquire('x');
     await world.settle();
@@ -152,7 +150,7 @@ describe('knows its own claims for certain, whatever voters know', () => {
     expect((await first).held).toBe(true);
   });
 
-  test('when no voter can be asked', async () => {
+  test('when no voter can respond', async () => {
     const { world, peer } = await onePeer(voterOptions('a', ['a', 'b', 'c']));
     void peer.acquire('x').catch(() => {});
     expect(await world.run(peer.query({ scope: 'mesh' }))).toMatchObject({
@@ -162,7 +160,7 @@ describe('knows its own claims for certain, whatever voters know', () => {
   });
 });
 
-test("speaks for the mesh without being asked to, if the peer has queryScope: 'mesh'", async () => {
+test("defaults to the whole mesh if the peer has queryScope: 'mesh'", async () => {
   const { world, a, b } = await meshOfThree({ queryScope: 'mesh' });
   await world.run(a.acquire('x'));
   await world.run(b.acquire('y'));
@@ -172,7 +170,7 @@ test("speaks for the mesh without being asked to, if the peer has queryScope: 'm
   expect(told).toEqual([['x', 'y'], ['x'], ['y']]);
 });
 
-test('names at most ten thousand of a voter, and says that there are more', async () => {
+test('lists at most 10,000 names per voter, and sets truncated if there are more', async () => {
   const { world, a, m } = await meshOf(['a', 'm']);
   const names = Array.from({ length: 250 }, (_, at) => `name ${at}`);
   for (let turn = 0; turn < 41; turn++) {
@@ -185,7 +183,7 @@ test('names at most ten thousand of a voter, and says that there are more', asyn
   expect([single.length, (await one).truncated]).toEqual([1, false]);
 });
 
-test('is local unless it says otherwise, also of one name', async () => {
+test('is local by default, even when given a name', async () => {
   const { world, a, b } = await meshOfThree();
   await world.run(a.acquire('x'));
   await world.run(a.acquire('y'));
@@ -199,7 +197,7 @@ test('is local unless it says otherwise, also of one name', async () => {
   });
 });
 
-test('rejects when the peer is closed, before or meanwhile', async () => {
+test('rejects if the peer is closed before or during a mesh-wide query', async () => {
   const { world, a } = await meshOfThree();
   const asked = a.query({ scope: 'mesh' });
   const closing = a.close();

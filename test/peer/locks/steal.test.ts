@@ -1,6 +1,4 @@
-/**
- * Locks that are stolen, as those see it who steal, who are stolen from, and who wait.
- */
+/** Stealing a lock, as seen by the new holder, the previous holder and the waiters. */
 
 import { describe, expect, test } from 'vitest';
 import { LockLostError, LockStolenError } from '../../../src/peer/api/errors.ts';
@@ -9,7 +7,7 @@ import { isSettled, meshOf, meshOfThree, onePeer } from '../../support/world.ts'
 const options = { allowSteal: true, lease: 1_000 };
 
 describe('acquire() with steal', () => {
-  test('tells the holder that it lost, then grants with a greater token', async () => {
+  test('notifies the holder of the loss, then grants the lock with a greater token', async () => {
     const { world, a, b } = await meshOfThree(options);
     const held = await world.run(a.acquire('x'));
     const order: unknown[] = [];
@@ -41,7 +39,7 @@ describe('acquire() with steal', () => {
     expect(await world.run(a.acquire('x', { steal: true }))).toMatchObject({ held: true });
   });
 
-  test('goes before those that wait, who are granted afterwards, in their order', async () => {
+  test('overtakes the waiters, which are then granted in their original order', async () => {
     const { world, a, b, c } = await meshOfThree(options);
     await world.run(a.acquire('x'));
     const order: string[] = [];
@@ -58,7 +56,7 @@ describe('acquire() with steal', () => {
     expect(order).toEqual(['a', 'b', 'c']);
   });
 
-  test('takes the lock of the same peer, also one that lingers', async () => {
+  test('takes a lock from its own peer, whether it is held or cached', async () => {
     const { world, a } = await meshOfThree(options);
     const held = await world.run(a.acquire('x', { linger: 60_000 }));
     const stolen = await world.run(a.acquire('x', { steal: true }));
@@ -71,7 +69,7 @@ describe('acquire() with steal', () => {
     expect(kept.signal.aborted).toBe(false);
   });
 
-  test('hears that one waits which it has passed', async () => {
+  test('aborts contended if it has overtaken a waiter', async () => {
     const { world, a } = await meshOfThree(options);
     await world.run(a.acquire('x'));
     void a.acquire('x');
@@ -82,7 +80,7 @@ describe('acquire() with steal', () => {
     expect(contended.aborted).toBe(true);
   });
 
-  test('takes what lingers on another peer', async () => {
+  test('takes a lock that a different peer has cached', async () => {
     const { world, a, b } = await meshOfThree(options);
     const kept = await world.run(a.acquire('x', { linger: 60_000 }));
     await kept.release();
@@ -90,7 +88,7 @@ describe('acquire() with steal', () => {
     expect(stolen.held).toBe(true);
   });
 
-  test('takes it from all who share it, with all that they hold by that lock', async () => {
+  test('takes the lock from all shared holders, which also lose its other names', async () => {
     const { world, a, b, c } = await meshOfThree(options);
     const shared = { name: 'x', mode: 'shared' } as const;
     const readers = [await world.run(a.acquire(shared)), await world.run(b.acquire([shared, 'y']))];
@@ -100,7 +98,7 @@ describe('acquire() with steal', () => {
     expect((await world.run(a.acquire('y'))).held).toBe(true);
   });
 
-  test('several at once end with the last, which takes it from the others', async () => {
+  test('leaves the lock with the last of several concurrent steals', async () => {
     const { world, a, b, c } = await meshOfThree(options);
     const all = [a, b, c, a].map((peer) => peer.acquire('x', { steal: true }));
     const locks = await world.run(Promise.all(all));
@@ -132,7 +130,7 @@ describe('acquire() with steal', () => {
     await world.run(expect(stealing).rejects.toMatchObject({ code: 'ERR_LOCK_TIMEOUT' }), 200);
   });
 
-  test('is what members do, and bear, as well', async () => {
+  test('lets members steal locks and lose them to a steal', async () => {
     const { world, a, m, n } = await meshOf(['a', 'b', 'c', 'm', 'n'], { allowSteal: true });
     const first = await world.run(m.acquire('x'));
     const second = await world.run(n.acquire('x', { steal: true }));
@@ -141,7 +139,7 @@ describe('acquire() with steal', () => {
     expect([second.held, third.held]).toEqual([false, true]);
   });
 
-  test('may be false in a mesh without allowSteal', async () => {
+  test('accepts steal: false in a mesh without allowSteal', async () => {
     const { peer } = await onePeer();
     expect((await peer.acquire('x', { steal: false })).held).toBe(true);
   });

@@ -1,6 +1,4 @@
-/**
- * What tools that trace are told of claims.
- */
+/** The `diagnostics_channel` tracing events that a claim publishes. */
 
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { afterEach, expect, test } from 'vitest';

@@ -8,7 +8,7 @@ import type { Collector, Timer } from '../../../src/peer/runtime/runtime.ts';
 import { warningsOf } from '../../support/waiting.ts';
 import { isSettled, onePeer } from '../../support/world.ts';
 
-/** Collects what the test says. */
+/** A fake garbage collector that the test controls. */
 class CollectorByHand implements Collector {
   readonly watched: Map<object, () => void> = new Map();
   #looks: (() => void)[] = [];
@@ -27,7 +27,7 @@ class CollectorByHand implements Collector {
     };
   }
 
-  /** Lets so much time pass that a lock held meanwhile was held for long. */
+  /** Runs two scans, after which the peer watches each lock that the caller must release. */
   pass(): void {
     for (const look of [...this.#looks, ...this.#looks]) look();
   }
@@ -58,7 +58,7 @@ test('a collected lock causes a warning with its name, and stays held', async ()
   await Promise.all([peer.close(), expect(next).rejects.toThrow('the peer was closed')]);
 });
 
-test('from the first such lock on, the warning says where a lock was acquired', async () => {
+test('after the first collected lock, warnings report where a lock was acquired', async () => {
   const { world, peer, collector, warnings } = await open();
   const first = await peer.acquire('x');
   collector.pass();
@@ -77,7 +77,7 @@ test('from the first such lock on, the warning says where a lock was acquired', 
   expect(warnings[3]?.message).toMatch(/"z#1" .* It was acquired at .*unreleased\.test\.ts:\d+/);
 });
 
-test('a lock that the caller still has works as before, however long it is held', async () => {
+test('a lock that is still referenced works normally, however long it is held', async () => {
   const { peer, collector, warnings } = await open();
   const lost: Lock[] = [];
   peer.on('lost', (lock) => lost.push(lock));
@@ -94,7 +94,7 @@ test('a lock that the caller still has works as before, however long it is held'
   expect(warnings).toEqual([]);
 });
 
-test('a lock that is lost late is the one that the caller knows', async () => {
+test("the lost event for a long-held lock passes the caller's own lock object", async () => {
   const { world, peer, collector } = await open();
   const lost: Lock[] = [];
   peer.on('lost', (lock) => lost.push(lock));
@@ -106,7 +106,7 @@ test('a lock that is lost late is the one that the caller knows', async () => {
   expect(signal.aborted).toBe(true);
 });
 
-test('the peer releases the locks of callbacks by itself, and watches none of them', async () => {
+test('locks held by callbacks are not watched, because the peer releases them', async () => {
   const { world, peer, collector } = await open();
   void peer.locks.request('x', () => new Promise(() => {})).catch(() => {});
   void peer.elect('y').run(() => new Promise(() => {}));

@@ -1,6 +1,6 @@
 /**
- * What the platform tests of the Web Locks API require of `navigator.locks`, for a peer that is
- * alone and for one of three. docs/internals/web-locks.md lists those tests.
+ * The web platform tests' requirements for `navigator.locks`, checked on a single peer and in a
+ * three-peer mesh. docs/internals/web-locks.md lists those tests.
  */
 
 import { beforeEach, describe, expect, test, vi } from 'vitest';
@@ -15,7 +15,7 @@ const aborted = { name: 'AbortError' };
 
 let world: World;
 let locks: Locks;
-/** The locks of another client. They are the same if the peer is alone. */
+/** A different client's lock manager. With a single peer, it is the same as `locks`. */
 let other: Locks;
 
 /** Requests a lock, with a callback that runs until `end()` and then returns 'ended'. */
@@ -26,7 +26,7 @@ async function request(client: Locks, options: object = {}, name = 'x') {
   await world.settle();
   return {
     outcome,
-    /** What the callback got: `undefined` while the request waits. */
+    /** The callback's argument, or `undefined` while the request is waiting. */
     get lock() {
       return callback.mock.lastCall?.[0];
     },
@@ -46,7 +46,7 @@ function holding(...requests: readonly { lock: Lock | null | undefined }[]): boo
   return requests.map(({ lock }) => lock?.held === true);
 }
 
-describe.each(['alone', 'of three'])('the locks of a peer %s', (kind) => {
+describe.each(['alone', 'of three'])('peer.locks on one peer %s', (kind) => {
   beforeEach(async () => {
     if (kind === 'alone') {
       const mesh = await onePeer({ allowSteal: true });
@@ -61,14 +61,14 @@ describe.each(['alone', 'of three'])('the locks of a peer %s', (kind) => {
     test.each([
       ['no arguments', []],
       ['no callback', ['x']],
-      ['no callback, but options', ['x', {}]],
+      ['options without a callback', ['x', {}]],
       ['undefined for a callback', ['x', undefined]],
       ['null for a callback', ['x', {}, null]],
       ['a number for a callback', ['x', {}, 123]],
-      ['a text for a callback', ['x', {}, 'abc']],
+      ['a string for a callback', ['x', {}, 'abc']],
       ['an object for a callback', ['x', {}, {}]],
       ['a promise for a callback', ['x', Promise.resolve()]],
-      ['a mode that there is not', ['x', { mode: 'foo' }, () => {}]],
+      ['an unknown mode', ['x', { mode: 'foo' }, () => {}]],
       ['null for a mode', ['x', { mode: null }, () => {}]],
     ])('rejects %s with a TypeError', async (_what, args) => {
       const requested: Promise<unknown> = Reflect.apply(locks.request, locks, args);
@@ -98,7 +98,7 @@ describe.each(['alone', 'of three'])('the locks of a peer %s', (kind) => {
       expect(String(error)).toContain(why);
     });
 
-    test('resolves to what the callback returns, or the promise that it returns', async () => {
+    test("resolves to the callback's result, whether it is a value or a promise", async () => {
       const all = Promise.all([
         locks.request('x', () => 123),
         locks.request('x', async () => 456),
@@ -138,11 +138,11 @@ describe.each(['alone', 'of three'])('the locks of a peer %s', (kind) => {
       expect(await world.run(locks.request(name, (lock) => lock.name))).toBe(name);
     });
 
-    test('does not wait for a name in another case', async () => {
+    test('treats names as case-sensitive', async () => {
       expect(holding(await request(locks), await request(other, {}, 'X'))).toEqual([true, true]);
     });
 
-    test('is granted within the callback of another name', async () => {
+    test('is granted within the callback of a different lock', async () => {
       const nested = locks.request('x', () => locks.request('y', (lock) => lock.name));
       expect(await world.run(nested)).toBe('y');
     });
@@ -163,14 +163,14 @@ describe.each(['alone', 'of three'])('the locks of a peer %s', (kind) => {
   });
 
   describe('a lock', () => {
-    test('is held until the promise of the callback resolves', async () => {
+    test("is held until the callback's promise resolves", async () => {
       const first = await request(locks);
       expect(await isAvailable()).toBe(false);
       await first.end();
       expect(await isAvailable()).toBe(true);
     });
 
-    test('is held until that promise rejects, and the request rejects with it', async () => {
+    test("is held until the callback's promise rejects, and the request also rejects", async () => {
       const { opened, open } = gate();
       const first = locks.request('x', () => opened.then(() => Promise.reject('why')));
       await world.settle();
@@ -197,7 +197,7 @@ describe.each(['alone', 'of three'])('the locks of a peer %s', (kind) => {
   });
 
   describe('ifAvailable', () => {
-    test('calls back with null if the lock is held, and holds nothing then', async () => {
+    test('calls back with null if the lock is held, and acquires nothing', async () => {
       const first = await request(locks);
       const second = await request(other, { ifAvailable: true });
       expect(second.lock).toBeNull();
@@ -206,7 +206,7 @@ describe.each(['alone', 'of three'])('the locks of a peer %s', (kind) => {
       expect(await second.end()).toBe('ended');
     });
 
-    test('joins shared holders only as shared, and passes no waiter', async () => {
+    test('joins shared holders only in shared mode, and never overtakes a waiter', async () => {
       await request(locks, shared);
       expect([await isAvailable(shared), await isAvailable()]).toEqual([true, false]);
       await request(locks);
@@ -231,7 +231,7 @@ describe.each(['alone', 'of three'])('the locks of a peer %s', (kind) => {
       expect(order).toEqual([1, 2, 3, 4, 5]);
     });
 
-    test('shared requests hold together, and take turns with an exclusive one', async () => {
+    test('shared requests are held together, and take turns with an exclusive one', async () => {
       const modes = ['shared', 'shared', 'exclusive', 'shared'];
       const all = await Promise.all(modes.map((mode) => request(locks, { mode })));
       const turns = [];
@@ -248,7 +248,7 @@ describe.each(['alone', 'of three'])('the locks of a peer %s', (kind) => {
     });
   });
 
-  test('query() lists holders and waiters in the order asked, with client and mode', async () => {
+  test('query() lists holders and waiters in request order, with client and mode', async () => {
     expect(await locks.query()).toMatchObject({ held: [], pending: [] });
     const clientId = kind === 'alone' ? 'local' : 'a';
     const entry = (name: string, mode = 'exclusive') => ({ clientId, name, mode });
@@ -275,7 +275,7 @@ describe.each(['alone', 'of three'])('the locks of a peer %s', (kind) => {
     test.each([
       ['no more', 'no more'],
       [undefined, expect.objectContaining(aborted)],
-    ])('that aborts with %j takes only its request out of the queue', async (reason, error) => {
+    ])('that aborts with %j removes only its own request from the queue', async (reason, error) => {
       const first = await request(locks);
       const controller = new AbortController();
       const gone = await request(locks, { signal: controller.signal });
@@ -300,7 +300,7 @@ describe.each(['alone', 'of three'])('the locks of a peer %s', (kind) => {
       expect(await requested).toBe(undefined);
     });
 
-    test('that aborts in the turn of the call rejects, and the next one is granted', async () => {
+    test('that aborts in the same turn rejects its request, and the next is granted', async () => {
       const controller = new AbortController();
       const order: string[] = [];
       const first = locks.request('x', { signal: controller.signal }, () => order.push('first'));

@@ -1,4 +1,4 @@
-/** What the callback form adds to the Web Locks API, and that it has the standard type. */
+/** How `peer.locks` extends the Web Locks API while remaining assignable to the standard type. */
 
 import { describe, expect, test, vi } from 'vitest';
 import { LockLostError, LockTimeoutError, PeerClosedError } from '../../../src/peer/api/errors.ts';
@@ -7,7 +7,7 @@ import type { Locks } from '../../../src/peer/api/web-locks.ts';
 import { errorOf, gate } from '../../support/waiting.ts';
 import { meshOfThree, onePeer, openPeer, World } from '../../support/world.ts';
 
-/** The standard types, as lib.dom.d.ts has them. */
+/** The standard types, as declared in lib.dom.d.ts. */
 interface StandardLock {
   readonly mode: 'exclusive' | 'shared';
   readonly name: string;
@@ -49,7 +49,7 @@ describe('request()', () => {
     expect(peer.status().held).toBe(0);
   });
 
-  test('with a timeout rejects when that has passed', async () => {
+  test('rejects when its timeout expires', async () => {
     const { world, peer } = await onePeer();
     const { opened, open } = gate();
     void peer.locks.request('x', () => opened);
@@ -66,7 +66,7 @@ describe('request()', () => {
     await expect(stealing).rejects.toMatchObject({ name: 'NotSupportedError' });
   });
 
-  test('rejects at once when the lock is lost, though the callback hangs', async () => {
+  test('rejects immediately when the lock is lost, even if the callback hangs', async () => {
     const { world, peer } = await onePeer();
     let seen: unknown;
     const hanging = peer.locks.request('x', { maxHold: 100 }, (lock) => {
@@ -80,7 +80,7 @@ describe('request()', () => {
     expect(error).toBe(seen);
   });
 
-  test('rejects with the loss, even if the callback throws later', async () => {
+  test('rejects with LockLostError, even if the callback throws later', async () => {
     const { world, peer } = await onePeer();
     const { opened, open } = gate();
     const failing = errorOf(
@@ -94,7 +94,7 @@ describe('request()', () => {
     expect(await world.run(failing)).toBeInstanceOf(LockLostError);
   });
 
-  test('rejects when the peer is closed meanwhile', async () => {
+  test('rejects if the peer is closed while the callback runs', async () => {
     const { world, peer } = await onePeer();
     let lock: Lock | undefined;
     const running = errorOf(
@@ -109,7 +109,7 @@ describe('request()', () => {
     expect(lock?.signal.aborted).toBe(true);
   });
 
-  test('warns when a callback asks for what it holds', async () => {
+  test('warns when a callback requests the lock that it holds', async () => {
     const { world, peer } = await onePeer();
     const types: string[] = [];
     peer.on('warning', ({ type }) => types.push(type));
@@ -121,7 +121,7 @@ describe('request()', () => {
     expect(types).toEqual(['reentrant']);
   });
 
-  test('takes no listener for the callback within which it is called', async () => {
+  test("does not treat an event listener's call as nested in the running callback", async () => {
     const { world, peer } = await onePeer();
     const other = await peer.acquire('other', { maxHold: 100 });
     let asked: Promise<unknown> | undefined;
@@ -136,7 +136,7 @@ describe('request()', () => {
     expect(await asked).toMatchObject({ name: 'x', held: true });
   });
 
-  test('knows a holder only within its callback', async () => {
+  test('allows nested calls for a different name, a shared lock or a different mesh', async () => {
     const { peer } = await onePeer();
     await peer.locks.request('x', () => peer.acquire('y'));
     await peer.locks.request('x', { mode: 'shared' }, () => peer.acquire('x', { mode: 'shared' }));
@@ -146,7 +146,7 @@ describe('request()', () => {
 });
 
 describe('query()', () => {
-  test('lists what this peer holds and waits for', async () => {
+  test("lists this peer's held and pending locks", async () => {
     const { world, a, b } = await meshOfThree();
     const { token, acquiredAt } = await world.run(a.acquire(['x', { name: 'y', mode: 'shared' }]));
     void b.acquire('x', { mode: 'shared' });
