@@ -1,4 +1,6 @@
-/** What the listeners of an election hear, also through `once` and `on` of node:events. */
+/**
+ * The events that an election's listeners receive, including via `once` and `on` of node:events.
+ */
 
 import { on, once } from 'node:events';
 import { describe, expect, test } from 'vitest';
@@ -8,7 +10,7 @@ import { errorOf, untilAborted } from '../../support/waiting.ts';
 import { meshOf, meshOfThree, onePeer } from '../../support/world.ts';
 import { lead } from './elections.ts';
 
-/** The leaders that a new listener hears of. The list grows. */
+/** Adds a listener, and returns a live list of the leaders that it receives. */
 function heardOf(election: Election): (string | null)[] {
   const heard: (string | null)[] = [];
   election.on('change', (leader) => heard.push(leader?.peer ?? null));
@@ -16,7 +18,7 @@ function heardOf(election: Election): (string | null)[] {
 }
 
 describe('a listener that is added right after elect()', () => {
-  test.each(['a', 'b', 'm'] as const)('hears of the existing leader once, on %s', async (id) => {
+  test.each(['a', 'b', 'm'] as const)('gets the existing leader once, on %s', async (id) => {
     const mesh = await meshOf(['a', 'b', 'c', 'm']);
     void lead(mesh.a.elect('chief'));
     await mesh.world.settle();
@@ -33,7 +35,7 @@ describe('a listener that is added right after elect()', () => {
     }
   });
 
-  test('hears of its own peer before the work starts, also if run() came first', async () => {
+  test('is notified of its own win before the work starts, even if run() came first', async () => {
     const { world, peer } = await onePeer();
     const election = peer.elect('chief');
     const ran = election.run((): unknown => [...heard]);
@@ -42,7 +44,7 @@ describe('a listener that is added right after elect()', () => {
     expect(heard).toEqual([peer.id, null]);
   });
 
-  test('hears the changes in order, also if another listener causes one', async () => {
+  test('receives changes in order, even if another listener causes one', async () => {
     const { world, peer } = await onePeer();
     const first = peer.elect('chief');
     const locks: Lock[] = [];
@@ -54,14 +56,14 @@ describe('a listener that is added right after elect()', () => {
     expect(heard).toEqual([peer.id, null, peer.id, null]);
   });
 
-  test('may close the election, and then the work does not start', async () => {
+  test('may close the election, which prevents the work from starting', async () => {
     const { world, peer } = await onePeer();
     const election = peer.elect('chief').on('change', () => void election.close());
     const ran = errorOf(election.run(untilAborted));
     expect(await world.run(ran)).toMatchObject({ name: 'AbortError' });
   });
 
-  test('hears nothing after close()', async () => {
+  test('is not called after close()', async () => {
     const { world, peer } = await onePeer();
     void lead(peer.elect('chief'));
     await world.settle();
@@ -73,7 +75,7 @@ describe('a listener that is added right after elect()', () => {
 });
 
 describe('node:events', () => {
-  test('once() ends with its signal, and leaves no listener', async () => {
+  test('once() rejects when its signal aborts, and leaves no listener', async () => {
     const election = (await onePeer()).peer.elect('chief');
     const controller = new AbortController();
     const next = errorOf(once(election, 'change', { signal: controller.signal }));
@@ -96,7 +98,7 @@ describe('node:events', () => {
     expect([heard, election.eventNames()]).toEqual([['a', undefined], []]);
   });
 
-  test('on() ends with its signal', async () => {
+  test('on() rejects when its signal aborts, and leaves no listener', async () => {
     const election = (await onePeer()).peer.elect('chief');
     const controller = new AbortController();
     const next = errorOf(on(election, 'change', { signal: controller.signal }).next());
@@ -107,7 +109,7 @@ describe('node:events', () => {
 });
 
 test.each(['on', 'once', 'addListener', 'prependListener', 'prependOnceListener'] as const)(
-  '%s accepts the event error, and refuses an unknown event',
+  '%s accepts the "error" event, and rejects an unknown event',
   async (method) => {
     const election = (await onePeer()).peer.elect('chief');
     const add = (event: string) => Reflect.apply(election[method], election, [event, () => {}]);

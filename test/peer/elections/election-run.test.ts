@@ -1,4 +1,4 @@
-/** Elections as the leader sees them: its work, and the lock that the work gets. */
+/** Elections from the leader's side: its work function, and the lock that the function receives. */
 
 import { describe, expect, test } from 'vitest';
 import { urlOf } from '../../support/manual-network.ts';
@@ -7,7 +7,7 @@ import { isSettled, onePeer } from '../../support/world.ts';
 import { lead, three } from './elections.ts';
 
 describe('run()', () => {
-  test('resolves with what the work returns, and leads no more', async () => {
+  test("resolves with the work's result, and gives up leadership", async () => {
     const { world, elections } = await three();
     const ran = elections[0].run((signal, lock) => [signal.aborted, lock.held, lock.name]);
     expect(await world.run(ran)).toEqual([false, true, 'chief']);
@@ -16,7 +16,7 @@ describe('run()', () => {
     expect(elections[0].isLeader).toBe(false);
   });
 
-  test('rejects with what the work throws, and leads no more', async () => {
+  test("rejects with the work's error, and gives up leadership", async () => {
     const { world, elections, peers } = await three();
     const failed = elections[0].run(() => {
       throw new Error('no disk');
@@ -25,7 +25,7 @@ describe('run()', () => {
     expect(peers[0]?.status().held).toBe(0);
   });
 
-  test('waits for the work that has lost, and campaigns again', async () => {
+  test('waits for the work to settle after a lost lock, then campaigns again', async () => {
     const { world, elections, peers } = await three();
     const [a] = elections;
     const { opened, open } = gate();
@@ -55,7 +55,7 @@ describe('run()', () => {
     expect(peers[0]?.status().held).toBe(0);
   });
 
-  test('goes on while no quorum votes', async () => {
+  test('keeps campaigning while there is no quorum', async () => {
     const { world, elections } = await three();
     world.network.cut('a', 'b', 'c');
     await world.advance(1);
@@ -66,7 +66,7 @@ describe('run()', () => {
     expect(await world.run(ran, 5_000)).toBe('led');
   });
 
-  test('ends with the reason of its signal, before and while it leads', async () => {
+  test("rejects with its signal's reason, whether it is waiting or leading", async () => {
     const { world, elections, peers } = await three();
     const [a, b] = elections;
     const stop = new AbortController();
@@ -107,7 +107,7 @@ describe('run()', () => {
     expect(b.isLeader).toBe(false);
   });
 
-  test('is refused in a run, when closed, and where it would wait for itself', async () => {
+  test('rejects if a run is active, the election is closed, or the call is reentrant', async () => {
     const { world, elections, peers } = await three();
     const [a, b] = elections;
     void lead(a);
@@ -128,7 +128,7 @@ describe('run()', () => {
 });
 
 describe('resign()', () => {
-  test('lets those lead that wait, and campaigns again behind them', async () => {
+  test('lets waiting candidates lead, and campaigns again behind them', async () => {
     const { world, elections } = await three();
     const [a, b, c] = elections;
     const { opened, open } = gate();
@@ -149,7 +149,7 @@ describe('resign()', () => {
     expect(await over).toMatchObject({ name: 'AbortError' });
   });
 
-  test('within the work does not wait for it', async () => {
+  test('does not wait for the work when called from within it', async () => {
     const { world, elections } = await three();
     const [a, b] = elections;
     let runs = 0;
@@ -169,7 +169,7 @@ describe('resign()', () => {
 });
 
 describe('close()', () => {
-  test('ends a run, and looks no more', async () => {
+  test('rejects the active run(), and stops observing the leader', async () => {
     const { world, elections, told } = await three();
     const [a, b, c] = elections;
     const over = lead(a);
@@ -183,13 +183,13 @@ describe('close()', () => {
     expect(told).toEqual([[urlOf('a')], [urlOf('a'), null, urlOf('b')], [urlOf('a')]]);
   });
 
-  test('within the work does not wait for it', async () => {
+  test('does not wait for the work when called from within it', async () => {
     const { world, elections } = await three();
     const [a] = elections;
     expect(await world.run(errorOf(a.run(() => a.close())))).toMatchObject({ name: 'AbortError' });
   });
 
-  test('leaves nothing behind', async () => {
+  test('leaves no held or pending locks', async () => {
     const { world, elections, peers } = await three();
     for (const election of elections) void lead(election);
     await world.settle();
@@ -199,8 +199,8 @@ describe('close()', () => {
   });
 });
 
-describe('release() of the lock of a leader', () => {
-  test('resigns: the signal of the work aborts, and all peers see the next leader', async () => {
+describe("release() on a leader's lock", () => {
+  test("resigns: the work's signal aborts, and all peers see the next leader", async () => {
     const { world, elections } = await three();
     const [a, b, c] = elections;
     const { opened, open } = gate();
@@ -220,13 +220,13 @@ describe('release() of the lock of a leader', () => {
     expect(elections.map(({ current }) => current?.peer)).toEqual(['b', 'b', 'b']);
     void b.close();
     await world.settle();
-    // Never two works of an election in one process.
+    // An election never runs its work twice concurrently in one process.
     expect([await isSettled(world, ran), c.current]).toEqual([false, null]);
     open();
     expect(await world.run(ran)).toBe('the second time');
   });
 
-  test('after resign() hands over the leadership before the work has settled', async () => {
+  test('after resign() hands off leadership before the work has settled', async () => {
     const { world, elections } = await three();
     const [a, b] = elections;
     const { opened, open } = gate();
@@ -245,7 +245,7 @@ describe('release() of the lock of a leader', () => {
     expect(b.isLeader).toBe(true);
   });
 
-  test('is nothing new once the work has returned', async () => {
+  test('does not abort the signal once the work has returned', async () => {
     const { world, elections } = await three();
     let seen: AbortSignal | undefined;
     const ran = elections[0].run((signal, lock) => {
@@ -256,7 +256,7 @@ describe('release() of the lock of a leader', () => {
     expect(seen?.aborted).toBe(false);
   });
 
-  test('of a singleton that runs always has it run again after a pause', async () => {
+  test("restarts a per: 'always' singleton after a delay", async () => {
     const { world, peer } = await onePeer();
     const warnings = warningsOf(peer);
     const starts: number[] = [];
@@ -278,8 +278,8 @@ describe('release() of the lock of a leader', () => {
   });
 });
 
-describe('downgrade() of the lock of a leader', () => {
-  test('is refused, and it leads on', async () => {
+describe("downgrade() on a leader's lock", () => {
+  test('rejects, and the peer remains the leader', async () => {
     const { world, elections, peers } = await three();
     const [a] = elections;
     const { opened, open } = gate();
@@ -299,7 +299,7 @@ describe('downgrade() of the lock of a leader', () => {
     expect((await reading)?.held).toBe(true);
   });
 
-  test('does nothing once it has resigned', async () => {
+  test('does nothing once the leader has resigned', async () => {
     const { world, elections } = await three();
     let runs = 0;
     const ran = elections[0].run(async (_signal, lock) => {
@@ -313,8 +313,8 @@ describe('downgrade() of the lock of a leader', () => {
   });
 });
 
-describe('work that outlasts a steal', () => {
-  /** A second election object of the peer has campaigned since before the steal. */
+describe('work that keeps running after its lock is stolen', () => {
+  /** Steals the lock from running work while a second election object on the peer campaigns. */
   async function stolen(kind: 'election' | 'singleton' = 'election') {
     const { world, peer } = await onePeer({ allowSteal: true });
     const { opened, open } = gate();
@@ -333,7 +333,7 @@ describe('work that outlasts a steal', () => {
     return { world, peer, open, log, second, ran };
   }
 
-  test.each(['election', 'singleton'] as const)('of one %s delays all others', async (kind) => {
+  test.each(['election', 'singleton'] as const)('in one %s delays other runs', async (kind) => {
     const { world, peer, open, log, ran } = await stolen(kind);
     const third = peer.elect('chief').run(() => log.push('third'));
     await world.advance(5_000);
@@ -346,20 +346,20 @@ describe('work that outlasts a steal', () => {
     expect(log).toEqual(['second', 'third']);
   });
 
-  test('does not delay resign() and close() of another object', async () => {
+  test('does not delay resign() or close() on a different election object', async () => {
     const { world, second, ran } = await stolen();
     await world.run(second.resign());
     await world.run(second.close());
     expect(await errorOf(ran)).toMatchObject({ name: 'AbortError' });
   });
 
-  test('does not delay the end of another run when the peer closes', async () => {
+  test('does not keep a different run() pending when the peer closes', async () => {
     const { world, peer, ran } = await stolen();
     await world.run(peer.close());
     expect(await world.run(ran)).toBeUndefined();
   });
 
-  test('may await a run of its own', async () => {
+  test('may await a nested run() with the same name', async () => {
     const { world, peer } = await onePeer({ allowSteal: true });
     let inner: string | undefined;
     const ran = peer.elect('chief').run(async (signal) => {
@@ -373,7 +373,7 @@ describe('work that outlasts a steal', () => {
   });
 });
 
-test('work that has released its lock may wait for the next work on its peer', async () => {
+test('work that has released its lock does not block the next run() on its peer', async () => {
   const { world, peer } = await onePeer();
   void peer.elect('chief').run(async (_, lock) => {
     await lock.release();

@@ -1,4 +1,4 @@
-/** Elections as observers see them, and how soon the news arrives (rule 8.7). */
+/** Elections from an observer's side, and how quickly a new leader is reported (rule 8.7). */
 
 import { describe, expect, test } from 'vitest';
 import type { Leader } from '../../../src/peer/api/election.ts';
@@ -10,7 +10,7 @@ import { lead, three, valuesOf } from './elections.ts';
 const ids = ['a', 'b', 'c'];
 
 describe('an election', () => {
-  test('is won by one, and seen by all', async () => {
+  test('is won by one peer, and all peers see the winner', async () => {
     const { world, elections, told } = await three();
     expect(elections.map(({ current }) => current)).toEqual([null, null, null]);
     void lead(elections[0]);
@@ -23,7 +23,7 @@ describe('an election', () => {
     expect(told).toEqual([[urlOf('a')], [urlOf('a')], [urlOf('a')]]);
   });
 
-  test('goes to the next when its leader closes, with a greater token', async () => {
+  test('passes to the next candidate with a greater token when its leader closes', async () => {
     const { world, peers, elections } = await three();
     const over = lead(elections[0]);
     await world.settle();
@@ -49,7 +49,7 @@ describe('an election', () => {
     expect(told[2]?.at(-1)).toBe(urlOf('b'));
   });
 
-  test('is seen at once by those that come later, and by members', async () => {
+  test('reports the existing leader to later observers, including members', async () => {
     const options = { members: true };
     const { world, a } = await meshOfThree(options);
     void lead(a.elect('chief', { value: 'here' }));
@@ -67,7 +67,7 @@ describe('an election', () => {
     expect(seen.current?.peer).toBe('a');
   });
 
-  test('of one name may be looked at by several on one peer', async () => {
+  test('may have several election objects on one peer', async () => {
     const { world, peers, elections } = await three();
     const [peer] = peers;
     const other = peer?.elect('chief', { value: 'other' });
@@ -88,7 +88,7 @@ describe('an election', () => {
     await world.run(old.close());
     void lead(b.elect('chief', { value: 'here' }));
     await world.settle();
-    // Its incarnation is not newer than the last: it has to take another.
+    // Its first incarnation is not newer than the previous one, so it must choose a new one.
     const a = await openPeer(world, voterOptions('a', ids), { wallOffsetMs: -60_000 });
     const election = a.elect('chief');
     const { incarnation } = a.status();
@@ -103,7 +103,7 @@ describe('an election', () => {
     await world.settle();
     expect(elections[1].current).toBe(null);
     await (await taken)?.release();
-    // What lingers there is not what leads: all are to be told.
+    // The leader must not reuse the cached lock, because all peers must be notified.
     void lead(elections[0]);
     await world.settle();
     expect(valuesOf(elections)).toEqual([urlOf('a'), urlOf('a'), urlOf('a')]);
@@ -111,7 +111,7 @@ describe('an election', () => {
 });
 
 describe('listeners of an election', () => {
-  test('are called at changes, once where that is said, and not when they are off', async () => {
+  test('are called on each change, only once with once(), and not after off()', async () => {
     const { world, elections } = await three();
     const [a, b] = elections;
     const seen: (readonly [string, string | undefined])[] = [];
@@ -133,7 +133,7 @@ describe('listeners of an election', () => {
 });
 
 describe('elect()', () => {
-  test('is refused beyond the limit, and on a closed peer', async () => {
+  test('throws beyond limits.electionsMax, and on a closed peer', async () => {
     const { world, peer } = await onePeer({ limits: { electionsMax: 1 } });
     const first = peer.elect('x', { value: 'ü'.repeat(512) });
     peer.elect('x');
@@ -147,16 +147,16 @@ describe('elect()', () => {
 });
 
 /**
- * Counts how many messages one after the other have carried the news of a grant to each core: 0 to
- * the one that is granted.
+ * Counts the message hops that it takes each core to learn of a grant. The count is 0 for the peer
+ * that acquires the lock.
  */
 class Trips {
-  /** By peer: as many as it took until it showed who leads. */
+  /** For each peer, the number of hops until it reported the leader. */
   readonly seen = new Map<string, number>();
-  /** Frames with words of who leads, in all. */
+  /** Total number of frames that contain a LEADER message. */
   words = 0;
   readonly #known = new Map<string, number>();
-  /** By sender, receiver and sequence. */
+  /** Hop counts, keyed by the frame's sender, receiver and sequence number. */
   readonly #frames = new Map<string, number>();
 
   get watcher(): StepWatcher {
@@ -196,23 +196,23 @@ async function ledBy(id: 'a' | 'b' | 'c' | 'm' | 'n', replicas = 3) {
   return { world, trips, elections, winner };
 }
 
-describe('the news of a leader', () => {
-  test.each(voters)('is one message away from all where %s leads, which votes', async (id) => {
+describe('a change of leader', () => {
+  test.each(voters)('reaches all peers in one hop if the leader is voter %s', async (id) => {
     const { trips } = await ledBy(id);
     const others = ['a', 'b', 'c', 'm', 'n'].filter((other) => other !== id);
     expect(trips.seen.get(id)).toBe(0);
     expect(others.map((other) => trips.seen.get(other))).toEqual([1, 1, 1, 1]);
-    // Each voter says it once to each of the others.
+    // Each voter sends one LEADER message to each other peer.
     expect(trips.words).toBe(12);
   });
 
-  test('is one message away from voters, and two from members, where a member leads', async () => {
+  test('reaches voters in one hop and members in two if the leader is a member', async () => {
     const { trips } = await ledBy('m');
     expect(['m', ...voters, 'n'].map((id) => trips.seen.get(id))).toEqual([0, 1, 1, 1, 2]);
     expect(trips.words).toBe(12);
   });
 
-  test('is at most two messages away where one voter decides', async () => {
+  test('reaches all peers in at most two hops with replicas: 1', async () => {
     const { trips } = await ledBy('n', 1);
     const decides: string[] = voters.filter((id) => trips.seen.get(id) === 1);
     expect(decides).toHaveLength(1);

@@ -1,11 +1,11 @@
-/** Elections of one name on three peers, for tests. */
+/** Test helpers for one election on three peers. */
 
 import type { Election } from '../../../src/peer/api/election.ts';
 import type { MeshPeer } from '../../../src/peer/mesh-peer.ts';
 import { urlOf } from '../../support/manual-network.ts';
 import { meshOfThree, type World } from '../../support/world.ts';
 
-/** Leads until it is told that it no longer does, which it takes as long to see as `after`. */
+/** Leads until the signal aborts, and then keeps the work running until `after` resolves. */
 export function lead(
   election: Election,
   after: Promise<void> = Promise.resolve(),
@@ -19,7 +19,7 @@ export function lead(
   return run.catch((error: unknown) => error);
 }
 
-/** Three peers, each with an election of one name, and what each has been told. */
+/** Three peers in the same election, and the leader values that each peer has received. */
 export async function three(): Promise<{
   world: World;
   peers: readonly MeshPeer[];

@@ -1,6 +1,4 @@
-/**
- * Work that runs on one instance at each moment.
- */
+/** Singletons with `per: 'always'`, whose work runs on one instance at a time. */
 
 import { describe, expect, test } from 'vitest';
 import type { RunningSingleton } from '../../../src/peer/api/singleton.ts';
@@ -8,8 +6,8 @@ import type { MeshPeer } from '../../../src/peer/mesh-peer.ts';
 import { untilAborted, warningsOf } from '../../support/waiting.ts';
 import { meshOfThree, onePeer, voterOptions, type World } from '../../support/world.ts';
 
-describe('a singleton that runs always', () => {
-  /** What it does, on which peer, in order. */
+describe("a singleton with per: 'always'", () => {
+  /** Starts the singleton on three peers in order. `work` also receives the peer's id. */
   async function standing(
     work: (signal: AbortSignal, name: string) => unknown,
   ): Promise<{ world: World; peers: readonly MeshPeer[]; running: readonly RunningSingleton[] }> {
@@ -23,7 +21,7 @@ describe('a singleton that runs always', () => {
     return { world, peers, running };
   }
 
-  test('runs on one, and on another once that stops or closes', async () => {
+  test('runs on one peer, and moves to the next after stop() or close()', async () => {
     const log: string[] = [];
     const { world, peers, running } = await standing(async (signal, id) => {
       log.push(`${id} begins`);
@@ -41,7 +39,7 @@ describe('a singleton that runs always', () => {
     expect(peers[0]?.status().pending).toBe(0);
   });
 
-  test('runs again after each end, with a pause that grows', async () => {
+  test('restarts with a growing backoff whenever the work returns or throws', async () => {
     const starts: number[] = [];
     const { world, peer } = await onePeer(voterOptions('a', ['a']));
     const warnings = warningsOf(peer);
@@ -66,7 +64,7 @@ describe('a singleton that runs always', () => {
     expect(starts).toHaveLength(pauses.length + 1);
   });
 
-  test('never runs twice in one process, and again where its lock is lost', async () => {
+  test('moves when its lock is lost, and never overlaps itself in one process', async () => {
     let inside = 0;
     let finish = (): void => {};
     const runs: string[] = [];
@@ -106,7 +104,7 @@ describe('a singleton that runs always', () => {
   });
 });
 
-describe('work of one name on one peer', () => {
+describe('workers with the same name on one peer', () => {
   const always = { per: 'always' } as const;
   const starts = {
     singleton: (peer: MeshPeer) => peer.singleton('queue', untilAborted, always).stop,
@@ -117,7 +115,7 @@ describe('work of one name on one peer', () => {
     },
   };
 
-  test.each(Object.entries(starts))('warns once if a new %s waits', async (kind, start) => {
+  test.each(Object.entries(starts))('warn once if a new %s has to wait', async (kind, start) => {
     const { world, peer } = await onePeer();
     const warnings = warningsOf(peer);
     for (let round = 0; round < 2; round++) {
@@ -129,7 +127,7 @@ describe('work of one name on one peer', () => {
     expect(warnings).toEqual([{ type: 'same-name', message }]);
   });
 
-  test.each(Object.entries(starts))('is silent if a %s follows ended work', async (_, start) => {
+  test.each(Object.entries(starts))('do not warn if a %s replaces old work', async (_, start) => {
     const { world, peer } = await onePeer();
     const warnings = warningsOf(peer);
     await world.run(peer.elect('queue').run(() => {}));
