@@ -1,30 +1,51 @@
 /**
- * Plays a trace of founding: pure `Discovery` machines whose questions are answered at once. Below
- * `----` stands what the commands above it brought about. A mesh has its founder as its only voter.
+ * Plays a bootstrap trace: a script that drives pure `Discovery` state machines, whose queries get
+ * immediate results. The lines below `----` are the output of the commands above it. A mesh's only
+ * voter is the peer that bootstrapped it, and the lease is 10 s. Lines that start with `#` are
+ * comments. In the syntax below, `·` separates commands.
  *
- *     source [folder] [delay=30000]       the first command; the lease is 10 s
- *     source kubernetes · stopped a b     the platform reports that these containers do not run
- *     booting a b                         the platform reports that these have just restarted
- *     start a worker                      the pod of a does not declare the port
- *     start a [clock=5] · crash a         a crashed peer's address refuses
- *     list a b · list a b for c           the answer of discovery, for all peers or for one
- *     extra a b · obstacle a · clear a    the extra addresses; a's answers get or lose an obstacle
- *     hide a · show a                     a cannot restore its socket file, or can again
- *     cut a · mend a                      a cut peer is silent for all others
- *     pause a 60000 · hold a · release a  a holds a lock, or ends it
- *     extra a6                            a6 is a second address of a
- *     start a portless · start a old      a has no address; a is of 0.1.0 (4c293409)
- *     start a advertise=b · start a two   a names the address of b; a has the addresses a and a6
- *     interfaces a lo a                   a now has the addresses lo and a
- *     start a dns · start a foreign       a has a name as its source; a also refuses other sources
- *     fail a [no] · lookups a             a's look-ups fail; prints their times, and a's address
- *     unlink a · relink a                 a's socket file is deleted, and refuses; or it is back
- *     leave a · successor a               a's work has ended; prints what it knows of a successor
- *     nolinks a [no]                      a answers questions, but cannot link
- *     note a · late a b                   keeps the report of a; b reads that report only now
- *     mute x y · mute list                a question to x or y, or a look-up, gets no result yet
- *     answer                              those that wait get their results now
- *     run 1000 · questions                the latter prints who has asked whom since its last use
+ * Discovery source:
+ *
+ *     source [folder|kubernetes] [delay=30000]      first command; `folder` is single-host mode
+ *     list a b · list a b for c     set the lookup result, for all peers or only for c
+ *     extra a b · extra a6          set the extra addresses; a6 is a second address of a
+ *     stopped a b                   Kubernetes reports that these containers are not running
+ *     booting a b                   Kubernetes reports that these containers have just restarted
+ *     obstacle a · clear a          add or remove a bootstrap blocker in a's lookup results
+ *     fail a [no]                   a's lookups fail; with `no`, they succeed again
+ *
+ * Peers:
+ *
+ *     start a [clock=5]             starts a, with any of these options:
+ *         [worker]                  a's pod does not declare the port
+ *         [portless]                a has no address
+ *         [two]                     a has the addresses a and a6
+ *         [advertise=b]             a advertises b's address
+ *         [old]                     a runs 0.1.0 (4c293409)
+ *         [dns]                     a's discovery source is a DNS name
+ *         [foreign]                 a and the peers without this option reject each other
+ *     crash a                       a exits, and its address refuses connections
+ *     pause a 60000                 pauses a for that many milliseconds
+ *     leave a                       a is closing, and has finished its work
+ *     hold a · release a            a acquires or releases a lock
+ *     interfaces a lo a             a now has the addresses lo and a
+ *     unlink a · relink a           delete a's socket file, which then refuses, or restore it
+ *     hide a · show a               a cannot restore its socket file, or can again
+ *
+ * Network:
+ *
+ *     cut a · mend a                make a unresponsive to all other peers, or reconnect it
+ *     nolinks a [no]                a responds to queries, but cannot link; `no` reverts this
+ *     note a · late a b             save a's discovery report, and deliver it to b later
+ *     mute x y · mute list          delay the results of queries to x and y, or of lookups
+ *     answer                        delivers the delayed results
+ *
+ * Time and output:
+ *
+ *     run 1000                      advances time by that many milliseconds
+ *     questions                     prints who has queried whom since the last `questions`
+ *     lookups a                     prints the times of a's lookups, and a's address
+ *     successor a                   prints whether an unlinked peer could take over a's vote
  */
 
 import { Discovery } from '../../src/protocol/discovery/discovery.ts';

@@ -1,41 +1,60 @@
 /**
- * Plays a trace: a few cores joined by bare queues, moved by commands one at a time, so that a
- * conversation can be read in order. The text is input and expectation at once: below `----`
- * stands what the commands above it brought about.
+ * Plays a protocol trace: a script that drives a few cores, connected by in-memory queues, one
+ * command at a time, so that their messages can be read in order. The file is both input and
+ * expected output: the lines below `----` are the output of the commands above it. Lines that start
+ * with `#` are comments. In the syntax below, `·` separates commands.
+ *
+ * Setup and output:
  *
  *     mesh a b c [quorum=2 lease=10000 members=d,e durable lookAhead=8 c.version=2 …]
- *         [apart] [fixed]           unlinked at first; each peer's options are its wish
+ *         [apart]                   the peers start unlinked
+ *         [fixed]                   each peer's options are its desired configuration
  *         [discover]                waiting claims outlast a missing quorum
- *     a acquire x y:shared [try|steal] [timeout=500]
+ *     quiet · brief · loud          print nothing, all but messages, or everything
+ *     state a · records a           print a's state, or its stored records
+ *     waits d                       prints d's mesh state, and why d is still in recovery
+ *
+ * Application calls:
+ *
+ *     a acquire x y:shared [try|steal] [timeout=500]      prints the claim's number
  *         [maxHold=500] [linger=500] [value=here] [holding=1,2 [guess]] [anyOf=1,2]
- *         [again=1]                 repeats a claim that has failed
- *         answers with the claim's number
- *     a release 1 · a heed 1 · a downgrade 1 · a holds 1 · state a
- *     a read 1 x · a write 1 x VALUE [keep=60000] [history]      the record x, for claim 1
- *     a peek 1 x                    whether the voters have a later record
- *     records a                     what a has in its table
- *     a observe x · a unobserve x
- *     a look 1 [x]                  at what voters know, of one name or of all
- *     a propose a b d [lease=1000 quorum=3 replicas=1 allowSteal=0]      other voters or options
- *     deliver a b [3] · deliver all · hold a b · free a b        frames under way from a to b
- *     lose a b · repeat a b                                      the next of them
- *     cut a b [seen=a] · join a b · crash b · restart b [forget]
- *     ended a b                     b has the proof that the process of a has ended
- *     exited a b                    b renews the votes of a, whose process has exited
- *     carry c b                     c takes its locks to the new, unopened mesh of b
- *     upgrade b                     restarts with the latest version of the wire
- *     replace b                     a new core in the same process, which inherits the records
- *     differ a b [lease=1000]       each hears that the other has other mesh options
- *     wish d a b d [lease=1000 members=1]        starts or restarts d with the voters a, b and d
- *     link d a b                    joins d to a and to b
- *     waits d                       the state of d, and why it stays in recovery
- *     full d                        from now on, d cannot save its part in the agreement
- *     pass 100 · run 100            time goes on; nothing, or everything, is delivered meanwhile
- *     tick a 100 · wall a 100       a's clocks, or only its wall clock, go on by themselves
- *     pause a · resume a · wake a
- *     rewind a 100                  a's clocks stood still for so long, while it was paused
- *     block a                       a is paused after its next step, before the turn ends
- *     quiet · brief · loud          print nothing, no messages, or everything
+ *         [again=1]                 resubmits claim 1 after it has failed
+ *     a release 1 · a downgrade 1   release (or cancel) claim 1, or make its lock shared
+ *     a heed 1                      asks to be notified when the lock becomes contended
+ *     a holds 1                     prints how long claim 1 stays valid
+ *     a read 1 x · a write 1 x VALUE [keep=60000] [history]      access record x under claim 1
+ *     a peek 1 x                    checks whether the voters have a newer version of record x
+ *     a observe x · a unobserve x   start or stop watching election x
+ *     a look 1 [x]                  queries the voters' entries, for one name or for all
+ *     a propose a b d [lease=1000 quorum=3 replicas=1 allowSteal=0]      a configuration change
+ *
+ * Network:
+ *
+ *     deliver a b [3] · deliver all      deliver the next frames from a to b, or all frames
+ *     hold a b · free a b           stop or resume automatic delivery from a to b
+ *     lose a b · repeat a b         drop or duplicate the next frame from a to b
+ *     cut a b [seen=a]              breaks the link; with `seen=a`, only a notices
+ *     join a b · link d a b         link a to b, or d to both a and b
+ *     differ a b [lease=1000]       a and b each learn that their mesh options differ
+ *
+ * Processes:
+ *
+ *     crash b · restart b [forget]  `forget` also discards b's state file
+ *     upgrade b                     restarts b with the latest wire version
+ *     wish d a b d [lease=1000 members=1]      starts or restarts d with the voters a, b and d
+ *     replace b                     gives b a new core, which inherits the records
+ *     carry c b                     c carries its locks over to b's new, unopened mesh
+ *     ended a b                     b gets proof that a's process has exited
+ *     exited a b                    b renews the votes from a, whose process has exited
+ *     full d                        from now on, d cannot save its configuration state
+ *     pause a · resume a · wake a   `wake` sends the timer input to a's core
+ *     block a                       pauses a after its next step, before the turn ends
+ *
+ * Time, in milliseconds:
+ *
+ *     pass 100 · run 100            advance time; `pass` delivers no frames, `run` delivers them
+ *     tick a 100 · wall a 100       advance both of a's clocks, or only its wall clock
+ *     rewind a 100                  sets a's clocks back, as if they had stopped during a pause
  */
 
 import {
