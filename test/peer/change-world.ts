@@ -1,4 +1,4 @@
-/** Meshes on the manual clock whose voters change. */
+/** Helpers for changing the voters of a mesh that runs on the manual clock. */
 
 import { expect } from 'vitest';
 import type { PeerOptions } from '../../src/peer/api/options.ts';
@@ -30,7 +30,7 @@ export interface ChangingMesh extends Record<'a' | 'b' | 'c' | 'm' | 'n', MeshPe
   readonly world: World;
   /** Starts a member that listens, so that it can become a voter. */
   join(id: string, more?: PeerOptions, place?: Place): Promise<MeshPeer>;
-  /** Makes d, e and f the voters, and closes a, b and c. Then no old vote is valid. */
+  /** Makes d, e and f the voters, closes a, b and c, and waits until all old votes expire. */
   replaceAll(more?: MeshChange): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-/** The options of `createPeer` reach the real sockets and the real disk. */
+/** The options of `createPeer` take effect on real sockets and a real disk. */
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -34,7 +34,7 @@ function refusalAt(peer: Peer): Promise<string> {
 
 test.each<[string, PeerOptions, PeerOptions]>([
   ['one secret in common', { secret: ['the new secret', secret] }, {}],
-  ['certificates of one authority', { tls, secret: undefined }, { tls, secret: undefined }],
+  ['certificates from the same CA', { tls, secret: undefined }, { tls, secret: undefined }],
 ])('peers with %s exclude each other', async (_, own, others) => {
   const [a, b] = await Promise.all([open('a', own), open('b', others), open('c', others)]);
   await Promise.all([a.acquire('x'), b.ready()]);
@@ -70,7 +70,7 @@ test.each<PeerOptions>([{ secret: 'another secret' }, { mesh: 'another' }])(
   },
 );
 
-test('a second peer with one id fails with both addresses, and the first goes on', async () => {
+test('a second peer with the same id fails with both addresses; the first continues', async () => {
   const [a] = await Promise.all([open('a'), open('b'), open('c')]);
   const lock = await a.acquire('x');
   const second = await open('a', { listen: { host, port: 0 } });
@@ -79,7 +79,7 @@ test('a second peer with one id fails with both addresses, and the first goes on
   expect(lock.held).toBe(true);
 });
 
-test('a state file serves one peer of a process, until that peer fails or closes', async () => {
+test('only one peer in a process can use a state file, until it fails or closes', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'lockmesh-state-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const options = { stateFile: join(folder, 'state'), logger: false } as const;

@@ -17,7 +17,7 @@ export class Operator {
     this.disks = hasDisks ? new Map() : null;
   }
 
-  /** A mesh of these voters, one letter for each. */
+  /** Starts a mesh with these voters. Each letter is one ID. */
   static async of(voters: string, more: PeerOptions = {}, hasDisks = false): Promise<Operator> {
     const operator = new Operator({ hasDisks });
     await operator.start(voters, voters, more);
@@ -66,7 +66,9 @@ export class Operator {
     return expect.unreachable(`${id} is not ready`);
   }
 
-  /** What all running peers have in force, once nothing changes any more. */
+  /**
+   * Waits for changes to finish, and returns the active configuration that all running peers share.
+   */
   async outcome(): Promise<object> {
     await this.world.advance(4 * leaseMs);
     const [first, ...others] = [...this.peers.values()].map((peer) => {

@@ -1,6 +1,6 @@
 /**
- * What a program starts without awaiting, when the program closes its peer: Node would end the
- * process with 1 if a promise rejected without a handler.
+ * Closing a peer causes no unhandled rejection for calls that the program does not await. Node
+ * would exit with code 1 on such a rejection.
  */
 
 import { afterEach, expect, test, vi } from 'vitest';
@@ -13,11 +13,11 @@ import { lead, three } from './elections/elections.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 
-/** What rejects without a handler while `act` runs. */
+/** Returns the unhandled rejections that occur while `act` runs. */
 async function unhandledDuring(act: () => Promise<void>): Promise<readonly unknown[]> {
   const seen: unknown[] = [];
   const note = (error: unknown): void => void seen.push(error);
-  // In place of the runner's own listeners, which count what they hear as a failure.
+  // Replace the test runner's listeners, which would report each rejection as a failure.
   const others = process.listeners('unhandledRejection');
   process.removeAllListeners('unhandledRejection').on('unhandledRejection', note);
   try {
@@ -51,7 +51,7 @@ const started: Readonly<Record<string, (peer: MeshPeer) => unknown>> = {
 };
 
 test.each(Object.entries(started))(
-  '%s needs no handler, whether it has its lock or waits',
+  '%s causes no unhandled rejection on close, whether it holds or waits',
   async (_, start) => {
     const { world, peers } = await meshOfThree();
     const unhandled = await unhandledDuring(async () => {
@@ -64,7 +64,7 @@ test.each(Object.entries(started))(
   },
 );
 
-test('ready() needs no handler, nor does what is called after close()', async () => {
+test('ready() and calls made after close() cause no unhandled rejection', async () => {
   const { world, peer } = await onePeer(voterOptions('a', ['a', 'b', 'c']));
   const job = peer.singleton('nightly', () => {}, { per: 'fire' });
   const unhandled = await unhandledDuring(async () => {
@@ -77,7 +77,7 @@ test('ready() needs no handler, nor does what is called after close()', async ()
   expect(unhandled).toEqual([]);
 });
 
-test('callers that await learn that they did not get the lock', async () => {
+test('callers that await their calls get ERR_PEER_CLOSED', async () => {
   const { world, a, b } = await meshOfThree();
   const calls = [a, b].map((peer) => peer.locks.request('x', () => new Promise(() => {})));
   const results = Promise.allSettled(calls);
@@ -89,7 +89,7 @@ test('callers that await learn that they did not get the lock', async () => {
   await expect(a.ready()).rejects.toBeInstanceOf(PeerClosedError);
 });
 
-test('run() resolves with undefined once its work has settled', async () => {
+test('on close, run() resolves with undefined once its work has settled', async () => {
   const { world, elections, peers } = await three();
   let isDone = false;
   const leads = elections[0].run(async (signal) => {
@@ -105,7 +105,7 @@ test('run() resolves with undefined once its work has settled', async () => {
   expect(isDone).toBe(true);
 });
 
-test('run() rejects, and needs a handler, if a fault closed the peer', async () => {
+test('run() causes an unhandled rejection if an internal error closed the peer', async () => {
   const { world, peer } = await onePeer();
   const unhandled = await unhandledDuring(async () => {
     void peer.elect('chief').run(untilAborted);
@@ -119,7 +119,7 @@ test('run() rejects, and needs a handler, if a fault closed the peer', async () 
   expect(unhandled).toEqual([expect.any(InternalError)]);
 });
 
-test('a run that election.close() ends rejects, and needs no handler', async () => {
+test('election.close() rejects run(), but causes no unhandled rejection', async () => {
   const { world, elections } = await three();
   const [a, b] = elections;
   const unhandled = await unhandledDuring(async () => {

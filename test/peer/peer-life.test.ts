@@ -1,5 +1,5 @@
 /**
- * The life of a peer: how it becomes ready, what it tells meanwhile, and how it closes.
+ * The lifecycle of a peer: how it becomes ready, what it reports, and how it closes.
  */
 
 import { describe, expect, test, vi } from 'vitest';
@@ -20,7 +20,7 @@ import {
 const ids = ['a', 'b', 'c'];
 
 describe('ready()', () => {
-  test('waits for a quorum, and the peer emits the event ready once', async () => {
+  test('waits for a quorum, and the peer emits the ready event once', async () => {
     const { world, peer: a } = await onePeer(voterOptions('a', ['a', 'b']));
     const onReady = vi.fn();
     a.on('ready', onReady);
@@ -32,7 +32,7 @@ describe('ready()', () => {
     expect(onReady).toHaveBeenCalledTimes(1);
   });
 
-  test('of a restarted voter waits until that voter votes, though a quorum does', async () => {
+  test('of a restarted voter waits until that voter votes, even with a quorum', async () => {
     const world = new World();
     const open = (id: string): Promise<Peer> => {
       return openPeer(world, { ...voterOptions(id, ids), members: true, lease: 4_000 });
@@ -40,7 +40,7 @@ describe('ready()', () => {
     const [old, b] = [await open('a'), await open('b'), await open('c')];
     await world.advance(4_000);
     await old.ready();
-    // A silent member with a lock keeps the voter from skipping its lease (rule 16.12).
+    // An unresponsive member with a lock makes the voter wait a full lease (rule 16.12).
     const m = await open('m');
     await world.run(m.acquire('y'));
     world.network.silence('m', ...ids);
@@ -54,7 +54,7 @@ describe('ready()', () => {
     expect(await isSettled(world, ready)).toBe(false);
     expect(a.status().state).toBe('starting');
     expect(b.status().state).toBe('ready');
-    // The others vote for what it asks.
+    // The other voters still grant the restarted voter's claims.
     expect((await world.run(a.acquire('x'))).held).toBe(true);
     expect(onReady).not.toHaveBeenCalled();
     await world.run(ready, 2_000);
@@ -62,7 +62,7 @@ describe('ready()', () => {
     expect(a.status().state).toBe('ready');
   });
 
-  test('gives up with its signal', async () => {
+  test('rejects when its signal aborts', async () => {
     const { peer: a } = await onePeer(voterOptions('a', ids));
     const controller = new AbortController();
     const ready = a.ready({ signal: controller.signal });
@@ -79,7 +79,7 @@ describe('ready()', () => {
 });
 
 describe('close()', () => {
-  test('refuses new claims, gives up waiting ones, releases held ones', async () => {
+  test('rejects new and waiting claims, and releases held locks', async () => {
     const { world, a, b } = await meshOfThree();
     const held = await world.run(a.acquire('x'));
     const waiting = errorOf(a.acquire('x'));
@@ -92,7 +92,7 @@ describe('close()', () => {
     expect(await waiting).toBeInstanceOf(PeerClosedError);
     await expect(a.acquire('y')).rejects.toBeInstanceOf(PeerClosedError);
     await world.run(closed);
-    // No time has passed: the release went ahead of the closing.
+    // No time has passed, so the release was sent before the links closed.
     expect((await next).held).toBe(true);
     expect(a.status().state).toBe('closed');
   });
@@ -117,14 +117,14 @@ describe('close()', () => {
     expect(world.timers.size).toBe(0);
   });
 
-  test('is the same promise when called again, and what await using calls', async () => {
+  test('returns the same promise when called again, and backs await using', async () => {
     const { peer } = await onePeer();
     expect(peer.close()).toBe(peer.close({ drain: 5 }));
     await peer[Symbol.asyncDispose]();
     expect(peer.status().state).toBe('closed');
   });
 
-  test('tells that it closed', async () => {
+  test('emits the close event', async () => {
     const { world, peer } = await onePeer();
     const onClose = vi.fn();
     peer.on('close', onClose);
@@ -135,7 +135,7 @@ describe('close()', () => {
 });
 
 describe('events', () => {
-  test('of the start reach those who listen right after it', async () => {
+  test('from startup reach listeners that are added right after it', async () => {
     const { world, peer } = await onePeer();
     const onReady = vi.fn();
     peer.on('ready', onReady);
@@ -143,7 +143,7 @@ describe('events', () => {
     expect(onReady).toHaveBeenCalledTimes(1);
   });
 
-  test('tell of voters that come and go', async () => {
+  test('report voters that become unreachable, and the loss of the quorum', async () => {
     const { world, a } = await meshOfThree();
     const onVoter = vi.fn();
     const onUnready = vi.fn();
@@ -158,14 +158,14 @@ describe('events', () => {
     expect(a.status().state).toBe('unready');
   });
 
-  test('warn of two voters', async () => {
+  test('include a warning for a mesh of two voters', async () => {
     const { world, peer: a } = await onePeer(voterOptions('a', ['a', 'b']));
     const warnings = warningsOf(a);
     await world.settle();
     expect(warnings.map(({ type }) => type)).toEqual(['two-voters']);
   });
 
-  test('tell of a lost lock after its signal', async () => {
+  test('report a lost lock after its signal has aborted', async () => {
     const { world, peer } = await onePeer();
     const lock = await peer.acquire('x', { maxHold: 100 });
     const order: string[] = [];
@@ -177,7 +177,7 @@ describe('events', () => {
 });
 
 describe('status()', () => {
-  test('tells why a voter cannot be reached', async () => {
+  test('reports why a voter is unreachable', async () => {
     const { world, a } = await meshOfThree();
     world.network.cut('a', 'b');
     await world.advance(1_000);

@@ -1,5 +1,5 @@
 /**
- * What an application asks of a peer, over networks in memory and a clock that the test moves.
+ * The basic lock calls of a peer, on an in-memory network with a manual clock.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -10,7 +10,7 @@ import { isSettled, meshOfThree, onePeer, voterOptions } from '../support/world.
 const ids = ['a', 'b', 'c'] as const;
 
 describe('a mesh of one', () => {
-  test('grants at once, with nothing else started', async () => {
+  test('grants immediately, without any other peer', async () => {
     const { peer } = await onePeer();
     const lock = await peer.acquire('x');
     expect(lock.held).toBe(true);
@@ -18,10 +18,10 @@ describe('a mesh of one', () => {
     expect(peer.status()).toMatchObject({ id: 'local', state: 'ready', quorum: 1, held: 1 });
   });
 
-  test('keeps no timer while nothing is waited for', async () => {
+  test('keeps no timer while no call is waiting', async () => {
     const { world, peer } = await onePeer();
     await peer.acquire('x');
-    // The core forgets a moment that no longer matters only when it comes.
+    // The core discards an obsolete wake-up time only when that time arrives.
     await world.advance(2_001);
     expect(world.timers.size).toBe(0);
   });
@@ -38,7 +38,7 @@ describe('acquire()', () => {
     expect((await world.run(second)).token).toBeGreaterThan((await first).token);
   });
 
-  test('takes several names at once, or none', async () => {
+  test('acquires several names atomically', async () => {
     const { world, a, b } = await meshOfThree();
     const { names, name, mode } = await world.run(a.acquire(['x', { name: 'y', mode: 'shared' }]));
     expect({ names, name, mode }).toEqual({ names: ['x', 'y'], name: 'x', mode: 'exclusive' });
@@ -48,7 +48,7 @@ describe('acquire()', () => {
     expect(await isSettled(world, writer)).toBe(false);
   });
 
-  test('rejects after its timeout, and says who holds', async () => {
+  test('rejects after its timeout, and names the holder', async () => {
     const { world, a, b } = await meshOfThree();
     const acquiredAt = (await world.run(a.acquire('x'))).acquiredAt;
     const error = await world.run(errorOf(b.acquire('x', { timeout: 500 })), 510);
@@ -75,7 +75,7 @@ describe('acquire()', () => {
     expect(peer.status().pending).toBe(0);
   });
 
-  test('gives up when its signal aborts, and lets those behind it pass', async () => {
+  test('rejects when its signal aborts, and unblocks the waiters behind it', async () => {
     const { world, a, b, c } = await meshOfThree();
     const held = a.acquire('x');
     await world.settle();
@@ -90,7 +90,7 @@ describe('acquire()', () => {
     expect(await isSettled(world, behind)).toBe(true);
   });
 
-  test('does not heed its signal once granted', async () => {
+  test('ignores its signal once the lock is granted', async () => {
     const { peer } = await onePeer();
     const controller = new AbortController();
     const lock = await peer.acquire('x', { signal: controller.signal });
@@ -99,7 +99,7 @@ describe('acquire()', () => {
     expect(lock.signal.aborted).toBe(false);
   });
 
-  test('rejects when fewer voters than the quorum answer, and says why', async () => {
+  test('rejects when fewer than a quorum of voters respond, and explains why', async () => {
     const { world, a } = await meshOfThree();
     world.network.cut('a', 'b', 'c');
     await world.advance(100);
@@ -118,7 +118,7 @@ describe('acquire()', () => {
     );
   });
 
-  test('before the first quorum, waits within its timeout', async () => {
+  test('waits for the first quorum until its timeout', async () => {
     const { world, peer: a } = await onePeer(voterOptions('a', ids));
     const waiting = errorOf(a.acquire('x', { timeout: 8_000 }));
     await world.advance(7_000);
@@ -127,7 +127,7 @@ describe('acquire()', () => {
     expect(String(await waiting)).toContain('Check b (unreachable for 8 s');
   });
 
-  test('rejects if the caller says that it holds the name', async () => {
+  test('rejects if the holding option includes the requested name', async () => {
     const { peer } = await onePeer();
     const holding = [await peer.acquire('x')];
     await expect(peer.acquire('x', { holding })).rejects.toBeInstanceOf(ReentrantError);
@@ -136,21 +136,21 @@ describe('acquire()', () => {
 });
 
 describe('tryAcquire()', () => {
-  test('is null when another holds', async () => {
+  test('returns null when a different peer holds the lock', async () => {
     const { world, a, b } = await meshOfThree();
     expect(await world.run(a.tryAcquire('x'))).not.toBeNull();
     expect(await world.run(b.tryAcquire('x'))).toBeNull();
   });
 
-  test('of several at once, exactly one gets it', async () => {
+  test('grants exactly one of several concurrent calls', async () => {
     const { world, peers } = await meshOfThree();
     const tries = peers.map((peer) => peer.tryAcquire('x'));
-    // The voters know within a trip or two, and no time passes.
+    // The voters decide within one or two round trips, which take no virtual time.
     const locks = await world.run(Promise.all(tries));
     expect(locks.filter((lock) => lock !== null)).toHaveLength(1);
   });
 
-  test('rejects soon when no quorum can be asked, ready before or not', async () => {
+  test('rejects quickly without a quorum, even if the peer was never ready', async () => {
     const { world, peer: a } = await onePeer(voterOptions('a', ids));
     expect(await world.run(errorOf(a.tryAcquire('x')), 2_100)).toBeInstanceOf(NoQuorumError);
   });
