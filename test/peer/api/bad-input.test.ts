@@ -1,6 +1,6 @@
 /**
- * The invalid arguments of every call. Each is refused with a TypeError that says what the call got
- * and what it wants, and no claim is made.
+ * Invalid arguments for every API call. Each call fails with a TypeError that states what it
+ * received and what it expects, and makes no claim.
  */
 
 import { expect, test } from 'vitest';
@@ -11,7 +11,7 @@ import { onePeer, openPeer, World } from '../../support/world.ts';
 /** A call with arguments that no type allows. */
 type Call = (peer: MeshPeer, ...args: unknown[]) => unknown;
 
-/** What a call is given, and what it says. */
+/** The arguments of a call, and part of the expected error message. */
 type Row = readonly [args: readonly unknown[], why: string];
 
 const noop = (): void => {};
@@ -19,7 +19,7 @@ const noop = (): void => {};
 /** Too long for a name. */
 const long: string = 'é'.repeat(513);
 
-/** What is no name of one lock, wherever one is wanted: what is said of it. */
+/** Values that are invalid as a single lock name, with the expected message. */
 const badNames: readonly Row[] = [
   [[undefined], 'must be a string, received undefined'],
   [[null], 'must be a string, received null'],
@@ -40,13 +40,13 @@ function callOf(name: keyof MeshPeer): Call {
   return (peer, ...args) => Reflect.apply(peer[name] as () => unknown, peer, args);
 }
 
-/** What a call rejects. */
+/** Tests that the call returns a rejected promise for each row. */
 function testRejected(name: string, call: Call, rows: readonly Row[]): void {
   test.each(rows)(`${name} rejects %o: %s`, async (args, why) => {
     const { peer } = await onePeer();
     const asked = Promise.resolve(call(peer, ...args));
     asked.catch(noop);
-    // Nothing was asked of the core, and nothing is closed.
+    // The core received no request, and the peer is still open.
     expect(peer.status()).toMatchObject(untouched);
     await expect(asked).rejects.toThrow(TypeError);
     await expect(asked).rejects.toThrow(why);
@@ -55,7 +55,7 @@ function testRejected(name: string, call: Call, rows: readonly Row[]): void {
   });
 }
 
-/** What a call throws for. */
+/** Tests that the call throws synchronously for each row. */
 function testThrown(name: string, call: Call, rows: readonly Row[]): void {
   test.each(rows)(`${name} throws for %o: %s`, async (args, why) => {
     const { peer } = await onePeer();
@@ -105,7 +105,7 @@ testRejected('election.run', runOf, [
   ],
 ]);
 
-testRejected('a fire', (peer, at) => peer.singleton('x', noop, fire)(at as number), [
+testRejected('a singleton call', (peer, at) => peer.singleton('x', noop, fire)(at as number), [
   [
     [null],
     'Cannot run: invalid "fire" argument (received null). Pass a Date, a timestamp in ' +
@@ -241,7 +241,7 @@ testThrown('on', callOf('on'), [
   [['lost', 5], 'Cannot listen for lost: the listener must be a function, received 5'],
 ]);
 
-test('a name as long as it may be has room for what is made of it', async () => {
+test('a name of maximum length leaves room for the names derived from it', async () => {
   const { peer } = await onePeer();
   const job = peer.singleton('x'.repeat(992), ({ name }) => name.length, fire);
   expect(await job(-Number.MAX_VALUE)).toBe(1_017);
@@ -249,7 +249,7 @@ test('a name as long as it may be has room for what is made of it', async () => 
   expect(await peer.runCoordinator().shouldRun('x'.repeat(1_019), 0)).toBe(true);
 });
 
-/** What is no name of one lock, though a request for several, or with a mode, may have it. */
+/** Invalid requests for calls that also accept an array of names, or a name with a mode. */
 const badRequests: readonly Row[] = [
   ...badNames.filter(([[name]]) => !(Array.isArray(name) || typeof name === 'object')),
   [[null], 'a name must be a string, received null'],
@@ -263,7 +263,7 @@ const badRequests: readonly Row[] = [
       'set the "holding" option of each call to the locks that you have already acquired',
   ],
   [[['x', ['y']]], 'a name must be a string, received an array of length 1'],
-  // biome-ignore lint/suspicious/noSparseArray: that it has a hole is what it is for
+  // biome-ignore lint/suspicious/noSparseArray: the hole is the invalid input under test
   [[['x', , 'y']], 'a name must be a string, received undefined'],
   [
     [['x', { name: 'x', mode: 'shared' }]],
@@ -284,7 +284,7 @@ const badRequests: readonly Row[] = [
   ],
 ];
 
-/** For whatever takes a lock, and says how long it may be had. */
+/** Invalid values for the options that all acquire and try calls share. */
 const badTryOptions: readonly Row[] = [
   [['x', 5], 'options must be an object, received 5'],
   [['x', null], 'options must be an object, received null'],
@@ -350,12 +350,12 @@ const badAlternatives: readonly Row[] = [
   [[['x'], { steal: true }], 'unknown option "steal"'],
 ];
 
-/** Those of a lock, for what takes an array of names. */
+/** Adapts rows for a single lock to the calls that take an array of names. */
 function ofAny(rows: readonly Row[]): readonly Row[] {
   return rows.map(([[name, options], why]) => [[[name], options], why]);
 }
 
-/** Those of a lock, for what has a name. */
+/** Adapts rows for a single lock to a semaphore, whose calls take no name and no mode. */
 function ofPermit(rows: readonly Row[]): readonly Row[] {
   const isMode = ([[, options]]: Row): boolean => Object.hasOwn(Object(options), 'mode');
   return rows.filter((row) => !isMode(row)).map(([[, options], why]) => [[options], why]);
@@ -465,19 +465,19 @@ test.each([
     'the "steal" option cannot be used with a shared lock',
   ],
   [
-    'one that is shared',
+    'one shared name among several',
     ['y', { name: 'x', mode: 'shared' }],
     {},
     'the "steal" option cannot be used with a shared lock',
   ],
-])('acquire() that steals is refused with %s', async (_, request, options, why) => {
+])('acquire() with steal rejects when combined with %s', async (_, request, options, why) => {
   const peer = await openPeer(new World(), { allowSteal: true });
   const asked = callOf('acquire')(peer, request, { ...options, steal: true });
   await expect(asked).rejects.toThrow(TypeError);
   await expect(asked).rejects.toThrow(`Cannot acquire: ${why}`);
 });
 
-test('acquire() with locks of another peer is refused, and not with locks that ended', async () => {
+test('the holding option rejects locks of other peers, and accepts released locks', async () => {
   const [peer, other] = [await openPeer(new World()), await openPeer(new World())];
   const holding: Lock[] = [await other.acquire('x')];
   await expect(peer.acquire('y', { holding })).rejects.toThrow(

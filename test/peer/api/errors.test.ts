@@ -1,5 +1,5 @@
 /**
- * The errors: their codes, and what their messages say of how a claim stood.
+ * Error codes, and how error messages describe the state of the failed claim.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -47,7 +47,7 @@ function messageOf(failure: Failure, changes: Partial<FailureContext> = {}): str
   return errorOf(failure, { ...context, ...changes }).message;
 }
 
-test('every class has a code of its own, and its own name', () => {
+test('every error class has a unique code and its own name', () => {
   const made = [
     new errors.ConfigError('m', { field: 'f' }),
     new errors.DeadlockError('m', { names: [], cycle: [] }),
@@ -65,7 +65,7 @@ test('every class has a code of its own, and its own name', () => {
   expect(new Set(made.map(({ code }) => code)).size).toBe(made.length);
   for (const error of made) {
     expect(error).toBeInstanceOf(errors.LockmeshError);
-    // As the Web Locks API calls it.
+    // The Web Locks API uses the name AbortError for a stolen lock.
     const isStolen = error instanceof errors.LockStolenError;
     expect(error.name).toBe(isStolen ? 'AbortError' : error.constructor.name);
     expect(error.code).toMatch(/^ERR_[A-Z_]+$/);
@@ -73,7 +73,7 @@ test('every class has a code of its own, and its own name', () => {
 });
 
 describe('errorOf()', () => {
-  test('says who holds, for how long, and how many other claims hold or wait', () => {
+  test('reports the holder, its hold time, and how many other claims hold or wait', () => {
     const held = {
       ...standing('behind', 'behind', 'behind'),
       holders: [{ peer: c, heldForMs: 12_345 }],
@@ -87,7 +87,7 @@ describe('errorOf()', () => {
     expect(error).toMatchObject({ holders: [{ peer: 'c', since: 1_699_999_987_655 }], ahead: 3 });
   });
 
-  test('names a few of many holders', () => {
+  test('lists only the first few of many holders', () => {
     const holders = ['p', 'q', 'r', 's'].map((id) => ({ peer: peerId(id), heldForMs: null }));
     const message = messageOf({
       reason: 'timeout',
@@ -96,7 +96,7 @@ describe('errorOf()', () => {
     expect(message).toContain('held or requested by p, q, r and 1 more');
   });
 
-  test('says which voters cannot be reached when time ran out for want of them', () => {
+  test('names the unreachable voters when a call times out without a quorum', () => {
     const message = messageOf({ reason: 'timeout', standing: standing('yes', 'unlinked') });
     expect(message).toBe(
       'Cannot acquire "x": not granted within 500 ms. No quorum: 1 of 3 voters is available, but ' +
@@ -105,7 +105,7 @@ describe('errorOf()', () => {
     );
   });
 
-  test('says what each voter answered when there is no quorum', () => {
+  test('reports the response of each voter when there is no quorum', () => {
     const error = errorOf({ reason: 'no-quorum', standing: standing('yes', 'unlinked') }, context);
     expect(error).toBeInstanceOf(errors.NoQuorumError);
     expect(error.message).toContain('1 of 3 voters is available, but 2 are required. Check ');
@@ -119,7 +119,7 @@ describe('errorOf()', () => {
     });
   });
 
-  test('names the group that has no quorum, where not all voters decide on all', () => {
+  test('names the group without a quorum when locks have different voter groups', () => {
     const answers = standing('yes', 'unlinked', 'silent');
     const groups = [
       { names: ['x'], voters: [a], seen: true },
@@ -134,7 +134,7 @@ describe('errorOf()', () => {
     expect(error).toMatchObject({ group: ['b', 'c'], voters: [{ voter: 'b' }, { voter: 'c' }] });
   });
 
-  test('says when voters that recover vote, and which missing voter delays them', () => {
+  test('reports when recovering voters will vote, and which missing voter delays them', () => {
     const request = tryRequestOf('x', undefined);
     const recovering = { state: 'recovering', why: 'in recovery', votesInMs: 7_500 } as const;
     const voters = [view('a', recovering), down, view('c', { ...recovering, votesInMs: 7_400 })];
@@ -153,7 +153,7 @@ describe('errorOf()', () => {
     expect(error).toMatchObject({ code: 'ERR_NO_QUORUM', voters: answers });
   });
 
-  test('names the group in which no quorum has voted yet, and not one that only waits', () => {
+  test('names the group in which no quorum has voted yet, not a group that has one', () => {
     const groups = [
       { names: ['x'], voters: [a], seen: true },
       { names: ['y'], voters: [b, c], seen: false },
@@ -170,7 +170,7 @@ describe('errorOf()', () => {
     expect(error).toMatchObject({ group: ['b', 'c'] });
   });
 
-  test('says so where a quorum votes, and an older claim of this peer waits for its own', () => {
+  test('reports a claim that is queued behind an earlier claim from the same peer', () => {
     const groups = [{ names: ['x'], voters: [a, b, c], seen: true }];
     const waits = { ...standing('unasked', 'unasked', 'unasked'), groups };
     expect(isBusy({ reason: 'timeout', standing: waits }, 2)).toBe(true);
@@ -180,7 +180,7 @@ describe('errorOf()', () => {
     );
   });
 
-  test('of a try tells a lock that is taken from a mesh out of order', () => {
+  test('distinguishes a busy lock from a missing quorum when a try fails', () => {
     const request = tryRequestOf('x', undefined);
     const silent: Failure = { reason: 'timeout', standing: standing('yes', 'unlinked') };
     expect(isBusy(silent, 2)).toBe(false);
@@ -190,7 +190,7 @@ describe('errorOf()', () => {
     expect(messageOf(behind, { request })).toBe('Cannot acquire "x": not granted immediately');
   });
 
-  test('says whose limit it was', () => {
+  test('reports whether the limit of the peer or of the voters was reached', () => {
     const here = errorOf({ reason: 'claims-max' }, context);
     expect(here).toMatchObject({ code: 'ERR_OVERLOADED', by: 'peer' });
     const there = errorOf({ reason: 'overloaded', standing: standing() }, context);
@@ -204,7 +204,7 @@ describe('errorOf()', () => {
   });
 });
 
-test('lostError() says why, and carries what the holder may want to write down', () => {
+test('lostError() includes the names, token, reason and cause', () => {
   const cause = new Error('why');
   const error = lostError({ names: ['x', 'y'], token: 7 }, 'failed', { cause });
   expect(error).toMatchObject({ names: ['x', 'y'], token: 7, reason: 'failed', cause });

@@ -1,5 +1,5 @@
 /**
- * What Node programmers expect of objects with events and methods.
+ * Peers and locks follow Node's conventions for events and methods.
  */
 
 import { on, once } from 'node:events';
@@ -20,7 +20,7 @@ async function peerOf(kind: (typeof kinds)[number]) {
   };
 }
 
-test.each(kinds)('once and on of node:events take %s, and leave no listener', async (kind) => {
+test.each(kinds)('once() and on() from node:events accept %s, and clean up', async (kind) => {
   const { world, peer } = await peerOf(kind);
   const [closed, voters] = [once(peer, 'close'), on(peer, 'voter')];
   world.network.cut('a', 'b');
@@ -31,7 +31,7 @@ test.each(kinds)('once and on of node:events take %s, and leave no listener', as
   expect(peer.eventNames()).toEqual([]);
 });
 
-test('removeAllListeners leaves the listeners of lockmesh itself', async () => {
+test('removeAllListeners() keeps the internal listeners of lockmesh', async () => {
   const { world, peer } = await onePeer();
   peer.removeAllListeners();
   await peer.acquire('x', { maxHold: 10 });
@@ -39,7 +39,7 @@ test('removeAllListeners leaves the listeners of lockmesh itself', async () => {
   expect(peerParts.get(peer)?.journal.losses).toHaveLength(1);
 });
 
-test.each(kinds)('the methods of %s work without their objects', async (kind) => {
+test.each(kinds)('the methods of %s work when destructured', async (kind) => {
   const { world, peer } = await peerOf(kind);
   const { acquire, close, locks, semaphore, status } = peer;
   const { request } = locks;
@@ -56,7 +56,7 @@ test.each(kinds)('the methods of %s work without their objects', async (kind) =>
   expect(status().state).toBe('closed');
 });
 
-test('a lock can be copied, and its other methods say that they need it', async () => {
+test('a lock can be cloned, and its unbound methods fail with a usage hint', async () => {
   const lock = await (await onePeer()).peer.acquire('x');
   expect(structuredClone(lock)).toMatchObject({ name: 'x', token: lock.token });
   const { downgrade, throwIfLost } = lock;
@@ -64,7 +64,7 @@ test('a lock can be copied, and its other methods say that they need it', async 
   await expect(downgrade()).rejects.toThrow('use () => lock.downgrade()');
 });
 
-/** As the package deep-freeze does. */
+/** Freezes an object recursively, like the deep-freeze package. */
 function freezeAll<T extends object>(object: T): T {
   for (const key of Reflect.ownKeys(Object.freeze(object))) {
     const value: unknown = Reflect.get(object, key);
@@ -73,7 +73,7 @@ function freezeAll<T extends object>(object: T): T {
   return object;
 }
 
-test.each(kinds)('%s and its election have events although they are frozen', async (kind) => {
+test.each(kinds)('%s and its election still emit events when deeply frozen', async (kind) => {
   const { world, peer } = await peerOf(kind);
   const election = freezeAll(freezeAll(peer).elect('leader'));
   const events = [once(election, 'change'), once(peer, 'lost')];

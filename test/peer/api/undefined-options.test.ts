@@ -1,6 +1,6 @@
 /**
- * An option that is `undefined` is absent, in every call. That each type takes `undefined` is
- * checked by the compiler: the options below have all names, and no other value.
+ * Every call treats an option that is `undefined` as absent. The compiler checks that each option's
+ * type accepts `undefined`, because the objects below set every option to it.
  */
 
 import { Server } from 'node:http';
@@ -91,12 +91,12 @@ function resolve(options: PeerOptions): unknown {
   return resolveOptions(options);
 }
 
-test('a peer has its defaults', () => {
+test('undefined peer options and limits resolve to the defaults', () => {
   expect(resolve(peerOptions)).toEqual(resolve({}));
   expect(resolve({ limits })).toEqual(resolve({}));
 });
 
-test('a peer listens and has certificates as if nothing more were said', () => {
+test('undefined fields in the listen and tls options count as absent', () => {
   const address: Absent<Omit<ListenAddress, 'port'>> = { host: undefined };
   const listen = { port: 7400 };
   expect(resolve({ insecure: true, listen: { ...listen, ...address } })).toEqual(
@@ -113,7 +113,7 @@ test('a peer listens and has certificates as if nothing more were said', () => {
   expect(resolve({ tls: { ...tls, ...authorities } })).toEqual(resolve({ tls }));
 });
 
-test('a lock is granted exclusively, and held until its release', async () => {
+test('with undefined options, a lock is exclusive and held until released', async () => {
   const { peer } = await onePeer();
   const named = { name: 'x', mode: undefined };
   const locks = [
@@ -133,7 +133,7 @@ test('a lock is granted exclusively, and held until its release', async () => {
   await peer.close();
 });
 
-test('a semaphore, an election and a singleton do what they do without options', async () => {
+test('semaphores, elections and singletons treat undefined options as absent', async () => {
   const { peer } = await onePeer();
   const { mode: _, ...permitOptions } = waits;
   const permits: Absent<PermitOptions> = { ...permitOptions, holding: undefined };
@@ -163,7 +163,7 @@ test('a semaphore, an election and a singleton do what they do without options',
   await peer.close();
 });
 
-test('a peer is ready, answers and closes as it does without options', async () => {
+test('ready(), query() and close() treat undefined options as absent', async () => {
   const { peer } = await onePeer();
   const ready: Absent<ReadyOptions> = { signal: undefined };
   await peer.ready(ready);
