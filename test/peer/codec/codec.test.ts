@@ -1,5 +1,5 @@
 /**
- * The codec gives plain values back, and refuses all other bytes without a throw.
+ * The codec round-trips plain values, and rejects all other input without throwing.
  */
 
 import fc from 'fast-check';
@@ -9,7 +9,7 @@ import { decode, depthMax, encode } from '../../../src/peer/codec/codec.ts';
 
 const text = fc.string({ unit: 'grapheme', maxLength: 100 }).filter(isPlainText);
 
-/** Plain values as the wire has them, nested no deeper than the codec takes. */
+/** Plain values as they appear on the wire, nested within the codec's depth limit. */
 const plain = fc.letrec((tie) => ({
   leaf: fc.oneof(
     fc.constant(null),
@@ -31,11 +31,11 @@ const plain = fc.letrec((tie) => ({
   ),
 })).value;
 
-/** Another reader, which builds more than what is plain. */
+/** msgpackr's reader, for comparison. It also decodes values that are not plain. */
 const other = new Unpackr({ int64AsType: 'number', mapsAsObjects: true, useRecords: false });
 
 describe('encode() and decode()', () => {
-  test('give every plain value back', () => {
+  test('round-trip every plain value', () => {
     fc.assert(
       fc.property(plain, (value) => {
         expect(decode(encode(value))).toEqual({ ok: true, value });
@@ -44,7 +44,7 @@ describe('encode() and decode()', () => {
     );
   });
 
-  test('give bytes back as a copy', () => {
+  test('return a copy of binary data', () => {
     const encoded = encode([new Uint8Array([1, 2, 3])]);
     const decoded = decode(encoded);
     encoded.fill(0);
@@ -68,7 +68,7 @@ describe('encode() and decode()', () => {
 
 describe('decode()', () => {
   test.each([
-    ['nothing at all', '', 'Truncated at byte 0'],
+    ['empty input', '', 'Truncated at byte 0'],
     ['a fixext 1', 'd40000', 'Extension type 0xd4 at byte 0'],
     ['a record definition', '91d4720192a16101', 'Extension type 0xd4 at byte 1'],
     ['a date', 'd6ff00000000', 'Extension type 0xd6 at byte 0'],
@@ -77,15 +77,15 @@ describe('decode()', () => {
     ['an ext 32', 'c90000000000', 'Extension type 0xc9 at byte 0'],
     ['a fixext 16', `d801${'00'.repeat(16)}`, 'Extension type 0xd8 at byte 0'],
     ['the unused code', '91c1', 'Unused code 0xc1 at byte 1'],
-    ['an array cut short', '9201', 'Truncated array or map of size 2 at byte 0'],
+    ['a truncated array', '9201', 'Truncated array or map of size 2 at byte 0'],
     ['a huge count', 'ddffffffff', 'Truncated array or map of size 4294967295 at byte 0'],
-    ['counts that exceed only together', '92 92 01', 'Truncated array or map of size 2 at byte 1'],
-    ['a map cut short', 'df0000000101', 'Truncated array or map of size 1 at byte 0'],
-    ['a string cut short', 'a361', 'Truncated 3-byte value at byte 1'],
+    ['nested counts over the input size', '92 92 01', 'Truncated array or map of size 2 at byte 1'],
+    ['a truncated map', 'df0000000101', 'Truncated array or map of size 1 at byte 0'],
+    ['a truncated string', 'a361', 'Truncated 3-byte value at byte 1'],
     ['a string of four gigabytes', 'dbffffffff61', 'Truncated 4294967295-byte value at byte 5'],
-    ['bytes cut short', 'c40501', 'Truncated 5-byte value at byte 2'],
-    ['a number cut short', 'cb00000000', 'Truncated at byte 0'],
-    ['a count cut short', 'dc01', 'Truncated at byte 0'],
+    ['truncated binary data', 'c40501', 'Truncated 5-byte value at byte 2'],
+    ['a truncated number', 'cb00000000', 'Truncated at byte 0'],
+    ['a truncated count', 'dc01', 'Truncated at byte 0'],
     ['trailing bytes', '0102', '1 bytes too many'],
     ['a number as key', '810102', 'Map key at byte 1 is not a string'],
     ['an array as key', '819001', 'Map key at byte 1 is not a string'],
@@ -95,12 +95,12 @@ describe('decode()', () => {
     ['text that is not UTF-8', 'a2c328', 'Bad text at byte 1'],
     ['a lone surrogate', 'a3eda080', 'Bad text at byte 1'],
     ['a byte order mark', 'a3efbbbf', 'Bad text at byte 1'],
-  ])('refuses %s', (_, hex, error) => {
+  ])('rejects %s', (_, hex, error) => {
     const bytes = Buffer.from(hex.replaceAll(' ', ''), 'hex');
     expect(decode(bytes)).toEqual({ ok: false, error });
   });
 
-  test('takes 64-bit integers within the safe range as numbers', () => {
+  test('decodes 64-bit integers within the safe range as numbers', () => {
     expect(decode(Buffer.from('cf001fffffffffffff', 'hex'))).toEqual({
       ok: true,
       value: 2 ** 53 - 1,
@@ -111,7 +111,7 @@ describe('decode()', () => {
     });
   });
 
-  test(`takes depth ${depthMax} and refuses one more`, () => {
+  test(`accepts depth ${depthMax} and rejects one more level`, () => {
     const nested = (depth: number) => Buffer.from(`${'91'.repeat(depth)}01`, 'hex');
     expect(decode(nested(depthMax)).ok).toBe(true);
     expect(decode(nested(depthMax + 1))).toEqual({
@@ -120,18 +120,18 @@ describe('decode()', () => {
     });
   });
 
-  test('forgets a level that has ended when it counts depth', () => {
+  test('does not count a finished sibling toward the depth limit', () => {
     const value = [[[[[[[[]]]]]]], [[[[[[[]]]]]]]];
     expect(decode(encode(value))).toEqual({ ok: true, value });
   });
 
-  test('keeps a map that names __proto__ harmless', () => {
+  test('decodes a __proto__ key without changing the prototype', () => {
     const decoded = decode(Buffer.from('81a95f5f70726f746f5f5f81a16101', 'hex'));
     expect(decoded.ok && Object.getPrototypeOf(decoded.value)).toBe(Object.prototype);
     expect(JSON.stringify(decoded)).toContain('{"__proto__":{"a":1}}');
   });
 
-  test('never throws on random bytes; takes some, and reads in them what msgpackr does', () => {
+  test('never throws on random bytes, and agrees with msgpackr on those it accepts', () => {
     let taken = 0;
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
@@ -145,14 +145,14 @@ describe('decode()', () => {
     expect(taken).toBeGreaterThan(0);
   });
 
-  test('never throws on valid bytes with some changed or cut; what it takes, encodes', () => {
+  test('never throws on corrupted or truncated input, and can re-encode what it accepts', () => {
     let taken = 0;
     const change = fc.tuple(fc.nat(), fc.nat(255));
     fc.assert(
       fc.property(plain, fc.array(change, { maxLength: 3 }), fc.nat(3), (value, changes, cut) => {
         const bytes = Buffer.from(encode(value));
         for (const [at, byte] of changes) bytes[at % bytes.length] = byte;
-        // No `Buffer`: of one, msgpackr gives bytes back as one.
+        // Not a `Buffer`, because msgpackr would then return binary data as a `Buffer` too.
         const rest = Uint8Array.from(bytes.subarray(0, bytes.length - cut));
         const decoded = decode(rest);
         if (!decoded.ok) return;
@@ -165,7 +165,7 @@ describe('decode()', () => {
     expect(taken).toBeGreaterThan(100);
   });
 
-  test('refuses every proper beginning of a valid encoding', () => {
+  test('rejects every proper prefix of a valid encoding', () => {
     fc.assert(
       fc.property(fc.array(plain, { maxLength: 5 }), (value) => {
         const bytes = encode(value);

@@ -1,11 +1,11 @@
-/** A result of `runOnce` is shared only if it arrives with equal data. */
+/** A `runOnce` result is shared only if serialization preserves its data. */
 
 import { parse } from 'node:querystring';
 import { runInNewContext } from 'node:vm';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { decodeResult, encodeResult } from '../../../src/peer/codec/result-codec.ts';
 
-test('maps and sets may hold what arrays may hold', () => {
+test('maps and sets may contain the same values as arrays', () => {
   const result = new Map([['a', new Set([parse('x=1'), [-0]])]]);
   expect(decodeResult(encodeResult(result))).toEqual(new Map([['a', new Set([{ x: '1' }, [0]])]]));
 });
@@ -14,15 +14,15 @@ test.each([
   ['a function in a map', new Map([['a', () => 1]])],
   ['a subclass of Set', new (class extends Set {})([1])],
   ['a map with a field', Object.assign(new Map(), { total: 1 })],
-])('%s is refused', (_, result) => {
+])('%s is rejected', (_, result) => {
   expect(() => encodeResult(result)).toThrow('would not be preserved by serialization');
 });
 
 test.each([
-  ['a text', 'x'.repeat(300_000)],
+  ['a string', 'x'.repeat(300_000)],
   ['a buffer', Buffer.alloc(300_000)],
   ['rows in a map', new Map([[1, Array(3_000).fill({ name: 'x'.repeat(100) })]])],
-])('nothing is read behind %s far beyond the limit', (_, large) => {
+])('encoding stops after %s that is far over the size limit', (_, large) => {
   const result = {
     large,
     get last(): never {
@@ -32,7 +32,7 @@ test.each([
   expect(() => encodeResult(result)).toThrow('the result is over 262144 bytes');
 });
 
-test('values of another realm, as Node makes them under Jest, arrive as they are', () => {
+test('values from a different realm, as under Jest, are preserved', () => {
   const result = runInNewContext(
     '({ rows: [new Map([[new Date(7), new Set([Uint8Array.of(1)])]])] })',
   );
@@ -43,7 +43,7 @@ test('values of another realm, as Node makes them under Jest, arrive as they are
   expect(() => encodeResult(subclass)).toThrow('would not be preserved by serialization');
 });
 
-test('under fake timers, a real date is a result, unless it has a field or a class', () => {
+test('under fake timers, a real date is accepted, unless it has a field or is a subclass', () => {
   const date = new Date(5);
   const special = [Object.assign(new Date(5), { zone: 'UTC' }), new (class Day extends Date {})(5)];
   vi.useFakeTimers();

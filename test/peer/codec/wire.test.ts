@@ -1,7 +1,7 @@
 /**
- * What is on the wire, byte for byte: one sample of every message in wire.txt. A change of these
- * bytes is a change of the protocol: raise `max` in src/protocol/wire/version.ts, add the line
- * of its history, and accept the new file with `npx vitest run test/peer/codec/wire.test.ts -u`.
+ * The exact wire format: wire.txt contains the bytes of a sample of every message. Changing these
+ * bytes changes the protocol. In that case, raise `max` in src/protocol/wire/version.ts, add a line
+ * to its history, and update the snapshot with `npx vitest run test/peer/codec/wire.test.ts -u`.
  */
 
 import { expect, test } from 'vitest';
@@ -98,7 +98,7 @@ const state = {
 
 const record = { token: stamp(9), serial: 2, value: 'v', keepMs: 500, isHistory: true, ageMs: 7 };
 
-/** At least one of each; the type makes it so. */
+/** The type requires an entry for every message type. */
 const samples: { readonly [Type in Message['type']]: readonly Extract<Message, { type: Type }>[] } =
   {
     hello: [
@@ -241,7 +241,7 @@ const empty: Frame = {
   messages: [],
 };
 
-test('the bytes on the wire are those that are checked in', async () => {
+test('the encoded frames match the snapshot in wire.txt', async () => {
   const frames = Object.values(samples).flatMap((messages) =>
     messages.map((message: Message): Frame => ({ ...empty, messages: [message] })),
   );
