@@ -1,5 +1,5 @@
 /**
- * How long redials wait.
+ * The delay before a redial.
  */
 
 import fc from 'fast-check';
@@ -18,16 +18,16 @@ describe('redialDelayMs()', () => {
     ['failed', [50, 50, 100, 200, 400, 800, 1_000, 1_000, 1_000]],
     ['refused', [500, 500, 1_000, 2_000, 4_000, 8_000, 10_000, 10_000, 10_000]],
     ['duplicate', [250, 250, 250, 250, 250, 250, 250, 250, 250]],
-  ])('grows with each attempt after %s, up to a limit', (setback, delays) => {
+  ])('follows the backoff schedule for the reason %s, up to its limit', (setback, delays) => {
     expect(delays.map((_, attempts) => delay(setback, attempts))).toEqual(delays);
   });
 
-  test('is jittered over the upper half', () => {
+  test('is reduced by up to half by jitter', () => {
     expect(delay('failed', 1, 0)).toBe(25);
     expect(delay('failed', 1, 0.5)).toBe(38);
   });
 
-  test('fits several tries of a supposed duplicate between silence and fatal', () => {
+  test('lets a suspected duplicate redial several times before refusals become fatal', () => {
     for (const lease of [300, 3_000, 10_000]) {
       const wait = redialDelayMs({
         setback: 'duplicate',
@@ -39,7 +39,7 @@ describe('redialDelayMs()', () => {
     }
   });
 
-  test('is finite and positive whatever the count', () => {
+  test('is finite and positive for any number of attempts', () => {
     const setbacks = fc.constantFrom<RedialReason>('lost', 'failed', 'refused', 'duplicate');
     fc.assert(
       fc.property(

@@ -1,4 +1,4 @@
-/** A handshake that succeeds gives no link if the gate for versions is closed. */
+/** A successful handshake creates no link if `VersionGate` does not admit the peer. */
 
 import { expect, test, vi } from 'vitest';
 import { VersionGate } from '../../../src/peer/connections/admission.ts';
@@ -6,7 +6,7 @@ import { MeshPeer } from '../../../src/peer/mesh-peer.ts';
 import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
 import { openPeer, voterOptions, World } from '../../support/world.ts';
 
-test('a voter of version 2 is turned away with advice, and links once it is admitted', async () => {
+test('a version 2 voter is refused with a suggested fix, and links once admitted', async () => {
   const admits = vi.spyOn(VersionGate.prototype, 'admits').mockReturnValue(false);
   const world = new World();
   const ids = ['a', 'b', 'c'];

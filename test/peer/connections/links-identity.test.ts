@@ -1,5 +1,6 @@
 /**
- * Links between peers that are not what they should be: strangers, impostors, doubles, revenants.
+ * Links with unexpected peers: unauthenticated clients, misconfigured peers, duplicate IDs and
+ * restarted processes.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -47,8 +48,8 @@ describe('two live processes with one id', () => {
   });
 });
 
-describe('a peer that starts again', () => {
-  test('is linked at once when its connections have closed', async () => {
+describe('a restarted peer', () => {
+  test('is linked immediately if its old connections have closed', async () => {
     const world = new LinksWorld(['a', 'b']);
     const [first, other] = [world.join('a'), world.join('b')];
     await world.advance(2_000);
@@ -59,7 +60,7 @@ describe('a peer that starts again', () => {
     expect(other.events).toEqual(['up a 1', 'down a', 'up a 2']);
   });
 
-  test('is linked within half a lease when its machine has gone silent', async () => {
+  test('is linked within half a lease if its old host is unresponsive', async () => {
     for (const seed of [1, 2, 3, 4, 5]) {
       const world = new LinksWorld(['a', 'b', 'c'], seed);
       const peers = ['a', 'b', 'c'].map((id) => world.join(id));
@@ -77,7 +78,7 @@ describe('a peer that starts again', () => {
     }
   });
 
-  test('under an older incarnation is refused, and receives the newest incarnation', async () => {
+  test('with an older incarnation is refused, and receives the newest incarnation', async () => {
     const world = new LinksWorld(['a', 'b']);
     const [first, other] = [world.join('a', { incarnation: 9 }), world.join('b')];
     await world.advance(2_000);
@@ -96,8 +97,8 @@ describe('a peer that starts again', () => {
   });
 });
 
-describe('peers that differ', () => {
-  test('over the secret refuse each other, and say so once', async () => {
+describe('misconfigured peers', () => {
+  test('with different secrets refuse each other, and report it once per interval', async () => {
     const world = new LinksWorld(['a', 'b']);
     const one = world.join('a', { secrets: ['one secret'] });
     const other = world.join('b', { secrets: ['other secret'] });
@@ -120,7 +121,7 @@ describe('peers that differ', () => {
     });
   });
 
-  test('over the lease refuse each other, naming it and both values', async () => {
+  test('with different leases refuse each other, naming the option and both values', async () => {
     const world = new LinksWorld(['a', 'b']);
     const one = world.join('a', { mesh: { leaseMs: 3_000 } });
     const other = world.join('b');
@@ -130,7 +131,7 @@ describe('peers that differ', () => {
     for (const detail of details) expect(detail).toMatch(/^the option lease is .*3000/);
   });
 
-  test('link once the difference is mended', async () => {
+  test('link once the mismatch is fixed', async () => {
     const world = new LinksWorld(['a', 'b']);
     const one = world.join('a', { mesh: { leaseMs: 3_000 } });
     const other = world.join('b');
@@ -141,7 +142,7 @@ describe('peers that differ', () => {
     expect(linkedTo(other)).toEqual(['a']);
   });
 
-  test('from what the url promised are refused', async () => {
+  test('are refused if a URL leads to the wrong peer', async () => {
     const world = new LinksWorld(['a', 'b']);
     const wrong = new Map([[peerId('b'), 'ws://a:7400']]);
     const one = world.join('a', { addresses: wrong });
@@ -154,7 +155,7 @@ describe('peers that differ', () => {
 });
 
 describe('an unauthenticated client', () => {
-  /** A linked pair, and a stranger's way to knock at b. */
+  /** Returns two linked peers, and a function that dials b as an unauthenticated client. */
   async function besieged() {
     const world = new LinksWorld(['a', 'b']);
     const peers = [world.join('a'), world.join('b')] as const;
@@ -181,7 +182,7 @@ describe('an unauthenticated client', () => {
     expect(linkedTo(victim)).toEqual(['a']);
   });
 
-  test('that sends too much is refused and reported', async () => {
+  test('that sends an oversized message is refused and reported', async () => {
     const { world, victim, dial } = await besieged();
     const { connection, events } = await dial();
     connection.send(new Uint8Array(2 * 1024 * 1024));
@@ -192,7 +193,7 @@ describe('an unauthenticated client', () => {
     ]);
   });
 
-  test('that says nothing is cut and reported when its time is over', async () => {
+  test('that sends nothing is disconnected and reported at the handshake timeout', async () => {
     const { world, victim, dial } = await besieged();
     const { events } = await dial();
     await world.advance(4_999);
@@ -203,7 +204,7 @@ describe('an unauthenticated client', () => {
     expect(victim.refusals).toMatchObject([{ code: 'timeout', peer: null }]);
   });
 
-  test('that replays what it has seen is refused', async () => {
+  test('that replays a recorded handshake is refused', async () => {
     const world = new LinksWorld(['a', 'b']);
     const seen: Uint8Array[] = [];
     world.network.onSend = ({ from, bytes }) => {
@@ -244,7 +245,7 @@ describe('an unauthenticated client', () => {
     expect(victim.events).toEqual(['up a 1', 'refused by a malformed']);
   });
 
-  test('cannot keep peers out by its number', async () => {
+  test('cannot keep peers out by opening many connections', async () => {
     const world = new LinksWorld(['a', 'b']);
     const victim = world.join('b', { addresses: new Map() });
     await world.settle();
@@ -259,7 +260,7 @@ describe('an unauthenticated client', () => {
     expect(victim.refusals).toHaveLength(1);
   });
 
-  test('counts until its connection is gone, though it was refused', async () => {
+  test('counts toward the limit until its connection closes, even if refused', async () => {
     const { world, dial } = await besieged();
     for (let count = 0; count < 200; count++) {
       const { connection } = await dial();
@@ -269,8 +270,8 @@ describe('an unauthenticated client', () => {
   });
 });
 
-describe('a linked peer that misbehaves', () => {
-  test('by a message that is too large is cut, reported, and linked again later', async () => {
+describe('a linked peer', () => {
+  test('that sends an oversized message is dropped, reported, and relinked later', async () => {
     const world = new LinksWorld(['a', 'b']);
     const [one, other] = [world.join('a'), world.join('b')];
     await world.advance(2_000);
@@ -283,7 +284,7 @@ describe('a linked peer that misbehaves', () => {
   });
 });
 
-describe('peers that are no voters', () => {
+describe('members', () => {
   const mesh = { members: true };
 
   async function withMembers(): Promise<{ world: LinksWorld; peers: readonly PeerOfWorld[] }> {
@@ -303,7 +304,7 @@ describe('peers that are no voters', () => {
     ]);
   });
 
-  test('are refused where only voters may be, and both sides say so', async () => {
+  test('are refused if the members option is false, and both sides report it', async () => {
     const world = new LinksWorld(['a', 'b']);
     const [voter, member] = [world.join('a'), world.join('m')];
     await world.advance(1_000);
@@ -314,7 +315,7 @@ describe('peers that are no voters', () => {
     expect(member.refusals).toMatchObject([{ code: 'not-a-member', byUs: false, detail }]);
   });
 
-  test('are refused when there are too many, and forgotten once they have gone', async () => {
+  test('are refused beyond membersMax, and forgotten once they have left', async () => {
     const world = new LinksWorld(['a', 'b']);
     const limits = { ...defaultLinkLimits, membersMax: 2 };
     const voter = world.join('a', { mesh, limits });

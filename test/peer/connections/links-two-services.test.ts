@@ -1,6 +1,6 @@
 /**
- * Two services with one mesh name, one secret and the same ids, and a voter of one of them that has
- * the address which a voter of the other one had.
+ * Two services use the same mesh name, secret and IDs. A voter of one service runs at the former
+ * address of a voter of the other service.
  */
 
 import { expect, test } from 'vitest';
@@ -9,14 +9,14 @@ import { LinksWorld, linkedTo } from './links-world.ts';
 
 const leaseMs = 10_000;
 
-/** Where the voters a, b and c of a service are. */
+/** Maps the voters a, b and c of a service to URLs on these hosts. */
 function at(...urls: readonly [string, string, string]): ReadonlyMap<PeerId, string> {
   return new Map(urls.map((url, index) => [peerId('abc'.charAt(index)), `ws://${url}:7400`]));
 }
 
 const [orders, mails] = [at('o1', 'o2', 'shared'), at('m1', 'm2', 'shared')];
 
-test.each([1, 2, 3, 4, 5])('stay linked, and report each other (seed %i)', async (seed) => {
+test.each([1, 2, 3, 4, 5])('two services stay apart and warn (seed %i)', async (seed) => {
   const world = new LinksWorld(['a', 'b', 'c'], seed);
   const [olderA, olderB] = [
     world.join('a', { machine: 'o1', addresses: orders }),
@@ -49,7 +49,7 @@ test.each([1, 2, 3, 4, 5])('stay linked, and report each other (seed %i)', async
   }
 });
 
-test('a voter from elsewhere gives way to the one that is expected', async () => {
+test('the expected voter replaces a linked voter from a different service', async () => {
   const world = new LinksWorld(['a', 'b', 'c']);
   const foreign = world.join('a', { machine: 'o1', addresses: orders, incarnation: 9 });
   const c = world.join('c', { machine: 'shared', addresses: mails });
@@ -62,7 +62,7 @@ test('a voter from elsewhere gives way to the one that is expected', async () =>
   expect([...foreign.events, ...expected.events]).not.toContain('duplicate');
 });
 
-test('voters of one mesh link at once if each has its own way to each other one', async () => {
+test('voters link promptly if each uses its own URLs for the others', async () => {
   const world = new LinksWorld(['a', 'b', 'c']);
   const peers = ['a', 'b', 'c'].map((id) => {
     const addresses = new Map(world.voters.map((to) => [to, `ws://${to}:7400/from-${id}`]));
@@ -88,7 +88,7 @@ test('voters of one mesh link after a lease if only one can dial the other', asy
   expect([a, b, c].map(linkedTo)).toEqual([['b', 'c'], ['a'], ['a']]);
 });
 
-test('one voter that refuses a peer as a duplicate does not close it beside a quorum', async () => {
+test('a peer that is linked to a quorum stays open if one voter calls it a duplicate', async () => {
   const world = new LinksWorld(['a', 'b', 'c', 'd', 'e']);
   const others = ['b', 'c', 'd', 'e'].map((id) => world.join(id));
   world.network.cut('first', 'b', 'c', 'd');

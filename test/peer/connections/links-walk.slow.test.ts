@@ -1,7 +1,7 @@
 /**
- * Links under random faults: cuts, silence, crashes, restarts, drops. Whatever happens, `up` and
- * `down` alternate, and once the network is whole again every pair is linked, once, and both ends
- * know each other's present run.
+ * Links under random faults: broken connections, lost messages, crashes, restarts and dropped
+ * links. `up` and `down` events always alternate. Once the network has healed, every pair has
+ * exactly one link, and both ends know each other's current incarnation.
  */
 
 import { expect, test } from 'vitest';
@@ -16,7 +16,7 @@ interface Tally {
   restarts: number;
 }
 
-test(`${walkCount} walks end with every pair linked once`, async () => {
+test(`${walkCount} random fault sequences end with one link per pair`, async () => {
   const tally: Tally = { links: 0, restarts: 0 };
   for (let seed = 1; seed <= walkCount; seed++) await walk(seed, tally);
   expect(tally.links).toBeGreaterThan(walkCount * 10);
@@ -52,7 +52,7 @@ async function walk(seed: number, tally: Tally): Promise<void> {
   for (const one of peers.values()) {
     for (const other of peers.values()) world.network.mend(one.machine, other.machine);
   }
-  // The longest: a dial into the dark, its wait, and a double's half lease.
+  // Worst case: a dial that times out, the redial delay, and half a lease as a suspected duplicate.
   await advanceHeard(world, peers, 12_000);
   expect(world.network.openCount, `seed ${seed}`).toBe(3);
   for (const [id, peer] of peers) {
@@ -67,7 +67,9 @@ async function walk(seed: number, tally: Tally): Promise<void> {
   }
 }
 
-/** Time passes; linked peers send heartbeats, and drop a link that brings none for half a lease. */
+/**
+ * Advances time. Linked peers send heartbeats, and drop a link that receives none for half a lease.
+ */
 async function advanceHeard(
   world: LinksWorld,
   peers: ReadonlyMap<string, PeerOfWorld>,

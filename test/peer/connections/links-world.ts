@@ -1,6 +1,6 @@
 /**
- * Several link managers on one simulated network, with one clock that moves when the test says so.
- * Each peer is driven as the driver of a real one drives it: woken when it asks to be.
+ * Runs several `Connections` instances on one simulated network, with a shared manual clock. Like
+ * the real driver, it wakes each instance at the time that the instance requests.
  */
 
 import type { ConnectionsOptions } from '../../../src/peer/connections/connections.ts';
@@ -23,17 +23,19 @@ export interface PeerOfWorld {
   readonly links: Connections;
   /** Closes the links and the port, as a peer does. */
   close(): Promise<void>;
-  /** `links.drop`, for tests that look at `misordered`. */
+  /** Wraps `links.drop`, for tests that check `misordered`. */
   drop(peer: PeerId, reason: string): void;
-  /** When each other peer was last heard. */
+  /** Time of the last message from each other peer. */
   readonly heardAtMs: Map<PeerId, number>;
-  /** What came out of order: a second `up` of a linked peer, a `down` of one that is not. */
+  /**
+   * Events that were out of order, such as `up` for a linked peer or `down` for an unlinked one.
+   */
   readonly misordered: string[];
-  /** What the events told, in order: `up b 1`, `down b`, `message b 1,2`, `refused secret`, … */
+  /** All events, in order: `up b 1`, `down b`, `message b 1,2`, `refused secret`, … */
   readonly events: string[];
   readonly refusals: Refusal[];
   readonly machine: string;
-  /** Its process is gone, and the machine with it: nothing is closed, nothing answers. */
+  /** Whether the process has crashed or its host has failed. A dead peer is not woken. */
   isDead: boolean;
 }
 
@@ -42,7 +44,7 @@ export interface JoinOptions
   readonly incarnation?: number;
   readonly mesh?: Partial<MeshFingerprint>;
   readonly addresses?: ReadonlyMap<PeerId, string>;
-  /** Where it runs. By default, the machine is named as the peer. */
+  /** The peer's host. Defaults to the peer ID. */
   readonly machine?: string;
 }
 
@@ -59,7 +61,7 @@ export class LinksWorld {
     this.network = new ManualNetwork(seed);
   }
 
-  /** Starts a peer, without letting anything happen yet. */
+  /** Starts a peer, without delivering any messages yet. */
   join(id: string, options: JoinOptions = {}): PeerOfWorld {
     const { incarnation: started = 1, mesh, machine = id, ...more } = options;
     const { addresses = new Map(this.voters.map((it) => [it, urlOf(it)])), ...rest } = more;
@@ -132,7 +134,7 @@ export class LinksWorld {
     return peer;
   }
 
-  /** The machine of a peer is gone: those linked to it hear nothing, not even that. */
+  /** Simulates a host failure. Linked peers receive nothing more, and no connection closes. */
   kill(peer: PeerOfWorld): void {
     peer.isDead = true;
     for (const other of this.#peers) {
@@ -140,20 +142,20 @@ export class LinksWorld {
     }
   }
 
-  /** Its process is gone; its connections break at once. */
+  /** Simulates a process crash. The peer's connections break immediately. */
   crash(peer: PeerOfWorld): void {
     peer.isDead = true;
     this.network.crash(peer.machine);
   }
 
-  /** Lets everything happen that needs no time. */
+  /** Runs all pending work without advancing the clock. */
   async settle(): Promise<void> {
     // Listening is asynchronous; the peers' own timers are not involved.
     await microtasks();
     await this.network.deliver();
   }
 
-  /** Lets time pass, waking each peer when it has asked for it. */
+  /** Advances the clock, and wakes each peer at the time that it has requested. */
   async advance(ms: number): Promise<void> {
     const until = this.nowMs + ms;
     await this.settle();
@@ -167,7 +169,7 @@ export class LinksWorld {
     this.nowMs = until;
   }
 
-  /** Lets time pass while these peers send each other heartbeats. */
+  /** Advances the clock while these peers send each other heartbeats. */
   async talk(peers: readonly PeerOfWorld[], ms: number): Promise<void> {
     const intervalMs = this.#mesh().leaseMs / 5;
     for (let passed = 0; passed < ms; passed += intervalMs) {
@@ -201,7 +203,7 @@ export class LinksWorld {
   #runtime(machine: string): Runtime {
     const transport = this.network.join(machine);
     return {
-      // The path of an address only makes it differ from others: all lead to one machine.
+      // A path only makes a URL distinct. All paths lead to the same host.
       transport: { ...transport, dial: (address) => transport.dial(new URL(address).origin) },
       storage: null,
       watcher: null,

@@ -1,5 +1,6 @@
 /**
- * Links between honest peers: dialling, crossing, redial, replacement, closing.
+ * Links between well-behaved peers: dialing, simultaneous dials, redialing, replacement and
+ * closing.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -10,7 +11,7 @@ import { LinksWorld, linkedTo, statusOf } from './links-world.ts';
 
 const [a, b] = [peerId('a'), peerId('b')];
 
-/** Two voters, linked, with their events forgotten. */
+/** Returns two linked voters, with their event lists cleared. */
 async function linkedPair() {
   const world = new LinksWorld(['a', 'b']);
   const [one, other] = [world.join('a'), world.join('b')];
@@ -21,8 +22,8 @@ async function linkedPair() {
   return { world, one, other };
 }
 
-describe('Links', () => {
-  test('links all voters, by one connection each pair', async () => {
+describe('Connections', () => {
+  test('links all voters, with one connection per pair', async () => {
     for (let seed = 0; seed < 50; seed++) {
       const world = new LinksWorld(['a', 'b', 'c', 'd'], seed);
       const peers = world.voters.map((id) => world.join(id));
@@ -35,14 +36,14 @@ describe('Links', () => {
     }
   });
 
-  test('tells the incarnation of whom it has linked', async () => {
+  test('reports the incarnation of a linked peer', async () => {
     const world = new LinksWorld(['a', 'b']);
     const [one, other] = [world.join('a', { incarnation: 7 }), world.join('b', { incarnation: 9 })];
     await world.advance(1_000);
     expect([one.events, other.events]).toEqual([['up b 9'], ['up a 7']]);
   });
 
-  test('keeps one link when two dial at once, however their messages meet', async () => {
+  test('keeps one link when two peers dial concurrently, in any message order', async () => {
     for (const [first, second] of [
       ['a', 'b'],
       ['b', 'a'],
@@ -52,7 +53,7 @@ describe('Links', () => {
         const world = new LinksWorld(['a', 'b'], seed);
         const early = world.join(first);
         await world.settle();
-        // The first has dialled in vain, and its next dial is due; the second dials as it starts.
+        // The first peer's dial has failed, and its redial is due. The second dials as it starts.
         world.nowMs += 60;
         const late = world.join(second);
         await Promise.resolve();
@@ -67,7 +68,7 @@ describe('Links', () => {
     }
   });
 
-  test('takes the dial of a peer that its own does not reach', async () => {
+  test('accepts a dial from a peer that its own dials cannot reach', async () => {
     const world = new LinksWorld(['a', 'b']);
     const one = world.join('a', { addresses: new Map([[b, 'ws://dark:7400']]) });
     world.network.silence(one.machine, 'dark');
@@ -86,7 +87,7 @@ describe('Links', () => {
     expect(one.events).toEqual(['message b 3']);
   });
 
-  test('links again after a cut, at once', async () => {
+  test('relinks immediately after a connection breaks', async () => {
     const { world, one, other } = await linkedPair();
     await world.advance(1_000);
     world.network.cut(one.machine, other.machine);
@@ -96,7 +97,7 @@ describe('Links', () => {
     expect(other.events).toEqual(['down a', 'up a 1']);
   });
 
-  test('goes on dialling while there is no way, and says why it fails', async () => {
+  test('keeps dialing an unreachable peer, and reports the last error', async () => {
     const { world, one, other } = await linkedPair();
     world.network.cut(one.machine, other.machine);
     await world.advance(60_000);
@@ -111,7 +112,7 @@ describe('Links', () => {
     expect(linkedTo(one)).toEqual(['b']);
   });
 
-  test('gives up a dial that gets no answer, and tries again', async () => {
+  test('times out a dial that gets no response, and retries', async () => {
     const { world, one, other } = await linkedPair();
     world.network.silence(one.machine, other.machine);
     one.links.drop(b, 'Silent');
@@ -127,7 +128,7 @@ describe('Links', () => {
     expect(linkedTo(one)).toEqual(['b']);
   });
 
-  test('dials a peer that drops it at once less and less often', async () => {
+  test('backs off from a peer that drops every link immediately', async () => {
     const { world, one, other } = await linkedPair();
     let links = 0;
     for (let count = 0; count < 2_000; count++) {
@@ -141,7 +142,7 @@ describe('Links', () => {
     expect(links).toBeLessThan(80);
   });
 
-  test('replaces a link that only the other side knows to be gone', async () => {
+  test('replaces a half-open link that only the other side has closed', async () => {
     const { world, one, other } = await linkedPair();
     world.network.halfOpen('a', 'b', 'b');
     await world.advance(6_000);
@@ -151,8 +152,8 @@ describe('Links', () => {
   });
 });
 
-describe('Links.drop()', () => {
-  test('closes the link without telling its own side, and links again', async () => {
+describe('Connections.drop()', () => {
+  test('closes the link without a local down event, and relinks', async () => {
     const { world, one, other } = await linkedPair();
     one.links.drop(b, 'No heartbeat');
     expect(linkedTo(one)).toEqual([]);
@@ -169,8 +170,8 @@ describe('Links.drop()', () => {
   });
 });
 
-describe('Links.refuse()', () => {
-  test('closes the link, reports, and stays away for longer', async () => {
+describe('Connections.refuse()', () => {
+  test('closes the link, reports the refusal, and relinks after a delay', async () => {
     const { world, one } = await linkedPair();
     one.links.refuse(b, 'Sequence is not a number');
     expect(one.refusals).toEqual([
@@ -191,8 +192,8 @@ describe('Links.refuse()', () => {
   });
 });
 
-describe('Links.send()', () => {
-  test('tells which links are full, and when one has drained', async () => {
+describe('Connections.send()', () => {
+  test('reports which links are full, and when one has drained', async () => {
     const { world, one } = await linkedPair();
     one.links.send(b, new Uint8Array(1_000));
     expect([...one.links.full]).toEqual([]);
@@ -203,7 +204,7 @@ describe('Links.send()', () => {
     expect([...one.links.full]).toEqual([]);
   });
 
-  test('closes a link with too much waiting to leave', async () => {
+  test('closes a link whose backlog exceeds backlogBytesMax', async () => {
     const world = new LinksWorld(['a', 'b']);
     const limits = { ...defaultLinkLimits, backlogBytesMax: 1_000 };
     const [one, other] = [world.join('a', { limits }), world.join('b')];
@@ -224,8 +225,8 @@ describe('Links.send()', () => {
   });
 });
 
-describe('Links.close()', () => {
-  test('lets what was sent leave, tells the others, and its own side nothing more', async () => {
+describe('Connections.close()', () => {
+  test('flushes sent messages, disconnects, and emits no more local events', async () => {
     const { world, one, other } = await linkedPair();
     one.links.send(b, new Uint8Array([1]));
     const closed = one.close();
@@ -239,7 +240,7 @@ describe('Links.close()', () => {
     expect(one.events).toEqual([]);
   });
 
-  test('does not listen any more, nor dial', async () => {
+  test('stops listening and dialing', async () => {
     const { world, one, other } = await linkedPair();
     const closed = Promise.all([one.close(), one.close()]);
     await world.settle();
@@ -251,7 +252,7 @@ describe('Links.close()', () => {
     });
   });
 
-  test('ends dials and handshakes that are under way', async () => {
+  test('aborts dials and handshakes that are in progress', async () => {
     const world = new LinksWorld(['a', 'b']);
     const one = world.join('a');
     world.join('b');
@@ -263,7 +264,7 @@ describe('Links.close()', () => {
     expect(one.events).toEqual([]);
   });
 
-  test('stops a start that is under way', async () => {
+  test('cancels a start that is in progress', async () => {
     const world = new LinksWorld(['a', 'b']);
     const one = world.join('a');
     await one.close();
@@ -273,8 +274,8 @@ describe('Links.close()', () => {
   });
 });
 
-describe('Links.status()', () => {
-  test('lists the voters in order, with what is known of each', async () => {
+describe('Connections.status()', () => {
+  test('lists the voters in order, with the link state of each', async () => {
     const world = new LinksWorld(['a', 'b', 'c']);
     const one = world.join('a');
     world.join('b', { incarnation: 5 });
@@ -285,7 +286,7 @@ describe('Links.status()', () => {
     ]);
   });
 
-  test('knows no address of a voter that is not to be dialled', async () => {
+  test('reports no address for a voter with an empty URL, and does not dial it', async () => {
     const world = new LinksWorld(['a', 'b']);
     const one = world.join('a', { addresses: new Map([[b, '']]) });
     await world.advance(2_000);

@@ -1,4 +1,4 @@
-/** `createPeer` on a port that the old process of its instance still has. */
+/** `createPeer` on a port that the previous process of the same instance is still using. */
 
 import { copyFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,7 +15,7 @@ async function setUp() {
   return { options, port, oldFile: join(folder, 'old'), stateFile: join(folder, 'state') };
 }
 
-test('the peer says what it waits for, and uses the state file only afterwards', async () => {
+test('the peer logs that it waits for the port, and uses its state file only later', async () => {
   const { options, port, oldFile, stateFile } = await setUp();
   await using old = await createPeer({ ...options, stateFile: oldFile });
   const logger = { debug() {}, info() {}, warn: vi.fn(), error() {} };

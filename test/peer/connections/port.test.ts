@@ -1,4 +1,7 @@
-/** A peer keeps its port through restarts, and waits only a second for its last sockets. */
+/**
+ * A peer keeps its port during in-process restarts, and waits only a second for its sockets to
+ * close.
+ */
 
 import { expect, test, vi } from 'vitest';
 import { Port } from '../../../src/peer/connections/port.ts';

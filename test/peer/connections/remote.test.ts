@@ -1,5 +1,5 @@
 /**
- * When a remote peer is dialled again.
+ * When a remote peer is redialed.
  */
 
 import { expect, test } from 'vitest';
@@ -18,7 +18,7 @@ function refused(byUs: boolean): Refused {
   return { ...refuseUnauthenticated('malformed', 'A frame of the link', peerId('b')), byUs };
 }
 
-/** To a peer that is dialled at `url`, with the longest waits. */
+/** Returns a `Remote` that has a URL, and whose jitter always picks the longest delay. */
 function remoteOf(peer: string): Remote {
   const us = { id: peerId('a'), mesh: new CurrentMesh(resolveOptions({ lease: 1_000 })) };
   const remote = new Remote(peerId(peer), us, { monotonic: () => 0, random: () => 0.999_999 });
@@ -26,12 +26,12 @@ function remoteOf(peer: string): Remote {
   return remote;
 }
 
-/** How long it waits from `nowMs` on. */
+/** Returns the delay from `nowMs` until the next dial. */
 function waitOf(remote: Remote, nowMs: number): number {
   return Math.round(remote.wakeAtMs - nowMs);
 }
 
-test('a peer that was away for long and refuses once is dialled again as after one refusal', () => {
+test('earlier failed dials do not lengthen the redial delay after a first refusal', () => {
   const remote = remoteOf('b');
   for (let dial = 0; dial < 12; dial += 1)
     remote.ended('failed', { code: 'timeout', detail: 'No answer' }, 0);
@@ -40,7 +40,7 @@ test('a peer that was away for long and refuses once is dialled again as after o
   expect(waitOf(remote, 0)).toBe(500);
 });
 
-test('a peer that goes on refusing is dialled ever less often', () => {
+test('the redial delay grows while a peer keeps refusing', () => {
   const remote = remoteOf('b');
   const waits = Array.from({ length: 6 }, () => {
     remote.refused(refused(true), cause, 0);

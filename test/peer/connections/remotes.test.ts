@@ -1,4 +1,4 @@
-/** What a peer keeps of members that have left. */
+/** How long a peer remembers members that have left. */
 
 import { expect, test } from 'vitest';
 import { Remotes } from '../../../src/peer/connections/remotes.ts';
@@ -10,7 +10,9 @@ import { incarnation, peerId } from '../../../src/protocol/model/ids.ts';
 
 const lease = 10_000;
 
-/** `stays` is linked throughout. Three members leave, at 0 s, 6 s and 12 s. Then `new` comes. */
+/**
+ * `stays` is linked throughout. Three members leave, at 0 s, 6 s and 12 s. Finally, `new` links.
+ */
 function keptMembers(discovery: object | null): string[] {
   let nowMs = 0;
   const options = { ...resolveOptions({ lease }), discovery };
@@ -36,6 +38,6 @@ test('with discover, a peer forgets the members that have been away for a lease'
   expect(keptMembers({})).toEqual(['stays', 'second', 'third', 'new']);
 });
 
-test('with fixed ids, a peer keeps them, because an id may start again', () => {
+test('with fixed ids, a peer remembers members that left, because they may restart', () => {
   expect(keptMembers(null)).toEqual(['stays', 'first', 'second', 'third', 'new']);
 });

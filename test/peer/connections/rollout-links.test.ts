@@ -1,4 +1,4 @@
-/** Which peers link during a rollout, and where they dial (rules 16.12, 16.13). */
+/** Which peers link during a rolling update, and which URLs they dial (rules 16.12, 16.13). */
 
 import { expect, test } from 'vitest';
 import { VersionGate } from '../../../src/peer/connections/admission.ts';
@@ -9,7 +9,7 @@ import { voterOptions } from '../../support/world.ts';
 import { openOld } from '../old-peer.ts';
 import { leaseMs, Operator } from '../operator.ts';
 
-test('a peer whose own url of a voter is wrong dials the configured url', async () => {
+test('a peer with a wrong URL for a voter dials the URL in the active configuration', async () => {
   const mesh = await Operator.of('abc', { members: true });
   await mesh.roll('m', 'abc', { voters: { a: urlOf('a'), b: urlOf('b'), c: urlOf('gone') } });
   await mesh.roll('a', 'abc', { members: true });
@@ -17,14 +17,14 @@ test('a peer whose own url of a voter is wrong dials the configured url', async 
   await mesh.world.run(mesh.peer('m').acquire('x'), leaseMs);
 });
 
-test('a peer outside the voters is refused if its options and its other urls differ', async () => {
+test('a non-voter is refused if its options and its other voter URLs differ', async () => {
   const mesh = await Operator.of('abc');
   await mesh.start('d', 'abd', { voters: { a: urlOf('a'), b: urlOf('other'), d: urlOf('d') } });
   await mesh.world.advance(3 * leaseMs);
   expect(mesh.peer('a').status()).toMatchObject({ epoch: 0, members: [] });
 });
 
-test('an old voter with a list of new voters only does not join the two meshes', async () => {
+test('an old voter that restarts with only new voters does not merge the two meshes', async () => {
   const mesh = await Operator.of('abc');
   const lock = await mesh.world.run(mesh.peer('b').acquire('x'));
   await mesh.start('adef', 'def', { members: true });
@@ -37,7 +37,7 @@ test('an old voter with a list of new voters only does not join the two meshes',
   expect(lock.held).toBe(true);
 });
 
-test('a member of version 2 keeps its lock through a rollout of another lease', async () => {
+test('a version 2 member keeps its lock during a rolling update of the lease', async () => {
   const mesh = await Operator.of('abc', { members: true });
   const old = await openOld(mesh.world, 'o', { ...voterOptions('o', [...'abc']), lease: leaseMs });
   const lock = await mesh.world.run(old.acquire('x'), leaseMs);

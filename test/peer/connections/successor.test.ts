@@ -16,7 +16,7 @@ const member = { ...voterOptions('m', ids), listen: undefined, members: true };
 const listen = { server: createServer(), path: '/' };
 const voter = { ...voterOptions('a', ids), listen, members: true, secret: 'only for a test' };
 
-test('a member waits for as long as the recipes let the old process live', async () => {
+test('a member waits as long as the deployment recipes let the old process run', async () => {
   const { world, m: old } = await meshOf(['a', 'b', 'c', 'm']);
   const logger = { debug() {}, info() {}, warn: vi.fn(), error() {} };
   const waiting = (await openPeer(world, { ...member, logger })).acquire('x');
@@ -30,18 +30,18 @@ test('a member waits for as long as the recipes let the old process live', async
   expect((await world.run(waiting, 3_000)).held).toBe(true);
 });
 
-test('a member closes if the other process stays', async () => {
+test('a member closes if the other process keeps running', async () => {
   const { world, m: old } = await meshOf(['a', 'b', 'c', 'm']);
   const ready = errorOf((await openPeer(world, member)).ready());
   expect(await world.run(ready, 45_000)).toMatchObject({ code: 'ERR_CONFIG', field: 'id' });
   expect(old.status().state).toBe('ready');
 });
 
-test('a voter reads its mark and begins its recovery when the old process has ended', async () => {
+test('a voter reads its state file and starts recovery after the old process exits', async () => {
   const world = new World();
   const storage = new Disk();
   const savedMark = async () => (await DurableState.load(storage, resolveOptions(voter))).mark ?? 0;
-  // Its clock is ahead, so only the file tells the new process how far its tokens went.
+  // The old process's clock is ahead, so the new process learns its token bound only from the file.
   const old = await openPeer(world, voter, { storage, wallOffsetMs: 600_000 });
   for (const id of ['b', 'c']) await openPeer(world, { ...voter, id });
   await world.run(old.ready(), 11_000);
@@ -55,7 +55,7 @@ test('a voter reads its mark and begins its recovery when the old process has en
     marks.push(await savedMark());
   }
   expect(onVoter).not.toHaveBeenCalledWith('a', 'voting');
-  // Without c, only the lease ends a recovery (rule 16.12).
+  // Without c, recovery takes a full lease (rule 16.12).
   world.network.cut('c', 'a', 'b');
   await world.run(old.close());
   const ready = next.ready();
@@ -66,7 +66,7 @@ test('a voter reads its mark and begins its recovery when the old process has en
   await world.run(ready, 3_000);
 });
 
-test('a voter that waits does not take over a link that the old process has lost', async () => {
+test('a waiting voter does not take over a link that the old process has lost', async () => {
   const world = new World();
   const old = await openPeer(world, { ...voter, id: 'c' });
   for (const id of ['a', 'b']) await openPeer(world, { ...voter, id });
