@@ -1,4 +1,4 @@
-/** What a peer learns from its source about whether other instances can find it. */
+/** A peer uses its discovery source to check whether other instances can find it. */
 
 import { expect, test, vi } from 'vitest';
 import { MeshPeer } from '../../../src/peer/mesh-peer.ts';
@@ -7,7 +7,7 @@ import { peerId } from '../../../src/protocol/model/ids.ts';
 import { World } from '../../support/world.ts';
 import { delay, foundingMs, lease, Service, votersOf } from './mesh-world.ts';
 
-test('a warning from the source is emitted once, and the peer still forms its mesh', async () => {
+test('a discovery source warning is emitted once, and the peer still forms a mesh', async () => {
   const world = new World();
   const warning = 'The list has only this machine.';
   const list = vi.fn(async () => ({ list: ['a:7400'], warning }));

@@ -1,4 +1,4 @@
-/** When the voters warn of their zones, and of a silent pod (rule 13.20). */
+/** When voters warn about their zones, and about an unresponsive pod (rule 13.20). */
 
 import { expect, test, vi } from 'vitest';
 import { DiscoveryLog } from '../../../src/peer/discovery/discovery-log.ts';
@@ -11,7 +11,7 @@ function open() {
   return { clock, warn, log: new DiscoveryLog({ runtime, warner: { warn } } as never, source) };
 }
 
-test('voters in one availability zone warn once, and not during a rollout', () => {
+test('voters in one availability zone warn once, and not during a rolling update', () => {
   const { clock, log, warn } = open();
   const counts = [true, true, false, true, true, true, true].map((isOneZone) => {
     log.onZones(isOneZone, true);
@@ -22,11 +22,11 @@ test('voters in one availability zone warn once, and not during a rollout', () =
 });
 
 test.each([
-  ['that is silent for a minute', {}, 940_000, 1],
-  ['that is silent for a moment as it ends', { deletedAt: 999_000 }, 995_000, 0],
-  ['that should have ended long ago', { deletedAt: 900_000 }, 995_000, 1],
+  ['that has been unresponsive for a minute', {}, 940_000, 1],
+  ['that is briefly unresponsive while terminating', { deletedAt: 999_000 }, 995_000, 0],
+  ['that should have terminated long ago', { deletedAt: 900_000 }, 995_000, 1],
   ['whose container has just started', { startedAt: 997_000 }, 900_000, 0],
-])('the warnings for a pod %s', (_what, fields, since, count) => {
+])('the number of warnings for a pod %s', (_what, fields, since, count) => {
   const { log, warn } = open();
   const pod = { name: 'a', addresses: ['a:7400'], container: 'running', ...fields } as const;
   log.onUnresponsivePod(pod, { kind: 'silent', detail: 'no answer', cause: 'timeout', since });

@@ -1,10 +1,10 @@
-/** Schedules of discovery that chance seldom finds. */
+/** Event orders in discovery that random testing rarely produces. */
 
 import { describe, expect, test } from 'vitest';
 import { openPeer, voterOptions, type World } from '../../support/world.ts';
 import { delay, foundingMs, lease, Service, votersOf } from './mesh-world.ts';
 
-/** Lets one thing happen at a time, in no time. */
+/** Runs one event at a time until `isDone` returns true, without advancing the clock. */
 async function stepUntil(world: World, isDone: () => boolean): Promise<void> {
   while (!isDone()) {
     if (await world.step()) continue;
@@ -15,8 +15,8 @@ async function stepUntil(world: World, isDone: () => boolean): Promise<void> {
   }
 }
 
-describe('a change of voters', () => {
-  test('to a peer that closes at that moment passes the vote on', async () => {
+describe('a voter change', () => {
+  test('to a peer that is closing at that moment passes the vote to a third peer', async () => {
     const service = new Service();
     const { world } = service;
     const [a] = await service.form('a');
@@ -31,13 +31,13 @@ describe('a change of voters', () => {
     expect([votersOf(c), b.status().state]).toEqual([['c3'], 'closed']);
   });
 
-  test('that can neither end nor be abandoned leads to a founding', async () => {
+  test('that can neither complete nor be abandoned leads to a bootstrap', async () => {
     const service = new Service();
     const { world } = service;
     const [, b, c] = await service.form('a', 'b', 'c');
     await world.run(b.acquire('x'));
     world.network.cut('c', 'a', 'b');
-    // b accepts a as the only voter, and a crashes before it hears that.
+    // b accepts a as the only voter, and a crashes before it learns of the acceptance.
     await stepUntil(world, () => b.status().change?.waitingFor.join() === 'a1,c3');
     service.crash('a');
     world.network.mend('c', 'a', 'b');
@@ -45,13 +45,13 @@ describe('a change of voters', () => {
     await world.run(c.acquire('y'), foundingMs + 2 * lease);
   });
 
-  test('is not repeated at once if two of three peers cannot reach each other', async () => {
+  test('is not repeated immediately if two of three peers cannot reach each other', async () => {
     const service = new Service();
     const { world } = service;
     // The oldest peer has the greatest id, so it proposes only as the only voter.
     const [c] = await service.form('c', 'a', 'b');
     const first = c.status().epoch;
-    // A loop of changes takes no time, so it would never end.
+    // A loop of changes takes no virtual time, so it would hang the test without this crash.
     c.on('configuration', ({ epoch }) => epoch === first + 6 && service.crash('a'));
     world.network.cut('a', 'b');
     await world.advance(lease / 2);
@@ -61,14 +61,14 @@ describe('a change of voters', () => {
 });
 
 describe('after a long pause', () => {
-  test('the first call gets its whole timeout', async () => {
+  test('the first call gets its full timeout', async () => {
     const service = new Service();
     const [a] = await service.form('a');
     service.world.stall(10 * delay);
     await service.world.run(a.acquire('x', { timeout: foundingMs }), foundingMs);
   });
 
-  test('that began right after its founding, a peer resigns', async () => {
+  test('that began right after its bootstrap, a peer resigns', async () => {
     const service = new Service({ lease: lease + 300 });
     const a = await service.start('a');
     void a.ready().then(() => service.world.stall(10 * delay));
@@ -99,7 +99,7 @@ describe('a peer whose clock was set back', () => {
     return { jump, peer };
   }
 
-  test('can found a mesh', async () => {
+  test('can bootstrap a mesh', async () => {
     const service = new Service({ maxClockAhead: 1_000, discoveryDelay: 2 * delay });
     await service.start('a');
     const { jump, peer: b } = await startUnsteady(service, 'b');
@@ -111,7 +111,7 @@ describe('a peer whose clock was set back', () => {
     await service.world.run(b.acquire('x'), delay + foundingMs);
   });
 
-  test('and that was in recovery is ready in the next mesh', async () => {
+  test('while it was in recovery becomes ready in the next mesh', async () => {
     const service = new Service({ maxClockAhead: 1_000, discoveryDelay: 2 * delay });
     await service.start('a');
     await service.start('b');
@@ -135,13 +135,13 @@ describe('before a peer has joined', () => {
     return { world: service.world, b: await service.start('b', { allowSteal: true }) };
   }
 
-  test('a query says that it is incomplete', async () => {
+  test('a query reports that it is incomplete', async () => {
     const { world, b } = await startApart();
     const snapshot = await world.run(b.query({ scope: 'mesh' }));
     expect(snapshot).toMatchObject({ held: [], unanswered: ['b2'] });
   });
 
-  test('a steal waits, and is refused if the mesh forbids it', async () => {
+  test('a steal waits, and rejects if the mesh forbids stealing', async () => {
     const { world, b } = await startApart();
     const lock = b.acquire('x', { steal: true });
     world.network.mend('a', 'b');
@@ -149,8 +149,8 @@ describe('before a peer has joined', () => {
   });
 });
 
-describe('if look-ups fail', () => {
-  test('now and then, a mesh still forms', async () => {
+describe('if discovery lookups fail', () => {
+  test('intermittently, a mesh still forms', async () => {
     const service = new Service();
     const a = await service.start('a');
     let calls = 0;
@@ -161,7 +161,7 @@ describe('if look-ups fail', () => {
     await service.world.run(a.ready(), 2 * foundingMs);
   });
 
-  test('for long, that time does not count as discoveryDelay', async () => {
+  test('for a long time, that time does not count toward discoveryDelay', async () => {
     const service = new Service({ discoveryDelay: 3 * lease });
     const { listed, world } = service;
     const a = await service.start('a');
@@ -187,7 +187,7 @@ describe('if look-ups fail', () => {
   });
 });
 
-test('no mesh forms beside a listed peer with fixed voters, which keeps its locks', async () => {
+test('no mesh forms while a peer with fixed voters is listed; it keeps its locks', async () => {
   const service = new Service();
   const { world } = service;
   const old = await openPeer(world, { ...voterOptions('old', ['old']), lease, secret: 'a secret' });

@@ -7,7 +7,7 @@ import { Machine } from '../../support/machine/machine.ts';
 test.runIf(process.platform === 'linux').each([
   ['Linux', 'kept'],
   ['macOS', 'kept'],
-  // Nothing proves an exit there.
+  // Without file locks, macOS offers no proof that a process has exited.
   ['macOS without file locks', 'lost during the pause'],
 ] as const)('when a paused process stalls a bootstrap on %s, a lock is %s', async (on, outcome) => {
   await using machine = new Machine();

@@ -1,4 +1,7 @@
-/** Each wait names its address, its likely cause and the way out, and gives no harmful advice. */
+/**
+ * Each message about a wait names the address, the likely cause and the fix, and suggests nothing
+ * harmful.
+ */
 
 import { expect, test } from 'vitest';
 import { describeWait, type WaitContext } from '../../../src/peer/discovery/explanations.ts';
@@ -23,7 +26,7 @@ test.each([
   ['tls', /"tls" option/, /remove/i],
   ['version', /Upgrade/, /remove/i],
   [undefined, /Check the log/, /remove/i],
-])('a silent address with the cause %s', (cause, advice, harm) => {
+])('an unresponsive address with the cause %s gets a suitable fix', (cause, advice, harm) => {
   const text = describeWait({ ...silent, cause }, setting);
   expect(text).toMatch(/b:1 .*\(why\)/);
   expect(text).toMatch(advice);
@@ -45,11 +48,11 @@ test.each<[Wait, Partial<WaitContext>, RegExp]>([
   ],
   [{ ...unlisted, obstacle: 'why' }, { addresses: [], hasQuorum: true }, /cannot vote: why/],
   [{ code: 'discovery-delay', leftMs: 1 }, {}, /discovery lists b:1 but not this peer/],
-])('%j with %j', (wait, more, words) => {
+])('the message for %j with %j explains the wait', (wait, more, words) => {
   expect(describeWait(wait, { ...setting, ...more })).toMatch(words);
 });
 
-test('the first warning names an address that has not answered yet', async () => {
+test('the first warning names an address that has not responded yet', async () => {
   const service = new Service();
   service.listed.add('b');
   service.world.network.silence('a', 'b');
@@ -58,7 +61,7 @@ test('the first warning names an address that has not answered yet', async () =>
   expect(service.warnings[0]?.message).toMatch('no peer has responded at b:7400');
 });
 
-test('the log has a new cause of the same wait', async () => {
+test('a new warning is emitted when the cause of the same wait changes', async () => {
   const service = new Service();
   await service.form('a');
   await service.start('b', { secret: 'another secret' });

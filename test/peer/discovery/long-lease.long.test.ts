@@ -1,15 +1,17 @@
-/** What docs/guarantees.md says of a long lease in a folder, on real processes. */
+/**
+ * Checks with real processes what docs/guarantees.md states about a long lease in single-host mode.
+ */
 
 import { describe, expect, test } from 'vitest';
 import { Machine } from '../../support/machine/machine.ts';
 import { formMesh, holdAndQueue, holdOf, kill, Rivals } from '../../support/machine/rivals.ts';
 import { until } from '../../support/until.ts';
 
-/** The longest lease. No test lasts so long, so a grant shows that no peer has waited for it. */
+/** The maximum lease. No test runs that long, so a grant proves that no peer waited for it. */
 const hour = 3_600_000;
 const workMs = 2_000;
 
-describe.runIf(process.platform === 'linux')('in a folder', () => {
+describe.runIf(process.platform === 'linux')('in single-host mode', () => {
   test('synchronous work that outlasts the lease loses its lock', async () => {
     await using machine = new Machine();
     await Rivals.run(machine, workMs / 2, async (rivals) => {
@@ -25,7 +27,7 @@ describe.runIf(process.platform === 'linux')('in a folder', () => {
     ['the only voter', 2, 0],
     ['a member', 2, 1],
     ['one of three voters', 3, 1],
-  ])('with a long lease, %s keeps its lock in that work, until a kill', async (_, size, at) => {
+  ])('with a long lease, %s keeps its lock while blocked, until killed', async (_, size, at) => {
     await using machine = new Machine();
     await Rivals.run(machine, hour, async (rivals) => {
       const all = await Promise.all(Array.from({ length: size }, () => rivals.start()));
@@ -37,7 +39,7 @@ describe.runIf(process.platform === 'linux')('in a folder', () => {
 
       expect(await holder.child.tell('block', workMs)).toEqual([holder.home]);
       expect(served()).toBe(0);
-      // The work could have been much longer.
+      // The process could have blocked for much longer.
       const { deadline, grantedAt } = holdOf(holder, holder.home) ?? expect.unreachable();
       expect(deadline - grantedAt).toBeGreaterThan(0.75 * hour);
 

@@ -1,4 +1,7 @@
-/** A folder on an imitated macOS, with real processes (rules 13.13 and 13.16). No lease expires. */
+/**
+ * Single-host mode on an emulated macOS, with real processes (rules 13.13 and 13.16). No lease
+ * expires.
+ */
 
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -13,7 +16,7 @@ async function heldFileOf(holder: Holder): Promise<string> {
 }
 
 describe.runIf(process.platform === 'linux')('on macOS', () => {
-  test.each(['voter', 'member'])('the kill of a %s frees its lock', async (role) => {
+  test.each(['voter', 'member'])('killing a %s frees its lock', async (role) => {
     await using machine = new Machine();
     const [voter, member] = [await machine.start(macOS), await machine.start(macOS)];
     const [holder, waiter] = role === 'voter' ? [voter, member] : [member, voter];
@@ -26,7 +29,7 @@ describe.runIf(process.platform === 'linux')('on macOS', () => {
   });
 
   test.each(['with a full backlog', 'without its file'] as const)(
-    'a voter that is paused %s blocks a founding until its end, and leaves no file',
+    'a voter that is paused %s blocks a bootstrap until it exits, and leaves no file',
     async (how) => {
       await using machine = new Machine();
       const [voter, member] = [await machine.start(macOS), await machine.start(macOS)];
@@ -46,7 +49,7 @@ describe.runIf(process.platform === 'linux')('on macOS', () => {
     },
   );
 
-  test('a peer whose disk ignores the lock has no held file, and shares the folder', async () => {
+  test('a peer without file locks has no liveness file, but shares the directory', async () => {
     await using machine = new Machine();
     const voter = await machine.start({ system: 'macOS without file locks' });
     const { file } = await voter.ask('state');

@@ -11,7 +11,7 @@ import { type Place, World } from '../../support/world.ts';
 export const lease = 2_000;
 export const delay = 3_000;
 
-/** From a cold start to the first lock, at most. */
+/** Maximum time from a cold start to the first lock. */
 export const foundingMs: number = delay + lease + 1_500;
 
 export const folder: PeerOptions = {
@@ -28,7 +28,7 @@ export class Service {
   readonly interfaces: Map<string, readonly string[]> = new Map();
   readonly warnings: PeerWarning[] = [];
   readonly #options: PeerOptions;
-  /** The id on each machine. */
+  /** The ID of the peer that runs on each machine. */
   readonly #running = new Map<string, string>();
   #starts = 0;
 
@@ -36,7 +36,7 @@ export class Service {
     this.#options = options;
   }
 
-  /** The id of a peer is its machine, then the number of its start. */
+  /** The peer's ID is the machine name followed by a start counter. */
   async start(machine: string, more: PeerOptions = {}, place: Place = {}): Promise<MeshPeer> {
     const options = { discover: 'peers:7400', discoveryDelay: delay, lease, secret: 'a secret' };
     const all = { ...options, logger: false, ...this.#options, ...more };

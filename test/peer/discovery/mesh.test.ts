@@ -1,4 +1,4 @@
-/** A mesh that forms by itself: founding, the choice of voters and the hand-over. */
+/** Meshes with `discover`: bootstrap, voter selection and voter handoff. */
 
 import { once } from 'node:events';
 import { describe, expect, test } from 'vitest';
@@ -6,7 +6,7 @@ import { isSettled } from '../../support/world.ts';
 import { delay, folder, foundingMs, lease, Service, votersOf } from './mesh-world.ts';
 
 describe('a cold start', () => {
-  test('grants a lock after discoveryDelay and one lease, and says so meanwhile', async () => {
+  test('grants a lock after discoveryDelay and one lease, and reports the wait', async () => {
     const service = new Service();
     const { world } = service;
     const [a, b] = [await service.start('a'), await service.start('b')];
@@ -38,7 +38,7 @@ describe('a cold start', () => {
     expect(service.warnings).toMatchObject([{ type: 'no-quorum' }]);
   });
 
-  test('lets the listeners of its events make calls', async () => {
+  test('lets event listeners call the peer', async () => {
     const service = new Service(folder);
     const a = await service.start('a');
     const calls: Promise<unknown>[] = [a.acquire('first')];
@@ -48,7 +48,7 @@ describe('a cold start', () => {
     expect(await service.world.run(Promise.all(calls))).toHaveLength(3);
   });
 
-  test('reports no wait from the moment at which a peer is ready', async () => {
+  test('reports no wait once a peer is ready', async () => {
     const service = new Service();
     const waits: unknown[] = [];
     for (const name of ['a', 'b', 'c']) {
@@ -59,14 +59,14 @@ describe('a cold start', () => {
     expect(waits).toEqual([null, null, null]);
   });
 
-  test('in a folder waits for no lease', async () => {
+  test('in single-host mode does not wait for a lease', async () => {
     const service = new Service(folder);
     const peers = await Promise.all(['a', 'b', 'c', 'd'].map((name) => service.start(name)));
     await service.world.run(Promise.all(peers.map((peer) => peer.ready())), 300);
     expect(new Set(peers.flatMap(votersOf)).size).toBe(3);
   });
 
-  test('of many peers needs few connections, because only the oldest asks all', async () => {
+  test('of many peers needs few connections, as only the oldest queries all others', async () => {
     const service = new Service();
     for (let index = 0; index < 30; index++) await service.start(`m${index}-`);
     await service.world.advance(1_500);
@@ -75,7 +75,7 @@ describe('a cold start', () => {
 });
 
 describe('no mesh forms', () => {
-  test('while a listed address is silent', async () => {
+  test('while a listed address is unresponsive', async () => {
     const service = new Service();
     service.listed.add('b');
     service.world.network.silence('a', 'b');
@@ -87,7 +87,7 @@ describe('no mesh forms', () => {
     );
   });
 
-  test('while half of the addresses refuse', async () => {
+  test('while half of the addresses refuse connections', async () => {
     const service = new Service();
     service.listed.add('b');
     const a = await service.start('a');
@@ -97,7 +97,7 @@ describe('no mesh forms', () => {
     await service.world.run(a.ready(), foundingMs);
   });
 
-  test('if the list lacks the peer', async () => {
+  test('if the address list omits the peer itself', async () => {
     const service = new Service();
     const a = await service.start('a');
     service.listed.clear();
@@ -109,10 +109,10 @@ describe('no mesh forms', () => {
 
   test.each([
     ['secret', { secret: 'another secret' }, /a1 uses a different secret/],
-    ['source', { discover: 'others:7400' }, /a1 is in mesh lockmesh and uses peers:7400/],
+    ['discovery source', { discover: 'others:7400' }, /a1 is in mesh lockmesh and uses peers:7400/],
     ['first label', { discover: 'peers-old:7400' }, /a1 is in mesh lockmesh and uses peers:7400/],
     ['mesh name', { mesh: 'other' }, /but this peer is in mesh other/],
-  ])('beside a peer with another %s', async (_what, options, why) => {
+  ])('while a listed peer has a different %s', async (_what, options, why) => {
     const service = new Service();
     await service.form('a');
     const b = await service.start('b', options);
@@ -123,7 +123,7 @@ describe('no mesh forms', () => {
 });
 
 describe('the voters', () => {
-  test('become three once one of two more peers has run for a lease', async () => {
+  test('grow to three once one of two additional peers has run for a lease', async () => {
     const service = new Service();
     const [a] = await service.form('a');
     const lock = await service.world.run(a.acquire('x'));
@@ -136,7 +136,7 @@ describe('the voters', () => {
     expect([lock.held, service.warnings]).toEqual([true, []]);
   });
 
-  test('replace a crashed voter at once, and a silent one after a lease', async () => {
+  test('replace a crashed voter immediately, and an unresponsive one after a lease', async () => {
     const service = new Service();
     const [a] = await service.form('a', 'b', 'c');
     await service.form('d', 'e');
@@ -150,7 +150,7 @@ describe('the voters', () => {
     expect(votersOf(a)).toEqual(['a1', 'd4', 'e5']);
   });
 
-  test('take the options of most of them', async () => {
+  test('adopt the options that a majority of them have', async () => {
     const service = new Service();
     const [a, b] = await service.form('a', 'b', 'c');
     const d = await service.start('d', { allowSteal: true });
@@ -163,7 +163,7 @@ describe('the voters', () => {
 });
 
 describe('close()', () => {
-  test('hands the only vote over, and the locks of others stay', async () => {
+  test('hands off the only vote, and other peers keep their locks', async () => {
     const service = new Service();
     const [a] = await service.form('a');
     const b = await service.start('b');
@@ -178,7 +178,7 @@ describe('close()', () => {
     ['b', 'a'],
     ['b', 'e'],
   ])(
-    'keeps the mesh if voter %s has just fallen silent, and %s closes',
+    'keeps the mesh if voter %s has just become unresponsive, and %s closes',
     async (silent, closing) => {
       const service = new Service({ lease: 10_000 });
       const { world } = service;
@@ -196,7 +196,7 @@ describe('close()', () => {
     },
   );
 
-  test('of all peers but one leaves that peer a mesh', async () => {
+  test('of all peers but one leaves that peer with a working mesh', async () => {
     const service = new Service();
     const [a, b, c, d, e] = await service.form('a', 'b', 'c', 'd', 'e');
     const lock = await service.world.run(e.acquire('x'));
@@ -205,7 +205,7 @@ describe('close()', () => {
     expect([votersOf(e), lock.held]).toEqual([['e5'], true]);
   });
 
-  test('of all peers ends at once, and leaves no timer or connection', async () => {
+  test('of all peers completes immediately, and leaves no timer or connection', async () => {
     const service = new Service();
     const peers = await service.form('a', 'b', 'c', 'd');
     await service.world.run(Promise.all(peers.map((peer) => peer.close())));
@@ -213,14 +213,14 @@ describe('close()', () => {
     expect([service.world.timers.size, service.world.network.openCount]).toEqual([0, 0]);
   });
 
-  test.each([{}, folder])('of one peer after the other takes no time, with %j', async (options) => {
+  test.each([{}, folder])('of each peer in turn does not wait, with %j', async (options) => {
     const service = new Service(options);
     const [a, b, c] = await service.form('a', 'b', 'c');
     for (const peer of [a, c, b]) await service.world.run(peer.close(), 10);
     expect(service.world.network.openCount).toBe(0);
   });
 
-  test('of the only voter gives the vote to a member that drains', async () => {
+  test('of the only voter hands off the vote to a draining member', async () => {
     const service = new Service();
     const [a, b] = await service.form('a', 'b');
     const lock = await service.world.run(b.acquire('x'));
@@ -244,7 +244,7 @@ describe('close()', () => {
     expect([votersOf(b), b.status().epoch]).toEqual([['b2'], 2]);
   });
 
-  test('waits 5 s for a silent address, and not at all for one that refuses', async () => {
+  test('waits 5 s for an unresponsive address, and not at all for one that refuses', async () => {
     for (const isSilent of [true, false]) {
       const service = new Service({ lease: 10_000 });
       const { world } = service;
@@ -258,7 +258,7 @@ describe('close()', () => {
     }
   });
 
-  test('gives the vote to a successor that was too busy for its first test', async () => {
+  test('hands off the vote to a successor that was too busy to respond at first', async () => {
     const service = new Service({ lease: 10_000 });
     const { world } = service;
     const [a, b] = [await service.start('a'), await service.start('b')];
@@ -280,7 +280,7 @@ describe('a third peer', () => {
     return { service, world: service.world, c: await service.start('c') };
   }
 
-  test('takes locks at once, and is ready when the mesh survives a crash', async () => {
+  test('acquires locks immediately, and is ready once the mesh can survive a crash', async () => {
     const { c, service, world } = await startThird();
     const lock = await world.run(c.acquire('x'));
     expect(c.health()).toMatchObject({
@@ -314,15 +314,15 @@ describe('a third peer', () => {
   });
 });
 
-describe('one service', () => {
-  test.each(['peers.:7400', 'peers.prod.svc:7400'])('may write peers:7400 as %s', async (name) => {
+describe('a service', () => {
+  test.each(['peers.:7400', 'peers.prod.svc:7400'])('accepts %s for peers:7400', async (name) => {
     const service = new Service();
     await service.form('a');
     const b = await service.start('b', { discover: name });
     expect([votersOf(b), b.status().state]).toEqual([['a1'], 'ready']);
   });
 
-  test('forms beside an address that now has another mesh name and another source', async () => {
+  test('forms a mesh although a listed peer has a different mesh name and source', async () => {
     const service = new Service();
     const other = await service.start('x', { discover: 'others:7400', mesh: 'other' });
     const lock = await service.world.run(other.acquire('x'), foundingMs);
@@ -332,7 +332,7 @@ describe('one service', () => {
 });
 
 describe('after the only voter has crashed', () => {
-  test('waiting calls and elections go on, ids stay, and tokens rise', async () => {
+  test('waiting calls and elections continue, ids stay the same, and tokens increase', async () => {
     const service = new Service();
     const { world } = service;
     await service.start('a');
@@ -351,7 +351,7 @@ describe('after the only voter has crashed', () => {
     expect([b.id, election.current?.peer]).toEqual(['b2', 'b2']);
   });
 
-  test('a folder grants again at once, but not before the deadline of a holder', async () => {
+  test('single-host mode grants again promptly, but not a lock that is still held', async () => {
     const service = new Service(folder);
     const { world } = service;
     const [, b] = await service.form('a', 'b');
@@ -367,7 +367,7 @@ describe('after the only voter has crashed', () => {
 });
 
 describe('if discovery is wrong', () => {
-  test('a paused voter grants no lock when it wakes', async () => {
+  test('a paused voter grants no lock when it resumes', async () => {
     const service = new Service();
     const [a] = await service.form('a');
     const lock = await service.world.run(a.acquire('x'));
@@ -378,7 +378,7 @@ describe('if discovery is wrong', () => {
     await service.world.run(a.ready(), foundingMs);
   });
 
-  test('two meshes become the newer one when they meet, and both say so', async () => {
+  test('a split brain resolves to the newer mesh on contact, and both sides warn', async () => {
     const service = new Service();
     const { world } = service;
     const [a] = await service.form('a');

@@ -1,4 +1,6 @@
-/** If a paused process blocks a folder, the message leads to that process. */
+/**
+ * If a paused process blocks a bootstrap in single-host mode, the message identifies that process.
+ */
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-/** Each bad input gives a warning with its cure, and founds no second mesh. */
+/** Each faulty setup causes a warning with a fix, and no split brain. */
 
 import { once } from 'node:events';
 import { createServer } from 'node:net';
@@ -39,7 +39,7 @@ test('a peer whose name does not resolve starts, and waits', async () => {
   await expectNoMesh(started, 'no-list', 'peers.test does not resolve (ENOTFOUND). Check the name');
 });
 
-test('a peer whose name later resolves to loopback does not found', async () => {
+test('a peer whose name later resolves to loopback does not bootstrap', async () => {
   let answer: string | string[] = 'ENOTFOUND';
   answerLookUps(() => answer);
   const [port = 0] = await freePorts(1);
@@ -48,12 +48,12 @@ test('a peer whose name later resolves to loopback does not found', async () => 
   await expectNoMesh(started, 'no-list', 'peers.test resolves to a loopback address');
 });
 
-test('a peer that the list omits does not found', async () => {
+test('a peer that the address list omits does not bootstrap', async () => {
   const started = await start(onPort(0, () => []));
   await expectNoMesh(started, 'not-listed', 'Cannot form a mesh');
 });
 
-test('an instance with a wrong secret founds no mesh, and disturbs none', async () => {
+test('an instance with a wrong secret neither bootstraps nor disturbs the mesh', async () => {
   const [first = 0, second = 0] = await freePorts(2);
   const ports = [first];
   const running = await start(onPort(first, listOf(ports)));
@@ -65,7 +65,7 @@ test('an instance with a wrong secret founds no mesh, and disturbs none', async 
   expect(JSON.stringify([odd.warnings, running.warnings])).not.toMatch(/(right|wrong) secret/);
 });
 
-test('a peer does not found beside a listed peer with fixed voters, until that ends', async () => {
+test('a peer does not bootstrap until a listed peer with fixed voters has closed', async () => {
   const [first = 0, second = 0] = await freePorts(2);
   const { listen, secret } = onPort(first, undefined);
   const voters = { a: `ws://127.0.0.1:${first}` };
@@ -78,7 +78,7 @@ test('a peer does not found beside a listed peer with fixed voters, until that e
   await expectOneMesh([started]);
 });
 
-test('a peer whose port is in use founds nothing, until it has the port', async () => {
+test('a peer whose port is in use does not bootstrap until it gets the port', async () => {
   const [port = 0] = await freePorts(1);
   const other = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1');
   onTestFinished(() => void other.close());
@@ -93,7 +93,7 @@ test('a peer whose port is in use founds nothing, until it has the port', async 
   await expectOneMesh([started]);
 });
 
-test('a peer whose port another peer has takes locks, and later gets port and vote', async () => {
+test('a peer whose port a different peer uses can lock, and later gets port and vote', async () => {
   const [port = 0] = await freePorts(1);
   const old = await start(onPort(port, listOf([port])));
   await old.peer.ready();
@@ -107,7 +107,7 @@ test('a peer whose port another peer has takes locks, and later gets port and vo
   expect(foundedAt(next)).not.toBeNull();
 });
 
-test('createPeer rejects another error of the listener', async () => {
+test('createPeer rejects if listening fails for a reason other than a port in use', async () => {
   const options = { ...onPort(0, () => []), tls: { cert: '-----BEGIN x', key: '-----BEGIN x' } };
   await expect(start(options)).rejects.toMatchObject({ code: 'ERR_CONFIG', field: 'tls' });
 });

@@ -1,4 +1,4 @@
-/** Meshes that form by themselves, on real sockets, in threads and in cluster workers. */
+/** Meshes with `discover` on real sockets, in threads and in cluster workers. */
 
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,7 +9,9 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { RealWorker } from './real-workers.ts';
 import { expectOneMesh, foundedAt, listOf, onPort, soon, start } from './started-peers.ts';
 
-/** These tests wait for a lease: at a founding on ports, for a third voter, and after a kill. */
+/**
+ * These tests wait for a lease during a bootstrap over TCP, for a third voter, and after a kill.
+ */
 const lease = 4_000;
 
 function times<T>(count: number, make: () => T): T[] {
@@ -54,7 +56,7 @@ test.each(['files', 'folder'])('a lock stays held if a cleaner deletes the %s', 
   await expect.poll(missing, { timeout: 10_000 }).toEqual([]);
 });
 
-test('a peer with a wrong secret founds no second mesh in a folder', async () => {
+test('in single-host mode, a peer with a wrong secret causes no split brain', async () => {
   const discover = temporaryFolder();
   const running = await start({ discover, secret: 'the right secret' });
   const lock = await running.peer.acquire('x');
@@ -65,7 +67,7 @@ test('a peer with a wrong secret founds no second mesh in a folder', async () =>
 });
 
 // More peers need a process each, as in `npm run test:faults -- --suite crowd`.
-test('20 peers that start at once in a folder all get a lock, and refuse none', async () => {
+test('20 peers that start together in one directory all get a lock, with no refusals', async () => {
   const discover = temporaryFolder();
   const all = await Promise.all(times(20, () => start({ discover })));
   await Promise.all(all.map(({ peer }) => peer.locks.request(peer.id, () => {})));

@@ -11,7 +11,7 @@ const program = resolve('dist/test/peer/discovery/worker-program.js');
 
 export class RealWorker {
   readonly lines: string[] = [];
-  /** Ends the worker without `close()`. */
+  /** Terminates the worker without `close()`. */
   readonly kill: () => Promise<unknown>;
   readonly #send: (command: string) => void;
 

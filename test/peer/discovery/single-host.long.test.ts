@@ -1,4 +1,4 @@
-/** The one line for one machine. */
+/** Single-host mode with the default options. */
 
 import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { leaveSocket } from '../sources/real-sources.ts';
 import { expectOneMesh, start } from './started-peers.ts';
 
-test('peers in a folder share locks, and leave no file, not even that of a crash', async () => {
+test('peers in a directory share locks, and leave no file, not even from a crash', async () => {
   const discover = temporaryFolder();
   await leaveSocket(discover, '0123456789.sock');
   const all = [await start({ discover }), await start({ discover })];

@@ -21,7 +21,7 @@ export async function start(options: PeerOptions): Promise<Started> {
   return { peer, warnings: warningsOf(peer) };
 }
 
-/** Options for a peer on a loopback port, which founds as early as it may. */
+/** Options for a peer on a loopback port that bootstraps as early as possible. */
 export function onPort(port: number, discover: PeerOptions['discover']): PeerOptions {
   const listen = { host: '127.0.0.1', port };
   return { discover, discoveryDelay: 0, lease, listen, secret: 'the right secret' };
@@ -31,7 +31,7 @@ export function listOf(ports: readonly number[]): () => string[] {
   return () => ports.map((port) => `127.0.0.1:${port}`);
 }
 
-/** Unlike `eventually`, it looks often, and gives up within the default `discoveryDelay`. */
+/** Unlike `eventually`, polls frequently and times out within the default `discoveryDelay`. */
 export function soon<T>(check: () => T | Promise<T>): Promise<T> {
   return vi.waitFor(check, { interval: 10, timeout: 30_000 });
 }
@@ -48,12 +48,12 @@ export async function expectOneMesh(all: readonly Started[]): Promise<void> {
   expect(new Set(all.map(foundedAt)).size).toBe(1);
   const [first, ...others] = all;
   await using lock = await first?.peer.acquire('one mesh');
-  // Only a call without an answer is repeated.
+  // `soon` retries the call only if it rejects.
   for (const { peer } of others) expect(await soon(() => peer.tryAcquire('one mesh'))).toBeNull();
   expect(lock?.held).toBe(true);
 }
 
-/** Waits for a warning, and then for longer than a founding takes. */
+/** Waits for a warning, and then checks for longer than a bootstrap takes that no mesh forms. */
 export async function expectNoMesh(started: Started, type: string, words: string): Promise<void> {
   const warning = expect.objectContaining({ type, message: expect.stringContaining(words) });
   await soon(() => expect(started.warnings).toContainEqual(warning));

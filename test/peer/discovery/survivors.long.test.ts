@@ -1,11 +1,11 @@
-/** Every survivor carries its locks, also on an imitated macOS (rule 13.17). */
+/** Every survivor carries over its locks, on Linux and on an emulated macOS (rule 13.17). */
 
 import { expect, test } from 'vitest';
 import { killHolders } from '../../support/machine/killed-holders.ts';
 import { Machine } from '../../support/machine/machine.ts';
 
 test.runIf(process.platform === 'linux').each(['Linux', 'macOS'] as const)(
-  'on %s, two surviving holders keep their locks after the kill of two voters',
+  'on %s, two surviving holders keep their locks after two voters are killed',
   async (system) => {
     await using machine = new Machine();
     if (system === 'macOS') machine.system = system;

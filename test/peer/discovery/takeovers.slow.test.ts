@@ -1,4 +1,7 @@
-/** What the end of a real process costs in a folder (rules 13.16 and 13.17). No lease expires. */
+/**
+ * What happens to locks when a real process exits in single-host mode (rules 13.16 and 13.17). No
+ * lease expires.
+ */
 
 import assert from 'node:assert/strict';
 import { describe, expect, test } from 'vitest';
@@ -6,7 +9,7 @@ import { Machine, settled } from '../../support/machine/machine.ts';
 import { keepsLock, unprovenEnds } from '../../support/machine/unproven-ends.ts';
 import { until } from '../../support/until.ts';
 
-describe.runIf(process.platform === 'linux')('in a folder', () => {
+describe.runIf(process.platform === 'linux')('in single-host mode', () => {
   test.each([
     ['kill', 'voter', 2],
     ['kill', 'member', 2],
@@ -16,7 +19,7 @@ describe.runIf(process.platform === 'linux')('in a folder', () => {
     ['crash', 'voter', 4],
     ['crashInRead', 'member', 2],
     ['exitInRead', 'member', 2],
-  ] as const)('a %s of a %s of %i frees its lock, and no other', async (how, role, count) => {
+  ] as const)('a %s of a %s among %i peers frees only its lock', async (how, role, count) => {
     await using machine = new Machine();
     const all = await settled(
       await Promise.all(Array.from({ length: count }, () => machine.start())),
@@ -31,7 +34,7 @@ describe.runIf(process.platform === 'linux')('in a folder', () => {
     expect((await waiter.ask('state')).tokens).toEqual({ own, x: await granted });
   });
 
-  test('the survivor of the only voter keeps its lock, its token and its leadership', async () => {
+  test('a member keeps its lock, token and leadership if the only voter is killed', async () => {
     await using machine = new Machine();
     const [voter, survivor] = [await machine.start(), await machine.start()];
     const token = await survivor.ask('hold', 'x');
@@ -54,7 +57,7 @@ describe.runIf(process.platform === 'linux')('in a folder', () => {
     expect(await next.ask('hold', 'x')).toBeGreaterThan(token);
   });
 
-  test('a service keeps its lock when two scripts with votes exit without close()', async () => {
+  test('a service keeps its lock when two voting scripts exit without close()', async () => {
     await using machine = new Machine();
     const service = await machine.start();
     const x = await service.ask('hold', 'x');
