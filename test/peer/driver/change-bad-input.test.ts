@@ -1,4 +1,7 @@
-/** A bad target ends with a clear error or with the old configuration, and costs no lock. */
+/**
+ * A proposal with a bad target fails with a clear error or keeps the old configuration. No lock is
+ * lost.
+ */
 
 import { expect, test } from 'vitest';
 import { urlOf } from '../../support/manual-network.ts';
@@ -25,7 +28,7 @@ function ids(count: number): string[] {
   return Array.from({ length: count }, (_, at) => `v${at}`);
 }
 
-test('an invalid target is refused at once', async () => {
+test('an invalid target is rejected immediately', async () => {
   const { world, a, m, expectUnchanged } = await heldMesh();
   expect(() => propose(a, [])).toThrow('voters must be an object with 1 to 32 entries, received 0');
   expect(() => propose(a, ids(33))).toThrow(
@@ -47,7 +50,7 @@ test('an invalid target is refused at once', async () => {
   await expectUnchanged();
 });
 
-test('old and new voters that are more than 32 only together are refused', async () => {
+test('a change is rejected if the old and new voters together exceed 32', async () => {
   const { world, a, m, join } = await changingMesh();
   const lock = await world.run(m.acquire('x'));
   await Promise.all(ids(30).map((id) => join(id)));
@@ -57,12 +60,12 @@ test('old and new voters that are more than 32 only together are refused', async
   expect([partsOf(a).mesh.state.ballot, lock.held]).toEqual([0, true]);
 });
 
-test('a mesh without members cannot change', async () => {
+test('a mesh without members: true cannot change its configuration', async () => {
   const { world, a } = await meshOfThree();
   await expect(world.run(propose(a, 'ab'), 1)).rejects.toThrow('Set members: true on all peers');
 });
 
-test('a url that does not lead to its voter is named, with the cause', async () => {
+test('the error names a URL that does not lead to its voter, and the cause', async () => {
   const { world, a, join, expectUnchanged } = await heldMesh();
   await join('d');
   await join('mute');
@@ -95,7 +98,7 @@ test('the error for a url hides its password, and lists every voter that fails',
   expect(String(error)).not.toContain('hunter2');
 });
 
-test('voters that listen, but are not linked to the mesh, do not begin a change', async () => {
+test('a change does not begin if the new voters listen but are not linked', async () => {
   const { world, a, expectUnchanged } = await heldMesh();
   for (const id of 'de') await openPeer(world, voterOptions(id, [...'de']));
   const error = await world.run(errorOf(propose(a, 'ade')), leaseMs);
@@ -103,7 +106,7 @@ test('voters that listen, but are not linked to the mesh, do not begin a change'
   await expectUnchanged();
 });
 
-test.each(['crash', 'silence'])('a %s of the new voters in joint ends the change', async (how) => {
+test.each(['crash', 'silence'])('a %s of new voters aborts a change in progress', async (how) => {
   const { world, a, join, expectUnchanged } = await heldMesh();
   for (const id of 'def') await join(id);
   const proposed = propose(a, 'def');
@@ -116,7 +119,7 @@ test.each(['crash', 'silence'])('a %s of the new voters in joint ends the change
   await expectUnchanged();
 });
 
-test('a second proposal is refused while the first runs', async () => {
+test('a second proposal is rejected while the first is in progress', async () => {
   const { world, a } = await changingMesh();
   const first = propose(a, 'ab');
   await expect(propose(a, 'ac')).rejects.toMatchObject({ reason: 'busy' });

@@ -1,4 +1,4 @@
-/** Every kind of lock survives a change in which all voters are replaced. */
+/** Every kind of lock survives a configuration change that replaces all voters. */
 
 import { expect, test } from 'vitest';
 import { parseFrame } from '../../../src/peer/codec/frame-codec.ts';
@@ -6,7 +6,7 @@ import { errorOf } from '../../support/waiting.ts';
 import { framesFrom, isSettled } from '../../support/world.ts';
 import { changingMesh, leaseMs, partsOf, propose } from '../change-world.ts';
 
-test('shared, several, any-of and downgraded locks and permits keep their rivals out', async () => {
+test('shared, multi-name, any-of and downgraded locks and permits still block rivals', async () => {
   const { world, m, n, replaceAll } = await changingMesh();
   const shared = { name: 'shared', mode: 'shared' } as const;
   const downgraded = await world.run(m.acquire('downgraded'));
@@ -29,7 +29,7 @@ test('shared, several, any-of and downgraded locks and permits keep their rivals
   expect(Math.min(...tokens)).toBeGreaterThan(any.token);
 });
 
-test('the new voters know that a lock was downgraded, and take a later downgrade', async () => {
+test('the new voters know of an earlier downgrade, and accept a later one', async () => {
   const { world, m, n, replaceAll } = await changingMesh();
   const [early, late] = await world.run(Promise.all([m.acquire('early'), m.acquire('late')]));
   await world.run(early.downgrade());
@@ -40,7 +40,7 @@ test('the new voters know that a lock was downgraded, and take a later downgrade
   expect(await world.run(n.tryAcquire({ name: 'late', mode: 'shared' }))).not.toBeNull();
 });
 
-test('a cached lock is still granted without a message, and goes to a rival', async () => {
+test('a cached lock is still granted without a message, and can pass to a rival', async () => {
   const { world, m, n, replaceAll } = await changingMesh();
   const first = await world.run(m.acquire('x', { linger: 100_000 }));
   await first.release();
@@ -53,7 +53,7 @@ test('a cached lock is still granted without a message, and goes to a rival', as
   expect((await world.run(n.acquire('x'))).token).toBeGreaterThan(again.token);
 });
 
-test('a batch goes on with rising tokens, and a rival gets its turn', async () => {
+test('a batch continues with increasing tokens, and a rival gets its turn', async () => {
   const { world, m, n, replaceAll } = await changingMesh();
   await world.run(Promise.all([1, 2].map(() => m.locks.request('x', () => {}))));
   const frames = framesFrom(world, 'm');
@@ -88,7 +88,7 @@ test('a stolen lock stays held, and can be stolen again', async () => {
   expect(again.token).toBeGreaterThan(stolen.token);
 });
 
-test('a leader stays, and its observer sees no change until the next leader', async () => {
+test('a leader stays in office, and an observer sees no change until the next leader', async () => {
   const { world, m, n, join, replaceAll } = await changingMesh();
   const seen: (string | undefined)[] = [];
   (await join('o')).elect('job').on('change', (leader) => seen.push(leader?.peer));
@@ -106,7 +106,7 @@ test('a leader stays, and its observer sees no change until the next leader', as
   expect([second.isLeader, seen.at(-1)]).toEqual([true, 'n']);
 });
 
-test('a deadlock is found, although one of its claims waited before the change', async () => {
+test('a deadlock is detected although one claim began waiting before the change', async () => {
   const { world, m, n, replaceAll } = await changingMesh();
   const [x, y] = await world.run(Promise.all([m.acquire('x'), n.acquire('y')]));
   const older = m.acquire('y', { holding: [x] });
@@ -117,12 +117,12 @@ test('a deadlock is found, although one of its claims waited before the change',
   expect((await world.run(older)).held).toBe(true);
 });
 
-test('in joint, a probe still goes only to the holder, and not through each waiter', async () => {
+test('in joint consensus, a deadlock probe goes only to the holder, not to waiters', async () => {
   const { world, a, b, c, m, n, join } = await changingMesh();
   const [, y] = await world.run(Promise.all([m.acquire('x'), n.acquire('y')]));
   for (const peer of [a, b, c, a, b, c]) void peer.acquire('x');
   await join('d');
-  // The silent holder cannot acknowledge, so the mesh stays in joint.
+  // The unresponsive holder cannot acknowledge, so the mesh stays in joint consensus.
   world.network.silence('m', ...'abcd');
   void propose(a, 'abd');
   await world.advance(10);
@@ -156,7 +156,7 @@ test('a query at any moment of a change lists the holder and the waiter', async 
   }
 });
 
-test('with replicas, locks move to their new groups, also if the groups shrink', async () => {
+test('with replicas, locks move to their new groups, even if the groups shrink', async () => {
   const { world, a, m, n, join } = await changingMesh();
   const names = [...'stuvwxyz'].map((letter) => `lock ${letter}`);
   const asked = [...names.map((name) => m.acquire(name)), m.acquire([...'pqr'])];

@@ -1,4 +1,4 @@
-/** Changes that take long to test: many locks, and a second copy of the code. */
+/** Slow tests of configuration changes: many locks, and version 2 peers. */
 
 import { expect, test } from 'vitest';
 import { errorOf } from '../../support/waiting.ts';
@@ -19,7 +19,7 @@ test('100,000 locks stay held while all voters are replaced', { timeout: 300_000
   expect(new Set(await world.run(Promise.all(rivals)))).toEqual(new Set([null]));
 });
 
-test('a linked peer of version 2 prevents a change, and keeps its lock (rule 12.13)', async () => {
+test('a linked version 2 peer prevents a change, and keeps its lock (rule 12.13)', async () => {
   const { world, a } = await changingMesh();
   const old = await openOld(world, 'o', voterOptions('o', [...'abc']));
   const lock = await world.run(old.acquire('x'), 10);
@@ -30,7 +30,7 @@ test('a linked peer of version 2 prevents a change, and keeps its lock (rule 12.
   expect(await world.run(propose(a, 'ab'), 1)).toMatchObject({ epoch: 1 });
 }, 60_000);
 
-test('after a change, version 2 links only with the options in force (rule 12.13)', async () => {
+test('after a change, version 2 links only with the active options (rule 12.13)', async () => {
   const { world, a, m } = await changingMesh();
   await world.run(propose(a, 'ab'), 1);
   const first = await openOld(world, 'o', voterOptions('o', [...'abc']));

@@ -46,7 +46,7 @@ test('a mesh sends no STATE until its first proposal', async () => {
   expect(types).toContain('state');
 });
 
-test('peers dial a voter at its new address, once the old address is gone', async () => {
+test('peers dial a voter at its new address once the old address is gone', async () => {
   const { world, m, a } = await changingMesh();
   const runtime = world.runtime('d', unique);
   const [old, moved] = [runtime.transport, world.network.join('moved')];
@@ -71,7 +71,7 @@ test('peers dial a voter at its new address, once the old address is gone', asyn
   expect(await world.run(m.tryAcquire('y'))).not.toBeNull();
 });
 
-test('a change allows stealing, and another forbids it', async () => {
+test('one change enables stealing, and a later change disables it', async () => {
   const { world, a, m, n } = await changingMesh();
   const steal = () => world.run(n.acquire('x', { steal: true }));
   const first = await world.run(m.acquire('x'));
@@ -84,7 +84,7 @@ test('a change allows stealing, and another forbids it', async () => {
   expect(second.held).toBe(true);
 });
 
-test('a voter that is removed and added again has no old entries, and learns the new', async () => {
+test('a voter that is removed and re-added drops old entries and learns new ones', async () => {
   const { world, a, c, m, n } = await changingMesh();
   const old = await world.run(m.acquire('old'));
   await world.run(propose(a, 'ab'), 1);
@@ -97,7 +97,7 @@ test('a voter that is removed and added again has no old entries, and learns the
   expect(await world.run(n.tryAcquire('old'))).not.toBeNull();
 });
 
-test('two services do not merge, although one dials the other with its own ids', async () => {
+test('two services do not merge if one lists a voter of the other', async () => {
   const { world, a, m, join } = await changingMesh();
   await join('d');
   await world.run(propose(a, 'abd'), 1);
@@ -111,7 +111,7 @@ test('two services do not merge, although one dials the other with its own ids',
   expect(lock.held).toBe(true);
 });
 
-test('two services that have both changed do not merge', async () => {
+test('two services that have both changed their voters do not merge', async () => {
   const { world, a } = await changingMesh();
   await world.run(propose(a, 'ab'), 1);
   const p = await openPeer(world, { ...voterOptions('p', ['p']), members: true }, unique);
@@ -126,7 +126,7 @@ test('two services that have both changed do not merge', async () => {
   expect(p.status().voters.find(({ id }) => id === 'a')).toMatchObject({ state: 'unreachable' });
 });
 
-test('a core that replaces another keeps its configuration (rule 12.16)', async () => {
+test('a core that restarts in-process keeps its configuration (rule 12.16)', async () => {
   const { world, a, b, c, m, join } = await changingMesh();
   let aheadMs = 0;
   const runtime = world.runtime('d', unique);
@@ -149,7 +149,7 @@ test('a core that replaces another keeps its configuration (rule 12.16)', async 
   expect((await world.run(d.acquire('x'))).token).toBeGreaterThan(lock.token);
 });
 
-test('an added voter saves a mark above the tokens that it votes for', async () => {
+test('an added voter saves a bound above the tokens that it votes for', async () => {
   const { world, a, m, join } = await changingMesh();
   const storage = new Disk();
   const d = await join('d', {}, { storage });
@@ -179,7 +179,7 @@ test.each(['tests the urls', 'is in joint'])('close() ends a proposal that %s', 
   await expect(propose(a, 'bcd')).rejects.toMatchObject({ code: 'ERR_PEER_CLOSED' });
 });
 
-test('a simulated peer tests a url, too', async () => {
+test('a simulated peer also tests the URLs of a proposal', async () => {
   const peers: unknown[] = [];
   await runSim({ nodes: ['a', 'b', { id: 'm', votes: false }] }, async (sim) => {
     await sim.node('a').run(async ({ peer }) => {

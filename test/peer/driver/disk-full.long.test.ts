@@ -1,5 +1,5 @@
 /**
- * A state file in a place that stops being writable, and is writable again.
+ * A state file whose directory is temporarily not writable.
  */
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,12 +13,12 @@ const folder = mkdtempSync(join(tmpdir(), 'lockmesh-'));
 
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-test('a peer whose state file cannot be written says so, and votes once it can', async () => {
+test('a peer reports that it cannot write its state file, and votes once it can', async () => {
   const place = join(folder, 'state');
   const stateFile = join(place, 'lock.state');
   const peer = await createPeer({ stateFile, logger: false });
   expect(peer.status().state).toBe('ready');
-  // A file takes the place of the folder: also the superuser cannot write into it.
+  // Replace the directory with a file, so that even root cannot write into it.
   rmSync(place, { recursive: true });
   writeFileSync(place, '');
   const error: unknown = await peer.acquire('x', { timeout: 300 }).catch((why: unknown) => why);

@@ -1,6 +1,6 @@
 /**
- * A voter that cannot write its state file casts no new votes. Its peer says so, and so do the
- * errors of calls; of other voters a peer sees that they record a claim and do not vote.
+ * A voter that cannot write its state file casts no new votes. Its own status and the errors of its
+ * calls report the cause. Other peers see only that the voter records a claim without voting.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -21,7 +21,7 @@ async function openWithDisks(world: World) {
   await world.settle();
   const lock = await world.run(a.acquire('x'));
   await lock.release();
-  // The marks that are durable cover no later token.
+  // Wait until the saved token bounds no longer cover a new token.
   await world.advance(10_000);
   const fill = (count: number): void => {
     for (const disk of disks.slice(0, count)) disk.fault = new Error('the disk is full');
@@ -41,7 +41,7 @@ function eventsOf(peer: MeshPeer): string[] {
 }
 
 describe('with the disks of all voters full', () => {
-  test('status and events say that a peer does not vote, and why, until it can', async () => {
+  test('status and events report that a peer cannot vote, and why, until it can', async () => {
     const world = new World();
     const { a, fill, free } = await openWithDisks(world);
     const events = eventsOf(a);
@@ -60,7 +60,7 @@ describe('with the disks of all voters full', () => {
     expect(a.status().voters[0]).toMatchObject({ state: 'voting', reason: null });
   });
 
-  test('a call that times out says which voters cast no vote', async () => {
+  test('a call that times out names the voters that cast no vote', async () => {
     const world = new World();
     const { a, fill } = await openWithDisks(world);
     fill(3);
@@ -75,7 +75,7 @@ describe('with the disks of all voters full', () => {
     });
   });
 
-  test('a call that does not wait rejects, since no other caller holds the lock', async () => {
+  test('tryAcquire() rejects instead of returning null, because the lock is free', async () => {
     const world = new World();
     const { a, fill } = await openWithDisks(world);
     fill(3);
@@ -85,7 +85,7 @@ describe('with the disks of all voters full', () => {
     });
   });
 
-  test('so do two readers, which do not wait for each other', async () => {
+  test('two shared tries both reject, because neither waits for the other', async () => {
     const world = new World();
     const { a, b, fill } = await openWithDisks(world);
     fill(3);
@@ -95,7 +95,7 @@ describe('with the disks of all voters full', () => {
   });
 });
 
-test('with one disk full, locks are granted, and its peer alone is not ready', async () => {
+test('with one disk full, locks are granted, and only that peer is unready', async () => {
   const world = new World();
   const { a, b, fill } = await openWithDisks(world);
   fill(1);

@@ -1,5 +1,6 @@
 /**
- * The loop around the core: what it sends and when, what it survives, and how it starts anew.
+ * The driver, which is the loop around the core: what it sends and when, which faults it survives,
+ * and how it restarts.
  */
 
 import { afterEach, describe, expect, test, vi } from 'vitest';
@@ -31,16 +32,16 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-describe('one turn', () => {
-  test('with a few claims is one frame to each peer', async () => {
+describe('one event loop turn', () => {
+  test('with a few claims batches its messages to each peer', async () => {
     const { world, a } = await meshOfThree();
     const frames = framesFrom(world, 'a');
     await world.run(Promise.all(['x', 'y', 'z'].map((name) => a.acquire(name))));
-    // Asked in one frame; the answers came in one, and nothing more had to be said.
+    // At most two frames: the messages for the three claims are batched.
     expect(frames.filter(({ to }) => to === 'b').length).toBeLessThanOrEqual(2);
   });
 
-  test('with a burst sends the first claims at once, and all others at its end', async () => {
+  test('with a burst sends the first claims immediately, and the rest at its end', async () => {
     const { world, a } = await meshOfThree({ quorum: 'unanimous' });
     for (const burst of ['first', 'second']) {
       const frames = framesFrom(world, 'a');
@@ -67,7 +68,7 @@ describe('one turn', () => {
   test.each([
     [false, ['news', 'caller', 'end of the turn']],
     [true, ['news', 'end of the turn', 'caller']],
-  ])('with a grant sends the news before the caller runs (backlog: %s)', async (has, order) => {
+  ])('with a grant announces it before the caller runs (backlog: %s)', async (has, order) => {
     const { world, a } = await meshOfThree();
     vi.spyOn(Connections.prototype, 'hasBacklog', 'get').mockReturnValue(has);
     const events = new Set<string>();
@@ -93,14 +94,15 @@ describe('one turn', () => {
     expect(world.timers.size).toBe(3);
   });
 
-  test('of a peer with nothing to do is an empty frame now and then', async () => {
+  test('of an idle peer sends only an occasional keep-alive frame', async () => {
     const { world } = await meshOfThree();
     let count = 0;
     world.network.onSend = () => {
       count++;
     };
     await world.advance(10_000);
-    // Three links. On each, in a sixth of a lease, one frame, its echo, and the echo of that.
+    // Each of the three links carries three frames every sixth of a lease: one frame, its echo, and
+    // the echo of that echo.
     expect(count).toBeGreaterThanOrEqual(3 * 3 * 5);
     expect(count).toBeLessThanOrEqual(3 * 3 * 7);
   });
@@ -118,10 +120,10 @@ test('the outputs that a listener causes come after the earlier outputs', async 
   expect(events).toEqual(['lost x', 'lost y', 'contended z']);
 });
 
-describe('more than a link takes at once', () => {
+describe('data that exceeds the backlog limit of a link', () => {
   const limits = { backlogBytesMax: 100_000 };
 
-  /** Holds far more than may wait on a link, and sees each of its voters restart. */
+  /** Acquires far more locks than fit in a link's backlog, and then restarts each other voter. */
   async function restartVoters() {
     const { world, a, b, c } = await meshOfThree({ limits });
     const names = Array.from({ length: 2_000 }, (_, index) => `${index}`.padEnd(500, 'x'));
@@ -137,7 +139,7 @@ describe('more than a link takes at once', () => {
     return { locks, states };
   }
 
-  test('leaves in portions: a restarted voter hears of all locks on its first link', async () => {
+  test('is sent in chunks, so a restarted voter gets all locks on its first link', async () => {
     const { locks, states } = await restartVoters();
     expect(states).toEqual(
       ['b', 'c'].flatMap((voter) => [
@@ -150,8 +152,8 @@ describe('more than a link takes at once', () => {
   });
 });
 
-describe('a frame that is none', () => {
-  test('closes the link of its sender, causes one warning, and ends no lock', async () => {
+describe('a malformed frame', () => {
+  test('closes the link to its sender, causes one warning, and loses no lock', async () => {
     const { world, a, b } = await meshOfThree();
     const warnings = warningsOf(b);
     const lock = await world.run(a.acquire('x'));
@@ -178,7 +180,7 @@ describe('a fault in the core', () => {
     });
   }
 
-  test('ends that peer: what it holds is lost, what waits rejects, the host lives', async () => {
+  test('closes the peer: locks are lost, waiters reject, and the process survives', async () => {
     const { world, peer } = await onePeer();
     const onClose = vi.fn();
     peer.on('close', onClose);
@@ -205,7 +207,7 @@ describe('a fault in the core', () => {
     expect(world.timers.size).toBe(0);
   });
 
-  test('is one of that peer alone: the others go on', async () => {
+  test('affects only that peer, and the others continue', async () => {
     const { world, a, b } = await meshOfThree();
     breakCore();
     await expect(a.acquire('x')).rejects.toBeInstanceOf(InternalError);
@@ -215,7 +217,7 @@ describe('a fault in the core', () => {
 });
 
 describe('listeners', () => {
-  test('that throw, at once or later, are logged, and the other listeners still run', async () => {
+  test('that throw or reject are logged, and the other listeners still run', async () => {
     const world = new World();
     const error = vi.fn();
     const logger = { debug() {}, info() {}, warn() {}, error };
@@ -235,7 +237,7 @@ describe('listeners', () => {
     await expect(peer.acquire('x')).resolves.toMatchObject({ held: true });
   });
 
-  test('hear once, and not after off', async () => {
+  test('run only once with once(), and not at all after off()', async () => {
     const { world, peer } = await onePeer();
     const once = vi.fn();
     const off = vi.fn();
@@ -249,7 +251,7 @@ describe('listeners', () => {
 });
 
 describe('with a state file', () => {
-  test('a start is durable before others see it, and a vote after its mark', async () => {
+  test('the peer saves before it starts and before it votes, so tokens increase', async () => {
     const world = new World();
     const disk = new Disk();
     const peer = await openPeer(world, {}, { storage: disk });
@@ -258,13 +260,13 @@ describe('with a state file', () => {
     expect(disk.saves).toBeGreaterThanOrEqual(2);
     await peer.close();
 
-    // A year back, and still greater: the file knows.
+    // With the clock set back a year, the state file still makes the token greater.
     const again = await openPeer(world, {}, { storage: disk, wallOffsetMs: -31_536_000_000 });
     expect((await world.run(again.acquire('x'))).token).toBeGreaterThan(token);
     expect(again.status().incarnation).toBeGreaterThan(peer.status().incarnation);
   });
 
-  test('that cannot be written, votes wait and a warning tells', async () => {
+  test('that cannot be written, votes are delayed and a warning is emitted', async () => {
     const world = new World();
     const disk = new Disk();
     const peer = await openPeer(world, {}, { storage: disk });
@@ -279,7 +281,7 @@ describe('with a state file', () => {
     expect((await world.run(waiting, 1_100)).held).toBe(true);
   });
 
-  test('that cannot be read, or is not ours, a peer does not start', async () => {
+  test('that is corrupt, empty or of an unknown version, a peer does not start', async () => {
     const disk = new Disk();
     disk.bytes = encode({ version: 99 });
     const other = openPeer(new World(), {}, { storage: disk });
@@ -292,7 +294,7 @@ describe('with a state file', () => {
     await expect(empty).rejects.toThrow(/points to an empty file\. .* mount its directory/);
   });
 
-  test('that cannot be written at the start, a peer does not start', async () => {
+  test('that cannot be written at startup, a peer does not start', async () => {
     const world = new World();
     const disk = new Disk();
     disk.fault = new Error('the disk is full');
@@ -318,7 +320,7 @@ describe('a peer whose clock was set back across a restart', () => {
   });
 });
 
-describe('a second process with the id of a living one', () => {
+describe('a second process with the id of a running process', () => {
   test('closes with a ConfigError, and the first process stays ready', async () => {
     const { world, a } = await meshOfThree();
     const second = await openPeer(world, voterOptions('a', ids));

@@ -1,6 +1,6 @@
 /**
- * The content of a state file: read as 0.1.0 (`7da2199`) wrote it, and refused if it is not whole
- * or not this peer's.
+ * The state file format. It is compatible with 0.1.0 (`7da2199`), and a file is rejected if it is
+ * corrupt or belongs to a different peer.
  */
 
 import { createHash } from 'node:crypto';
@@ -33,7 +33,7 @@ describe('a state file', () => {
     expect(state).toMatchObject({ incarnation: 1_000_000_000_000_000, mark: 7_000 });
   });
 
-  test('gets one save after another; the last asked for stays', async () => {
+  test('is saved sequentially, and the last requested save wins', async () => {
     const disk = new Disk();
     const state = await load(disk);
     const save = disk.save.bind(disk);
@@ -45,7 +45,7 @@ describe('a state file', () => {
     expect(await load(disk)).toMatchObject({ incarnation: 5, mark: 2 });
   });
 
-  test('of 0.1.0 (7da2199) is read, and has an owner from then on', async () => {
+  test('from 0.1.0 (7da2199) is read, and records its owner from then on', async () => {
     const disk = new Disk();
     disk.bytes = encode({ version: 1, incarnation: 5, mark: 7 });
     const state = await load(disk);
@@ -67,9 +67,9 @@ describe('a state file', () => {
   });
 
   test.each([
-    ['another peer', 'b', 'orders'],
-    ['a peer of another mesh', 'a', 'mail'],
-  ])('is refused by %s', async (_, id, mesh) => {
+    ['a different peer', 'b', 'orders'],
+    ['a peer of a different mesh', 'a', 'mail'],
+  ])('is rejected by %s', async (_, id, mesh) => {
     await expect(load(await used(), id, mesh)).rejects.toMatchObject({
       code: 'ERR_CONFIG',
       field: 'stateFile',
@@ -80,7 +80,7 @@ describe('a state file', () => {
     });
   });
 
-  test('is refused if any bit of it has changed', async () => {
+  test('is rejected if any bit of it has changed', async () => {
     const disk = await used();
     const whole = disk.bytes ?? new Uint8Array();
     for (let bit = 0; bit < whole.length * 8; bit++) {

@@ -1,4 +1,4 @@
-/** When messages leave before the end of their turn. */
+/** When messages are sent before the end of their event loop turn. */
 
 import { describe, expect, test } from 'vitest';
 import type { Lock } from '../../../src/peer/api/lock.ts';
@@ -30,7 +30,7 @@ describe('a peer with one call at a time', () => {
     expect(sent()).toEqual(['b: release', 'c: release']);
   });
 
-  test('lets its messages wait after a turn with several calls', async () => {
+  test('defers its messages after a turn with several calls', async () => {
     const { world, a, sent } = await quietMesh();
     const locks = await world.run(Promise.all([a.acquire('x'), a.acquire('y')]));
     sent();
@@ -47,7 +47,7 @@ describe('a peer with one call at a time', () => {
     expect((await world.run(asked)).held).toBe(true);
   });
 
-  test("aborts a leader's signal before its release leaves", async () => {
+  test("aborts a leader's signal before its release is sent", async () => {
     const { world, a, sent } = await quietMesh();
     const order: string[] = [];
     let resign = () => {};

@@ -1,5 +1,5 @@
 /**
- * Locks that end although the network works: the error names the pause, or the clock.
+ * When a lock is lost although the network works, the error names the process pause or clock jump.
  */
 
 import { expect, test, vi } from 'vitest';
@@ -22,7 +22,7 @@ function lossOf(lock: Lock): unknown {
   return null;
 }
 
-test('a pause of the process that outlasts the lease is named, with its length', async () => {
+test('the error reports a process pause that outlasts the lease, and its length', async () => {
   const { world, lock } = await hold();
   await world.advance(20_000);
   world.stall(60_000);
@@ -35,7 +35,7 @@ test('a pause of the process that outlasts the lease is named, with its length',
   });
 });
 
-test('so is one that begins in the turn of the grant', async () => {
+test('the error also reports a pause that begins in the same turn as the grant', async () => {
   const { world, a } = await meshOfThree();
   await world.advance(20_000);
   let lock: Lock | undefined;
@@ -53,7 +53,7 @@ test('so is one that begins in the turn of the grant', async () => {
 test.each([
   ['lease', undefined],
   ['max-hold', 30_000],
-])('a wall clock that is set forward is named where it ends a lock by its %s', async (_, most) => {
+])('the error blames a forward clock jump if it expires a lock by its %s', async (_, most) => {
   const { world, lock } = await hold(most);
   await world.advance(1_000);
   world.wallAtZero += 3_600_000;
@@ -86,7 +86,7 @@ test.each<[string, (peer: Peer, work: () => void) => Promise<unknown>]>([
   ['locks.request', (peer, work) => peer.locks.request('x', work)],
   ['a semaphore', (peer, work) => peer.semaphore('x', 2).request(work)],
   ['runOnce', (peer, work) => peer.runOnce('x', work)],
-  ['a fire', (peer, work) => peer.singleton('x', work, { per: 'fire' })('today')],
+  ['a per: "fire" singleton', (peer, work) => peer.singleton('x', work, { per: 'fire' })('today')],
 ])('%s rejects if its callback blocks beyond the lease, and then returns', async (_, call) => {
   const { world, a } = await meshOfThree();
   let finish = (): void => expect.unreachable('the callback has not started');
@@ -101,7 +101,7 @@ test.each<[string, (peer: Peer, work: () => void) => Promise<unknown>]>([
   expect(await world.run(outcome)).toMatchObject({ code: 'ERR_LOCK_LOST' });
 });
 
-test('a leader that does so reports the loss, and does not repeat its work for ever', async () => {
+test('a leader that blocks beyond the lease reports the loss, and does not rerun', async () => {
   const { world, a } = await meshOfThree();
   const onLost = vi.fn();
   a.on('lost', onLost);
@@ -110,7 +110,7 @@ test('a leader that does so reports the loss, and does not repeat its work for e
   expect([work.mock.calls.length, onLost.mock.calls.length]).toEqual([1, 1]);
 });
 
-test('a mesh of one keeps its lock through such a callback', async () => {
+test('a mesh of one keeps its lock while a callback blocks beyond the lease', async () => {
   const { world, peer } = await onePeer();
   await expect(peer.locks.request('x', () => world.stall(60_000))).resolves.toBeUndefined();
 });

@@ -1,4 +1,6 @@
-/** Two of five voters are down, and one recovers. A quorum records each claim, but grants none. */
+/**
+ * Two of five voters are down, and one is recovering. A quorum records each claim, but grants none.
+ */
 
 import { expect, test } from 'vitest';
 import type { Peer } from '../../../src/peer/api/peer.ts';
@@ -26,10 +28,10 @@ const tries: Record<string, (peer: Peer) => Promise<unknown>> = {
   'a try for one of many permits': (peer) => peer.semaphore('pool', 100).tryAcquire(),
 };
 
-test.each(Object.entries(tries))('%s does not call a free lock taken', async (_, attempt) => {
+test.each(Object.entries(tries))('%s does not report a free lock as busy', async (_, attempt) => {
   const { world, a, b } = await meshInRecovery();
   const answers = [];
-  // The last claims are too far back for a vote.
+  // The last claims are too far back in the queue to get a vote.
   for (let count = 0; count < 12; count++) {
     answers.push(attempt(count % 2 === 0 ? a : b).catch((error: unknown) => error));
     await world.settle();
@@ -40,7 +42,7 @@ test.each(Object.entries(tries))('%s does not call a free lock taken', async (_,
   }
 });
 
-test('a try for a held lock gives null', async () => {
+test('a try for a held lock returns null', async () => {
   const { world, b } = await meshInRecovery();
   expect(await world.run(b.tryAcquire('held'), 2_100)).toBeNull();
 });
@@ -48,7 +50,7 @@ test('a try for a held lock gives null', async () => {
 test.each<[string, (peer: Peer, timeout: number) => Promise<unknown>]>([
   ['lock', (peer, timeout) => peer.acquire('x', { timeout })],
   ['permit', (peer, timeout) => peer.semaphore('pool', 1).acquire({ timeout })],
-])('a timeout behind a waiter for a %s names the voter that recovers', async (_, acquire) => {
+])('a timeout behind a waiter for a %s names the recovering voter', async (_, acquire) => {
   const { world, a, b } = await meshInRecovery();
   const first = acquire(a, 20_000);
   await world.settle();

@@ -1,4 +1,4 @@
-/** Which single voters wait after a start, and why (rule 16.6). */
+/** When a single voter must wait after it starts, and why (rule 16.6). */
 
 import { describe, expect, test } from 'vitest';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
@@ -20,7 +20,7 @@ describe.each([
   ['without a state file', () => null],
   ['with a state file', () => new Disk()],
 ])('a single voter that listens, %s,', (_, newDisk) => {
-  test('grants at once after each start if it has neither id nor voters', async () => {
+  test('grants immediately after each start if it has neither id nor voters', async () => {
     const [world, disk] = [new World(), newDisk()];
     for (let starts = 0; starts < 2; starts++) {
       const peer = await start(world, unnamed, disk);
@@ -38,7 +38,7 @@ describe.each([
     const first = await start(world, options, disk);
     await world.run(first.ready(), lease);
     await world.run(first.close(), 1);
-    // The added voters are a quorum of their list. No state file of the first voter knows them.
+    // The added voters form a quorum of their own list. The first voter's state file omits them.
     const b = await start(world, voterOptions('b', [id, 'b', 'c']));
     await start(world, voterOptions('c', [id, 'b', 'c']));
     const lock = await world.run(b.acquire('x'), 2 * lease);
@@ -48,7 +48,7 @@ describe.each([
   });
 });
 
-test('a peer without id and voters waits if its state file knows of added voters', async () => {
+test('a peer without id and voters waits if its state file lists added voters', async () => {
   const [world, disk] = [new World(), new Disk()];
   const first = await start(world, unnamed, disk);
   await world.run(first.ready(), lease);

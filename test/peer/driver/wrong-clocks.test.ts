@@ -1,6 +1,6 @@
 /**
- * Wall clocks that are wrong for a while: one of them keeps its peer out for no longer than that,
- * carries no other along, and lets no token decrease.
+ * Wall clocks that are temporarily wrong. A wrong clock excludes its peer only while it is wrong,
+ * does not advance the other peers' clocks, and never makes tokens decrease.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -67,7 +67,7 @@ describe('a wall clock that is two hours ahead for a moment', () => {
     return { world, a, c, all };
   }
 
-  test('keeps its peer out, and the others say which clock is ahead', async () => {
+  test('excludes its peer, and the others report which clock is ahead', async () => {
     const { a, all } = await glitch();
     expect(stateOf(a, 'c')).toBe('unreachable');
     const [warning] = all[0]?.warnings ?? [];
@@ -80,7 +80,7 @@ describe('a wall clock that is two hours ahead for a moment', () => {
     );
   });
 
-  test('lets it vote again soon after it is right', async () => {
+  test('lets its peer vote again soon after the clock is corrected', async () => {
     const { world, a, c, all } = await glitch();
     const before = await lockOnce(world, a);
     for (const machine of all) machine.aheadMs = 0;
@@ -90,7 +90,7 @@ describe('a wall clock that is two hours ahead for a moment', () => {
     expect(all[2]?.warnings.at(-1)?.message).toMatch(/^This peer restarted in-process/);
   });
 
-  test('lets it vote again after a restart, too: its state file does not keep it out', async () => {
+  test('lets its peer vote again after a restart with the same state file', async () => {
     const { world, a, c, all } = await glitch();
     const before = await lockOnce(world, a);
     await Promise.all([c.close(), world.advance(2_000)]);
@@ -102,11 +102,11 @@ describe('a wall clock that is two hours ahead for a moment', () => {
   });
 });
 
-describe('wall clocks that are all two hours ahead, and then right', () => {
+describe('wall clocks that are all two hours ahead, and then corrected', () => {
   test.each([
     ['a mesh of one', ['a']],
     ['three voters', ['a', 'b', 'c']],
-  ])('%s goes on, with greater tokens, after a restart of all as well', async (_, ids) => {
+  ])('with %s, tokens keep increasing, even after a full shutdown', async (_, ids) => {
     const world = new World();
     const all = machines(world, ids);
     for (const machine of all) machine.aheadMs = 2 * hourMs;
