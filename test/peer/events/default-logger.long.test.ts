@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { projectRoot } from '../../support/project-root.ts';
 
-/** A mesh of two voters warns at its start. This peer dials only a port of its own. */
+/** A mesh of two voters warns at startup. This peer dials only a port that its process owns. */
 const warn = `
   const server = require('node:net').createServer();
   await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -38,7 +38,7 @@ test('a peer without a warning does not load pino', () => {
   expect(run(hasPino).stdout).toBe('false\n');
 });
 
-test('under Jest, which refuses a load after the last test, pino is loaded at once', () => {
+test('under Jest, which forbids imports after the last test, pino is loaded eagerly', () => {
   expect(run(hasPino, 'globalThis.jest = {}').stdout).toBe('true\n');
 });
 
@@ -60,7 +60,7 @@ test('a warning reaches a host that collects process.stderr, as PM2 does', () =>
   expect(lines).toEqual([]);
 });
 
-test('warnings to a closed stderr do not end the process', async () => {
+test('warnings to a closed stderr do not crash the process', async () => {
   const program = `const { createPeer } = require('lockmesh');
     process.stdin.once('data', async () => {
       for (let turn = 0; turn < 3; turn++) { ${warn}; await new Promise(setImmediate); }

@@ -1,10 +1,10 @@
-/** What a peer remembers for observers. */
+/** The recent events that a peer keeps for observers. */
 
 import { EventEmitter } from 'node:events';
 import { expect, test } from 'vitest';
 import { Journal } from '../../../src/peer/events/journal.ts';
 
-test('a warning that repeats does not push out the last warning of another type', () => {
+test('a repeated warning does not evict the last warning of a different type', () => {
   const events = new EventEmitter();
   const journal = new Journal({ wall: () => 0 } as never, { add: events.on.bind(events) } as never);
   events.emit('warning', { type: 'two-meshes', message: 'once' });

@@ -1,5 +1,5 @@
 /**
- * The log: whom it speaks to, and what keeps it short.
+ * Logging: supported loggers, escaping, redaction, and limits on size and rate.
  */
 
 import { Writable } from 'node:stream';
@@ -16,14 +16,14 @@ import { errorOf, warningsOf } from '../../support/waiting.ts';
 import { onePeer } from '../../support/world.ts';
 
 describe('Log', () => {
-  test('adds who speaks to what is said', () => {
+  test('adds its own fields, such as the peer id, to each line', () => {
     const warn = vi.fn();
     const logger = { debug() {}, info() {}, warn, error() {} };
     new Log(logger, { peer: 'a' }).write('warn', 'Careful', { other: 'b' });
     expect(warn.mock.calls).toEqual([[{ peer: 'a', other: 'b' }, 'Careful']]);
   });
 
-  test('escapes hidden characters for any logger, and leaves the error as it is', () => {
+  test('escapes hidden characters for any logger, without modifying the error', () => {
     const [raw, shown] = ['a\u202e\x9b\nb', 'a\\u202e\\x9b\\x0ab'];
     const cause = new AggregateError([new DOMException(raw, 'AbortError')]);
     const err = Object.assign(new TypeError(raw, { cause }), { names: [raw], self: {} });
@@ -57,7 +57,10 @@ describe('Log', () => {
     }
   }
 
-  /** The line of pino, and those of loggers that inspect or serialize their fields. */
+  /**
+   * Returns the line that pino writes, and the lines of loggers that inspect or serialize their
+   * fields.
+   */
   function linesFor(err: unknown): string[] {
     const lines: string[] = [];
     const warn = (...line: unknown[]) =>
@@ -73,7 +76,7 @@ describe('Log', () => {
   test.each<[string, unknown]>([
     ['an error', httpError],
     ['a cause', new Error('Sync failed', { cause: httpError })],
-    ['a cause that is no error', new Error('Sync failed', { cause: config })],
+    ['a cause that is not an error', new Error('Sync failed', { cause: config })],
     ['an aggregate', new AggregateError([httpError])],
     ['a list of invalid values', Object.assign(new Error('Invalid'), { errors: ['hunter2'] })],
     ['a code that is an object', Object.assign(new Error('Invalid'), { code: config })],
@@ -106,7 +109,7 @@ describe('Log', () => {
     expect(linesFor(err)[0]).toContain('logging.test.ts');
   });
 
-  test('goes on when the logger throws', () => {
+  test('does not throw when the logger throws', () => {
     const fail = (): never => {
       throw new Error('full');
     };
@@ -114,7 +117,7 @@ describe('Log', () => {
     expect(() => log.write('error', 'Careful')).not.toThrow();
   });
 
-  test('speaks to a logger of winston', () => {
+  test('works with a winston logger', () => {
     const lines: string[] = [];
     const stream = new Writable({ write: (line, _, done) => done(void lines.push(String(line))) });
     const logger = createLogger({ transports: [new transports.Stream({ stream })] });
@@ -126,7 +129,7 @@ describe('Log', () => {
     ]);
   });
 
-  test('of false says nothing', () => {
+  test('accepts false as its logger', () => {
     expect(() => new Log(false, {}).write('error', 'Careful')).not.toThrow();
   });
 });
@@ -157,7 +160,7 @@ test.each(['discover', 'listen'])('an invalid %s error omits its password', (key
 });
 
 describe('RateLimit', () => {
-  test('lets one of a kind through in each interval, and counts the others', () => {
+  test('passes one event per key in each interval, and counts the suppressed ones', () => {
     const limit = new RateLimit(1_000);
     expect(limit.pass('x', 0)).toBe(0);
     expect(limit.pass('x', 10)).toBeNull();
@@ -167,7 +170,7 @@ describe('RateLimit', () => {
     expect(limit.pass('x', 2_500)).toBe(0);
   });
 
-  test('remembers no more than a thousand kinds', () => {
+  test('remembers at most 1,000 keys', () => {
     const limit = new RateLimit(1_000);
     for (let kind = 0; kind <= 1_000; kind++) limit.pass(`${kind}`, 0);
     expect(limit.pass('0', 1)).toBe(0);

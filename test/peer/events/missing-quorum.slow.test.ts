@@ -1,5 +1,5 @@
 /**
- * What a peer tells its operator, and its callers, while no quorum of voters votes.
+ * What a peer logs, and reports to its callers, while no quorum is available.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -33,7 +33,7 @@ async function firstOfThree(options: { members?: boolean } = {}) {
 }
 
 describe('the first of three peers', () => {
-  test('says within 3 s which voters are missing, why, and how to start them', async () => {
+  test('logs within 3 s which voters are missing, why, and how to start them', async () => {
     const { world, log, a } = await firstOfThree();
     const warnings = warningsOf(a);
     await world.advance(3_000);
@@ -50,14 +50,14 @@ describe('the first of three peers', () => {
     expect(warnings).toMatchObject([{ type: 'no-quorum', message: log.lines[0] }]);
   });
 
-  test('warns no more after a listener of its warning has closed it', async () => {
+  test('stops warning after a warning listener has closed it', async () => {
     const { world, log, a } = await firstOfThree();
     a.on('warning', () => a.close());
     await world.advance(hourMs);
     expect(log.lines).toHaveLength(1);
   });
 
-  test('says the same, without the advice on starts, to who gives up waiting', async () => {
+  test('names the missing voters, without the startup hint, to callers that give up', async () => {
     const { world, a } = await firstOfThree();
     const controller = new AbortController();
     const ready = errorOf(a.ready({ signal: controller.signal }));
@@ -73,7 +73,7 @@ describe('the first of three peers', () => {
   });
 });
 
-test('with two of three peers, the log says when they vote, and then that they do', async () => {
+test('with two of three peers, the log announces voting, and then confirms it', async () => {
   const { world, log } = await firstOfThree();
   await openPeer(world, voterOptions('b', ids));
   await world.advance(20_000);
@@ -88,11 +88,11 @@ test('with two of three peers, the log says when they vote, and then that they d
   ]);
 });
 
-describe('with members: true, a voter that starts', () => {
+describe('with members: true, a starting voter', () => {
   const voters = { a: urlOf('a') };
   const options = { id: 'a', voters, listen: { host: '127.0.0.1', port: 7400 }, members: true };
 
-  test('says when it votes, why it waits, and how to shorten the wait', async () => {
+  test('reports when it will vote, why it waits, and how to shorten the wait', async () => {
     const world = new World();
     const log = new LogLines();
     const a = await openPeer(world, { ...options, logger: log });
@@ -115,7 +115,7 @@ describe('with members: true, a voter that starts', () => {
     for (const call of calls) expect(await call).toMatchObject({ message });
   });
 
-  test('names a voter that is missing, too', async () => {
+  test('also names a missing voter', async () => {
     const { world, log } = await firstOfThree({ members: true });
     await openPeer(world, { ...voterOptions('b', ids), members: true });
     await world.advance(3_000);
@@ -130,7 +130,7 @@ describe('with members: true, a voter that starts', () => {
   });
 });
 
-test('with replicas, the log says that some locks can still be granted', async () => {
+test('with replicas, the log reports that only some locks are unavailable', async () => {
   const world = new World();
   const log = new LogLines();
   const five = ['a', 'b', 'c', 'd', 'e'];
@@ -143,7 +143,7 @@ test('with replicas, the log says that some locks can still be granted', async (
   expect(log.lines[1]).toMatch(/^Some locks cannot be granted: 3 of 5 voters are available, but 4/);
 });
 
-test('a member with other mesh options reports that they are not in force', async () => {
+test('a member with different mesh options reports that they are not active', async () => {
   const world = new World();
   const log = new LogLines();
   await Promise.all(ids.map((id) => openPeer(world, { ...voterOptions(id, ids), members: true })));
@@ -160,7 +160,7 @@ test('a member with other mesh options reports that they are not in force', asyn
   );
 });
 
-test('a reason that the caller has made is left as it is', async () => {
+test('ready() does not modify an abort reason that the caller supplied', async () => {
   const a = await openPeer(new World(), voterOptions('a', ids));
   const controller = new AbortController();
   const ready = a.ready({ signal: controller.signal });
@@ -171,7 +171,7 @@ test('a reason that the caller has made is left as it is', async () => {
 });
 
 describe('without a quorum', () => {
-  test('for hours, few lines are logged, though calls fail all the time', async () => {
+  test('for hours, few lines are logged, although calls keep failing', async () => {
     const log = new LogLines();
     const { world, a, b, c } = await meshOfThree({ logger: log });
     await world.run(Promise.all([b.close(), c.close()]));
@@ -197,7 +197,7 @@ describe('without a quorum', () => {
     expect(log.lines).toEqual([]);
   });
 
-  test('again and again, a line a minute is logged at most, and its end', async () => {
+  test('repeatedly, at most one outage and its end are logged per minute', async () => {
     const log = new LogLines();
     const { world } = await meshOfThree({ logger: log });
     for (let time = 0; time < 30; time++) {
@@ -210,7 +210,7 @@ describe('without a quorum', () => {
     expect(log.lines.length).toBeLessThanOrEqual(12);
   });
 
-  test('a peer that closes has no more to say', async () => {
+  test('a peer that closes logs nothing more', async () => {
     const { world, log, a } = await firstOfThree();
     await world.run(a.close(), hourMs);
     expect(log.lines).toEqual([]);

@@ -1,4 +1,4 @@
-/** Options that are valid, but unsafe in most deployments, give a warning at the start. */
+/** Options that are valid, but unsafe in most deployments, cause a warning at startup. */
 
 import { EventEmitter, once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ const secret = '5be1f0c2a7d94e38b6015c9f7a2d8e43';
 const discover = 'billing:7400';
 const pem = '-----BEGIN ';
 
-/** The list grows with later warnings. */
+/** Returns the warning types. Later warnings are appended to the returned array. */
 function typesFor(options: object): string[] {
   const types: string[] = [];
   warnOfOptions(options, resolveOptions(options), ({ type }) => types.push(type));
@@ -57,7 +57,7 @@ test.each<[PeerOptions, string[]]>([
 test.each([
   ['::', ['weak-secret']],
   ['127.0.0.1', []],
-])('a word as the secret of a server that later listens on %s warns of %j', (address, expected) => {
+])('with a weak secret, a server that later listens on %s warns of %j', (address, expected) => {
   const server = Object.assign(new EventEmitter(), { address: (): object | null => null });
   const types = typesFor({ listen: { server }, secret: 'sunshine' });
   server.address = () => ({ address });
@@ -65,18 +65,18 @@ test.each([
   expect(types).toEqual(expected);
 });
 
-test('the program can listen for such a warning', async () => {
+test('the program can listen for a warning about its options', async () => {
   await using peer = await createPeer({ discover: undefined, secret, logger: false });
   const message = expect.stringContaining('"discover" option is undefined');
   expect(await once(peer, 'warning')).toEqual([{ type: 'no-voters', message }]);
 });
 
-test('a copy of the options from LOCKMESH_VOTERS=alone gives no warning', () => {
+test('a copy of the options from LOCKMESH_VOTERS=alone causes no warning', () => {
   vi.stubEnv('LOCKMESH_VOTERS', 'alone');
   expect(typesFor({ ...optionsFromEnv(), secret })).toEqual([]);
 });
 
-test('the error for a missing secret says how to make one', () => {
+test('the error for a missing secret explains how to generate one', () => {
   expect(() => resolveOptions({ discover })).toThrow('npx lockmesh keygen');
 });
 
@@ -89,10 +89,10 @@ test.each([
   ['indentation', 1, cert.replaceAll(/^/gm, '  ')],
   ['only a key', 1, key],
   ['a damaged second entry', 1, [cert, Buffer.from(escaped)]],
-  ['a bundle that is cut off', 1, cert + cert.slice(0, 200)],
+  ['a truncated bundle', 1, cert + cert.slice(0, 200)],
   ['no line break between two certificates', 1, cert.trim() + cert],
   ['comments, a key and CRLF', 0, `# a\n${key}${cert}# b\n${cert}`.replaceAll('\n', '\r\n')],
-])('tls.ca with %s gives %d warnings, at the start and at a renewal', async (_, count, ca) => {
+])('tls.ca with %s causes %d warnings, at startup and at a renewal', async (_, count, ca) => {
   const messages: string[] = [];
   const warn = (_: object, message: string) => message.includes('tls.ca') && messages.push(message);
   const tls = { ca, cert, key };
