@@ -1,5 +1,5 @@
 /**
- * Proofs: which secrets match, and what is no proof.
+ * Proofs of the shared secret: which secrets match, and which proofs are invalid.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -10,24 +10,24 @@ const said = Buffer.from('what the two said');
 describe('hasProof()', () => {
   test.each<[string, readonly string[], readonly string[], boolean]>([
     ['the same secret', ['one secret'], ['one secret'], true],
-    ['another secret', ['one secret'], ['other secret'], false],
+    ['a different secret', ['one secret'], ['other secret'], false],
     ['the new secret, known as the second', ['new secret'], ['old secret', 'new secret'], true],
     ['two secrets, one of them known', ['new secret', 'old secret'], ['old secret'], true],
     ['two secrets, none of them known', ['new secret', 'old secret'], ['third secret'], false],
     ['no secret where none is used', [], [], true],
     ['no secret where one is used', [], ['one secret'], false],
     ['a secret where none is used', ['one secret'], [], false],
-  ])('tells of %s', (_, theirs, ours, expected) => {
+  ])('returns the expected result for %s', (_, theirs, ours, expected) => {
     expect(hasProof(ours, said, makeProofs(theirs, said))).toBe(expected);
   });
 
-  test('refuses a proof of something else', () => {
+  test('rejects a proof of a different transcript', () => {
     expect(hasProof(['one secret'], said, makeProofs(['one secret'], Buffer.from('else')))).toBe(
       false,
     );
   });
 
-  test('refuses no proof, a short one, and one too many', () => {
+  test('rejects a missing proof, a short proof, and too many proofs', () => {
     const secret = ['one secret'];
     const [proof = new Uint8Array(0)] = makeProofs(secret, said);
     const wrong = new Uint8Array(proofBytes);
@@ -37,7 +37,7 @@ describe('hasProof()', () => {
     expect(hasProof(secret, said, [wrong, wrong, wrong, wrong, proof])).toBe(false);
   });
 
-  test('never shows the secret', () => {
+  test('uses proofs that do not contain the secret', () => {
     const [proof] = makeProofs(['one secret'], said);
     expect(Buffer.from(proof ?? []).toString('hex')).toHaveLength(64);
     expect(Buffer.from(proof ?? []).includes('secret')).toBe(false);

@@ -1,5 +1,5 @@
 /**
- * The handshake against who is not a peer: replay, reflection, change, and plain nonsense.
+ * The handshake with unauthenticated clients: replayed, reflected, modified and malformed messages.
  */
 
 import fc from 'fast-check';
@@ -11,35 +11,35 @@ import { peerId } from '../../../src/protocol/model/ids.ts';
 import { a, b, meet, mesh, options, replay } from '../../support/handshake-meeting.ts';
 
 describe('a replayed handshake', () => {
-  test('does not make a listener believe', () => {
+  test('does not authenticate to a listener', () => {
     const { fromDialler, listener } = meet();
     expect(listener?.state).toBe('linked');
     const step = replay(new ListenerHandshake(options('b')), fromDialler);
     expect(step).toMatchObject({ state: 'refused', objection: { code: 'secret' } });
   });
 
-  test('does not make a dialler believe', () => {
+  test('does not authenticate to a dialer', () => {
     const { fromListener } = meet();
     const step = replay(new DialerHandshake(options('a'), b), fromListener);
     expect(step).toMatchObject({ state: 'refused', objection: { code: 'secret' } });
   });
 
-  test('does not work by sending a peer its own messages back', () => {
+  test('is refused if it reflects the messages of the peer itself', () => {
     const near = new DialerHandshake(options('a'), b);
     expect(near.receive(near.greeting).state).toBe('refused');
   });
 
-  test('does not let the proof of one role serve for the other', () => {
+  test('cannot use the proof of one role for the other role', () => {
     const near = new DialerHandshake(options('a'), b);
     const far = new ListenerHandshake(options('b'));
     const answer = arrayIn(far.receive(near.greeting).send);
-    // A stranger that has the listener's proof sends it as if it were the dialler's.
+    // An attacker sends the listener's proof as if it were the dialer's.
     const proveBody = encode([[], null]);
     const forged = encode(['lockmesh', 'prove', proveBody, answer[3]]);
     expect(far.receive(forged)).toMatchObject({ objection: { code: 'secret' } });
   });
 
-  test('refuses a changed greeting', () => {
+  test('is refused if a message was modified', () => {
     for (const index of [0, 1]) {
       const near = new DialerHandshake(options('a'), b);
       const far = new ListenerHandshake(options('b'));
@@ -65,7 +65,7 @@ describe('an unauthenticated client', () => {
     encode(['lockmesh', 'refuse', encode([code, 'Trust me', newest]), []]);
 
   test.each(['duplicate', 'stale-incarnation', 'mesh', 'crossing'])(
-    'cannot refuse a dialler as %s before it has proved itself',
+    'cannot refuse a dialer as %s before it has authenticated',
     (code) => {
       const near = new DialerHandshake(options('a'), b);
       expect(near.receive(refuse(code, 9_999))).toMatchObject({
@@ -76,7 +76,7 @@ describe('an unauthenticated client', () => {
     },
   );
 
-  test('cannot refuse a listener with effect either', () => {
+  test('cannot make a listener trust its refusal', () => {
     const near = new DialerHandshake(options('a'), b);
     const far = new ListenerHandshake(options('b'));
     far.receive(near.greeting);
@@ -89,10 +89,10 @@ describe('an unauthenticated client', () => {
   test.each<[string, Uint8Array]>([
     ['nothing', new Uint8Array(0)],
     ['garbage', Buffer.from('GET / HTTP/1.1')],
-    ['another protocol', encode(['other', 'greet', new Uint8Array(0), []])],
+    ['a different protocol', encode(['other', 'greet', new Uint8Array(0), []])],
     ['a later message', encode(['lockmesh', 'welcome', new Uint8Array(0), []])],
     ['a greeting without fields', encode(['lockmesh', 'greet', encode([]), []])],
-    ['a greeting that is none', encode(['lockmesh', 'greet', Buffer.from('x'), []])],
+    ['a malformed greeting', encode(['lockmesh', 'greet', Buffer.from('x'), []])],
     [
       'a short nonce',
       encode(['lockmesh', 'greet', encode([1, 1, 'a', 1, new Uint8Array(31)]), []]),
@@ -119,14 +119,14 @@ describe('an unauthenticated client', () => {
     });
   });
 
-  test('that answers without a common version is refused by the dialler', () => {
+  test('that responds without a common version is refused by the dialer', () => {
     const later = { versions: { min: 2, max: 3 } };
     const near = new DialerHandshake(options('a'), b);
     const step = replay(near, meet(later, later).fromListener);
     expect(step).toMatchObject({ state: 'refused', byUs: true, objection: { code: 'version' } });
   });
 
-  test('learns no name of the mesh or its voters from the answers', () => {
+  test('learns neither the mesh name nor the voter ids from the responses', () => {
     const near = new DialerHandshake(options('a', { secrets: ['wrong secret'] }), b);
     const far = new ListenerHandshake(
       options('b', { mesh: { ...mesh, name: 'hidden', voters: [a, b, peerId('hidden-c')] } }),
@@ -137,7 +137,7 @@ describe('an unauthenticated client', () => {
     expect(Buffer.from(refusal ?? []).includes('hidden')).toBe(false);
   });
 
-  test('cannot make a handshake throw or believe, whatever it sends', () => {
+  test('cannot make a handshake throw or succeed, whatever it sends', () => {
     const { fromDialler, fromListener } = meet();
     const seeds = [...fromDialler, ...fromListener];
     const noise = fc.oneof(

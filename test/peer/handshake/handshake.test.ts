@@ -1,5 +1,5 @@
 /**
- * The handshake of two honest peers, and of two that differ: who is told what.
+ * The handshake between matching and mismatched peers, and what each side learns from it.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -29,7 +29,7 @@ describe('a handshake', () => {
     expect([dialler?.state, listener?.state]).toEqual(['linked', 'linked']);
   });
 
-  test('links peers in the middle of a change of secrets, either way', () => {
+  test('links peers during a secret rotation, in both directions', () => {
     const both = { secrets: ['new secret', 'old secret'] };
     for (const one of [{ secrets: ['old secret'] }, { secrets: ['new secret'] }]) {
       expect(meet(both, one).listener?.state).toBe('linked');
@@ -37,7 +37,7 @@ describe('a handshake', () => {
     }
   });
 
-  test('takes the highest version that both speak', () => {
+  test('picks the highest version that both sides support', () => {
     const { dialler, listener } = meet(
       { versions: { min: 1, max: 3 } },
       { versions: { min: 2, max: 5 } },
@@ -46,7 +46,7 @@ describe('a handshake', () => {
     expect(listener).toMatchObject({ peer: { version: 3 } });
   });
 
-  test('fails without a common version, and both sides can say why', () => {
+  test('fails without a common version, and both sides know why', () => {
     const { dialler, listener } = meet({}, { versions: { min: 2, max: 3 } });
     const reason = { state: 'refused', objection: { code: 'version' } };
     expect(listener).toMatchObject({
@@ -63,9 +63,9 @@ describe('a handshake', () => {
 
   test.each<[string, readonly string[], readonly string[]]>([
     ['differ', ['one secret'], ['other secret']],
-    ['are missing here', [], ['other secret']],
-    ['are missing there', ['one secret'], []],
-  ])('refuses a wrong secret, and tells no more, if the secrets %s', (_, ours, theirs) => {
+    ['are missing on the dialer', [], ['other secret']],
+    ['are missing on the listener', ['one secret'], []],
+  ])('fails, and reveals nothing more, if the secrets %s', (_, ours, theirs) => {
     const { dialler, listener, fromDialler } = meet({ secrets: ours }, { secrets: theirs });
     const reason = { state: 'refused', objection: { code: 'secret' }, authenticated: false };
     expect(dialler).toMatchObject({ ...reason, byUs: true });
@@ -91,7 +91,7 @@ describe('a handshake', () => {
     expect(dialler).toMatchObject({ ...reason, byUs: false });
   });
 
-  test('tells each side whether the other votes by its other options', () => {
+  test('reports to each side whether the other votes with its different options', () => {
     const { dialler, listener } = meet(
       { precedence: () => 'starting' },
       { mesh: { ...mesh, leaseMs: 5_000 } },
@@ -104,13 +104,13 @@ describe('a handshake', () => {
     expect(dialler).toMatchObject({ mismatch: ofB });
   });
 
-  test('tells no side of a mesh with another name', () => {
+  test('reports no options mismatch if the mesh names differ', () => {
     const { dialler, listener } = meet({}, { mesh: { ...mesh, name: 'other', leaseMs: 5_000 } });
     expect(dialler).not.toMatchObject({ mismatch: expect.anything() });
     expect(listener).not.toMatchObject({ mismatch: expect.anything() });
   });
 
-  test('takes a peer of an earlier version with other options for one that votes', () => {
+  test('assumes that a peer of an earlier version with different options is voting', () => {
     const peer = { id: b, incarnation: incarnation(2_000) };
     const told = (detail: string) => findOptionsMismatch(mesh, peer, { code: 'mesh', detail });
     expect(told('lease must be equal, and is 5 at b, 6 at a')).toMatchObject({
@@ -123,7 +123,7 @@ describe('a handshake', () => {
     expect(parseProveBody(encode(shown))).toMatchObject({ mesh, precedence: 'voting' });
   });
 
-  test('carries the objection of either side to the other', () => {
+  test('delivers the objection of either side to the other', () => {
     const objection: Objection = {
       code: 'stale-incarnation',
       detail: 'Too old',
@@ -138,13 +138,13 @@ describe('a handshake', () => {
     expect(byDialler.listener).toMatchObject({ ...refused, byUs: false, send: null });
   });
 
-  test('carries a very long objection, cut', () => {
+  test('delivers a very long objection in truncated form', () => {
     const objection: Objection = { code: 'mesh', detail: '😀'.repeat(5_000), newest: null };
     const { dialler } = meet({}, { admit: () => objection });
     expect(dialler).toMatchObject({ state: 'refused', objection: { code: 'mesh' } });
   });
 
-  test('fails when another peer answers than was dialled', () => {
+  test('fails when the responding peer is not the one that was dialed', () => {
     const { dialler, listener } = meet({}, { id: peerId('c') });
     expect(dialler).toMatchObject({
       byUs: true,
@@ -156,14 +156,14 @@ describe('a handshake', () => {
     expect(listener).toMatchObject({ byUs: false, objection: { code: 'wrong-peer' } });
   });
 
-  test('fails when a peer has dialled itself', () => {
+  test('fails when a peer has dialed itself', () => {
     const { dialler, listener } = meet({}, { id: a });
     expect(listener).toMatchObject({ byUs: true, objection: { code: 'wrong-peer' } });
     const detail = expect.stringContaining('has the same id as this peer');
     expect(dialler).toMatchObject({ byUs: false, objection: { code: 'wrong-peer', detail } });
   });
 
-  test('asks for admission only once the other side is authenticated', () => {
+  test('checks admission only after the other side is authenticated', () => {
     let asked = 0;
     const admit = () => {
       asked++;

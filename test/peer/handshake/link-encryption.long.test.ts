@@ -17,9 +17,9 @@ afterAll(() => cleanups.run());
 
 interface Relay {
   readonly port: number;
-  /** The messages of both directions. */
+  /** The messages in both directions. */
   readonly seen: Buffer[];
-  /** Returns what the listener gets for a message of the dialler. */
+  /** Maps a message from the dialer to the messages that the listener receives. */
   change(message: Buffer): readonly Buffer[];
 }
 
@@ -63,8 +63,8 @@ async function meshThrough(
 
 test.concurrent.each([
   ['cannot be read on a network', exposedHost, false],
-  ['travel as they are on loopback', loopback.host, true],
-] as const)('the names of locks %s', async (_, host, isReadable) => {
+  ['are sent unencrypted on loopback', loopback.host, true],
+] as const)('lock names %s', async (_, host, isReadable) => {
   const { member, relay, url } = await meshThrough(host);
   await member.acquire('invoice:42');
   await using observer = await createObserver({ url, secret });
@@ -100,13 +100,8 @@ test.concurrent('a changed, repeated or reordered frame closes and reopens the l
 });
 
 test.concurrent.each([
-  [
-    'names a link without a seal',
-    {},
-    [['a', 'm']],
-    '? These connections are not encrypted: a ↔ m.',
-  ],
-  ['passes a sealed link', { secret }, [], '✓ Every connection is encrypted or uses loopback.'],
+  ['names an unencrypted link', {}, [['a', 'm']], '? These connections are not encrypted: a ↔ m.'],
+  ['passes an encrypted link', { secret }, [], '✓ Every connection is encrypted or uses loopback.'],
 ])('doctor %s', async (_, access, exposed, line) => {
   const { voter } = await meshThrough(exposedHost, access);
   const { exitCode, json, lines } = await doctor(observePeer(voter));

@@ -1,4 +1,4 @@
-/** Which connections are sealed, and what a third party on the path can do to them. */
+/** Which connections are encrypted, and what a third party on the path can do to them. */
 
 import { describe, expect, test } from 'vitest';
 import { encode } from '../../../src/peer/codec/codec.ts';
@@ -40,19 +40,14 @@ function sealed(
 
 describe('a connection', () => {
   test.each([
-    ['is sealed if both sides are exposed', exposed, exposed, true],
+    ['is encrypted if both sides are exposed', exposed, exposed, true],
+    ['is encrypted if a local proxy hides the network from the listener', exposed, hidden, true],
+    ['is encrypted if a tunnel hides the network from the dialer', hidden, exposed, true],
+    ['needs no link encryption over TLS or loopback', hidden, hidden, false],
+    ['is not encrypted with a version 2 listener', exposed, version2, false],
+    ['is not encrypted with a version 2 dialer', version2, exposed, false],
     [
-      'is sealed if a proxy on its machine hides the network from the listener',
-      exposed,
-      hidden,
-      true,
-    ],
-    ['is sealed if a tunnel hides the network from the dialler', hidden, exposed, true],
-    ['needs no seal over TLS or loopback', hidden, hidden, false],
-    ['has no seal with a listener of version 2', exposed, version2, false],
-    ['has no seal with a dialler of version 2', version2, exposed, false],
-    [
-      'has no seal without a secret',
+      'is not encrypted without a secret',
       { ...exposed, secrets: [] },
       { ...exposed, secrets: [] },
       false,
@@ -69,22 +64,22 @@ describe('a connection', () => {
       ['new secret', 'old secret'],
       ['old secret', 'third secret', 'new secret'],
     ],
-  ])('is sealed during a rotation, between %j and %j', (ours, theirs) => {
+  ])('is encrypted during a secret rotation, between %j and %j', (ours, theirs) => {
     const [near, far] = sealed({ secrets: ours }, { secrets: theirs });
     expect(far.decrypt(near.encrypt(text))).toEqual(text);
     expect(near.decrypt(far.encrypt(text))).toEqual(text);
   });
 });
 
-describe('a sealed message', () => {
-  test('does not show its text, and differs from the same text sent again', () => {
+describe('an encrypted message', () => {
+  test('hides its plaintext, and differs when the same plaintext is sent again', () => {
     const [near] = sealed();
     const [first, second] = [near.encrypt(text), near.encrypt(text)];
     expect(Buffer.from(first).includes('invoice')).toBe(false);
     expect(first.subarray(0, text.length)).not.toEqual(second.subarray(0, text.length));
   });
 
-  test('does not open with a changed bit, or cut short', () => {
+  test('does not decrypt if a bit is flipped or it is truncated', () => {
     for (let at = 0; at < text.length + 16; at++) {
       const [near, far] = sealed();
       const bytes = near.encrypt(text);
@@ -94,33 +89,34 @@ describe('a sealed message', () => {
     }
   });
 
-  test('does not open twice', () => {
+  test('does not decrypt twice', () => {
     const [near, far] = sealed();
     const bytes = near.encrypt(text);
     expect([far.decrypt(bytes), far.decrypt(bytes)]).toEqual([text, undefined]);
   });
 
-  test('does not open ahead of an earlier message', () => {
+  test('does not decrypt ahead of an earlier message', () => {
     const [near, far] = sealed();
     near.encrypt(text);
     expect(far.decrypt(near.encrypt(text))).toBeUndefined();
   });
 
-  test('does not open at its sender', () => {
+  test('does not decrypt when reflected to its sender', () => {
     const [near] = sealed();
-    // The listener has sent its welcome, so the second message has the number that is due.
+    // The listener has sent its welcome, so the dialer's second message has the sequence number
+    // that the dialer expects next.
     near.encrypt(text);
     expect(near.decrypt(near.encrypt(text))).toBeUndefined();
   });
 
-  test('does not open on another connection, even if only one nonce is new', () => {
+  test('does not decrypt on a different connection, even if only one nonce is new', () => {
     const fixed = { nonce: new Uint8Array(32) };
     expect(sealed(fixed)[1].decrypt(sealed(fixed)[0].encrypt(text))).toEqual(text);
     expect(sealed(fixed, {})[1].decrypt(sealed(fixed, {})[0].encrypt(text))).toBeUndefined();
     expect(sealed({}, fixed)[1].decrypt(sealed({}, fixed)[0].encrypt(text))).toBeUndefined();
   });
 
-  test('opens after the change of keys, and the first message does not open again', () => {
+  test('decrypts after a key rotation, and the first message cannot be replayed', () => {
     const [near, far] = sealed();
     const first = near.encrypt(text);
     far.decrypt(first);
@@ -147,7 +143,7 @@ describe('a sealed message', () => {
 describe('a third party', () => {
   const changes: [string, Partial<Greeting>][] = [
     ['version 2', { ...version2, isExposed: undefined }],
-    ['a connection that needs no seal', { isExposed: false }],
+    ['a connection without encryption', { isExposed: false }],
   ];
 
   function change(bytes: Uint8Array | null, fields: Partial<Greeting>): Uint8Array {
@@ -156,7 +152,7 @@ describe('a third party', () => {
     return encodeEnvelope({ ...envelope, body: encodeGreeting({ ...greeting, ...fields }) });
   }
 
-  test.each(changes)('cannot talk the peers down to %s', (_, fields) => {
+  test.each(changes)('cannot downgrade the peers to %s', (_, fields) => {
     for (const [there, back] of [
       [fields, {}],
       [{}, fields],
@@ -172,7 +168,7 @@ describe('a third party', () => {
   test.each([
     ['a welcome', encode(['lockmesh', 'welcome', new Uint8Array(0), []])],
     ['a refusal', encode(['lockmesh', 'refuse', encode(['duplicate', 'Trust me', null]), []])],
-  ])('cannot end the handshake with %s of its own', (_, forged) => {
+  ])('cannot end the handshake by forging %s', (_, forged) => {
     const dialler = options('a', exposed);
     const { fromListener } = meet(dialler, exposed);
     expect(replay(new DialerHandshake(dialler, b), fromListener.with(1, forged))).toMatchObject({
@@ -183,7 +179,7 @@ describe('a third party', () => {
   });
 });
 
-test('the refusal of a sealed listener arrives with its reason', () => {
+test('a refusal on an encrypted connection arrives with its reason', () => {
   const objection = { code: 'duplicate', detail: 'Two processes run as a', newest: null } as const;
   const { dialler } = meet(exposed, { ...exposed, admit: () => objection });
   expect(dialler).toMatchObject({ state: 'refused', authenticated: true, objection });
