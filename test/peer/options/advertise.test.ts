@@ -1,4 +1,4 @@
-/** The option `advertise` names the address of a peer behind NAT or a mapped port (rule 13.2). */
+/** The `advertise` option sets the address of a peer behind NAT or a mapped port (rule 13.2). */
 
 import { afterEach, expect, test, vi } from 'vitest';
 import { sourceOf } from '../../../src/peer/options/resolve-discovery.ts';
@@ -18,13 +18,13 @@ test.each([
   ['peers:7400', 'web-1:7400', 'IP address and port'],
   ['peers:7400', 7400, 'IP address and port'],
   ['peers:7400', 'ws://user:password@10.0.0.1:7400', 'received a URL'],
-])('discover %s refuses advertise %s', (discover, advertise, words) => {
+])('discover %s rejects advertise %s', (discover, advertise, words) => {
   expect(() => resolveOptions({ discover, advertise, insecure: true })).toThrow(
     expect.objectContaining({ field: 'advertise', message: expect.stringContaining(words) }),
   );
 });
 
-test('the peer has only the advertised address, in the spelling of a list', async () => {
+test('the peer uses only the advertised address, normalized like a listed address', async () => {
   const discover = () => ['[fd00::1]:24001'];
   const given = { discover, advertise: '[FD00:0::1]:24001', listen: { port: 7400 } };
   const options = resolveOptions({ ...given, insecure: true });
@@ -33,7 +33,7 @@ test('the peer has only the advertised address, in the spelling of a list', asyn
   expect(await discovery.list()).toEqual({ list: discover() });
 });
 
-test('an instance may listen on a mapped port, and lockmesh run does not take its place', () => {
+test('an instance may listen on a mapped port, and lockmesh run ignores that address', () => {
   const env = {
     LOCKMESH_DISCOVER: 'peers:7400',
     LOCKMESH_ADVERTISE: '10.0.0.1:7400',

@@ -1,4 +1,7 @@
-/** Workers of node:cluster without `discover` learn the line that helps. */
+/**
+ * Messages in node:cluster workers without `discover` suggest the `createPeer` call that fixes the
+ * problem.
+ */
 
 import { expect, test } from 'vitest';
 import { freePorts } from '../../support/free-ports.ts';
@@ -7,7 +10,7 @@ import { RealWorker } from '../discovery/real-workers.ts';
 const line = "createPeer({ discover: '~/.my-app-locks' }) in each worker";
 const host = '127.0.0.1';
 
-test('a worker without voters warns that it excludes nothing', async () => {
+test('a worker without voters warns that it does not exclude other workers', async () => {
   const warning = await new RealWorker('cluster', {}).next('warn');
   expect(warning).toContain(`all workers can hold the same lock at the same time. Use ${line}`);
 });
@@ -19,14 +22,14 @@ test('a worker that is its own mesh on purpose does not warn', async () => {
   expect(worker.lines).toEqual([]);
 });
 
-test('the error for voters with one url names the line', async () => {
+test('the error for voters with the same URL suggests discover', async () => {
   const voters = { a: `ws://${host}:1`, b: `ws://${host}:1` };
   const error = await new RealWorker('cluster', { id: 'a', voters }).next('error');
   expect(error).toContain('voters.b must be different from voters.a');
   expect(error).toContain(line);
 });
 
-test('a worker that waits for the port of another worker names the line, twice', async () => {
+test('a worker whose port is in use suggests discover in its warning and its error', async () => {
   const [port = 0] = await freePorts(1);
   const setup = { id: 'a', voters: { a: `ws://${host}:${port}` }, listen: { host, port } };
   await new RealWorker('cluster', setup).next('open');
@@ -35,7 +38,7 @@ test('a worker that waits for the port of another worker names the line, twice',
   expect(await second.next('error Cannot listen')).toContain(line);
 });
 
-test('a worker that listens on the HTTP server of the application names the line', async () => {
+test('a worker that listens on the HTTP server of the application suggests discover', async () => {
   const [serverPort = 0] = await freePorts(1);
   const voters = { a: `ws://${host}:${serverPort}` };
   const worker = new RealWorker('cluster', { id: 'a', voters, serverPort, insecure: true });

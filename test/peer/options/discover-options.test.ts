@@ -1,4 +1,4 @@
-/** The option `discover`, and the options beside it. */
+/** The `discover` option, and the options that interact with it. */
 
 import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
@@ -15,18 +15,18 @@ test.each([
   [name, { kind: 'name', name: 'billing-peers', port: 7400 }, 30_000, { port: 7400 }],
   [folder, { kind: 'folder', path: resolve(`${drive}/run/billing/locks`) }, 250, null],
   [listed, { kind: 'function', list }, 30_000, { port: 0 }],
-])('%j has its defaults', (options, source, delayMs, listen) => {
+])('%j resolves with the defaults for its discovery source', (options, source, delayMs, listen) => {
   expect(resolveOptions(options)).toMatchObject({ discovery: { source, delayMs }, listen });
 });
 
-test('a founder in a folder waits at least until a deleted socket file is back', () => {
+test('in single-host mode, discoveryDelay is long enough to restore a socket file', () => {
   const delayOf = (discoveryDelay: number) => {
     return resolveOptions({ ...folder, discoveryDelay }).discovery?.delayMs;
   };
   expect([0, 1_000].map(delayOf)).toEqual([250, 1_000]);
 });
 
-test.each(['/srv/my app/locks', '/srv/shop #1', '/srv/büro'])('%s is a folder', (text) => {
+test.each(['/srv/my app/locks', '/srv/shop #1', '/srv/büro'])('%s is a directory', (text) => {
   const path = resolve(drive + text);
   expect(resolveOptions({ discover: path }).discovery?.source).toEqual({ kind: 'folder', path });
 });
@@ -37,7 +37,7 @@ test('discoveryDelay and zone replace the defaults', () => {
 });
 
 test.skipIf(process.platform === 'win32').each(['C:\\locks', '\\\\server\\locks'])(
-  '%s is refused outside Windows',
+  '%s is rejected outside Windows',
   (discover) => {
     const error = {
       code: 'ERR_CONFIG',
@@ -92,7 +92,7 @@ test.each<[object, string, string]>([
   [{ ...folder, tls: {} }, 'tls', 'socket files'],
   [{ discoveryDelay: 0 }, 'discoveryDelay', 'used with the "discover" option'],
   [{ zone: 'a' }, 'zone', 'used with the "discover" option'],
-])('%j is refused', (options, field, words) => {
+])('%j is rejected', (options, field, words) => {
   const error = { code: 'ERR_CONFIG', field, message: expect.stringContaining(words) };
   expect(() => resolveOptions(options)).toThrow(expect.objectContaining(error));
 });

@@ -1,4 +1,6 @@
-/** The text of the source for Kubernetes, and which sources are one service. */
+/**
+ * Parsing the Kubernetes discovery source, and deciding which sources belong to the same service.
+ */
 
 import { expect, test } from 'vitest';
 import { compareServices, serviceOf } from '../../../src/peer/discovery/service.ts';
@@ -7,7 +9,7 @@ import { optionsFromEnv } from '../../../src/tools/env/options-from-env.ts';
 import { isDirectorySource } from '../../../src/tools/report/findings-discovery.ts';
 
 test.each(['app=Billing', 'app.kubernetes.io/name=a', 'tier in (a, b),!job-name'])(
-  'the selector %s stays as it is, with its port and a delay of 2 s',
+  'the selector %s is kept unchanged, with its port and a delay of 2 s',
   (selector) => {
     const discover = `kubernetes:${selector}:7400`;
     const { delayMs, source } = discoveryOf({ discover }, 'zone');
@@ -24,7 +26,7 @@ test('kubernetes:7400 is a DNS name', () => {
 });
 
 test.each(['', 'a=b', ':1', ' :1', 'a:0', 'a:65536', 'a:http', 'a&limit=1:1', 'a\n:1', 'a=$B:1'])(
-  '%j after kubernetes: is refused with an example',
+  '%j after kubernetes: is rejected with an example',
   (rest) => expect(() => sourceOf(`kubernetes:${rest}`)).toThrow('kubernetes:app=billing:7400'),
 );
 
@@ -39,7 +41,7 @@ test.each([
   ['kubernetes:a=bc:1', 'shop', 'unclear'],
   ['kubernetes:a=b:2', 'shop', 'unclear'],
   ['kubernetes:a=b,t in (x,y):1', 'staging', 'unclear'],
-])('beside "a=b,t in (x,y)" in shop, the service of %s in %s is %s', (text, namespace, result) => {
+])('compared with "a=b,t in (x,y)" in shop, %s in %s is %s', (text, namespace, result) => {
   const one = serviceOf('m', sourceOf('kubernetes:a=b,t in (x,y):1'), 'shop');
   const other = serviceOf('m', sourceOf(text), namespace);
   expect([compareServices(one, other), compareServices(other, one)]).toEqual([result, result]);

@@ -1,5 +1,5 @@
 /**
- * What `createPeer` takes and what it refuses, one option at a time and together.
+ * Which options `createPeer` accepts and rejects, individually and in combination.
  */
 
 import { createServer } from 'node:http';
@@ -49,7 +49,7 @@ describe('defaults', () => {
     });
   });
 
-  test('of a mesh of three: a majority, dialling the others only', () => {
+  test('for three voters are a majority quorum, and dialing only the other two', () => {
     const { mesh, addresses } = resolveOptions(base);
     expect(mesh.quorum).toBe(2);
     expect([...addresses]).toEqual([
@@ -68,13 +68,13 @@ describe('defaults', () => {
     expect(mesh.voters).toEqual(['a', 'b', 'c']);
   });
 
-  test('leave limits that are not given as they are', () => {
+  test('apply to the limits that are not given', () => {
     const { limits, linkLimits } = resolveOptions({ limits: { claimsMax: 5, strangersMax: 6 } });
     expect(limits).toMatchObject({ claimsMax: 5, waitersMax: 10_000 });
     expect(linkLimits).toMatchObject({ strangersMax: 6, handshakeTimeoutMs: 5_000 });
   });
 
-  test('fix where a relative stateFile is, whatever folder the program changes to', () => {
+  test('resolve a relative stateFile immediately, so that chdir() cannot move it', () => {
     expect(resolveOptions({ stateFile: 'some/state' }).stateFile).toBe(resolve('some/state'));
   });
 });
@@ -83,7 +83,7 @@ test.each([
   ['WS://b:1/Locks\n', 'ws://b:1/Locks'],
   ['ws://[::1]:1', 'ws://[::1]:1'],
   ['ws://me:a;b@proxy/a;v=1?to=ws://b', 'ws://me:a;b@proxy/a;v=1?to=ws://b'],
-])('the voter at %j is dialled at %s', (b, url) => {
+])('the voter at %j is dialed at %s', (b, url) => {
   const { addresses } = resolveOptions({ ...base, voters: { ...voters, b } });
   expect([...addresses.values()]).toEqual([url, voters.c]);
 });
@@ -99,11 +99,11 @@ describe('quorum', () => {
   });
 });
 
-describe('refused', () => {
+describe('invalid options', () => {
   test.each<[string, string, unknown, RegExp]>([
-    ['options that are none', 'options', 42, /options must be an object, received 42$/],
+    ['options that are not an object', 'options', 42, /options must be an object, received 42$/],
     [
-      'an id that is no name',
+      'an id with a space',
       'id',
       { id: 'a b' },
       /id must be 1 to 64 characters from .*, received "a b"$/,
@@ -117,8 +117,8 @@ describe('refused', () => {
       { ...base, voters: ['a'] },
       /an object that maps voter ids to URLs/,
     ],
-    ['a url that is none', 'voters.b', { ...base, voters: { ...voters, b: 'x' } }, /"x"$/],
-    ['a url of http', 'voters.b', { ...base, voters: { ...voters, b: 'http://b' } }, /ws:/],
+    ['a malformed URL', 'voters.b', { ...base, voters: { ...voters, b: 'x' } }, /"x"$/],
+    ['an http URL', 'voters.b', { ...base, voters: { ...voters, b: 'http://b' } }, /ws:/],
     ...[
       'ws://a:1\\nb=ws://b',
       'ws://a/;b=ws://b',
@@ -128,7 +128,7 @@ describe('refused', () => {
     ].map((a): [string, string, unknown, RegExp] => {
       return [`the list ${a}`, 'voters.a', { id: 'a', voters: { a } }, /a single URL/];
     }),
-    ['a host that is none', 'voters.a', { id: 'a', voters: { a: 'ws://a;b' } }, /a URL such as/],
+    ['a malformed host', 'voters.a', { id: 'a', voters: { a: 'ws://a;b' } }, /a URL such as/],
     ['a placeholder', 'secret', { secret: 'undefined' }, /received a placeholder/],
     [
       'a host with a port',
@@ -137,21 +137,21 @@ describe('refused', () => {
       /without a scheme, port/,
     ],
     [
-      'one url twice',
+      'a duplicate URL',
       'voters.b',
       { ...base, voters: { ...voters, b: voters.a } },
       /different from voters\.a/,
     ],
-    ['an outsider', 'id', { ...base, id: 'd' }, /\(a, b, c\), .* add it to "voters"\. .* members/],
-    ['a voter that nobody reaches', 'listen', { id: 'a', voters }, /other peers can reach/],
+    ['a non-voter', 'id', { ...base, id: 'd' }, /\(a, b, c\), .* add it to "voters"\. .* members/],
+    ['a voter that does not listen', 'listen', { id: 'a', voters }, /other peers can reach/],
     [
-      'half of the voters',
+      'a quorum below a majority',
       'quorum',
       { ...base, quorum: 1 },
       /2 to 3 for a mesh with 3 voters, received 1$/,
     ],
-    ['more than the voters', 'quorum', { ...base, quorum: 4 }, /received 4$/],
-    ['a broken quorum', 'quorum', { ...base, quorum: 2.5 }, /received 2.5$/],
+    ['a quorum above the voter count', 'quorum', { ...base, quorum: 4 }, /received 4$/],
+    ['a fractional quorum', 'quorum', { ...base, quorum: 2.5 }, /received 2.5$/],
     [
       'an even number of replicas',
       'replicas',
@@ -161,45 +161,45 @@ describe('refused', () => {
     ['more replicas than voters', 'replicas', { ...base, replicas: 5 }, /received 5$/],
     ['no replicas', 'replicas', { ...base, replicas: 0 }, /received 0$/],
     ['minus one replica', 'replicas', { ...base, replicas: -1 }, /received -1$/],
-    ['replicas in words', 'replicas', { ...base, replicas: '3' }, /received "3"$/],
+    ['replicas as a string', 'replicas', { ...base, replicas: '3' }, /received "3"$/],
     [
       'a quorum of more than the replicas',
       'quorum',
       { ...base, replicas: 1, quorum: 2 },
       /received 2$/,
     ],
-    ['a quorum by another name', 'quorum', { ...base, quorum: 'most' }, /received "most"$/],
+    ['an unknown quorum name', 'quorum', { ...base, quorum: 'most' }, /received "most"$/],
     ['a negative lease', 'lease', { lease: -5 }, /an integer from 100 to 3,600,000, .* -5$/],
-    ['a lease in words', 'lease', { lease: '10s' }, /received "10s"$/],
-    ['no number', 'lease', { lease: Number.NaN }, /received NaN$/],
+    ['a lease as a string', 'lease', { lease: '10s' }, /received "10s"$/],
+    ['a lease that is NaN', 'lease', { lease: Number.NaN }, /received NaN$/],
     [
-      'a lease that rounds outlast',
+      'a lease that is too short for prepareTimeout',
       'lease',
       { lease: 4_000, prepareTimeout: 2_000 },
       /more than twice prepareTimeout \(2000\), received 4000$/,
     ],
     ['too short a prepareTimeout', 'prepareTimeout', { prepareTimeout: 0 }, /from 10 to/],
-    ['a drift of a half', 'maxClockDrift', { maxClockDrift: 0.5 }, /from 0 to 0.2/],
-    ['no time ahead', 'maxClockAhead', { maxClockAhead: 0 }, /from 1,000 to/],
-    ['no probing at all', 'deadlockProbeAfter', { deadlockProbeAfter: 0 }, /from 1 to ∞/],
-    ['probing in words', 'deadlockProbeAfter', { deadlockProbeAfter: '1s' }, /received "1s"$/],
-    ['probing at no time', 'deadlockProbeAfter', { deadlockProbeAfter: Number.NaN }, /NaN$/],
-    ['stealing that is no boolean', 'allowSteal', { allowSteal: 1 }, /true or false, received 1$/],
+    ['a drift of 0.5', 'maxClockDrift', { maxClockDrift: 0.5 }, /from 0 to 0.2/],
+    ['a maxClockAhead of 0', 'maxClockAhead', { maxClockAhead: 0 }, /from 1,000 to/],
+    ['a probe delay of 0', 'deadlockProbeAfter', { deadlockProbeAfter: 0 }, /from 1 to ∞/],
+    ['a string probe delay', 'deadlockProbeAfter', { deadlockProbeAfter: '1s' }, /received "1s"$/],
+    ['a NaN probe delay', 'deadlockProbeAfter', { deadlockProbeAfter: Number.NaN }, /NaN$/],
+    ['a non-boolean allowSteal', 'allowSteal', { allowSteal: 1 }, /true or false, received 1$/],
     ['a linger that is NaN', 'linger', { linger: Number.NaN }, /received NaN$/],
-    ['a linger in words', 'linger', { linger: '5' }, /received "5"$/],
-    ['no linger', 'linger', { linger: -1 }, /from 0 to ∞, received -1$/],
-    ['no election', 'limits.electionsMax', { limits: { electionsMax: 0 } }, /from 1 to/],
-    ['half an election', 'limits.electionsMax', { limits: { electionsMax: 1.5 } }, /an integer/],
-    ['a scope that there is not', 'queryScope', { queryScope: 'all' }, /'local' or 'mesh'/],
-    ['members that are no boolean', 'members', { members: 'yes' }, /true or false, .* "yes"$/],
-    ['a nameless mesh', 'mesh', { mesh: '' }, /mesh must be/],
+    ['linger as a string', 'linger', { linger: '5' }, /received "5"$/],
+    ['a negative linger', 'linger', { linger: -1 }, /from 0 to ∞, received -1$/],
+    ['a limit of 0 elections', 'limits.electionsMax', { limits: { electionsMax: 0 } }, /from 1 to/],
+    ['a fractional limit', 'limits.electionsMax', { limits: { electionsMax: 1.5 } }, /an integer/],
+    ['an unknown scope', 'queryScope', { queryScope: 'all' }, /'local' or 'mesh'/],
+    ['non-boolean members', 'members', { members: 'yes' }, /true or false, .* "yes"$/],
+    ['an empty mesh name', 'mesh', { mesh: '' }, /mesh must be/],
     ['a port too high', 'listen.port', { listen: { port: 65_536 } }, /from 0 to 65,535/],
     ['a listener without a port', 'listen.port', { listen: {} }, /received undefined$/],
     ['an empty host', 'listen.host', { listen: { host: '', port: 1 } }, /this host's/],
-    ['a server that is none', 'listen.server', { listen: { server: {} } }, /an HTTP server/],
-    ['two places', 'listen', { listen: { server: createServer(), port: 1 } }, /either/],
+    ['an invalid server', 'listen.server', { listen: { server: {} } }, /an HTTP server/],
+    ['a server and a port', 'listen', { listen: { server: createServer(), port: 1 } }, /either/],
     [
-      'a path of a port',
+      'a path without a server',
       'listen.path',
       { listen: { port: 1, path: '/' } },
       /used with listen.server/,
@@ -210,22 +210,22 @@ describe('refused', () => {
     }),
     ['a short secret', 'secret', { secret: 'short' }, /8 to 1024 characters, .* of length 5$/],
     ['no secrets', 'secret', { secret: [] }, /1 to 4 strings, received an array of length 0$/],
-    ['a secret twice', 'secret', { secret: ['12345678', '12345678'] }, /without duplicates/],
-    ['a bad secret of two', 'secret[1]', { secret: ['12345678', 9] }, /received 9$/],
+    ['a duplicate secret', 'secret', { secret: ['12345678', '12345678'] }, /without duplicates/],
+    ['an invalid second secret', 'secret[1]', { secret: ['12345678', 9] }, /received 9$/],
     ['an empty path', 'stateFile', { stateFile: '' }, /a file path/],
-    ['half a logger', 'logger', { logger: { info() {} } }, /debug, info, warn and error/],
-    ['logging switched on', 'logger', { logger: true }, /received true$/],
-    ['a limit of nothing', 'limits.claimsMax', { limits: { claimsMax: 0 } }, /from 1 to/],
+    ['an incomplete logger', 'logger', { logger: { info() {} } }, /debug, info, warn and error/],
+    ['logger: true', 'logger', { logger: true }, /received true$/],
+    ['a limit of 0 claims', 'limits.claimsMax', { limits: { claimsMax: 0 } }, /from 1 to/],
     ['tls without a key', 'tls.key', { tls: { cert: pem } }, /in PEM format, received undefined$/],
     [
-      'tls that is no PEM',
+      'a certificate that is not in PEM format',
       'tls.cert',
       { tls: { cert: 'x', key: pem } },
       /received data that is not in PEM format$/,
     ],
-    ['no authorities', 'tls.ca', { tls: { ca: [], cert: pem, key: pem } }, /one or more/],
+    ['an empty CA list', 'tls.ca', { tls: { ca: [], cert: pem, key: pem } }, /one or more/],
     [
-      'a plain url beside tls',
+      'a ws:// URL with tls',
       'voters.a',
       { ...base, tls: { cert: pem, key: pem } },
       /a wss:\/\/ URL when tls is set/,
@@ -245,7 +245,7 @@ describe('refused', () => {
     ['ttl', /ttl is an unknown option\. Valid options are/],
     ['peers', /peers is an unknown option\. Valid options are/],
     ['zzzzzzzzzzzz', /Valid options are advertise, allowSteal, deadlockProbeAfter, discover, /],
-  ])('an option by the name of %s, with the name that may be meant', (name, message) => {
+  ])('the unknown option %s, with a suggestion or the valid names', (name, message) => {
     const error = refusalOf({ [name]: 1 });
     expect(error.field).toBe(name);
     expect(error.message).toMatch(message);
@@ -269,7 +269,7 @@ describe('a listener that other machines can reach', () => {
   const open = { ...base, listen: { port: 7400 } };
   const wss = Object.fromEntries(Object.keys(voters).map((id) => [id, `wss://${id}:1`]));
 
-  test('needs a secret, authorities, or to say that it is insecure', () => {
+  test('needs a secret, a CA, or insecure: true', () => {
     expect(refusalOf(open).message).toMatch(
       /the listener on all addresses would accept any client/,
     );
@@ -279,23 +279,23 @@ describe('a listener that other machines can reach', () => {
     expect(resolveOptions({ ...open, voters: wss, tls }).tls?.ca).toEqual([pem]);
   });
 
-  test('is not kept by certificates of the listener alone', () => {
+  test('is not protected by a server certificate alone', () => {
     const tls = { cert: pem, key: pem };
     expect(refusalOf({ ...open, voters: wss, tls }).field).toBe('secret');
   });
 
-  test.each(['127.0.0.1', '127.1.2.3', '::1', 'localhost'])('is not at %s', (host) => {
+  test.each(['127.0.0.1', '127.1.2.3', '::1', 'localhost'])('is not assumed at %s', (host) => {
     expect(resolveOptions({ ...base, listen: { host, port: 1 } }).listen).toEqual({
       host,
       port: 1,
     });
   });
 
-  test.each(['0.0.0.0', '::', '10.0.0.1', 'example.org'])('is at %s', (host) => {
+  test.each(['0.0.0.0', '::', '10.0.0.1', 'example.org'])('is assumed at %s', (host) => {
     expect(refusalOf({ ...base, listen: { host, port: 1 } }).field).toBe('secret');
   });
 
-  test("is at a server of the application's, wherever that listens", () => {
+  test("is assumed on the application's server, wherever that server listens", () => {
     const server = createServer();
     expect(refusalOf({ ...base, listen: { server } }).field).toBe('secret');
     const resolved = resolveOptions({ ...base, listen: { server }, secret: 'long enough' });

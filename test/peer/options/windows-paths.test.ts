@@ -1,4 +1,4 @@
-/** A slip in a path names another folder, and so gives a second mesh. */
+/** A typo in a path selects a different directory, and so causes split brain. */
 
 import { expect, test, vi } from 'vitest';
 import { directoryPathOf } from '../../../src/peer/options/directory-path.ts';
@@ -12,7 +12,7 @@ function folderOn(system: NodeJS.Platform, text: string): string {
   }
 }
 
-test('a space before a backslash ends a name only on Windows', () => {
+test('a space before a backslash is rejected only on Windows', () => {
   expect(() => folderOn('win32', 'C:\\billing \\locks')).toThrow('a space after a directory name');
   expect(() => folderOn('win32', 'C:\\my billing\\locks')).not.toThrow();
   expect(() => folderOn('linux', '/billing \\locks')).not.toThrow();
