@@ -10,7 +10,7 @@ import { freePorts } from '../../support/free-ports.ts';
 const pem = (name: string) =>
   readFileSync(new URL(`../../support/certificates/${name}.pem`, import.meta.url), 'utf8');
 
-/** The burst runs just before the end of a turn. So the release is the second write. */
+/** The burst runs just before the end of a turn, so the release is the second write. */
 const programOf = (leave: string) => `
   import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises';
   import { createPeer } from 'lockmesh';
@@ -29,7 +29,10 @@ const programOf = (leave: string) => `
   process.removeAllListeners('exit').exit();
 `;
 
-/** Runs a program as the third voter. @returns another voter, and how the program ended */
+/**
+ * Runs a program as the third voter. Returns a different voter, and the program's exit code and
+ * output.
+ */
 async function afterExit(scheme: string, program: string) {
   const ports = await freePorts(3);
   const optionsOf = (index: number) => ({
@@ -73,14 +76,14 @@ const holder = `
   await lock.release();
 `;
 
-test.each(['ws', 'wss'])('over %s, an exit ends all locks, and keeps its code', async (scheme) => {
+test.each(['ws', 'wss'])('over %s, exit() frees all locks and keeps its code', async (scheme) => {
   const { code, peer } = await afterExit(scheme, `${holder} process.exit(3);`);
   expect(code).toBe(3);
   const names = ['cached', 'held', 'pool#0', 'pool#1', 'x'];
   expect((await peer.acquire(names, { timeout: 3_000 })).held).toBe(true);
 });
 
-test.each(['ws', 'wss'])('over %s, an exit right after a release ends all', async (scheme) => {
+test.each(['ws', 'wss'])('over %s, exit() just after a release frees all locks', async (scheme) => {
   const program = `
     import { setTimeout as sleep } from 'node:timers/promises';
     import { createPeer } from 'lockmesh';
@@ -108,22 +111,22 @@ const hook = 'process.reallyExit = (code) => end(code)';
 test.each([
   ['an uncaught exception', `setTimeout(() => { throw new Error('bug'); })`],
   ['a file operation', `(await import('node:fs')).stat('.', () => {}); process.exit()`],
-  ['a hook as of signal-exit', `const end = process.reallyExit; ${hook}; process.exit()`],
+  ['a signal-exit style hook', `const end = process.reallyExit; ${hook}; process.exit()`],
   ['a later exit listener', `process.on('exit', () => {}).exit()`],
-])('with %s, the locks stay until their lease ends', async (_, exit) => {
+])('with %s, the locks stay until their lease expires', async (_, exit) => {
   const { peer, stdout } = await afterExit('ws', `${holder} console.log('exits'); ${exit};`);
   expect(stdout).toMatch(/^exits/);
   expect(await peer.tryAcquire('held')).toBe(null);
 });
 
-test('under Deno, which lists no running work, an exit releases no lock', async () => {
+test('under Deno, which does not list pending work, an exit releases no lock', async () => {
   const asDeno = `import 'data:text/javascript,process.versions.deno = "2"';`;
   const { code, peer } = await afterExit('ws', `${asDeno} ${holder} process.exit(3);`);
   expect(code).toBe(3);
   expect(await peer.tryAcquire('held')).toBe(null);
 });
 
-test('a mesh of one ends with 0 while a call waits, and its program does not go on', async () => {
+test('a mesh of one exits with 0 while a call waits, and never settles that call', async () => {
   const program = `
     import { createPeer } from 'lockmesh';
     const peer = await createPeer({ logger: false });

@@ -1,4 +1,7 @@
-/** The built package in a process that a host has changed. test/system/hosts runs real hosts. */
+/**
+ * The built package in a process that its host environment has modified. test/system/hosts runs
+ * real hosts.
+ */
 
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
@@ -26,7 +29,7 @@ test('promises have no hook while no callback runs, and a callback keeps its sco
   expect(printed).toBe('ERR_REENTRANT\nERR_REENTRANT');
 });
 
-/** Each of two copies of the package dials the other. `replace` acts on the second copy. */
+/** Two copies of the package dial each other. `replace` applies to the second copy. */
 const twoCopies = (replace: string): string => `
   const { mkdtempSync, rmSync } = require('node:fs');
   const Module = require('node:module');
@@ -52,8 +55,8 @@ const twoCopies = (replace: string): string => `
 
 test.each([
   ['an empty bufferutil', "stub('bufferutil', {})"],
-  ['the stub of ws for browsers', "stub('ws', () => {})"],
-  ['foreign arrays of bytes', "Uint8Array = require('node:vm').runInNewContext('Uint8Array')"],
+  ['the browser stub of ws', "stub('ws', () => {})"],
+  ['a foreign Uint8Array', "Uint8Array = require('node:vm').runInNewContext('Uint8Array')"],
 ])('a peer with %s links with an ordinary peer', (_, replace) => {
   expect(run(twoCopies(replace)).split('\n')).toEqual(['5000', '5000', '5000', '5000']);
 });

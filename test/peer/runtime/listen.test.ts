@@ -1,6 +1,6 @@
 /**
- * An application may give one signal to all that it does: Node warns of a leak when a signal has
- * more than ten listeners, unless it was made for many.
+ * An application may pass one signal to all of its calls. Node warns of a leak when a signal has
+ * more than ten listeners, unless its limit was raised.
  */
 
 import { getEventListeners } from 'node:events';
@@ -19,7 +19,7 @@ const calls: readonly (readonly [string, Call])[] = [
   ['ready()', (peer, signal) => peer.ready({ signal })],
 ];
 
-test.each(calls)('30 calls of %s that wait with one signal have one listener', async (_, call) => {
+test.each(calls)('30 waiting calls of %s add one listener to a shared signal', async (_, call) => {
   // No other voter is up: all calls wait.
   const peer = await openPeer(new World(), voterOptions('a', ['a', 'b', 'c']));
   const controller = new AbortController();

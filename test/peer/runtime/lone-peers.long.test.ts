@@ -1,5 +1,6 @@
 /**
- * Peers without `voters` in one process: each is a mesh of its own. The second one says so.
+ * Each peer without `voters` is a separate mesh. A second such peer in the same process emits a
+ * warning.
  */
 
 import { once } from 'node:events';
@@ -16,7 +17,7 @@ afterEach(async () => {
   await Promise.all(peers.splice(0).map((peer) => peer.close()));
 });
 
-/** What a new peer warns of, while another one would have been answered. */
+/** Creates a peer, and returns its warnings once the other peers have had time to respond. */
 async function warningsOf(options: PeerOptions = {}, create = createPeer): Promise<string[]> {
   const peer = await create({ logger: false, ...options });
   peers.push(peer);
@@ -26,7 +27,7 @@ async function warningsOf(options: PeerOptions = {}, create = createPeer): Promi
   return warnings.map(({ type, message }) => `${type}: ${message}`);
 }
 
-/** Resolves after a peer that asks now has been answered by each peer of this thread. */
+/** Resolves once every peer in this thread has responded to a newly created peer. */
 async function answered(): Promise<void> {
   const probe = await createPeer({ logger: false });
   const other = await createPeer({ logger: false });
@@ -34,7 +35,7 @@ async function answered(): Promise<void> {
   await Promise.all([probe.close(), other.close()]);
 }
 
-test('the second one says that the two exclude nothing, and the first one does not', async () => {
+test('the second peer warns that the two share no locks, and the first does not', async () => {
   expect(await warningsOf()).toEqual([]);
   expect(await warningsOf()).toEqual([
     expect.stringMatching(
@@ -43,7 +44,7 @@ test('the second one says that the two exclude nothing, and the first one does n
   ]);
 });
 
-test('a copy of the module that is loaded again finds the peer of the first copy', async () => {
+test('a reloaded copy of the module detects the peer of the first copy', async () => {
   await warningsOf();
   vi.resetModules();
   const copy = await import('../../../src/peer/create-peer.ts');
@@ -51,7 +52,7 @@ test('a copy of the module that is loaded again finds the peer of the first copy
   expect(await warningsOf({}, copy.createPeer)).toHaveLength(1);
 });
 
-test('no peer warns beside a closed peer, another mesh, or a peer with voters', async () => {
+test('a closed peer, a different mesh name or a peer with voters causes no warning', async () => {
   await warningsOf();
   await peers.pop()?.close();
   await warningsOf({ mesh: 'other' });
@@ -60,7 +61,7 @@ test('no peer warns beside a closed peer, another mesh, or a peer with voters', 
   expect(await warningsOf({ id: 'b', voters: { b: 'ws://127.0.0.1:1' } })).toEqual([]);
 });
 
-test('one in each worker thread warns, too', async () => {
+test('peers in different worker threads also cause the warning', async () => {
   const index = new URL('../../../dist/package/index.cjs', import.meta.url);
   const code = `
     const { parentPort } = require('node:worker_threads');

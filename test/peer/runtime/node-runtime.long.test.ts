@@ -1,6 +1,6 @@
 /**
- * Time as a peer has it in production: Node's own, whatever a test does to the clocks and timers of
- * its own code, and never ahead of what has arrived.
+ * `NodeRuntime` uses Node's real clocks and timers, even if a test fakes them. Its timers fire only
+ * after pending socket data has been read.
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
@@ -37,7 +37,7 @@ async function openSockets(): Promise<readonly [Socket, Socket]> {
   return [near, far ?? expect.unreachable('it was accepted')];
 }
 
-test('the runtime tells what was garbage-collected, and what was not', async () => {
+test('the runtime reports which objects were garbage-collected', async () => {
   setFlagsFromString('--expose-gc');
   const collect: () => void = runInNewContext('gc');
   const kept = {};
@@ -71,7 +71,7 @@ describe.each(Object.entries(mocks))('with %s', (_, fake) => {
     mock.timers.reset();
   });
 
-  test('the clocks and timers of a peer run on', async () => {
+  test('the clocks and timers of a peer keep running', async () => {
     fake();
     const [began, wall] = [runtime.monotonic(), runtime.wall()];
     await ring(5);
@@ -99,7 +99,7 @@ test.each([
     () => mock.timers.enable({ apis: ['setTimeout', 'setInterval', 'setImmediate', 'Date'] }),
     (ms: number) => mock.timers.tick(ms),
   ],
-])('a timeout comes when a test of %s advances the time', async (_, fake, advance) => {
+])('a call times out when a %s test advances the fake time', async (_, fake, advance) => {
   await using peer = await createPeer({ logger: false });
   const pool = peer.semaphore('pool', 2);
   const [lock] = await Promise.all([peer.acquire('x'), pool.acquire(), pool.acquire()]);
@@ -118,7 +118,7 @@ test.each([
   expect([lock.held, peer.status().pending]).toEqual([true, 0]);
 });
 
-test('after a pause of the event loop, a timer rings once the sockets were read', async () => {
+test('after an event loop pause, a timer fires only once the sockets were read', async () => {
   const [near, far] = await openSockets();
   const order: string[] = [];
   const read = once(far, 'data').then(() => order.push('read'));
@@ -131,12 +131,12 @@ test('after a pause of the event loop, a timer rings once the sockets were read'
   far.destroy();
 });
 
-test('a timer that is cancelled while it waits for the sockets does not ring', async () => {
+test('a timer that is canceled while it waits for the sockets does not fire', async () => {
   let rang = false;
   const timer = runtime.setTimer(1, () => {
     rang = true;
   });
-  // This one fires in the same turn, after the other.
+  // This timer fires in the same turn, after the first one.
   await new Promise<void>((resolve) => {
     setTimeout(() => {
       timer.cancel();

@@ -28,7 +28,7 @@ async function runRestricted(code: string, allowed?: string): Promise<string> {
   return (await run).stdout.trim();
 }
 
-test.each(['discover', 'stateFile', 'trace'])('%s works with the advised flags', async (option) => {
+test.each(['discover', 'stateFile', 'trace'])('%s works with the named flags', async (option) => {
   const folder = temporaryFolder();
   const code = `lock({ ${option}: '${folder}/new' })`;
   const message = await runRestricted(code);
@@ -37,7 +37,7 @@ test.each(['discover', 'stateFile', 'trace'])('%s works with the advised flags',
   expect(await runRestricted(code, folder)).toBe('locks');
 });
 
-test('a peer creates its folder, although it may not read the folder above', async () => {
+test('a peer creates its directory without read access to the parent directory', async () => {
   const folder = `${temporaryFolder()}/locks`;
   expect(await runRestricted(`lock({ discover: '${folder}' })`, folder)).toBe('locks');
 });
@@ -49,7 +49,7 @@ test.each(['SECRET', 'TLS_KEY'])('a denied %s_FILE names the flag, and no path',
   expect(message).not.toMatch('hush');
 });
 
-test('the probe of the thread pool waits behind other tasks', async () => {
+test('the thread pool probe waits behind other tasks', async () => {
   const code = `{
     const pool = await import('${root}/dist/src/peer/runtime/thread-pool.js');
     let isDone = false;

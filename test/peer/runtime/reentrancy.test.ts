@@ -1,5 +1,5 @@
 /**
- * What a callback holds is known within it, and nothing is kept of those that are over.
+ * A callback can see which locks it runs under, and nothing is retained for finished callbacks.
  */
 
 import { setImmediate as turn } from 'node:timers/promises';
@@ -12,7 +12,7 @@ import { onePeer } from '../../support/world.ts';
 
 const owner = {};
 
-/** A lock that counts how often it is looked at. */
+/** A lock that counts how often `held` is read. */
 class Lock {
   readonly resources: readonly never[] = [];
   static looks = 0;
@@ -27,14 +27,14 @@ class Lock {
   }
 }
 
-/** How many scopes a look at the caller's locks goes through. */
+/** Returns the number of scopes that `locksAround` visits. */
 function scopesAround(): number {
   Lock.looks = 0;
   locksAround(owner);
   return Lock.looks;
 }
 
-test('a callback knows those around it, also after a pause', async () => {
+test('a callback sees the locks of enclosing callbacks, even after an await', async () => {
   const [outer, inner] = [new Lock(), new Lock()];
   const seen = await runHolding(owner, outer, async () => {
     await turn();
@@ -53,7 +53,7 @@ test('a callback that throws rejects', async () => {
   await expect(runHolding(owner, new Lock(), thrower)).rejects.toThrow('at once');
 });
 
-test('a job that the last one has begun, and not awaited, is within no other', async () => {
+test('a job that the previous job started without awaiting it has no outer scope', async () => {
   const around: number[] = [];
   await new Promise<void>((resolve) => {
     const job = async (): Promise<void> => {
@@ -66,7 +66,7 @@ test('a job that the last one has begun, and not awaited, is within no other', a
   expect(Math.max(...around)).toBe(1);
 });
 
-test('jobs that overlap are within those alone that are not over', async () => {
+test('overlapping jobs are nested only within the jobs that are still running', async () => {
   const around: number[] = [];
   await new Promise<void>((resolve) => {
     const job = async (): Promise<void> => {
@@ -81,7 +81,7 @@ test('jobs that overlap are within those alone that are not over', async () => {
   expect(Math.max(...around)).toBeLessThan(6);
 });
 
-test('the locks of ended jobs are collected, though each job began the next', async () => {
+test('the locks of finished jobs are collected, although each job started the next', async () => {
   setFlagsFromString('--expose-gc');
   const collect: () => void = runInNewContext('gc');
   const { peer } = await onePeer();

@@ -35,7 +35,7 @@ beforeEach(() => {
   return () => rmSync(folder, { recursive: true });
 });
 
-test.each(['EPERM', 'EACCES', 'EBUSY'])('a state file outlasts a short %s', async (code) => {
+test.each(['EPERM', 'EACCES', 'EBUSY'])('a state file survives a brief %s', async (code) => {
   writeFileSync(`${path}.new`, 'of an earlier process');
   for (const call of [readFile, rename, rm]) {
     vi.mocked(call).mockRejectedValueOnce(errorOf(code)).mockRejectedValueOnce(errorOf(code));
@@ -46,7 +46,7 @@ test.each(['EPERM', 'EACCES', 'EBUSY'])('a state file outlasts a short %s', asyn
   expect([readFileSync(path, 'utf8'), readdirSync(folder)]).toEqual(['new', ['state']]);
 });
 
-test('a file that stays open is refused with the cure, and keeps its state', async () => {
+test('a file that stays open causes an error with a fix, and keeps its content', async () => {
   vi.mocked(readFile).mockRejectedValue(errorOf('EBUSY'));
   vi.mocked(rename).mockRejectedValue(errorOf('EPERM'));
   const file = new StateFile(path);
@@ -55,7 +55,7 @@ test('a file that stays open is refused with the cure, and keeps its state', asy
   expect([readFileSync(path, 'utf8'), readdirSync(folder)]).toEqual(['old', ['state']]);
 });
 
-test('a full disk is reported at once', async () => {
+test('a full disk is reported immediately', async () => {
   vi.mocked(rename).mockRejectedValueOnce(errorOf('ENOSPC'));
   await expect(new StateFile(path).save(Buffer.from('new'))).rejects.toThrow('the disk is full');
 });

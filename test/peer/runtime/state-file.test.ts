@@ -1,5 +1,5 @@
 /**
- * The state file: whole, durable, and clear about what is wrong.
+ * `StateFile` writes atomically and durably, and reports clear errors.
  */
 
 import {
@@ -24,7 +24,7 @@ import { skipOnWindows } from '../../support/systems.ts';
 
 const needsLinks = 'needs symbolic links, which a plain user of Windows cannot make';
 
-/** Stands in for the system call that makes a file or folder durable. */
+/** Replaces the system call that makes a file or directory durable. */
 async function replaceSync(sync: (inode: number, isFolder: boolean) => void): Promise<void> {
   const handle = await open(tmpdir(), 'r');
   const handles: FileHandle = Object.getPrototypeOf(handle);
@@ -50,11 +50,11 @@ describe('StateFile', () => {
     rmSync(folder, { recursive: true });
   });
 
-  test('has nothing before the first save', async () => {
+  test('loads undefined before the first save', async () => {
     expect(await new StateFile(path).load()).toBeUndefined();
   });
 
-  test('gives back what was saved last, in another run too', async () => {
+  test('loads the last saved bytes, even in a new instance', async () => {
     const file = new StateFile(path);
     await file.save(new Uint8Array([1, 2, 3]));
     await file.save(new Uint8Array([4]));
@@ -68,30 +68,30 @@ describe('StateFile', () => {
     expect(readdirSync(folder)).toEqual(['state']);
   });
 
-  test('keeps other users out', async (context) => {
+  test('is not accessible to other users', async (context) => {
     skipOnWindows(context, 'needs the modes of POSIX');
     await new StateFile(path).save(new Uint8Array([1]));
     expect(statSync(path).mode & 0o077).toBe(0);
   });
 
-  test('makes the folders on the way', async () => {
+  test('creates missing parent directories', async () => {
     const path = join(folder, 'some', 'where', 'state');
     await new StateFile(path).save(new Uint8Array([1]));
     expect(existsSync(path)).toBe(true);
   });
 
-  test('makes the file durable, its name, and the names of new folders', async () => {
+  test('syncs the file, its directory entry, and the entries of new directories', async () => {
     const synced: number[] = [];
     await replaceSync((inode) => synced.push(inode));
     await new StateFile(join(folder, 'some', 'where', 'state')).save(new Uint8Array([1]));
     const wanted = ['', 'some', 'some/where', 'some/where/state'];
     const inodes = wanted.map((path) => statSync(join(folder, path)).ino);
     expect(synced.toSorted()).toEqual(inodes.toSorted());
-    // The name is durable only if the folder is synced after the rename.
+    // The file's name is durable only if the directory is synced after the rename.
     expect(synced.at(-1)).toBe(inodes[2]);
   });
 
-  test.each(['EPERM', 'EINVAL'])('saves where a folder cannot be synced: %s', async (code) => {
+  test.each(['EPERM', 'EINVAL'])('saves if a directory sync fails with %s', async (code) => {
     await replaceSync((_, isFolder) => {
       if (isFolder) throw Object.assign(new Error(`${code}: fsync`), { code });
     });
@@ -100,7 +100,7 @@ describe('StateFile', () => {
     expect(existsSync(path)).toBe(true);
   });
 
-  test('fails where the file itself cannot be synced', async () => {
+  test('fails if the file itself cannot be synced', async () => {
     await replaceSync((_, isFolder) => {
       if (!isFolder) throw Object.assign(new Error('EIO: fsync'), { code: 'EIO' });
     });
@@ -109,7 +109,7 @@ describe('StateFile', () => {
     expect(readdirSync(folder)).not.toContain('state');
   });
 
-  test('has taken the bytes once save returns', async () => {
+  test('has copied the bytes by the time save() returns', async () => {
     const file = new StateFile(path);
     const bytes = new Uint8Array([1]);
     const saved = file.save(bytes);
@@ -130,7 +130,7 @@ describe('StateFile', () => {
     expect(readdirSync(folder).toSorted()).toEqual([...others, 'state'].toSorted());
   });
 
-  test('is used by one peer of a process at a time, whatever links lead to it', async (context) => {
+  test('admits one peer per process at a time, even through a symlink', async (context) => {
     skipOnWindows(context, needsLinks);
     symlinkSync('state', join(folder, 'link'));
     const first = new StateFile(path);
@@ -140,14 +140,14 @@ describe('StateFile', () => {
       `Cannot read state file ${join(folder, 'link')}: another peer in this process is using it. ` +
       'Give each peer its own file, or await close() on the other peer first';
     await expect(second.load()).rejects.toThrow(why);
-    // What is refused frees nothing.
+    // Closing the rejected instance does not free the file.
     second.close();
     await expect(new StateFile(path).load()).rejects.toThrow('another peer');
     first.close();
     expect(await new StateFile(path).load()).toBeUndefined();
   });
 
-  test('has the last state of a closed peer, and none that comes later', async () => {
+  test('keeps the last save from before close(), and ignores later saves', async () => {
     const first = new StateFile(path);
     await first.load();
     const saved = first.save(new Uint8Array([1]));
@@ -159,7 +159,7 @@ describe('StateFile', () => {
     expect([...((await next.load()) ?? [])]).toEqual([1]);
   });
 
-  test('is whole if the process before still writes it', async () => {
+  test('stays intact if the previous process is still writing it', async () => {
     const files = Array.from({ length: 8 }, () => new StateFile(path));
     const saves = files.map((file, index) => file.save(new Uint8Array(50_000).fill(index)));
     await Promise.all(saves);
@@ -170,13 +170,13 @@ describe('StateFile', () => {
 
   test.for<[string, string, string | undefined]>([
     ['a file', 'volume/state', 'old'],
-    ['a file that is not there yet', 'volume/state', undefined],
-    ['a file in a folder that is not there yet', 'volume/new/state', undefined],
-  ])('follows a link to %s, and keeps the link', async ([, target, old], context) => {
+    ['a file that does not exist yet', 'volume/state', undefined],
+    ['a file in a directory that does not exist yet', 'volume/new/state', undefined],
+  ])('follows a symlink to %s, and keeps the symlink', async ([, target, old], context) => {
     skipOnWindows(context, needsLinks);
     const path = join(folder, 'app', 'state');
     for (const name of ['app', 'volume']) mkdirSync(join(folder, name));
-    // The first link leads to the second, whose target is relative to its own folder.
+    // The first symlink leads to the second, whose target is relative to its own directory.
     symlinkSync(join(folder, 'link'), path);
     symlinkSync(target, join(folder, 'link'));
     if (old !== undefined) writeFileSync(join(folder, target), old);
@@ -189,7 +189,7 @@ describe('StateFile', () => {
     expect(readdirSync(join(folder, 'app'))).toEqual(['state']);
   });
 
-  test('follows a link out of a linked folder as the system does', async (context) => {
+  test('resolves a symlink inside a symlinked directory as the OS does', async (context) => {
     skipOnWindows(context, needsLinks);
     mkdirSync(join(folder, 'disk', 'app'), { recursive: true });
     symlinkSync(join('disk', 'app'), join(folder, 'app'));
@@ -198,7 +198,7 @@ describe('StateFile', () => {
     expect(readFileSync(join(folder, 'disk', 'state'), 'utf8')).toBe('new');
   });
 
-  test('refuses links that lead nowhere', async (context) => {
+  test('rejects symlinks that cannot be resolved', async (context) => {
     skipOnWindows(context, needsLinks);
     symlinkSync('state', path);
     symlinkSync('missing/../odd', join(folder, 'odd'));
@@ -220,8 +220,8 @@ describe('StateFile', () => {
     expect(existsSync(path)).toBe(true);
   });
 
-  test('says what to mount instead of a single file, and leaves no other file', async () => {
-    // A file that is mounted by itself is a mount point, which no rename replaces.
+  test('suggests mounting the directory instead of the file, and leaves no file', async () => {
+    // A file that is mounted individually is a mount point, which a rename cannot replace.
     const busy = Object.assign(new Error('EBUSY: rename'), { code: 'EBUSY' });
     vi.spyOn(fs, 'rename').mockRejectedValue(busy);
     syncBuiltinESMExports();

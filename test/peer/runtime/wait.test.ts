@@ -1,4 +1,4 @@
-/** The one way in which parts of the peer wait. */
+/** `wait` and `Waiters`, the shared helpers for waiting inside a peer. */
 
 import { getEventListeners } from 'node:events';
 import { expect, test, vi } from 'vitest';
@@ -21,7 +21,7 @@ test.each([
   ['failure', { status: 'rejected', reason: 'failed' }],
   ['signal', { status: 'rejected', reason: 'aborted' }],
   ['time', { status: 'fulfilled', value: undefined }],
-])('if the %s comes first, it ends the wait, and nothing stays behind', async (first, outcome) => {
+])('if the %s comes first, it ends the wait, and nothing leaks', async (first, outcome) => {
   const { controller, left, limits, ring, unsubscribe } = rig();
   const ends: Record<string, () => void> = {
     signal: () => controller.abort('aborted'),
@@ -39,7 +39,7 @@ test.each([
   expect(await Promise.allSettled([waiting])).toEqual([outcome]);
 });
 
-test('an event or an error during the subscription leaves nothing behind', async () => {
+test('an event or an error during the subscription leaks nothing', async () => {
   const { left, limits, unsubscribe } = rig();
   const early = wait(limits, (resolve) => {
     resolve(1);
@@ -57,7 +57,7 @@ test('a wait with an aborted signal does not begin', async () => {
   expect(subscribe).not.toHaveBeenCalled();
 });
 
-test('an aborted waiter leaves, and the others get the event', async () => {
+test('an aborted waiter is removed, and the others get the event', async () => {
   const [waiters, controller] = [new Waiters<number>(), new AbortController()];
   const all = [waiters.wait(), waiters.wait(controller.signal).catch(String), waiters.wait()];
   controller.abort('gone');
