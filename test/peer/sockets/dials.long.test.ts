@@ -1,4 +1,7 @@
-/** A dial uses its own socket, whatever the host has replaced, and trusts only that socket. */
+/**
+ * A dial uses its own socket, even if the host environment has patched Node, and trusts only that
+ * socket.
+ */
 
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -25,7 +28,9 @@ async function dial(url: string): Promise<Recorder> {
   return events;
 }
 
-/** Resolves to `host:port`. `answer` also gets the right response, without its empty line. */
+/**
+ * Resolves to `host:port`. `answer` also receives a valid response, without its final empty line.
+ */
 async function serve(answer: (socket: Socket, upgrade: string, request: string) => unknown) {
   const server = createServer({ noDelay: true }, (socket) => {
     socket
@@ -50,7 +55,7 @@ test('a dial opens although the host has replaced http.request', async () => {
   expect((await dial(listener.url)).events).toEqual(['open']);
 });
 
-test('the request has the path, the query and the login of the url', async () => {
+test('the request includes the path, query and credentials from the URL', async () => {
   let lines: string[] = [];
   const address = await serve((socket, upgrade, request) => {
     lines = request.split('\r\n');
@@ -81,7 +86,7 @@ test.each<[string, (upgrade: string) => string]>([
   ['Invalid Upgrade', (upgrade) => `${upgrade.replace('WebSocket', 'h2c')}\r\n`],
   ['Invalid Sec-WebSocket-Accept', (upgrade) => `${upgrade.replace('=', '')}\r\n`],
   ['Invalid Sec-WebSocket-Ext', (upgrade) => `${upgrade}Sec-WebSocket-Extensions: x\r\n\r\n`],
-])('another service is named as such: %s', async (words, response) => {
+])('a response from a different service is reported as such: %s', async (words, response) => {
   const address = await serve((socket, upgrade) => socket.write(response(upgrade)));
   expect(await dial(`ws://${address}`)).toMatchObject({
     events: ['close'],
@@ -90,12 +95,12 @@ test.each<[string, (upgrade: string) => string]>([
   });
 });
 
-test('a listener that hangs up has not refused', async () => {
+test('a listener that hangs up does not count as refusing the connection', async () => {
   const events = await dial(`ws://${await serve((socket) => socket.end())}`);
   expect(events).toMatchObject({ code: 'closed', reason: 'socket hang up' });
 });
 
-test('no text counts as a refusal', () => {
+test('a close reason that mentions ECONNREFUSED does not count as a refusal', () => {
   expect(readCause('Closed by the other end: connect ECONNREFUSED').code).toBe('closed');
 });
 

@@ -1,11 +1,11 @@
-/** Look-ups of hosts leave threads to the application, also if no name server answers. */
+/** Host lookups leave thread pool capacity for the application, even if no name server responds. */
 
 import { expect, test } from 'vitest';
 import { HostLookups } from '../../../src/peer/sockets/host-lookups.ts';
 
 class NameServer {
   now = 0;
-  /** The look-ups that run, and how to answer them. */
+  /** The running lookups, each with a function that completes it. */
   readonly running = new Map<string, () => void>();
   readonly answered: string[] = [];
   readonly #lookups = new HostLookups(
@@ -34,7 +34,7 @@ class NameServer {
   }
 }
 
-test('one look-up runs at a time, and the others wait in turn', () => {
+test('one lookup runs at a time, and the others wait in order', () => {
   const server = new NameServer();
   server.find('a', 'b', 'c');
   expect(server.hosts).toEqual(['a']);
@@ -44,7 +44,7 @@ test('one look-up runs at a time, and the others wait in turn', () => {
   expect(server.answered).toEqual(['address of a', 'address of b']);
 });
 
-test('calls for one host share a look-up', () => {
+test('calls for the same host share a lookup', () => {
   const server = new NameServer();
   server.find('a', 'a');
   server.answer('a');
@@ -52,7 +52,7 @@ test('calls for one host share a look-up', () => {
   expect(server.hosts).toEqual([]);
 });
 
-test('a host that was quick does not wait for one whose name server is silent', () => {
+test('a host that last resolved quickly does not wait behind a hanging lookup', () => {
   const server = new NameServer();
   server.find('a');
   server.answer('a');

@@ -10,7 +10,7 @@ import { delayFailedWrites } from '../../../src/peer/sockets/failed-writes.ts';
 const places = ['file ws', 'port ws', 'port wss', 'server ws', 'server wss'];
 
 test.each(places.flatMap((place) => [`${place} dials`, `${place} accepts`]))(
-  'a busy process gets the last message of a killed one, and then ends: %s',
+  'a busy process receives the last message of a killed process, and then exits: %s',
   async (words) => {
     const args = ['dist/test/peer/sockets/last-words.js', ...words.split(' ')];
     const output = await promisify(execFile)(process.execPath, args, { timeout: 30_000 });
@@ -23,7 +23,7 @@ const hourMs = 3_600_000;
 test.each([
   ['at the end of its input', 'EPIPE', hourMs, null],
   ['after the timeout, if its input never ends', 'EPIPE', 1, 'more'],
-  ['at once, if the fault is its own', 'ENOBUFS', hourMs, 'more'],
+  ['immediately, if the error is local', 'ENOBUFS', hourMs, 'more'],
 ])('after a failed write, a socket writes no more, and closes %s', async (_, code, ms, input) => {
   let writes = 0;
   const socket = new Duplex({

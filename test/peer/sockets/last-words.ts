@@ -1,6 +1,7 @@
 /**
- * A process sends a message and is killed, while this one is busy. This one then writes before it
- * reads. Prints how many bytes it still gets, and must end by itself.
+ * A second process sends a message and is killed while this process is busy. This process then
+ * writes before it reads. It prints how many bytes it still receives, and must exit without being
+ * killed.
  *
  * Arguments: `file`, `port` or `server`; `ws` or `wss`; whether this process `dials` or `accepts`.
  */
@@ -49,7 +50,7 @@ function blockUntil(name: string): string {
 async function survive(connection: Connection): Promise<void> {
   await sleep(1);
   blockUntil('deaf');
-  // The other end leaves this unread, so its kernel resets TCP. Then the very next write fails.
+  // The other end leaves this unread, so its kernel resets the connection and the next write fails.
   connection.send(Uint8Array.of(1));
   await sleep(20);
   // In this phase, TLS reports a failed write before the next read.

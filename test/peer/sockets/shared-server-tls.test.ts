@@ -1,4 +1,4 @@
-/** On a shared server without a secret, only certificates from `tls.ca` get in. */
+/** On a shared server without a secret, only certificates issued by `tls.ca` are admitted. */
 
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -10,7 +10,7 @@ import type { PeerOptions } from '../../../src/peer/api/options.ts';
 import { createPeer } from '../../../src/peer/create-peer.ts';
 import { warningsOf } from '../../support/waiting.ts';
 
-/** `issue.sh`, in the same folder, says who has signed each certificate. */
+/** `issue.sh`, next to the certificates, shows which CA signed each one. */
 function stored(name: string) {
   const pem = readFileSync(`test/support/certificates/chains/${name}.pem`, 'utf8');
   const start = pem.indexOf('-----BEGIN CERTIFICATE');
@@ -58,7 +58,7 @@ const asks = { requestCert: true, rejectUnauthorized: false };
 test.each<[string, ServerOptions]>([
   ['trusts only the mesh', { requestCert: true, ca: mesh.cert }],
   ['also trusts others', { requestCert: true, ca: [shop.cert, mesh.cert] }],
-  ['trusts only others, and lets all clients in', { ...asks, ca: shop.cert }],
+  ['trusts only others, and accepts all clients', { ...asks, ca: shop.cert }],
   ['has no ca, and TLS 1.2', { ...asks, maxVersion: 'TLSv1.2' }],
 ])('on a server that %s, a peer admits the certificates of its mesh', async (_, ofServer) => {
   const { admits } = await serve(ofServer);
@@ -72,12 +72,12 @@ test.each<[string, ServerOptions]>([
 const unit = stored('unit');
 const unordered = chain(chain(stored('of-unit'), team), unit);
 
-test('if the server trusts only the mesh, each chain that it accepts gets in', async () => {
+test('if the server trusts only the mesh CA, every chain it accepts is admitted', async () => {
   const { admits } = await serve({ ...asks, ca: mesh.cert });
   expect([await admits(unordered), await admits(customer)]).toEqual([true, false]);
 });
 
-test('the authority for another name of the server admits no client', async () => {
+test('the CA for a different server name admits no client', async () => {
   const { admits, server } = await serve({ requestCert: true, ca: mesh.cert });
   server.addContext('shop.test', { ...own, ca: [shop.cert, mesh.cert] });
   const byName = { servername: 'shop.test', checkServerIdentity() {} };
@@ -85,7 +85,7 @@ test('the authority for another name of the server admits no client', async () =
   expect(await admits({ ...customer, ...byName })).toBe(false);
 });
 
-test('a peer warns of a client that it refuses', async () => {
+test('a peer warns when it refuses a client', async () => {
   const { admits, peer } = await serve(asks);
   const warnings = warningsOf(peer);
   await admits(customer);
@@ -93,15 +93,15 @@ test('a peer warns of a client that it refuses', async () => {
   expect(warnings).toMatchObject([{ type: 'refused', message }]);
 });
 
-test('setSecureContext replaces the authorities, and cannot end the check', async () => {
+test('setSecureContext replaces the CAs, and cannot disable the check', async () => {
   const { admits, peer } = await serve(asks);
   peer.setSecureContext({ ...own, ca: Buffer.from(twin.cert + shop.cert) });
   peer.setSecureContext(own);
   expect([await admits(customer), await admits(own)]).toEqual([true, false]);
 });
 
-describe('a server that asks for no certificate', () => {
-  test('is refused, with the cure', async () => {
+describe('a server that does not request client certificates', () => {
+  test('is rejected with a suggested fix', async () => {
     for (const server of [createServer(tls), createPlainServer()]) {
       await expect(createPeer({ listen: { server }, tls })).rejects.toMatchObject({
         field: 'listen.server',

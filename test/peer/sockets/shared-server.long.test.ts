@@ -1,6 +1,6 @@
 /**
- * A peer on the application's HTTP server takes what is meant for it. All else works as if no peer
- * were there.
+ * A peer on the application's HTTP server handles only its own connections. All other requests work
+ * as they would without the peer.
  */
 
 import { once } from 'node:events';
@@ -37,7 +37,7 @@ describe('a shared HTTP server', () => {
     return cleanups.listen(new WebSocketTransport({ listen: { server, path } }));
   }
 
-  /** What became of a dial. */
+  /** Dials this path, and returns `open` or the reason for the failure. */
   async function dial(path: string): Promise<string> {
     const events = new Recorder();
     const connection = new WebSocketTransport({}).dial(`ws://${host}${path}`);
@@ -47,7 +47,7 @@ describe('a shared HTTP server', () => {
     return events.reason ?? 'open';
   }
 
-  /** The first line, and the last one, that the server answers to a request with these headers. */
+  /** Sends a request with these headers, and returns the first and last line of the response. */
   async function answerTo(head: string, body = ''): Promise<string> {
     const socket = connect(portOf(server.address()), '127.0.0.1');
     socket.write(`${head}\r\nHost: a\r\nContent-Length: ${body.length}\r\n`);
@@ -56,7 +56,7 @@ describe('a shared HTTP server', () => {
     return `${lines[0]} / ${lines.at(-1)}`;
   }
 
-  test('has the path of the peer, and plain requests reach the application', async () => {
+  test('serves the peer at its path, and plain requests reach the application', async () => {
     const { accepted, listener } = await share('/locks');
     expect(listener.url).toBe(`ws://${host}/locks`);
     expect(await dial('/locks')).toBe('open');
@@ -66,14 +66,14 @@ describe('a shared HTTP server', () => {
     expect(await dial('/locks')).toMatch(/^a different service responded with HTTP 200/);
   });
 
-  test('that answers 404 makes the dialling peer ask to check the path', async () => {
+  test('that responds with 404 makes the dialer suggest checking the path', async () => {
     server
       .removeAllListeners('request')
       .on('request', (_, response) => response.writeHead(404).end());
     expect(await dial('/lock')).toBe('a different service responded with HTTP 404; check the path');
   });
 
-  test.each(['before', 'after'])('takes a WebSocketServer %s the peer', async (when) => {
+  test.each(['before', 'after'])('allows a WebSocketServer %s the peer', async (when) => {
     const serveChat = (): void => {
       const chat = new WebSocketServer({ server, path: '/chat' });
       chat.on('connection', (socket) => socket.send('welcome'));
@@ -89,7 +89,7 @@ describe('a shared HTTP server', () => {
     expect(String(welcome)).toBe('welcome');
   });
 
-  test('has a path for each of several peers, and none for two', async () => {
+  test('serves several peers on different paths, but not two on the same path', async () => {
     await Promise.all([share('/one'), share('/two')]);
     expect([await dial('/one'), await dial('/two')]).toEqual(['open', 'open']);
     expect(await dial('/three')).toMatch(/^a different service responded with HTTP 200/);
@@ -102,14 +102,14 @@ describe('a shared HTTP server', () => {
     });
   });
 
-  test('answers requests that offer another protocol, as clients of HTTP/2 do', async () => {
+  test('serves requests that offer a different protocol, as HTTP/2 clients do', async () => {
     await share('/');
     expect(await answerTo('GET /api HTTP/1.1\r\nUpgrade: h2c')).toBe('HTTP/1.1 200 OK / GET /api ');
     const post = await answerTo('POST / HTTP/1.1\r\nUpgrade: h2c', 'some body');
     expect(post).toBe('HTTP/1.1 200 OK / POST / some body');
   });
 
-  test('closes, though peers are linked, and its peer keeps its locks', async () => {
+  test('can close while peers are linked, and its peer keeps its locks', async () => {
     const servers = [1, 2, 3].map(() => createServer().listen(0, '127.0.0.1'));
     await Promise.all(servers.map((one) => once(one, 'listening')));
     const ids = ['a', 'b', 'c'];
@@ -132,7 +132,7 @@ describe('a shared HTTP server', () => {
     expect(next?.held).toBe(true);
   });
 
-  test('that does not listen is named as what a peer waits for', async () => {
+  test('that is not listening is named as the reason why the peer is not ready', async () => {
     const options = { id: 'a', voters: { a: 'ws://127.0.0.1:1', b: await deadUrl() } };
     const listen = { server: createServer() };
     const peer = await createPeer({ ...options, listen, insecure: true, logger: false });

@@ -1,5 +1,5 @@
 /**
- * The WebSocket transport against sockets that do not behave, in the clear and with TLS.
+ * The WebSocket transport with misbehaving clients, with and without TLS.
  */
 
 import { once } from 'node:events';
@@ -27,7 +27,7 @@ function socketTo(listener: { readonly url: string }): Socket {
 }
 
 describe('WebSocketTransport', () => {
-  test('refuses text, and names the culprit', async () => {
+  test('refuses a text message, and blames the sender', async () => {
     const { listener, accepted } = await listen();
     const socket = new WebSocket(listener.url);
     await once(socket, 'open');
@@ -44,7 +44,7 @@ describe('WebSocketTransport', () => {
   test.each([
     ['an unmasked frame', [0x82, 0x01, 0x00]],
     ['a reserved opcode', [0x83, 0x80, 0, 0, 0, 0]],
-    ['a length beyond the limit, with nothing behind it', [0x82, 0xff, 0, 0, 0, 9, 0, 0, 0, 0]],
+    ['an oversized length without a payload', [0x82, 0xff, 0, 0, 0, 9, 0, 0, 0, 0]],
     ['a compressed frame', [0xc2, 0x81, 0, 0, 0, 0, 1]],
   ])('refuses %s', async (_, bytes) => {
     const { listener, accepted } = await listen();
@@ -95,7 +95,7 @@ describe('WebSocketTransport', () => {
     expect(reason).toBe('Oh');
   });
 
-  test('answers plain requests and garbage without taking harm', async () => {
+  test('survives plain HTTP requests and garbage', async () => {
     const { listener, accepted } = await listen();
     expect((await fetch(listener.url.replace('ws:', 'http:'))).status).toBe(426);
     const socket = socketTo(listener);
@@ -104,7 +104,7 @@ describe('WebSocketTransport', () => {
     expect(accepted).toEqual([]);
   });
 
-  test('cuts the oldest of too many sockets that say nothing', async () => {
+  test('closes the oldest socket when too many have sent nothing', async () => {
     const { listener } = await listen({ limits: { strangersMax: 3 } });
     const sockets: Socket[] = [];
     for (let count = 0; count < 3; count++) {
@@ -123,30 +123,30 @@ describe('WebSocketTransport', () => {
     for (const socket of sockets) socket.destroy();
   });
 
-  test('of a fixed voter keeps as many silent sockets as strangersMax allows', async () => {
+  test('of a fixed voter keeps as many idle sockets as strangersMax allows', async () => {
     const peer = await createPeer({ listen: loopback, limits: { strangersMax: 400 } });
     onTestFinished(() => peer.close());
     const url = peer.url ?? expect.unreachable();
     const sockets = Array.from({ length: 300 }, () => socketTo({ url }).resume());
     await Promise.all(sockets.map((socket) => once(socket, 'connect')));
-    // This answer comes after the peer has accepted all sockets.
+    // This response arrives after the peer has accepted all sockets.
     await fetch(url.replace('ws:', 'http:'));
     expect(sockets.filter((socket) => !socket.readable).length).toBe(0);
     for (const socket of sockets) socket.destroy();
   });
 
-  test('cuts sockets that say nothing for too long', async () => {
+  test('closes sockets that send nothing before the handshake timeout', async () => {
     const limits = { handshakeTimeoutMs: 100 };
     const { listener } = await listen({ limits });
     await once(socketTo(listener).resume(), 'close');
   });
 
-  test('cuts sockets that have not asked for an upgrade when it stops listening', async () => {
+  test('closes sockets that have not requested an upgrade when it stops listening', async () => {
     const { listener } = await listen();
     const socket = socketTo(listener);
     await once(socket, 'connect');
     const closed = once(socket.resume(), 'close');
-    // The server may not have seen it yet: then it is refused when it does.
+    // If the server has not accepted the socket yet, it refuses the socket later.
     await setImmediate();
     await listener.close();
     await closed.catch(() => {});
@@ -157,7 +157,7 @@ describe('WebSocketTransport with TLS', () => {
   const tls = readCertificate();
   const forServers = readCertificate('server-');
 
-  test('links peers that show certificates of the same authority', async () => {
+  test('links peers that present certificates from the same CA', async () => {
     const { listener, accepted } = await listen({ tls });
     expect(listener.url).toMatch(/^wss:\/\/127\.0\.0\.1:/);
     const events = new Recorder();
@@ -182,7 +182,7 @@ describe('WebSocketTransport with TLS', () => {
     expect(accepted).toEqual([]);
   });
 
-  test('uses renewed certificates for new connections, unless they are bad', async () => {
+  test('uses renewed certificates for new connections, unless they are invalid', async () => {
     const { cert, key } = tls;
     const listening = new WebSocketTransport({ listen: loopback, tls: { cert, key } });
     const { listener } = await cleanups.listen(listening);
@@ -215,7 +215,7 @@ describe('WebSocketTransport with TLS', () => {
     ['has no certificate', tls, { ca: tls.ca }, /cert and key are required, but cert is missing/],
     ['has an empty key', tls, { ...tls, key: '' }, /cert and key are required, but key is missing/],
     ['is missing', tls, undefined, /but cert is missing/],
-  ])('refuses a renewal that %s, and still links', async (_, first, renewal, message) => {
+  ])('rejects a renewal that %s, and still links', async (_, first, renewal, message) => {
     const listening = new WebSocketTransport({ listen: loopback, tls: first });
     const { listener } = await cleanups.listen(listening);
     const renew = () => listening.setSecureContext(renewal as never);
@@ -228,12 +228,12 @@ describe('WebSocketTransport with TLS', () => {
     connection.destroy('Test over');
   });
 
-  test('knows a certificate that other listeners refuse', () => {
+  test('detects a server-only certificate, which other listeners would refuse', () => {
     const { cert, key } = forServers;
     expect([forServers, { cert, key }, tls].map(isForServersOnly)).toEqual([true, false, false]);
   });
 
-  test('survives a socket that says nothing, and garbage', async () => {
+  test('survives garbage and a socket that sends nothing', async () => {
     const { listener } = await listen({ tls });
     const garbage = socketTo(listener);
     garbage.write('garbage\r\n\r\n');
@@ -250,14 +250,14 @@ describe('WebSocketTransport with TLS', () => {
     await closed;
   });
 
-  test('says that a certificate is none', async () => {
+  test('reports an invalid certificate as a configuration error', async () => {
     const bad = { cert: 'nonsense', key: 'nonsense' };
     const error = await failureOf(listen({ tls: bad }));
     expect(error).toMatchObject({ code: 'ERR_CONFIG', field: 'tls' });
   });
 });
 
-/** A certificate that signs itself, for 127.0.0.1; of no use but in tests. */
+/** A self-signed certificate for 127.0.0.1, for tests only. */
 function readCertificate(kind = ''): { ca: Buffer; cert: Buffer; key: Buffer } {
   const cert = readFileSync(new URL(`../../support/certificates/${kind}cert.pem`, import.meta.url));
   const key = readFileSync(new URL(`../../support/certificates/${kind}key.pem`, import.meta.url));

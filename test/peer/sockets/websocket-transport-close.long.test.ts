@@ -1,5 +1,5 @@
 /**
- * A closed WebSocket transport lets the process end.
+ * A closed WebSocket transport lets the process exit.
  */
 
 import { setImmediate } from 'node:timers/promises';
@@ -8,9 +8,9 @@ import type { Connection } from '../../../src/peer/runtime/transport.ts';
 import { WebSocketTransport } from '../../../src/peer/sockets/websocket-transport.ts';
 import { Recorder } from '../../support/transport-suite.ts';
 
-// In a file of its own, since files run apart: what other tests leave for Node to collect would
-// count.
-test('closed, it leaves nothing that keeps the process alive', async () => {
+// This test has its own file because files run in isolation. Otherwise, it would count the handles
+// that other tests leave for Node to collect.
+test('a closed transport leaves nothing that keeps the process alive', async () => {
   const before = handleCount();
   const accepted: { connection: Connection; events: Recorder }[] = [];
   const listener = await new WebSocketTransport({ listen: { host: '127.0.0.1', port: 0 } }).listen(

@@ -1,5 +1,6 @@
 /**
- * WebSockets are a transport like any other; what goes wrong with ports, urls and servers is said.
+ * `WebSocketTransport` passes the common transport suite, and reports problems with ports, URLs and
+ * servers.
  */
 
 import { once } from 'node:events';
@@ -29,7 +30,7 @@ describe('WebSocketTransport', () => {
   const cleanups = new Cleanups();
   afterEach(() => cleanups.run());
 
-  test('says that a port is in use, and what to do', async () => {
+  test('reports that a port is in use, and suggests a fix', async () => {
     const { listener } = await cleanups.listen(new WebSocketTransport({ listen: loopback }));
     const port = Number(new URL(listener.url).port);
     const limits = { portTimeoutMs: 200 };
@@ -45,7 +46,7 @@ describe('WebSocketTransport', () => {
     });
   });
 
-  test('waits for a port that the old process of an instance still has', async () => {
+  test('waits for a port that the previous process of an instance is still using', async () => {
     const old = createServer().listen(0, '127.0.0.1');
     await once(old, 'listening');
     const port = portOf(old.address());
@@ -59,7 +60,7 @@ describe('WebSocketTransport', () => {
     expect(warnings).toEqual([]);
   });
 
-  test('says that the machine does not have the address', async () => {
+  test('reports that no network interface has the address', async () => {
     const transport = new WebSocketTransport({ listen: { host: '192.0.2.1', port: 0 } });
     expect(await failureOf(transport.listen(() => {}))).toMatchObject({
       code: 'ERR_CONFIG',
@@ -71,7 +72,7 @@ describe('WebSocketTransport', () => {
     });
   });
 
-  test('gives up a dial that is not answered', async () => {
+  test('times out a dial that gets no response', async () => {
     const silent = createServer().on('upgrade', () => {});
     silent.listen(0, '127.0.0.1');
     await once(silent, 'listening');
@@ -96,7 +97,7 @@ describe('WebSocketTransport', () => {
     expect(events.reason).toContain(`Cannot connect to ${url}`);
   });
 
-  test('destroys a dial that is under way', async () => {
+  test('destroys a dial that is in progress', async () => {
     const { listener } = await cleanups.listen(new WebSocketTransport({ listen: loopback }));
     const events = new Recorder();
     const connection = new WebSocketTransport({}).dial(listener.url);
@@ -106,7 +107,7 @@ describe('WebSocketTransport', () => {
     expect(events).toMatchObject({ events: ['close'], reason: 'Changed our mind' });
   });
 
-  test('closes within the time limit though the other end is silent', async () => {
+  test('closes within the timeout even if the other end is unresponsive', async () => {
     const limits = { closeTimeoutMs: 50 };
     const { listener, accepted } = await cleanups.listen(
       new WebSocketTransport({ listen: loopback, limits }),
