@@ -1,4 +1,4 @@
-/** When the container of a process started (rule 13.19). */
+/** The start time of a process's container (rule 13.19). */
 
 import { expect, test, vi } from 'vitest';
 import { containerStart } from '../../../src/peer/sources/container-start.ts';
@@ -14,7 +14,7 @@ test.each([
   ['is unknown without /proc', '', '', -Infinity],
   ['is unknown if a sandbox reports no start', statOf(0), '503.50 900.12', -Infinity],
   ['is unknown if the uptime is that of the container', statOf(50_000), '3.50 1.00', -Infinity],
-])('the start of a container %s', (_what, stat, uptime, startedAt) => {
+])('the start time of a container %s', (_what, stat, uptime, startedAt) => {
   vi.mocked(readProc).mockImplementation((file) => (file === 'uptime' ? uptime : stat));
   expect(containerStart(100_000)).toBe(startedAt);
 });

@@ -1,4 +1,7 @@
-/** Peers, commands and the package beside a mock API, which calls `syncBuiltinESMExports`. */
+/**
+ * Peers, the CLI and the built package with a mock Kubernetes API. The mock calls
+ * `syncBuiltinESMExports`.
+ */
 
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
@@ -26,7 +29,7 @@ test.each<[string, string, Reply]>([
   ['not-listed', 'has no podIP yet', pods(pod(undefined, own))],
   ['not-listed', "this peer's container as running", pods(pod(a, { ...own, state: 'waiting' }))],
   ['not-listed', 'Remove the "listen.host"', pods(pod(b, own))],
-])('a peer waits with %s, and says "%s", until that is mended', async (code, words, reply) => {
+])('a peer waits with %s, and reports "%s", until it is fixed', async (code, words, reply) => {
   const api = await mockApi(reply);
   const started = await start(at(a));
   await expectNoMesh(started, code, words);
@@ -38,13 +41,13 @@ test.each<[string, string, Reply]>([
   await started.peer.ready();
 });
 
-test('a slow answer is a failure, and its connection ends', async () => {
+test('a slow API response is a failure, and its connection is closed', async () => {
   const { requests } = await mockApi((to) => to.write('{'));
   await expectNoMesh(await start(at(a)), 'no-list', 'within 20 s. Check the API server');
   expect(requests[0]?.socket.destroyed).toBe(true);
 });
 
-test('an API that takes 9 s is named, and one that takes 6 s gives a mesh', async () => {
+test('an API that takes 9 s is reported, and one that takes 6 s allows a bootstrap', async () => {
   let ms = 9_000;
   await mockApi((to) => setTimeout(pods(pod(a, own)), ms, to));
   const started = await start(at(a));
@@ -79,7 +82,7 @@ test('a pod votes although its first list had only a Terminating pod at its addr
   await soon(() => expect(peer.status().voters).toHaveLength(3));
 });
 
-test('a voter and doctor name the pod of a dead node, while the mesh works', async () => {
+test('a voter and doctor name the pod on a dead node while the mesh works', async () => {
   const api = await mockApi(pods(pod(a, { port })));
   const voter = await start(at(a));
   await voter.peer.ready();
@@ -93,7 +96,7 @@ test('a voter and doctor name the pod of a dead node, while the mesh works', asy
   expect((await run(['doctor', '--json', '--discover', discover], api.env)).stdout).toMatch(words);
 });
 
-test('a pod of a release without the port takes locks, stays unready, and says why', async () => {
+test('a pod whose release omits the port can lock, stays unready, and reports why', async () => {
   const of = (name: string) => ({ ownerReferences: [{ kind: 'ReplicaSet', name }] });
   const old = pod(a, { port, metadata: of('billing-old') });
   await mockApi(pods(old, pod(b, { port: 80, metadata: of('billing-new') })));
@@ -105,7 +108,7 @@ test('a pod of a release without the port takes locks, stays unready, and says w
   expect(JSON.stringify(warnings)).toContain('Deployment billing without any pod that can vote');
 });
 
-test('a job and run join quietly, and crashing pods block neither peers nor doctor', async () => {
+test('a Job and lockmesh run join quietly; crashing pods block no peer or command', async () => {
   const crashing = pod(c, { port, state: 'waiting' });
   const api = await mockApi(pods(pod(a, { port }), pod(b, { port: 80 }), crashing));
   const voter = await start(at(a));
@@ -123,7 +126,7 @@ test('a job and run join quietly, and crashing pods block neither peers nor doct
   }
 });
 
-test('a pod without its Role joins a mesh of another source, and names the Role', async () => {
+test('a pod joins a mesh with a different source, and reports its missing Role', async () => {
   await mockApi(json({}, 403));
   const ips = [a];
   const old = await start({ ...at(a), discover: () => ips.map((ip) => `${ip}:${port}`) });
@@ -138,7 +141,7 @@ test.each<[RegExp, Reply]>([
   [/RoleBinding/, json({}, 403)],
   [/containerPort/, pods()],
   [/network\s+policy/, () => {}],
-])('status and doctor say %s', async (words, reply) => {
+])('status and doctor report %s', async (words, reply) => {
   const { env } = await mockApi(reply);
   for (const command of ['status', 'doctor']) {
     const { code, stderr, stdout } = await run([command, '--discover', discover], env);
@@ -146,7 +149,7 @@ test.each<[RegExp, Reply]>([
   }
 });
 
-test('a start without a service account, or outside a pod, is refused', async () => {
+test('starting without a service account, or outside a pod, is rejected', async () => {
   rmSync(`${(await mockApi(pods())).folder}/namespace`);
   await expect(start(at(a))).rejects.toThrow('automountServiceAccountToken');
   vi.stubEnv('KUBERNETES_SERVICE_HOST', undefined);
@@ -163,7 +166,7 @@ test('a start without a service account, or outside a pod, is refused', async ()
 test.each([
   ['commonjs', "const { createPeer } = require('lockmesh');"],
   ['module', "import { createPeer } from 'lockmesh';"],
-])('as %s, the source loads at its first use, and close() ends its request', async (type, load) => {
+])('as %s, the source loads lazily, and close() aborts its request', async (type, load) => {
   const api = await mockApi(() => child.child.stdin.end());
   const program = `${load}
     const { cache } = process.getBuiltinModule('module').createRequire(process.cwd() + '/');

@@ -1,4 +1,4 @@
-/** The source for Kubernetes, below the peer. Its mock calls `syncBuiltinESMExports`. */
+/** The Kubernetes discovery source, without a peer. Its mock calls `syncBuiltinESMExports`. */
 
 import { getEventListeners } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
@@ -35,7 +35,7 @@ async function expectFailure(words: RegExp): Promise<void> {
   expect(inspect(error)).not.toContain(token);
 }
 
-test('the request asks for the whole current list, and the selector stays text', async () => {
+test('the request fetches the whole current list, and escapes the selector', async () => {
   const api = await mockApi(pods());
   const selector = 'a/b in (c, d)&limit=1#';
   const global = vi.spyOn(globalAgent, 'createConnection');
@@ -47,7 +47,7 @@ test('the request asks for the whole current list, and the selector stays text',
   expect(global).not.toHaveBeenCalled();
 });
 
-test('each request reads the token and the authority again', async () => {
+test('each request rereads the token and the CA', async () => {
   const { folder, requests, server } = await mockApi(pods());
   const { discovery } = openSource(source);
   await discovery.list();
@@ -68,7 +68,7 @@ test.runIf(hasIPv6)('the API server may have an IPv6 address', async () => {
   expect((await list()).list).toEqual([address]);
 });
 
-test.runIf(hasIPv6)('a certificate for another IPv6 address gets no token', async () => {
+test.runIf(hasIPv6)('a certificate for the wrong IPv6 address gets no token', async () => {
   const { folder, requests, server } = await mockApi(pods(), '::1');
   const other = certificateFor('IP:::2,DNS:kubernetes.default.svc');
   server.setSecureContext(other);
@@ -77,7 +77,7 @@ test.runIf(hasIPv6)('a certificate for another IPv6 address gets no token', asyn
   expect(requests).toEqual([]);
 });
 
-test('an intermediate authority needs no root, and its siblings are not trusted', async () => {
+test('an intermediate CA needs no root, and its siblings are not trusted', async () => {
   const { folder, server } = await mockApi(pods(pod(ip)));
   const root = certificateFor('DNS:company');
   const cluster = certificateFor('DNS:cluster', root);
@@ -91,13 +91,13 @@ test('an intermediate authority needs no root, and its siblings are not trusted'
 test.each([
   ['KUBERNETES_SERVICE_PORT_HTTPS', 'none'],
   ['KUBERNETES_SERVICE_PORT', undefined],
-])('the other variable gives the port if %s is %s', async (name, value) => {
+])('the other environment variable provides the port if %s is %s', async (name, value) => {
   await mockApi(pods(pod(ip)));
   vi.stubEnv(name, value);
   expect((await list()).list).toEqual([address]);
 });
 
-test('a wrong port of the API is named with its value', async () => {
+test('the error for an invalid API port shows its value', async () => {
   await mockApi(pods());
   vi.stubEnv('KUBERNETES_SERVICE_PORT', 'abc');
   expect(list).toThrow(/KUBERNETES_SERVICE_PORT is not a valid port: "abc"\. Set it to/);
@@ -117,10 +117,10 @@ test.each([
   ['a pending pod', [pod(ip, { status: { phase: 'Pending', containerStatuses: [] } })], listed],
   ['a pod in an unknown phase', [pod(ip, { status: { phase: 'Unknown' } })], listed],
   ['a terminating pod', [{ ...pod(ip), metadata: { name: 'a', deletionTimestamp: 'x' } }], listed],
-  ['ended pods', ['Succeeded', 'Failed'].map((phase) => pod(ip, { status: { phase } })), {}],
+  ['finished pods', ['Succeeded', 'Failed'].map((phase) => pod(ip, { status: { phase } })), {}],
   ['a pod without an IP', [pod(undefined)], {}],
   ['a crash loop', [pod(ip, { state: 'waiting' })], stopped],
-  ['an ended container', [pod(ip, { state: 'terminated' })], stopped],
+  ['a terminated container', [pod(ip, { state: 'terminated' })], stopped],
   ['a job', [pod(ip, { spec: { containers: [{ name: 'app' }] } })], extra],
   ['a UDP port', [pod(ip, { spec: udp })], extra],
   ['a sidecar', [init('Always', 'running')], listed],
@@ -137,7 +137,7 @@ test.each([
     { list: ['[::1]:7400'], ...extra },
   ],
   ['an old pod with the IP of this pod', [pod(ip), pod(undefined, { name: hostname() })], {}],
-])('the answer for %s', async (_what, items, answer) => {
+])('the address list for %s', async (_what, items, answer) => {
   await mockApi(pods(...items));
   expect(await list()).toMatchObject({ list: [], extra: [], stopped: [], ...answer });
 });
@@ -166,20 +166,20 @@ test.each([
     { container: 'restarted' },
   ],
   [
-    'the end of a boot',
+    'a ready restart as running',
     { container: { ...restart, ready: true }, spec: probed },
     { container: 'running' },
   ],
   [
-    'no restart from before that of a sidecar',
+    'no restart if a sidecar restarted later',
     {
       container: { ...restart, state: { running: { startedAt: '2020-01-01T00:00:00Z' } } },
       status: { initContainerStatuses: [{ name: 'side', ...restart }] },
     },
     { container: 'running' },
   ],
-  ['no stop of a lost container', { container: { state: unknown } }, { container: 'running' }],
-])('a pod shows %s', async (_what, parts, fields) => {
+  ['a lost container as running', { container: { state: unknown } }, { container: 'running' }],
+])('the pod details show %s', async (_what, parts, fields) => {
   await mockApi(pods(pod(ip, parts)));
   expect((await list()).pods).toMatchObject([fields]);
 });
@@ -201,17 +201,17 @@ test.each<[string, Reply, RegExp]>([
   ['a deleted pod', json({}, 401), /force-deleted, terminate its process/],
   ['a missing Role', json({}, 403), /403.*Role that allows the list verb on pods.*namespace shop/],
   ['throttling', (to) => to.writeHead(429).end('later'), /429.*FlowSchema/],
-  ['a list with another status', json(empty, 206), /HTTP 206/],
+  ['a list with a status other than 200', json(empty, 206), /HTTP 206/],
   ['a redirect', (to) => to.writeHead(302, { location: '/' }).end(), /HTTP 302/],
-  ['a page', json({ ...empty, metadata: { continue: 'more' } }), partial],
-  ['another kind', json({ ...empty, kind: 'Status' }), partial],
-  ['an answer without items', json({ ...empty, items: undefined }), partial],
+  ['a paginated list', json({ ...empty, metadata: { continue: 'more' } }), partial],
+  ['a different kind', json({ ...empty, kind: 'Status' }), partial],
+  ['a response without items', json({ ...empty, items: undefined }), partial],
   ['an invalid pod', pods(pod(ip), pod('name')), partial],
-  ['text', (to) => to.end(token), partial],
-  ['an answer that is cut off', cutOff, partial],
-  ['a huge answer', (to) => to.write(Buffer.alloc(33e6, ' ')), /32 MB\. Narrow the selector/],
+  ['a non-JSON response', (to) => to.end(token), partial],
+  ['a truncated response', cutOff, partial],
+  ['a huge response', (to) => to.write(Buffer.alloc(33e6, ' ')), /32 MB\. Narrow the selector/],
   ['a hang-up', (to) => to.destroy(), /ECONNRESET.*network policy/],
-])('%s is a failure with a cure', async (_what, reply, words) => {
+])('%s is a failure with a suggested fix', async (_what, reply, words) => {
   await mockApi(reply);
   await expectFailure(words);
 });
@@ -228,7 +228,7 @@ test('an absent API server is a failure', async () => {
   await expectFailure(/127\.0\.0\.1:\d+ is unreachable \(ECONNREFUSED\)\. Check/);
 });
 
-test.each(['authority', 'address'])('a certificate of another %s gets no token', async (what) => {
+test.each(['authority', 'address'])('a certificate with a wrong %s gets no token', async (what) => {
   const api = await mockApi(pods(), what === 'address' ? ip : undefined);
   if (what === 'authority') api.server.setSecureContext(certificateFor('IP:127.0.0.1'));
   vi.spyOn(process, 'emitWarning').mockImplementation(() => {});

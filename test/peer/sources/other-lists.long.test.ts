@@ -1,4 +1,7 @@
-/** A source notices that other instances may see another list. Namespaces: `--suite set-ups`. */
+/**
+ * A discovery source detects that other instances may see a different address list. For namespaces,
+ * see `--suite set-ups`.
+ */
 
 import fs, { chmodSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -17,7 +20,7 @@ afterEach(() => {
   syncBuiltinESMExports();
 });
 
-/** What a peer on a machine with these interfaces learns. No socket is opened. */
+/** Returns the discovery result on a machine with these interfaces. No socket is opened. */
 function answerOf(discover: unknown, { host = 'localhost', hosts = '' } = {}) {
   const ips = {
     lo: '127.0.0.1 10.0.0.9',
@@ -49,7 +52,7 @@ test.each([
   ['10.0.0.9', '10.0.0.9', {}],
   ['127.0.0.1', 'localhost', { warning: words('set listen.host to 127.0.0.1') }],
   ['127.0.0.1', '127.0.0.1', {}],
-])('a function lists %s for a listener on %s', async (ips, host, faults) => {
+])('the result when a function lists %s and the listener is on %s', async (ips, host, faults) => {
   const list = ips.split(' ').map((ip) => `${ip}:7400`);
   expect(await answerOf(() => list, { host })).toEqual({ list: [...new Set(list)], ...faults });
 });
@@ -69,7 +72,7 @@ test.each([
   expect(await discovery.list()).toEqual({ list, blocker });
 });
 
-test('IPv6 records beside an IPv4 record are extra addresses', async () => {
+test('IPv6 records are extra addresses if there is an IPv4 record', async () => {
   answerLookUps(() => ['fd00::2', '10.0.0.3']);
   expect(await answerOf('peers.test:7400')).toEqual({
     list: ['10.0.0.3:7400'],
@@ -83,7 +86,7 @@ test.each([
   ['::1 localhost\r\n10.0.0.2\tweb\tPeers.Test\r\n', ['10.0.0.2'], true],
   ['10.0.0.2 web # peers.test\n10.0.0.2 a.peers.test peers.test.org', ['10.0.0.2'], false],
   ['10.0.0.2 peers.test\n10.0.0.3 peers.test', ['10.0.0.2', '10.0.0.3'], false],
-])('the hosts file %j with the answer %j is a blocker: %s', async (hosts, ips, isBlocker) => {
+])('hosts file %j with DNS answer %j blocks a bootstrap: %s', async (hosts, ips, isBlocker) => {
   answerLookUps(() => ips);
   const { blocker } = await answerOf('peers.test:7400', { hosts });
   expect(blocker).toEqual(isBlocker ? words('maps peers.test to this host') : undefined);
@@ -101,7 +104,7 @@ test.each([
   );
 });
 
-test.runIf(os.platform() === 'linux')('a listener without its file is a blocker', async () => {
+test.runIf(os.platform() === 'linux')('a missing socket file blocks a bootstrap', async () => {
   const base = temporaryFolder();
   symlinkSync(base, join(base, 'link'));
   const [path, samePath] = [join(base, 'locks'), join(base, 'link', 'locks')];
@@ -116,7 +119,7 @@ test.runIf(os.platform() === 'linux')('a listener without its file is a blocker'
   expect((await founder.discovery.list()).blocker).toBeUndefined();
 });
 
-test.runIf(process.geteuid?.() === 0)('a peer that gives up root keeps its file', async () => {
+test.runIf(process.geteuid?.() === 0)('a peer that drops root keeps its file', async () => {
   const { discovery, transport } = openSource(sourceOf(temporaryFolder()));
   onTestFinished((await transport.listen(() => {})).close);
   process.seteuid?.(65_534);
@@ -125,7 +128,7 @@ test.runIf(process.geteuid?.() === 0)('a peer that gives up root keeps its file'
   expect(discovery.isHidden).toBe(false);
 });
 
-test('peers that cannot restore their files lose their locks, and later return', async () => {
+test('peers that cannot restore their files lose their locks, and later rejoin', async () => {
   const discover = temporaryFolder();
   const all = [await start({ discover }), await start({ discover })];
   const locks = await Promise.all(all.map(({ peer }) => peer.acquire(peer.id)));

@@ -1,4 +1,7 @@
-/** A folder that other containers cannot see gives a warning, unless one container is likely. */
+/**
+ * A directory that other containers cannot see causes a warning, unless there is probably only one
+ * container.
+ */
 
 import { expect, test } from 'vitest';
 import { privateScopeOf } from '../../../src/peer/sources/private-directory.ts';
@@ -15,7 +18,7 @@ test.each([
   ['a layer on btrfs', 'container', `${disk}2 1 8:1 /hosts /etc/hosts rw - ext4 x rw`, pod],
   ['a layer in production', 'container', layer, production],
   ['a layer in Cloud Run', 'container', layer, { K_SERVICE: 'billing' }],
-  ['a layer beside a volume', 'container', mount('/srv /my/a rw - ext4 x'), pod],
+  ['a layer next to a volume', 'container', mount('/srv /my/a rw - ext4 x'), pod],
   ['an emptyDir', 'pod', mount(`${volumes}~empty-dir/a /my rw - ext4 x`), {}],
   ['an emptyDir in memory', 'pod', mount('/ /my rw - tmpfs tmpfs'), pod],
   ['the shared memory of a pod', 'pod', mount('/ /my rw,nosuid - tmpfs shm'), pod],
@@ -26,7 +29,7 @@ test.each([
   ['a volume on an overlay', null, mount('/srv /my rw - overlay overlay'), pod],
   ['a persistent volume', null, mount('/ /my rw - ext4 x'), pod],
   ['a tmpfs of the node', null, mount('/ /my rw,nosuid - tmpfs tmpfs'), pod],
-  ['a folder in a tmpfs of the node', null, mount('/locks /my rw - tmpfs tmpfs'), pod],
+  ['a directory in a tmpfs of the node', null, mount('/locks /my rw - tmpfs tmpfs'), pod],
   ['a Docker volume in memory', null, mount('/ /my rw - tmpfs tmpfs'), production],
   ['a system without /proc', null, '', pod],
 ])('%s has the scope %s', (_, scope, mountinfo, env) => {

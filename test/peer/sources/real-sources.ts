@@ -1,4 +1,4 @@
-/** Folders, dials and DNS answers for the tests of discovery with real sockets. */
+/** Socket files, dials and DNS answers for the discovery tests that use real sockets. */
 
 import { once } from 'node:events';
 import { linkSync } from 'node:fs';
@@ -8,7 +8,7 @@ import { onTestFinished, vi } from 'vitest';
 import type { Connection, Transport } from '../../../src/peer/runtime/transport.ts';
 import { hostLookups } from '../../../src/peer/sockets/websocket-transport.ts';
 
-/** Leaves a socket file as a killed process does. */
+/** Leaves a stale socket file behind, as a killed process does. */
 export async function leaveSocket(folder: string, name: string): Promise<string> {
   const server = createServer().listen({ path: join(folder, 'live'), exclusive: true });
   await once(server, 'listening');
@@ -35,10 +35,10 @@ export function dial(transport: Transport, url: string): Promise<Dialled> {
   });
 }
 
-/** IP addresses, the code of an error, or `null` for a look-up that never ends. */
+/** IP addresses, an error code, or `null` for a lookup that never completes. */
 export type DnsAnswer = readonly string[] | string | null;
 
-/** Answers all look-ups of this test, so that no DNS server is asked. */
+/** Mocks all lookups in this test, so that no DNS server is queried. */
 export function answerLookUps(answerNow: () => DnsAnswer): void {
   const spy = vi.spyOn(hostLookups, 'find').mockImplementation((_host, callback) => {
     const answer = answerNow();

@@ -1,4 +1,4 @@
-/** The socket files of a folder (rule 13.13), below the peer. */
+/** The socket files in a discovery directory (rule 13.13), without a peer. */
 
 import fs, {
   chmodSync,
@@ -41,7 +41,7 @@ async function listenIn(path: string) {
 
 const modeOf = (path: string): number => statSync(path).mode & 0o777;
 
-test('a listener has one private file in a new private folder, until it closes', async () => {
+test('a listener has one private file in a new private directory, until it closes', async () => {
   const folder = join(temporaryFolder(), 'my app: 1', 'locks');
   const { accepted, discovery, file, listener, name, transport } = await listenIn(folder);
   expect(listener.url).toMatch(/^ws:\/\/[\da-f]{10}\.sock$/);
@@ -54,14 +54,14 @@ test('a listener has one private file in a new private folder, until it closes',
   expect((await dial(transport, listener.url)).result).toBe('connection-refused');
 });
 
-test('an existing folder keeps its mode', async () => {
+test('an existing directory keeps its mode', async () => {
   const folder = temporaryFolder();
   chmodSync(folder, 0o755);
   await listenIn(folder);
   expect(modeOf(folder)).toBe(0o755);
 });
 
-test('a source that only lists creates no folder', async () => {
+test('a source that only lists creates no directory', async () => {
   const path = join(temporaryFolder(), 'missing');
   const { discovery } = openSource({ kind: 'folder', path });
   await expect(discovery.list()).rejects.toThrow(
@@ -70,7 +70,7 @@ test('a source that only lists creates no folder', async () => {
   expect(existsSync(path)).toBe(false);
 });
 
-test.each(['file', 'folder'])('a deleted %s returns, and connections stay', async (what) => {
+test.each(['file', 'folder'])('a deleted %s is restored; connections stay open', async (what) => {
   const folder = temporaryFolder();
   const { discovery, file, listener, received, transport } = await listenIn(folder);
   discovery.stayListed?.(true, () => {});
@@ -85,7 +85,7 @@ test.each(['file', 'folder'])('a deleted %s returns, and connections stay', asyn
   });
 });
 
-test.runIf(process.platform === 'linux')('each listener of a file shows its process', async () => {
+test.runIf(process.platform === 'linux')('a restored file still reveals its process', async () => {
   const folder = temporaryFolder();
   const { discovery, file, name } = await listenIn(folder);
   // Peers of earlier releases count only listeners with such a name.
@@ -100,7 +100,7 @@ test.runIf(process.platform === 'linux')('each listener of a file shows its proc
   expect(discovery.pidAt?.('0123456789.sock')).toBeUndefined();
 });
 
-test('the list says why the file cannot return, until it can', async () => {
+test('list() reports why the socket file cannot be restored, until it can', async () => {
   const folder = temporaryFolder();
   const { discovery, file, name } = await listenIn(folder);
   chmodSync(folder, 0o777);
@@ -120,7 +120,7 @@ test('a listener that closes while it restores its file leaves no file', async (
   expect(readdirSync(folder)).toEqual([]);
 });
 
-test('the file of an ended peer leaves the list at once, and is deleted later', async () => {
+test('the file of an exited peer is unlisted immediately, and deleted later', async () => {
   const folder = temporaryFolder();
   const [ended, foreign, plain] = ['0123456789.sock', 'postgres.sock', 'aaaaaaaaaa.sock'];
   chmodSync(await leaveSocket(folder, ended), 0o600);
@@ -138,7 +138,7 @@ test('the file of an ended peer leaves the list at once, and is deleted later', 
   expect(readdirSync(folder).sort()).toEqual([plain, foreign]);
 });
 
-test('a file that its owner has replaced since a refusal is listed, and stays', async () => {
+test('a file that its owner has replaced since a refusal is listed and kept', async () => {
   const folder = temporaryFolder();
   const owner = await listenIn(folder);
   fs.renameSync(await leaveSocket(folder, '0123456789.sock'), owner.file);
@@ -150,7 +150,7 @@ test('a file that its owner has replaced since a refusal is listed, and stays', 
   expect(readdirSync(folder)).toEqual([owner.name]);
 });
 
-test('a peer that cannot delete its file at close does not seem to have ended', async () => {
+test('a peer that cannot delete its file on close does not appear to have exited', async () => {
   const { discovery, file, listener, name } = await listenIn(temporaryFolder());
   fs.linkSync(file, `${file}.kept`);
   await listener.close();
@@ -166,7 +166,7 @@ test('a new listener deletes old temporary files, but not one that may be in use
   expect(new Set(readdirSync(folder))).toEqual(new Set([name, '1111111111.temp']));
 });
 
-test('200 dials at once all get in', async () => {
+test('200 concurrent dials all succeed', async () => {
   const { listener, transport } = await listenIn(temporaryFolder());
   const dials = await Promise.all(Array.from({ length: 200 }, () => dial(transport, listener.url)));
   expect(dials.filter(({ result }) => result !== 'open')).toEqual([]);
@@ -197,7 +197,7 @@ describe('createPeer rejects', () => {
       ),
     ],
     [0o1777, /is writable by other users \(mode 777\)\. Use a dedicated directory/],
-  ])('a folder with the mode %d, and leaves it unchanged', async (mode, message) => {
+  ])('a directory with the mode %d, and leaves it unchanged', async (mode, message) => {
     const folder = temporaryFolder();
     chmodSync(folder, mode);
     await expectRefusal(folder, message);
@@ -213,7 +213,7 @@ describe('createPeer rejects', () => {
     );
   });
 
-  test.runIf(process.geteuid?.() === 0)("another user's folder", async () => {
+  test.runIf(process.geteuid?.() === 0)("another user's directory", async () => {
     const folder = temporaryFolder();
     chownSync(folder, 65_534, 65_534);
     await expectRefusal(
@@ -225,7 +225,7 @@ describe('createPeer rejects', () => {
     await expectRefusal(folder, /user 0\. Use a dedicated directory[^.]*\.$/);
   });
 
-  test('a folder whose socket paths have over 100 bytes', async () => {
+  test('a directory whose socket paths exceed 100 bytes', async () => {
     const longest = `${temporaryFolder()}/`.padEnd(84, 'x');
     await listenIn(longest);
     const folder = `${longest.slice(0, -1)}é`;
@@ -236,18 +236,18 @@ describe('createPeer rejects', () => {
     expect(existsSync(folder)).toBe(false);
   });
 
-  test.runIf(process.platform === 'linux')('a folder that cannot be created', async () => {
+  test.runIf(process.platform === 'linux')('a directory that cannot be created', async () => {
     await expectRefusal('/proc/missing/locks', /cannot be created\. Choose a different directory/);
   });
 
-  test.runIf(process.platform === 'linux')('a folder on NFS', async () => {
+  test.runIf(process.platform === 'linux')('a directory on NFS', async () => {
     const folder = temporaryFolder();
     mountAs(0x6969);
     await expectRefusal(folder, /is on a network file system \(NFS\).* Choose a local directory/);
   });
 });
 
-test('a bind mount of Docker Desktop works, and gives a warning', async () => {
+test('a Docker Desktop bind mount works, and causes a warning', async () => {
   mountAs(0x6a656a63);
   const { discovery } = await listenIn(temporaryFolder());
   expect((await discovery.list()).warning).toMatch(
@@ -255,7 +255,7 @@ test('a bind mount of Docker Desktop works, and gives a warning', async () => {
   );
 });
 
-/** Gives each folder this type of file system. */
+/** Makes every directory report this file system type. */
 function mountAs(type: number): void {
   const stats = { ...fs.statfsSync('.'), type };
   const spy = vi.spyOn(fs, 'statfsSync').mockReturnValue(stats);

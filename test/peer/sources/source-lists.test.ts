@@ -1,4 +1,4 @@
-/** What a DNS name and a function list, and how they report a fault. */
+/** The address lists from a DNS name and from a function, and how each source reports a failure. */
 
 import { hostname } from 'node:os';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -14,7 +14,7 @@ async function list(discover: unknown): Promise<readonly string[]> {
   return (await openSource(sourceOf(discover)).discovery.list()).list;
 }
 
-/** Lets each time limit end at once, if it has at least that length. The others never end. */
+/** Makes each timeout of at least `msMin` fire immediately. Shorter timeouts never fire. */
 function skipWaits(msMin = 0): void {
   const { setTimeout } = nodeTimers;
   const spy = vi
@@ -23,7 +23,7 @@ function skipWaits(msMin = 0): void {
   onTestFinished(() => spy.mockRestore());
 }
 
-test('a source that answers at once cannot keep the event loop from its sockets', async () => {
+test('a source that responds immediately cannot starve the event loop', async () => {
   for (const discover of [temporaryFolder(), () => []]) {
     const turn = vi.fn();
     setImmediate(turn);
@@ -51,7 +51,7 @@ describe('a DNS name', () => {
     ['ENOTFOUND', /^peers.test does not resolve \(ENOTFOUND\)\. Check the name/],
     ['EAI_AGAIN', /^the DNS lookup for peers.test failed \(EAI_AGAIN\)\. Check the DNS server/],
     [null, /^the DNS lookup for peers.test took more than 5 s\. Check the DNS server/],
-  ])('with the answer %j passes at the start, and has no list', async (answer, message) => {
+  ])('with the answer %j passes the startup check, but fails to list', async (answer, message) => {
     skipWaits();
     answerLookUps(() => answer);
     await checkName({ name: 'peers.test', port: 7400 });
@@ -61,7 +61,7 @@ describe('a DNS name', () => {
     await expect(list('peers.test:7400')).rejects.toThrow(message);
   });
 
-  test.each(['127.0.1.1', '::1'])('is refused if one of its records is %s', async (ip) => {
+  test.each(['127.0.1.1', '::1'])('is rejected if one of its records is %s', async (ip) => {
     answerLookUps(() => ['10.0.0.1', ip]);
     const message = expect.stringContaining(`resolves to a loopback address (${ip})`);
     await expect(list('peers.test:7400')).rejects.toMatchObject({ message });
@@ -69,7 +69,7 @@ describe('a DNS name', () => {
     await expect(created).rejects.toMatchObject({ code: 'ERR_CONFIG', field: 'discover', message });
   });
 
-  test.each(['', '.'])('is refused if it is the host name, followed by %j', async (end) => {
+  test.each(['', '.'])('is rejected if it is the host name, followed by %j', async (end) => {
     answerLookUps(() => 'ENOTFOUND');
     const created = createPeer({ discover: `${hostname()}${end}:7400`, insecure: true });
     await expect(created).rejects.toThrow("uses this machine's own host name");
@@ -77,7 +77,7 @@ describe('a DNS name', () => {
 });
 
 describe('a function', () => {
-  test('lists each address once, in one spelling', async () => {
+  test('lists each address once, in normalized form', async () => {
     const answer = ['10.0.0.1:080', '[::ffff:a00:1]:80', '[FD00:0::1]:7400', '[fd00::1]:7400'];
     expect(await list(() => answer)).toEqual(['10.0.0.1:80', '[fd00::1]:7400']);
     expect(await list(async () => [])).toEqual([]);
@@ -94,7 +94,7 @@ describe('a function', () => {
       ...['10.0.0.1', '10.0.0.1:0', '10.0.0.1:65536', '10.0.0.256:1', '010.0.0.1:1', '0.0.0.0:1'],
       ...['billing:7400', 'localhost:7400', 'fd00::1:7400', '[::]:1', '[fe80::1%eth0]:1', ''],
     ].map((text): [unknown, string] => [[text], `"${text}" at index 0`]),
-  ])('that returns %j has no list', async (answer, received) => {
+  ])('that returns %j fails to list', async (answer, received) => {
     await expect(list(() => answer)).rejects.toThrow(
       `the discover function returned ${received}. Return an array with one 'ip:port'`,
     );
@@ -106,7 +106,7 @@ describe('a function', () => {
     await expect(list(() => many)).rejects.toThrow('10001 addresses, but the limit is 10000');
   });
 
-  test('that throws, rejects or hangs has no list', async () => {
+  test('that throws, rejects or hangs fails to list', async () => {
     skipWaits();
     const fail = (): never => {
       throw new Error('HTTP 403');

@@ -1,4 +1,7 @@
-/** The port of a peer that discovers by a DNS name or a function, below the peer. */
+/**
+ * The port that is used when the discovery source is a DNS name or a function, tested without a
+ * peer.
+ */
 
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
@@ -24,7 +27,7 @@ test.each(['127.0.0.1', 'localhost'])('a listener on %s has one address', async 
   expect(addresses).toEqual([`127.0.0.1:${port}`]);
 });
 
-test('a listener on all addresses has those of the interfaces, with its port', () => {
+test('a wildcard listener has the addresses of the interfaces, with its port', () => {
   const ownAddresses = (url: string, host?: string) => new OwnAddresses(host).update(url);
   const addresses = ownAddresses('ws://localhost:80', undefined);
   expect(addresses).toContain('127.0.0.1:80');
@@ -33,7 +36,7 @@ test('a listener on all addresses has those of the interfaces, with its port', (
   expect(ownAddresses('wss://[fd00::1]:443', 'fd00::1')).toEqual(['[fd00::1]:443']);
 });
 
-test('a transport can try a port in use again', async () => {
+test('a transport can retry a port that was in use', async () => {
   const { listener, port } = await listen({ listen: loopback });
   const options = { listen: { ...loopback, port }, limits: { portTimeoutMs: 0 } };
   const { transport } = openSource(source, options);
@@ -48,7 +51,7 @@ test.each([
   ['lockmesh-test', 'open'],
   ['lockmesh-test.', 'open'],
   ['other.test', 'tls'],
-])('TLS checks the name %s, and not the dialled IP address: %s', async (name, result) => {
+])('TLS checks the name %s, and not the dialed IP address: %s', async (name, result) => {
   const pem = (file: string): Buffer => readFileSync(`test/support/certificates/${file}.pem`);
   const tls = { cert: pem('cert'), key: pem('key'), ca: pem('cert') };
   const { listener, port } = await listen({ listen: loopback, tls });
