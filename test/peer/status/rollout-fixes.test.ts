@@ -1,4 +1,7 @@
-/** Each code of `status().rollout` names a cure, and an operator who follows it gets through. */
+/**
+ * Each code in `status().rollout` comes with a fix, and an operator who follows it resolves the
+ * wait.
+ */
 
 import { describe, expect, test } from 'vitest';
 import { describeRollout } from '../../../src/peer/api/rollout-text.ts';
@@ -7,7 +10,7 @@ import { voterOptions } from '../../support/world.ts';
 import { openOld } from '../old-peer.ts';
 import { leaseMs, Operator } from '../operator.ts';
 
-/** The peer waits for these peers, and its message ends with this cure. */
+/** Expects that the peer waits for these peers, and that its message ends with this fix. */
 function expectWait(mesh: Operator, id: string, wait: [RolloutCode, string, string]): void {
   const [code, waitingFor, cure] = wait;
   const { rollout } = mesh.peer(id).status();
@@ -16,7 +19,7 @@ function expectWait(mesh: Operator, id: string, wait: [RolloutCode, string, stri
 }
 
 describe('old-voters', () => {
-  test('restarts only the voters that stay, if they are enough', async () => {
+  test('suggests restarting only the remaining voters, if they are enough', async () => {
     const mesh = await Operator.of('abc');
     await mesh.roll('d', 'abd');
     const cure =
@@ -27,7 +30,7 @@ describe('old-voters', () => {
     expect(await mesh.outcome()).toMatchObject({ voters: 'abd' });
   });
 
-  test('restarts the leaving voters as members, if half of the voters leave', async () => {
+  test('suggests restarting the leaving voters as members, if half or more leave', async () => {
     const mesh = await Operator.of('abc');
     await mesh.roll('d', 'cde');
     const cure =
@@ -39,14 +42,14 @@ describe('old-voters', () => {
     expect(await mesh.outcome()).toMatchObject({ voters: 'cde' });
   });
 
-  test('is not what a leaving voter reports once only a new voter is missing', async () => {
+  test('is not reported by a leaving voter once only a new voter is missing', async () => {
     const mesh = await Operator.of('abc');
     await mesh.roll('dab', 'ade');
     expect(mesh.peer('a').status().rollout).toMatchObject({ code: 'absent', waitingFor: ['e'] });
     expect(mesh.peer('b').status().rollout).toMatchObject({ code: 'absent', waitingFor: ['e'] });
   });
 
-  test('gives an added voter no options that it cannot start with', () => {
+  test('does not suggest options that an added voter cannot start with', () => {
     const { fix } = describeRollout({
       ...{ code: 'old-voters', blocking: false, differences: [], peers: ['a', 'd'] },
       ...{ inForce: [...'abc'], voters: [...'abd'], waitingFor: [...'bc'] },
@@ -55,7 +58,7 @@ describe('old-voters', () => {
   });
 });
 
-test('new-voters starts the added voters, and restarts those that run', async () => {
+test('new-voters suggests starting the added voters and restarting the running ones', async () => {
   const mesh = await Operator.of('abc');
   await mesh.roll('ab', 'abcde');
   const cure =
@@ -67,7 +70,7 @@ test('new-voters starts the added voters, and restarts those that run', async ()
   expect(await mesh.outcome()).toMatchObject({ voters: 'abcde' });
 });
 
-test('recovering ends by itself', async () => {
+test('recovering ends without operator action', async () => {
   const mesh = await Operator.of('abc');
   await mesh.roll('ab', 'abd');
   await mesh.start('d', 'abd');
@@ -76,7 +79,7 @@ test('recovering ends by itself', async () => {
   expect(await mesh.outcome()).toMatchObject({ voters: 'abd' });
 });
 
-test('pending stays while a voter cannot write its state file', async () => {
+test('pending persists while a voter cannot write its state file', async () => {
   const mesh = await Operator.of('abc', {}, true);
   const disk = mesh.disks?.get('c') ?? expect.unreachable();
   await mesh.roll('a', 'abc', { lease: 1_000 });
@@ -89,7 +92,7 @@ test('pending stays while a voter cannot write its state file', async () => {
   expect(await mesh.outcome()).toMatchObject({ leaseMs: 1_000 });
 });
 
-test('old-version ends with the upgrade of that peer', async () => {
+test('old-version ends when that peer is upgraded', async () => {
   const mesh = await Operator.of('abc', { members: true });
   const options = { ...voterOptions('o', [...'abc']), lease: leaseMs };
   mesh.peers.set('o', await openOld(mesh.world, 'o', options));
@@ -102,7 +105,7 @@ test('old-version ends with the upgrade of that peer', async () => {
   expect(await mesh.outcome()).toMatchObject({ leaseMs: 1_000 });
 });
 
-test('two-steps is the answer to more than 32 voters in both lists', async () => {
+test('two-steps is reported if the two lists have more than 32 voters combined', async () => {
   const mesh = await Operator.of('abc', { members: true });
   const added = Array.from({ length: 30 }, (_, at) => `v${at}`);
   await mesh.roll('m', 'abc', voterOptions('m', ['a', 'b', ...added]));
@@ -115,7 +118,7 @@ test('two-steps is the answer to more than 32 voters in both lists', async () =>
 });
 
 describe('not-admitted', () => {
-  test('offers no restart if the missing voter is in the new list', async () => {
+  test('suggests no restart if the missing voter is in the new list', async () => {
     const mesh = await Operator.of('abc');
     await mesh.stop('b');
     await mesh.start('d', 'abd');
@@ -125,7 +128,7 @@ describe('not-admitted', () => {
     await mesh.untilReady('d');
   });
 
-  test('restarts a leaving voter as a member', async () => {
+  test('suggests restarting a leaving voter as a member', async () => {
     const mesh = await Operator.of('abc');
     await mesh.stop('c');
     await mesh.start('d', 'ad');
@@ -150,7 +153,7 @@ describe('running-voters', () => {
     return mesh;
   }
 
-  test('restarts a voter that stays', async () => {
+  test('suggests restarting a remaining voter', async () => {
     const mesh = await withoutQuorum('abf');
     const cure = 'If they are permanently gone, restart b with the new options.';
     expectWait(mesh, 'a', ['running-voters', 'b', cure]);
@@ -158,7 +161,7 @@ describe('running-voters', () => {
     expect(await mesh.outcome()).toMatchObject({ voters: 'abf' });
   });
 
-  test('stops a voter that leaves', async () => {
+  test('suggests stopping a leaving voter', async () => {
     const mesh = await withoutQuorum('af');
     expectWait(mesh, 'a', ['running-voters', 'b', 'If they are permanently gone, stop b.']);
     await mesh.stop('b');

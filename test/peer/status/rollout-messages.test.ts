@@ -1,4 +1,7 @@
-/** In a rollout, each peer that waits says for whom and why, in the same words everywhere. */
+/**
+ * During a rolling update, each waiting peer reports which peers it waits for and why, in the same
+ * words everywhere.
+ */
 
 import { describe, expect, test } from 'vitest';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
@@ -17,7 +20,7 @@ function sharedLog(): { infos: string[]; warnings: string[]; options: PeerOption
   return { infos, warnings, options: { logger } };
 }
 
-/** An operator whose peers answer the questions of `doctor`. */
+/** Returns an operator whose peers respond to queries from `doctor`. */
 function emptyMesh(hasDisks = false): Operator {
   const mesh = new Operator({ hasDisks });
   const runtimeOf = mesh.world.runtime.bind(mesh.world);
@@ -32,7 +35,7 @@ async function meshOf(ids: string, options: PeerOptions = {}, hasDisks = false):
   return mesh;
 }
 
-/** The faults that `doctor` finds if it asks this peer. */
+/** Returns the findings of `doctor` when it queries this peer. */
 async function faultsAt(mesh: Operator, id: string): Promise<string[]> {
   const report = await answered(mesh.world, observePeer(mesh.peer(id)).report());
   return findingsOf(report).map(({ mend, urgent, what, why }) => {
@@ -50,8 +53,8 @@ async function whyNotReady(mesh: Operator, id: string): Promise<string> {
   return await cause;
 }
 
-describe('a normal rollout', () => {
-  test('of one replaced voter says each next step, and warns of nothing', async () => {
+describe('a normal rolling update', () => {
+  test('that replaces one voter reports each next step, and causes no warning', async () => {
     const { infos, options, warnings } = sharedLog();
     const mesh = await meshOf('abc', options);
     await mesh.roll('d', 'abd', options);
@@ -108,7 +111,7 @@ describe('a normal rollout', () => {
     expect(warnings).toEqual([]);
   });
 
-  test('that turns members off counts the voters that still have it', async () => {
+  test('that turns members off waits for the voters that still have it on', async () => {
     const mesh = await meshOf('abc', { members: true });
     await mesh.roll('a', 'abc');
     expect(mesh.peer('a').status().rollout).toMatchObject({
@@ -118,7 +121,7 @@ describe('a normal rollout', () => {
   });
 });
 
-describe('a rollout that cannot end', () => {
+describe('a rolling update that cannot complete', () => {
   test('names a new voter that never starts', async () => {
     const mesh = await meshOf('abc');
     await mesh.roll('ab', 'abd');
@@ -129,7 +132,7 @@ describe('a rollout that cannot end', () => {
     ]);
   });
 
-  test('gets one warning after 10 min', async () => {
+  test('causes one warning after 10 min', async () => {
     const { options, warnings } = sharedLog();
     const mesh = await meshOf('a', { lease: 600_000 });
     await mesh.roll('b', 'ab', { ...options, lease: 600_000 });
@@ -143,7 +146,7 @@ describe('a rollout that cannot end', () => {
     ]);
   });
 
-  test('lists three different wishes one by one', async () => {
+  test('lists three different desired configurations separately', async () => {
     const mesh = await meshOf('abc');
     for (const [at, id] of [...'abc'].entries()) await mesh.roll(id, 'abc', { lease: 1_000 + at });
     expect(await faultsAt(mesh, 'a')).toEqual([
@@ -159,7 +162,7 @@ describe('a rollout that cannot end', () => {
     ]);
   });
 
-  test('advises two steps for a list without a common voter', async () => {
+  test('suggests two steps for a list without a common voter', async () => {
     const { options, warnings } = sharedLog();
     const mesh = await meshOf('abc', options);
     await mesh.start('a', 'def', options);
@@ -172,7 +175,7 @@ describe('a rollout that cannot end', () => {
     ]);
   });
 
-  test('warns of a second mesh that lists a voter of this one', async () => {
+  test('warns of a different mesh that lists a voter of this one', async () => {
     const { options, warnings } = sharedLog();
     const mesh = await meshOf('abc', options);
     for (const id of 'de') mesh.world.network.cut(id, 'a');
@@ -197,8 +200,8 @@ describe('a rollout that cannot end', () => {
   });
 });
 
-describe('a peer that cannot work', () => {
-  test('says at once that a cold start has mixed options, and promises no time', async () => {
+describe('a peer that cannot acquire locks', () => {
+  test('promptly reports mixed options in a cold start, and promises no start time', async () => {
     const mesh = emptyMesh();
     for (const [at, id] of [...'abc'].entries()) {
       await mesh.start(id, 'abc', { lease: leaseMs + at, members: true });
@@ -218,7 +221,7 @@ describe('a peer that cannot work', () => {
     ]);
   });
 
-  test('says that a closed mesh cannot admit it while a voter is down', async () => {
+  test('reports that a mesh without members cannot admit it while a voter is down', async () => {
     const { options, warnings } = sharedLog();
     const mesh = await meshOf('abc');
     await mesh.stop('c');
@@ -234,7 +237,7 @@ describe('a peer that cannot work', () => {
     await mesh.untilReady('d');
   });
 
-  test('says which voters of its options it needs, and warns after 30 s', async () => {
+  test('reports which of its desired voters must start, and warns after 30 s', async () => {
     const { options, warnings } = sharedLog();
     const mesh = await meshOf('abc');
     await mesh.start('a', 'ade', options);
@@ -244,7 +247,7 @@ describe('a peer that cannot work', () => {
     expect(warnings).toEqual([expect.stringContaining(cure)]);
   });
 
-  test('says after a full stop that the new voters form a mesh by themselves', async () => {
+  test('reports after a full shutdown that the new voters can form a mesh alone', async () => {
     const mesh = await meshOf('abc', {}, true);
     await mesh.world.run(mesh.peer('a').acquire('x'));
     await mesh.stop('abc');

@@ -1,4 +1,4 @@
-/** Fixed voters change when an operator rolls out other options (protocol.md, section 16). */
+/** Fixed voters change when an operator rolls out different options (protocol.md, section 16). */
 
 import { describe, expect, test } from 'vitest';
 import { urlOf } from '../../support/manual-network.ts';
@@ -57,7 +57,7 @@ describe.each([
     { members: true },
     { allowSteal: true },
     { maxClockDrift: 0.05 },
-  ])('%o comes into force, and goes again', async (more) => {
+  ])('%o takes effect, and can be reverted', async (more) => {
     const mesh = await Operator.of('abc', {}, hasDisks);
     const before = await mesh.outcome();
     await mesh.roll('abc', 'abc', more);
@@ -78,7 +78,7 @@ describe.each([
     expect(await mesh.outcome()).toEqual(before);
   });
 
-  test.each(['ade', 'abd', 'a', 'def'])('after a full stop, %s start', async (voters) => {
+  test.each(['ade', 'abd', 'a', 'def'])('after a full shutdown, %s can start', async (voters) => {
     const mesh = await Operator.of('abc', {}, hasDisks);
     const { token } = await mesh.world.run(mesh.peer('a').acquire('x'));
     await mesh.stop('abc');
@@ -88,7 +88,7 @@ describe.each([
     expect(next.token).toBeGreaterThan(token);
   });
 
-  test('a cold start with three wishes ends once the rollout has ended', async () => {
+  test('a cold start with three different leases completes once the options agree', async () => {
     const mesh = new Operator({ hasDisks });
     for (const [at, id] of [...'abc'].entries()) await mesh.start(id, 'abc', { lease: 1_000 + at });
     await mesh.world.advance(3 * leaseMs);
@@ -99,14 +99,14 @@ describe.each([
     expect(await mesh.outcome()).toMatchObject({ leaseMs: 1_000 });
   });
 
-  test('a new voter that never starts leaves the old voters in force', async () => {
+  test('the old voters stay active if the new voters never start', async () => {
     const mesh = await Operator.of('abc', {}, hasDisks);
     await mesh.roll('abc', 'abcde');
     expect(await mesh.outcome()).toMatchObject({ voters: 'abc' });
     await mesh.world.run(mesh.peer('a').acquire('x'));
   });
 
-  test('a voter whose wish was founded without it grants no lock alone', async () => {
+  test('a voter grants no lock alone if its desired voters bootstrapped without it', async () => {
     const mesh = await Operator.of('a', {}, hasDisks);
     await mesh.world.run(mesh.peer('a').acquire('y'));
     await mesh.stop('a');
@@ -118,7 +118,7 @@ describe.each([
     await expect(mesh.world.run(call, 4 * leaseMs)).rejects.toThrow('Cannot acquire "x"');
   });
 
-  test('another service that names one voter does not take over the mesh', async () => {
+  test('a different service that lists one voter does not take over the mesh', async () => {
     const mesh = await Operator.of('abc', {}, hasDisks);
     const lock = await mesh.world.run(mesh.peer('b').acquire('x'));
     mesh.world.network.cut('a', 'x', 'y');
@@ -131,7 +131,7 @@ describe.each([
     expect(lock.held).toBe(true);
   });
 
-  test('a mesh without members does not open for a member that came first', async () => {
+  test('a mesh without members does not admit a member that started first', async () => {
     const mesh = new Operator({ hasDisks });
     await mesh.start('ma', 'a');
     await mesh.world.advance(4 * leaseMs);
@@ -139,7 +139,7 @@ describe.each([
     expect(mesh.peer('a').status()).toMatchObject({ state: 'ready', epoch: 0, members: [] });
   });
 
-  test('a quick rollout changes the mesh once, after its last restart', async () => {
+  test('a quick rolling update changes the mesh once, after the last restart', async () => {
     const mesh = await Operator.of('abc', {}, hasDisks);
     await mesh.roll('ab', 'abc', { lease: leaseMs / 2 });
     expect(mesh.peer('a').status()).toMatchObject({ epoch: 0, change: null });
@@ -162,7 +162,7 @@ describe.each([
     expect(await mesh.outcome()).toMatchObject({ voters: 'abcde' });
   });
 
-  test('in a mesh with members, a restarted voter votes without a lease', async () => {
+  test('in a mesh with members, a restarted voter does not wait a lease to vote', async () => {
     const mesh = await Operator.of('abc', { members: true }, hasDisks);
     await mesh.roll('m', 'abc');
     const lock = await mesh.world.run(mesh.peer('m').acquire('x'));
@@ -184,7 +184,7 @@ test('a voter whose disk is full can be replaced while it runs', async () => {
   expect(await mesh.outcome()).toMatchObject({ voters: 'abd' });
 });
 
-test('a state file keeps the voters in force across a full stop', async () => {
+test('a state file preserves the active voters across a full shutdown', async () => {
   const mesh = await Operator.of('abc', {}, true);
   await mesh.roll('dab', 'abd');
   await mesh.outcome();
@@ -194,7 +194,7 @@ test('a state file keeps the voters in force across a full stop', async () => {
   expect(await mesh.outcome()).toMatchObject({ voters: 'abd' });
 });
 
-test('no other peer and no state file gets the password in a url', async () => {
+test('the password in a URL reaches no other peer and no state file', async () => {
   const mesh = new Operator({ hasDisks: true });
   const sent: string[] = [];
   mesh.world.network.onSend = ({ bytes }) => void sent.push(Buffer.from(bytes).toString('latin1'));
@@ -208,7 +208,7 @@ test('no other peer and no state file gets the password in a url', async () => {
   }
 });
 
-test('a target that only one old voter reaches is proposed ever more seldom', async () => {
+test('a target that only one old voter can reach is proposed less and less often', async () => {
   const mesh = await Operator.of('abc');
   await mesh.roll('dea', 'ade');
   for (const id of 'de') mesh.world.network.cut(id, 'b', 'c');
