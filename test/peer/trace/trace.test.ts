@@ -1,6 +1,6 @@
 /**
- * The `trace` option: what a peer tells of itself, where that goes, and what happens when it
- * cannot.
+ * The `trace` option: what a peer records, where the records go, and what happens if they cannot be
+ * written.
  */
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -39,7 +39,7 @@ async function lockOnce(trace: Parameters<typeof createPeer>[0]): Promise<PeerWa
   const lock = await peer.acquire('x');
   await lock.release();
   await peer.close();
-  // Events are told from the turn after the peer was created.
+  // Events are emitted starting in the turn after the peer was created.
   await nextTurn();
   return warnings;
 }
@@ -61,7 +61,7 @@ describe('a function', () => {
     expect(outputs.map(({ type }) => type)).toContain('granted');
   });
 
-  test('gets all that a core needs to be run again', async () => {
+  test('receives everything that is needed to replay the core', async () => {
     const records: TraceRecord[] = [];
     await lockOnce({ trace: (record) => records.push(record) });
     const [start, ...rest] = records;
@@ -74,7 +74,7 @@ describe('a function', () => {
     expect(rest.length).toBeGreaterThan(2);
   });
 
-  test('gets no list through which it could change another mesh', async () => {
+  test('receives no mutable array that is shared with a different mesh', async () => {
     async function listsOfHandOver(): Promise<unknown[]> {
       const records: TraceRecord[] = [];
       const take = (record: TraceRecord): void => void records.push(record);
@@ -89,7 +89,7 @@ describe('a function', () => {
     expect(second.filter((list) => first.has(list))).toEqual([]);
   });
 
-  test('may fail, now or later: the peer warns, and goes on', async () => {
+  test('may throw or reject: the peer warns and continues', async () => {
     const broken = (): never => {
       throw new Error('no room');
     };
@@ -102,7 +102,7 @@ describe('a function', () => {
 });
 
 describe('a file', () => {
-  test('has a line for each record once the peer has closed; more are added', async () => {
+  test('has one line per record after close(), and a later peer appends to it', async () => {
     const path = join(folder, 'a.ndjson');
     await lockOnce({ trace: path });
     const count = linesOf(path).length;
@@ -111,12 +111,12 @@ describe('a file', () => {
     expect(linesOf(path)[count]).toMatchObject({ type: 'start', sequence: 1 });
   });
 
-  test('that cannot be opened is a mistake in the options', async () => {
+  test('that cannot be opened is a configuration error', async () => {
     const creating = createPeer({ trace: join(folder, 'none', 'a.ndjson'), logger: false });
     await expect(creating).rejects.toMatchObject({ code: 'ERR_CONFIG', field: 'trace' });
   });
 
-  test('grows no further than it may, in bytes', async () => {
+  test('does not grow beyond traceFileBytesMax, counted in bytes', async () => {
     const path = join(folder, 'a.ndjson');
     const peer = await createPeer({
       ...{ trace: path, logger: false, limits: { traceFileBytesMax: 65_536 } },
@@ -143,7 +143,7 @@ describe('a stream', () => {
     expect(warnings.map(({ type }) => type)).toEqual(['trace']);
   });
 
-  test('that fails is given up; the process lives', async () => {
+  test('that fails causes a warning, and does not crash the process', async () => {
     const failing = new Writable({
       write: (_chunk, _encoding, done) => done(new Error('broken pipe')),
     });
@@ -154,7 +154,7 @@ describe('a stream', () => {
   });
 });
 
-test('anything else is refused', async () => {
+test('any other value for trace is rejected', async () => {
   const creating = createPeer({ trace: 7 as never, logger: false });
   await expect(creating).rejects.toThrow(
     'Cannot create peer: trace must be a file path, a stream or a function, received 7',
