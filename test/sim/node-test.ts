@@ -1,12 +1,12 @@
 /**
- * Simulations in Node's own test runner; sim-vitest.slow.test.ts runs it.
+ * Simulations under Node's built-in test runner. sim-vitest.slow.test.ts runs this file.
  */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runSim, type SimReport } from '../../src/sim/index.ts';
 
-/** Two take turns; by promises of every kind. */
+/** The nodes take turns with a lock, and await every kind of simulated promise. */
 function run(): Promise<SimReport> {
   return runSim({ seeds: 2 }, async (sim) => {
     const turns = sim.nodes.map((node) => {
@@ -22,11 +22,11 @@ function run(): Promise<SimReport> {
   });
 }
 
-test('a simulation runs the same, in Node too', async () => {
+test('a simulation is deterministic under node:test', async () => {
   assert.deepEqual(await run(), await run());
 });
 
-test('the real world is refused, in Node too', async () => {
+test('real timers are blocked under node:test', async () => {
   await assert.rejects(
     runSim({}, () => {
       setTimeout(() => {}, 5);

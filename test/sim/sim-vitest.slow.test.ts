@@ -1,6 +1,6 @@
 /**
- * Simulations in test runners, as a user runs them: vitest, with matchers and with replay by an
- * environment variable, and Node's own, each as a process of its own.
+ * Runs simulations in test runners, as a user would: vitest, with matchers and replay from an
+ * environment variable, and node:test. Each runner is a separate process.
  */
 
 import { execFile } from 'node:child_process';
@@ -14,7 +14,7 @@ interface Ended {
   readonly output: string;
 }
 
-/** Runs a program of this Node to its end. */
+/** Runs the current Node binary until it exits. */
 function run(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Ended> {
   const { POSTER: _, LOCKMESH_SIM_REPLAY: __, NODE_OPTIONS: ___, ...rest } = process.env;
   const options = { cwd: root, env: { ...rest, NO_COLOR: '1', ...env } };
@@ -29,7 +29,7 @@ const vitest = 'node_modules/vitest/vitest.mjs';
 const example = [vitest, 'run', '--root', 'examples/simulate-vitest'];
 
 describe('simTest()', () => {
-  simTest('has matchers for what was reached, and for recovery', {}, async (sim) => {
+  simTest('has matchers for goals and for convergence', {}, async (sim) => {
     sim.sometimes('begun');
     sim.node('a').crash();
     sim.partition([['b']]);
@@ -47,7 +47,7 @@ describe('simTest()', () => {
     throw new Error('It is skipped');
   });
 
-  test('of a careless service fails, and prints the line that repeats it', async () => {
+  test('fails for a buggy service, and prints a command that reproduces the failure', async () => {
     const { code, output } = await run(example, { POSTER: 'careless' });
     expect(code).toBe(1);
     const line =
@@ -65,13 +65,13 @@ describe('simTest()', () => {
     expect(again.output).toContain(first);
   });
 
-  test('of the mended service passes with every seed', async () => {
+  test('passes for the fixed service with every seed', async () => {
     const { code, output } = await run(example);
     expect(output).toContain('1 passed');
     expect(code).toBe(0);
   });
 
-  test('is skipped when a run of other options is to be repeated', async () => {
+  test('is skipped if the replay token is for different options', async () => {
     const token = `sim1-v${coreVersion}-00000000-1`;
     const { code, output } = await run(example, { LOCKMESH_SIM_REPLAY: token });
     expect(output).toContain('1 skipped');

@@ -15,7 +15,7 @@ test('a claim beyond claimsMax does not disturb the checks of the next claim', a
   expect(grants).toBe(2);
 });
 
-test('a full voter may keep the locks that the other voters have granted', async () => {
+test('a voter at entriesMax may keep the locks that the other voters have granted', async () => {
   const peer = { lease: 1_000, replicas: 3, limits: { entriesMax: 2 } };
   await runSim({ nodes: 5, peer }, async (sim) => {
     for (const name of 'stuvwxyz') await Promise.allSettled([sim.node('a').peer.tryAcquire(name)]);

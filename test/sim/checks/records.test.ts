@@ -7,7 +7,7 @@ import { checkTrace, runSim } from '../../support/rule-checks/with-rules.ts';
 test.each([
   { crashed: ['a', 'b'], result: 'first', losses: undefined },
   { crashed: ['a', 'b', 'c'], result: 'second', losses: 1 },
-])('a run counts a lost record, and passes, if $crashed crash', async ({ crashed, ...wanted }) => {
+])('a run passes and counts lost records when $crashed crash', async ({ crashed, ...wanted }) => {
   let result = '';
   const { effects } = await runSim({ peer: { lease: 1_000 }, seeds: 1 }, async (sim) => {
     await sim.node('a').peer.runOnce('x', () => 'first', { keep: 60_000 });
@@ -19,7 +19,7 @@ test.each([
   expect({ result, losses: effects['records lost with a quorum'] }).toEqual(wanted);
 });
 
-test('a trace hides the result of runOnce, and is still replayed', async () => {
+test('a trace masks the result of runOnce, and can still be replayed', async () => {
   let events: Trace = [];
   const trace = (recorded: Trace): void => {
     events = recorded;

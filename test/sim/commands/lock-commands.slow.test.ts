@@ -1,6 +1,6 @@
 /**
- * Sequences of commands against the sequential model of locks: the peers do what it says, and a
- * lock that does not is found out.
+ * Runs command sequences against the sequential lock model. Real peers must match the model, and a
+ * faulty lock must be detected.
  */
 
 import fc from 'fast-check';
@@ -15,7 +15,7 @@ test.each([
   [3, 'unanimous', 3, true],
   [5, 'majority', 3, true],
 ] as const)(
-  'lockCommands(): %s peers, %s of %s, do as the model, stealing: %s',
+  'lockCommands(): %s peers (%s quorum, replicas: %s) match the model, stealing: %s',
   async (nodes, quorum, replicas, steals) => {
     const peer = { quorum, allowSteal: steals, ...(replicas === undefined ? {} : { replicas }) };
     let grants = 0;
@@ -28,12 +28,12 @@ test.each([
   },
 );
 
-test('lockCommands(): of a lock that ignores its holder, two commands are left', async () => {
+test('lockCommands(): a lock that ignores its holder fails, shrunk to two commands', async () => {
   const everybody: LockSubject<Lock | null> = {
     isHeld: () => true,
     release: async (lock) => lock?.release(),
     tryAcquire: async ({ peer }, name, mode) => {
-      // Wrong: what is taken counts as held all the same.
+      // The deliberate bug: a lock that is already taken is reported as acquired.
       return (await peer.tryAcquire(name, { mode })) ?? (await peer.tryAcquire(`${name}?`));
     },
   };
@@ -45,7 +45,7 @@ test('lockCommands(): of a lock that ignores its holder, two commands are left',
   expect(counterexample?.[0].commands).toHaveLength(2);
 });
 
-/** What is tested, made wrong in one way. */
+/** The correct lock subject. Each row below breaks one of its methods. */
 const peers: Required<LockSubject<Lock>> = {
   isHeld: ({ held }) => held,
   release: (lock) => lock.release(),
@@ -62,7 +62,7 @@ test.each([
   ['whose downgrade does nothing', { downgrade: async () => {} }, 'downgrade', 3],
   ['whose downgrade releases', { downgrade: peers.release }, 'downgrade', 2],
   [
-    'that takes all of several, and tells of one',
+    'that acquires all alternatives but reports one',
     {
       tryAcquireAny: async ({ peer }, names, mode) => {
         const [name = ''] = names;
@@ -74,7 +74,7 @@ test.each([
     2,
   ],
   [
-    'that is granted on one name, and said to be another',
+    'that is granted on one name but reports a different name',
     {
       tryAcquireAny: async ({ peer }, names, mode) => {
         const held = await peer.tryAcquireAny(names.map((name) => ({ name, mode })));
@@ -84,15 +84,15 @@ test.each([
     'acquire-any',
     2,
   ],
-  ['that is stolen behind its back', { isHeld: () => true }, 'steal', 2],
+  ['that still reports itself as held after a steal', { isHeld: () => true }, 'steal', 2],
   [
-    'that is not stolen, but waited for',
+    'whose steal waits like a normal acquire',
     { steal: ({ peer }, name) => peer.acquire(name, { timeout: 5_000 }).catch(() => null) },
     'steal',
     2,
   ],
 ] satisfies readonly (readonly [string, Partial<LockSubject<Lock>>, string, number])[])(
-  'lockCommands(): of a lock %s, the fewest commands are left',
+  'lockCommands(): a lock %s fails, shrunk to the fewest commands',
   async (_, wrong, act, count) => {
     const peer = { allowSteal: true };
     const property = fc.asyncProperty(lockCommands({ steals: true }), (script) => {
@@ -109,7 +109,7 @@ test.each([
   },
 );
 
-test('lockCommands(): is asked for no more than it has', async () => {
+test('lockCommands(): calls only the methods that the subject implements', async () => {
   const { isHeld, release, tryAcquire } = peers;
   const property = fc.asyncProperty(lockCommands({ steals: true }), async (script) => {
     await runSim({}, (sim) => script.run(sim, { isHeld, release, tryAcquire }));
@@ -117,7 +117,7 @@ test('lockCommands(): is asked for no more than it has', async () => {
   await fc.assert(property, { seed: 1, numRuns: 5 });
 });
 
-test('lockCommands(): is refused for what is no boolean', () => {
+test('lockCommands(): rejects a non-boolean steals option', () => {
   const steals = 'yes' as unknown as boolean;
   expect(() => lockCommands({ steals })).toThrow(
     'Cannot generate commands: the "steals" option must be true or false, received "yes"',

@@ -1,4 +1,4 @@
-/** The options of a drawn plan are checked. */
+/** `drawPlan()` validates its options. */
 
 import { expect, test } from 'vitest';
 import { type DrawOptions, drawPlan } from '../../../src/sim/deprecated/draw-plan.ts';
@@ -9,7 +9,7 @@ test.each<[unknown, RegExp]>([
   [{ voters: 0 }, /voters must be an integer from 1 to \d+, received 0/],
   [{ strategy: 'toString' }, /unknown strategy "toString"\. Use one of calm, /],
   [{ faults: ['acquire'] }, /faults must be a list of fault kinds/],
-])('the options %j are refused', (options, message) => {
+])('rejects the options %j', (options, message) => {
   const draw = () => drawPlan(1, options as DrawOptions);
   expect(draw).toThrow(TypeError);
   expect(draw).toThrow(message);

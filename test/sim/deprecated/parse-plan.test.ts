@@ -1,5 +1,5 @@
 /**
- * Plans from files: all of them is checked, and what is wrong is named.
+ * `parsePlan()` validates every field of a plan, and names the invalid one.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -11,7 +11,7 @@ const plan = smallPlan([
   { when: { point: 'commit sent', host: 1, nth: 2 }, act: { do: 'pause', host: 0, forMs: 20 } },
 ]);
 
-/** The plan as JSON, with something at a path put in place of what is there. */
+/** A JSON copy of the plan, with the value at `path` replaced. */
 function spoilt(path: string, value: unknown): unknown {
   const copy: unknown = JSON.parse(JSON.stringify(plan));
   const keys = path.split('.');
@@ -23,7 +23,7 @@ function spoilt(path: string, value: unknown): unknown {
 }
 
 describe('parsePlan()', () => {
-  test('reads what JSON wrote', () => {
+  test('parses a plan after a JSON round trip', () => {
     expect(parsePlan(JSON.parse(JSON.stringify(plan)))).toEqual(plan);
   });
 
@@ -71,11 +71,11 @@ describe('parsePlan()', () => {
     ],
     ['steps.1.act.forMs', -20, 'steps[1].act.forMs must be an integer from 0 to 86400000'],
     ['steps.1.act.forMs', undefined, 'steps[1].act.forMs must be an integer from 0'],
-  ])('refuses a wrong %s: %j', (path, value, message) => {
+  ])('rejects an invalid %s: %j', (path, value, message) => {
     expect(() => parsePlan(spoilt(path, value))).toThrow(`Cannot read plan: ${message}`);
   });
 
-  test.each([undefined, null, 'plan', []])('refuses %j', (value) => {
+  test.each([undefined, null, 'plan', []])('rejects %j', (value) => {
     expect(() => parsePlan(value)).toThrow('Cannot read plan: plan must be an object, received');
   });
 });

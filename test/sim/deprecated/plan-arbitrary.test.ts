@@ -1,5 +1,5 @@
 /**
- * Plans as values of fast-check.
+ * The fast-check arbitrary for fault plans.
  */
 
 import fc from 'fast-check';
@@ -15,18 +15,18 @@ function crashCount({ steps }: Plan): number {
 const property = fc.asyncProperty(simPlan(), async (plan) => crashCount(plan) < 2);
 
 describe('simPlan()', () => {
-  test('draws plans', () => {
+  test('generates valid plans', () => {
     for (const plan of fc.sample(simPlan(), 50)) expect(parsePlan(plan)).toEqual(plan);
   });
 
-  test('lets fast-check make a failing plan smaller', async () => {
+  test('lets fast-check shrink a failing plan', async () => {
     const { counterexample, failed } = await fc.check(property, { seed: 7, numRuns: 500 });
     expect(failed).toBe(true);
     const [plan] = counterexample ?? [];
     expect(plan?.steps.map(({ act }) => act.do)).toEqual(['crash', 'crash']);
   });
 
-  test('repeats by seed and path', async () => {
+  test('reproduces a counterexample from its seed and path', async () => {
     const first = await fc.check(property, { seed: 7, numRuns: 500 });
     const path = first.counterexamplePath ?? '';
     const again = await fc.check(property, { seed: 7, path, numRuns: 1, endOnFailure: true });
@@ -34,14 +34,14 @@ describe('simPlan()', () => {
     expect(again.numShrinks).toBe(0);
   });
 
-  test('makes a plan smaller that it has not drawn', () => {
+  test('can shrink a plan without its generation context', () => {
     const arbitrary = simPlan();
     const [plan] = fc.sample(arbitrary, 1);
     expect(arbitrary.canShrinkWithoutContext(plan)).toBe(true);
     expect(arbitrary.canShrinkWithoutContext({ seed: 1 })).toBe(false);
   });
 
-  test('keeps to its options', () => {
+  test('respects its options', () => {
     const plans = fc.sample(simPlan({ voters: 3, faults: ['crash'] }), 30);
     for (const { mesh, steps } of plans) {
       expect(mesh.voters).toBe(3);

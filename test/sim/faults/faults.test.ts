@@ -1,9 +1,9 @@
-/** Faults that a swarm seldom draws have their effect, and end. */
+/** Faults that a swarm rarely draws take effect, and then end. */
 
 import { expect, test } from 'vitest';
 import { runSim, swarm } from '../../../src/sim/index.ts';
 
-test('a strobe sets a wall clock ahead and back, and leaves it right', async () => {
+test('a strobe fault moves a wall clock back and forth, and then restores it', async () => {
   const nodes = [{ id: 'a', disk: true }];
   const faults = swarm({ kinds: ['strobe'], for: 1_000 });
   await runSim({ nodes, faults, peer: { lease: 1_000 } }, async (sim) => {
@@ -19,7 +19,7 @@ test('a strobe sets a wall clock ahead and back, and leaves it right', async () 
   });
 });
 
-test('a guest with other options is refused by all voters', async () => {
+test('a guest with different options is refused by all voters', async () => {
   const faults = swarm({ kinds: [], guests: true, for: 500 });
   const options = { faults, seeds: 6, peer: { lease: 1_000 } };
   const { effects } = await runSim(options, (sim) => sim.sleep(5_000));

@@ -1,12 +1,12 @@
 /**
- * The shapes of partitions.
+ * Partition shapes.
  */
 
 import { describe, expect, test } from 'vitest';
 import type { Shape } from '../../../src/sim/faults/fault.ts';
 import { cutsOf, stagesOf } from '../../../src/sim/faults/partition.ts';
 
-/** Whom each sees in both directions, itself included. */
+/** For each node, the nodes that it can reach in both directions, including itself. */
 function sights(shape: Shape, count: number): readonly (readonly number[])[] {
   const order = Array.from({ length: count }, (_, index) => index);
   const cuts = cutsOf(shape, order);
@@ -17,7 +17,7 @@ function sights(shape: Shape, count: number): readonly (readonly number[])[] {
 }
 
 describe('cutsOf()', () => {
-  test('halves: neither sees the other', () => {
+  test('halves: neither half reaches the other', () => {
     expect(sights('halves', 5)).toEqual([
       [0, 1],
       [0, 1],
@@ -27,16 +27,16 @@ describe('cutsOf()', () => {
     ]);
   });
 
-  test('minority: fewer than half are by themselves', () => {
+  test('minority: cuts off fewer than half of the nodes', () => {
     expect(sights('minority', 5)[0]).toEqual([0, 1]);
     expect(sights('minority', 4)[0]).toEqual([0]);
   });
 
-  test('isolate: the first is alone', () => {
+  test('isolate: cuts off the first node', () => {
     expect(sights('isolate', 3)).toEqual([[0], [1, 2], [1, 2]]);
   });
 
-  test('bridge: the first sees all, and the two sides only it', () => {
+  test('bridge: the two sides are connected only through the first node', () => {
     expect(sights('bridge', 5)).toEqual([
       [0, 1, 2, 3, 4],
       [0, 1, 2],
@@ -46,14 +46,14 @@ describe('cutsOf()', () => {
     ]);
   });
 
-  test.each([5, 7])('ring of %i: each sees a majority, no two the same', (count) => {
+  test.each([5, 7])('ring of %i: each node reaches a different majority', (count) => {
     const seen = sights('ring', count);
     for (const each of seen) expect(each.length).toBeGreaterThan(count / 2);
     expect(new Set(seen.map(String)).size).toBe(count);
     expect(seen.every(({ length }) => length === count)).toBe(false);
   });
 
-  test('one-way: what comes back passes', () => {
+  test('one-way: cuts only the outgoing links of the first node', () => {
     const cuts = cutsOf('one-way', [2, 0, 1]);
     expect(cuts).toEqual([
       [2, 0],
@@ -62,7 +62,7 @@ describe('cutsOf()', () => {
   });
 });
 
-test('stagesOf(): one after the other loses all', () => {
+test('stagesOf(): each stage cuts all links of one node', () => {
   const stages = stagesOf([1, 0, 2]);
   expect(stages).toHaveLength(3);
   for (const cuts of stages) expect(cuts).toHaveLength(4);

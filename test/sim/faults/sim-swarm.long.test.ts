@@ -1,5 +1,5 @@
 /**
- * Faults by chance for scenarios: there are some in every seed, however few kinds are allowed.
+ * Random faults for scenarios. Every seed has some faults, even if few kinds are allowed.
  */
 
 import { assert, describe, expect, test } from 'vitest';
@@ -9,7 +9,7 @@ import { meshOf, resolveSim } from '../../../src/sim/run/resolve-sim.ts';
 
 const nodes = ['a', 'b', 'c'].map((id) => ({ id, disk: true }));
 
-/** The faults of each of some seeds. */
+/** The kinds of the faults drawn for each of 100 seeds. */
 function drawn(kinds?: readonly SimFaultKind[]): readonly (readonly string[])[] {
   const faults = swarm(kinds === undefined ? {} : { kinds });
   const sim = resolveSim({ nodes, faults });
@@ -19,19 +19,19 @@ function drawn(kinds?: readonly SimFaultKind[]): readonly (readonly string[])[] 
 }
 
 describe('drawFaultSteps()', () => {
-  test.each(swarm().kinds)('draws %s in every seed where nothing else is allowed', (kind) => {
+  test.each(swarm().kinds)('draws %s in every seed if it is the only allowed kind', (kind) => {
     const faults = drawn([kind]);
     expect(faults.filter((each) => each.length === 0)).toEqual([]);
     expect([...new Set(faults.flat())]).toEqual([kind]);
   });
 
-  test('draws all kinds where all are allowed, and some of them in every seed', () => {
+  test('by default, draws every kind, and at least one fault per seed', () => {
     const faults = drawn();
     expect(faults.filter((each) => each.length === 0)).toEqual([]);
     expect([...new Set(faults.flat())].sort()).toEqual([...swarm().kinds].sort());
   });
 
-  test('draws none where none is allowed', () => {
+  test('draws no faults if no kind is allowed', () => {
     expect(drawn([]).flat()).toEqual([]);
   });
 });
@@ -39,16 +39,16 @@ describe('drawFaultSteps()', () => {
 test.each([
   ['a spare node', { nodes: ['a', 'b', 'c', { id: 'd', spare: true }] }],
   ['delays of over half a lease', { network: 600, peer: { lease: 1_000 }, cold: true }],
-])('a swarm fails no idle scenario with %s', async (_, options) => {
+])('an idle scenario passes under a swarm with %s', async (_, options) => {
   const faults = swarm({ for: 500, guests: true });
   const report = await runSim({ ...options, faults, seeds: 30 }, (sim) => sim.sleep(600));
   expect(report.seeds).toBe(30);
 });
 
-describe('a swarm finds the voters behind other nodes', () => {
+describe('a swarm finds voters that are listed after other nodes', () => {
   const members = ['m', 'n'].map((id) => ({ id, votes: false }));
 
-  /** The faults of a seed, in words. */
+  /** The descriptions of the faults in one seed. */
   async function faultsOf(options: SimOptions): Promise<readonly string[]> {
     const failing = runSim({ ...options, shrink: false }, () => assert.fail('lists its faults'));
     return (await failing.catch((error) => error)).faults;
@@ -82,7 +82,7 @@ async function traceOf(options: SimOptions, scenario: Scenario = (sim) => sim.sl
 test.each([
   ['a member', { id: 'd', votes: false }, true],
   ['a spare node', { id: 'd', spare: true }, false],
-])('a guest joins only a mesh with members: %s comes first', async (_, first, joins) => {
+])('a guest joins only a mesh with members: %s is listed first', async (_, first, joins) => {
   const faults = swarm({ for: 500, guests: true, kinds: [] });
   const options = { faults, nodes: [first, ...nodes] };
   const traces = await Promise.all(
@@ -91,7 +91,7 @@ test.each([
   expect(/"j\d+"/.test(traces.join())).toBe(joins);
 });
 
-test('a trace gives no duration for a fault that the scenario ends', async () => {
+test('a trace shows no duration for a fault that the scenario controls', async () => {
   const trace = await traceOf({}, (sim) => sim.node('a').crash());
   expect(trace.match(/a crashes[^"]*/)?.[0]).toMatch(/^a crashes \(.*\)$/);
 });
@@ -116,7 +116,7 @@ describe('a swarm in a deployment', () => {
     },
   );
 
-  test('names the added instance in a shrunk failure, which its token repeats', async () => {
+  test('names the added instance in a shrunk failure, which its token replays', async () => {
     const options = { ...optionsOf('pause'), seeds: 5 };
     const scenario: Scenario = async (sim) => {
       const added = sim.deployment.add();
@@ -130,7 +130,7 @@ describe('a swarm in a deployment', () => {
     await expect(again).rejects.toMatchObject({ at, faults });
   });
 
-  test('keeps the jumps of the last instance below a lease', async () => {
+  test('keeps the clock jumps of the last instance below one lease', async () => {
     await runSim({ ...optionsOf('jump'), cold: true, nodes: 3, seeds: 3 }, async (sim) => {
       for (const id of ['b', 'c']) sim.deployment.kill(id);
       const due = sim.node('a').clock.wall + 10_000;

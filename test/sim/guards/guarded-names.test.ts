@@ -1,5 +1,5 @@
 /**
- * The names that are guarded: each is refused in a run, however it was imported, and works outside.
+ * Each guarded API is blocked inside a run, however it was imported, and works outside a run.
  */
 
 import childProcess, { execFile, fork, spawn } from 'node:child_process';
@@ -23,7 +23,7 @@ import { guardedNames } from '../../../src/sim/guards/guarded-names.ts';
 import { installGuards, runGuarded, runOn } from '../../../src/sim/guards/guards.ts';
 import { refusal } from './refusals.ts';
 
-/** As a test runner has it, that prints the time in a run too. */
+/** A reference taken before the guards, like that of a test runner that prints times in a run. */
 const EarlierDate = Date;
 
 const clock = { timeOrigin: 7, wall: () => 7, monotonic: () => 0, sleep: () => {} };
@@ -39,7 +39,7 @@ afterEach(() => {
   undo();
 });
 
-/** Each leaves nothing behind where it is allowed, and opens no port. */
+/** Outside a run, none of these calls leaves anything behind or opens a port. */
 const calls: readonly (readonly [label: string, call: () => unknown])[] = [
   ['process.hrtime', () => process.hrtime()],
   ['process.hrtime.bigint', () => process.hrtime.bigint()],
@@ -96,11 +96,11 @@ const calls: readonly (readonly [label: string, call: () => unknown])[] = [
 ];
 
 describe('in a run', () => {
-  test.each(calls)('%s is refused', (label, call) => {
+  test.each(calls)('%s is blocked', (label, call) => {
     expect(refusal(call).call).toBe(label);
   });
 
-  test('every guarded name that this Node has is refused', () => {
+  test('every guarded API in this Node version is blocked', () => {
     const names = guardedNames().filter(({ owner, property }) => Reflect.has(owner, property));
     expect(names.length).toBeGreaterThan(150);
     for (const { owner, property } of names) {
@@ -110,7 +110,7 @@ describe('in a run', () => {
     }
   });
 
-  test('named imports of modules that Node itself has loaded are refused', async () => {
+  test('named imports in modules that Node itself has loaded are blocked', async () => {
     const source = 'import { randomBytes } from "node:crypto"; export default () => randomBytes(1)';
     const { default: roll } = await import(/* @vite-ignore */ `data:text/javascript,${source}`);
     expect(refusal(roll).call).toBe('crypto.randomBytes');
@@ -118,7 +118,7 @@ describe('in a run', () => {
     expect(refusal(() => required.randomBytes(1)).call).toBe('crypto.randomBytes');
   });
 
-  test('a date that is given stays allowed', () => {
+  test('a Date with explicit arguments is still allowed', () => {
     atSeven(() => {
       const date = new Date(86_400_000);
       expect(date.toISOString()).toBe('1970-01-02T00:00:00.000Z');
@@ -130,7 +130,7 @@ describe('in a run', () => {
     });
   });
 
-  test('a class that extends Date is one', () => {
+  test('a subclass of Date works, and uses the simulated clock', () => {
     class Day extends Date {}
     const day = runGuarded(() => new Day(0));
     expect(day).toBeInstanceOf(Day);
@@ -139,7 +139,7 @@ describe('in a run', () => {
     expect(atSeven(() => Reflect.construct(new Date(0).constructor, []))).toEqual(new Date(7));
   });
 
-  test('what needs nothing of the world goes on working', async () => {
+  test('APIs that need no real time, randomness or async I/O keep working', async () => {
     await runGuarded(async () => {
       const proof = createHmac('sha256', 'key').update('text').digest();
       expect(timingSafeEqual(proof, Uint8Array.from(proof))).toBe(true);
@@ -154,18 +154,18 @@ describe('in a run', () => {
     });
   });
 
-  test('who took hold of Date before has the real one', () => {
+  test('a reference to Date taken before the guards reads the real clock', () => {
     expect(atSeven(() => EarlierDate.now())).toBeGreaterThan(7);
     expect(runGuarded(() => new EarlierDate())).toBeInstanceOf(Date);
   });
 });
 
-describe('outside of a run', () => {
+describe('outside a run', () => {
   test.each(calls)('%s works', async (_, call) => {
     await call();
   });
 
-  test('guards look like what they stand in for', () => {
+  test('guards look like the functions that they replace', () => {
     expect(setTimeout).toBe(timers.setTimeout);
     expect(setTimeout.name).toBe('setTimeout');
     expect(Date.length).toBe(7);

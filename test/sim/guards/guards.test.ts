@@ -1,6 +1,5 @@
 /**
- * The guards of a simulated run: what the error says, how far a run reaches, and that nothing is
- * left of it once they are undone.
+ * The guards of a simulated run: their error, their scope, and their complete removal.
  */
 
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
@@ -23,8 +22,8 @@ afterEach(() => {
   undo();
 });
 
-describe('the error', () => {
-  test('says what was called, what to use and where', () => {
+describe('RealWorldError', () => {
+  test('names the call, its replacement and the call site', () => {
     const line = lineOf(new Error()) + 1;
     const error = refusal(() => Math.random());
     expect(error.code).toBe('ERR_SIM_REAL_WORLD');
@@ -45,7 +44,7 @@ describe('the error', () => {
     expect(first).toMatch(/^ +at roll \(.*guards\.test\.ts:\d+:\d+\)$/);
   });
 
-  test('names the place that hands a function on', () => {
+  test('names the call site that passes a guarded function as a callback', () => {
     const error = refusal(() => [1].map(Math.random));
     expect(error.callSite).toContain('guards.test.ts');
   });
@@ -59,7 +58,7 @@ describe('the error', () => {
     expect(String(error)).toContain('the call came from Node itself');
   });
 
-  test('stands in the record though the caller swallowed it', () => {
+  test('is reported to the listener even if the caller swallows it', () => {
     const heard: RealWorldError[] = [];
     const rolled = runGuarded(
       () => {
@@ -76,13 +75,13 @@ describe('the error', () => {
   });
 });
 
-describe('a run', () => {
-  test('gives what its body gives, and throws what it throws', () => {
+describe('runGuarded()', () => {
+  test('returns the result of its body, or rethrows its error', () => {
     expect(runGuarded(() => 7)).toBe(7);
     expect(() => runGuarded(() => JSON.parse('{'))).toThrow(SyntaxError);
   });
 
-  test('reaches all that is started in it, and nothing else', async () => {
+  test('guards all async work started inside it, and nothing else', async () => {
     const outcomes = await runGuarded(async () => {
       await Promise.resolve();
       const afterAwait = outcomeOf(() => Math.random());
@@ -99,7 +98,7 @@ describe('a run', () => {
     expect(outcomeOf(() => Math.random())).toBe('allowed');
   });
 
-  test('within a run tells its own listener, or else that of the outer one', () => {
+  test('when nested, reports to its own listener, or else to the outer listener', () => {
     const outer: string[] = [];
     const inner: string[] = [];
     runGuarded(
@@ -117,7 +116,7 @@ describe('a run', () => {
     expect(outer).toEqual(['process.uptime', 'process.hrtime']);
   });
 
-  test('beside another keeps its own record, and the world beside both goes on', async () => {
+  test('keeps concurrent runs separate, and does not affect code outside them', async () => {
     const run = async (call: () => unknown): Promise<readonly string[]> => {
       const heard: string[] = [];
       const turns = async () => {
@@ -149,7 +148,7 @@ describe('a run', () => {
     expect(outside).toEqual(['allowed']);
   });
 
-  test('without guards would guard nothing, and is refused', () => {
+  test('throws if the guards are not installed', () => {
     undo();
     const message =
       'Cannot start the simulation: the guards that block real timers and I/O are not installed';
@@ -157,8 +156,8 @@ describe('a run', () => {
   });
 });
 
-describe('the undo', () => {
-  test('leaves every property as it was', () => {
+describe('uninstalling the guards', () => {
+  test('restores every property', () => {
     undo();
     const before = properties();
     const random = Math.random;
@@ -174,7 +173,7 @@ describe('the undo', () => {
     }
   });
 
-  test('of the last of several takes the guards away, and each counts once', () => {
+  test('takes effect at the last uninstall, and ignores a repeated call', () => {
     const undoSecond = installGuards();
     undo();
     undo();
@@ -185,14 +184,14 @@ describe('the undo', () => {
     );
   });
 
-  test('leaves the fakes of a test in their place', () => {
+  test('leaves the mocks of a test in place', () => {
     undo();
     const { random } = Math;
     undo = installGuards();
     const fake = vi.spyOn(Math, 'random').mockReturnValue(0.5);
     undo();
     expect(Math.random()).toBe(0.5);
-    // The fake gives back what it found, a guard. Those that come next take it for their own.
+    // Restoring the mock puts the old guard back. The next installation adopts that guard.
     fake.mockRestore();
     undo = installGuards();
     expect(refusal(() => Math.random()).call).toBe('Math.random');
@@ -200,7 +199,7 @@ describe('the undo', () => {
     expect(Math.random).toBe(random);
   });
 
-  test('leaves what a run has left behind to itself', async () => {
+  test('stops guarding the async work that a run has left behind', async () => {
     let late = Promise.resolve('');
     runGuarded(() => {
       late = realTurn().then(() => outcomeOf(() => Math.random()));
@@ -219,7 +218,7 @@ interface Property {
   readonly descriptor: PropertyDescriptor | undefined;
 }
 
-/** All that the guards replace, as it stands. */
+/** The current descriptors of all properties that the guards replace. */
 function properties(): readonly Property[] {
   const names = [
     ...guardedNames(),

@@ -1,11 +1,11 @@
 /**
- * Asks the guards of a simulated run about one call.
+ * Helpers that check whether the guards of a simulated run block a call.
  */
 
 import { runGuarded } from '../../../src/sim/guards/guards.ts';
 import { RealWorldError } from '../../../src/sim/guards/real-world-error.ts';
 
-/** What a call is refused with in a run; throws when it is allowed. */
+/** Returns the error that the call throws inside a run. Throws if the call is allowed. */
 export function refusal(call: () => unknown): RealWorldError {
   try {
     runGuarded(call);
@@ -16,7 +16,7 @@ export function refusal(call: () => unknown): RealWorldError {
   throw new Error('The call was allowed');
 }
 
-/** Whether a call is allowed just here. */
+/** Whether the call is allowed in the current context. */
 export function outcomeOf(call: () => unknown): 'allowed' | 'refused' {
   try {
     call();

@@ -16,15 +16,15 @@ function shown({ wall, monotonic }: { wall: number; monotonic: number }) {
   return [Math.floor(wall), new Date(wall).toISOString(), String(new Date(wall)), monotonic];
 }
 
-/** Notes for each place whether the code there has always read the clocks of its node. */
+/** Records, for each place in the code, whether it has always read the clocks of its node. */
 function lookAt(node: SimNode, places: Record<string, boolean>) {
   return (place: string) => () => {
     places[place] = places[place] !== false && String(read()) === String(shown(node.clock));
   };
 }
 
-describe('the clock', () => {
-  test('of a program is that of its node, wherever its code runs', async () => {
+describe('the simulated clock', () => {
+  test('is the clock of the node in every callback of a program', async () => {
     const places: Record<string, boolean> = {};
     await runSim({ seeds: 1 }, async (sim) => {
       for (const node of sim.nodes) {
@@ -70,7 +70,7 @@ describe('the clock', () => {
     expect(performance.timeOrigin).toBe(real);
   });
 
-  test('of a program agrees with the deadline of its lock', async () => {
+  test('agrees with the lock deadline in a program', async () => {
     await runSim({ seeds: 1, peer: { lease: 10_000 } }, async (sim) => {
       sim.node('a').clock.jump(-hour);
       await sim.node('a').run(async ({ peer, wall, now }) => {
@@ -82,7 +82,7 @@ describe('the clock', () => {
     });
   });
 
-  test('of the scenario and of a request is true time, also beside another run', async () => {
+  test('is true time in the scenario and in requests, even during a concurrent run', async () => {
     const scenario = (ms: number) => async (sim: Sim) => {
       const look = () =>
         expect(read()).toEqual(shown({ wall: zero + sim.now, monotonic: sim.now }));
@@ -99,7 +99,7 @@ describe('the clock', () => {
 });
 
 describe('AbortSignal.timeout', () => {
-  test('ends a wait for a lock, by the clock of the node', async () => {
+  test('aborts a wait for a lock, using the clock of the node', async () => {
     await runSim({ seeds: 1 }, async (sim) => {
       await sim.node('b').peer.acquire('x');
       sim.node('a').clock.drift(4_000);
@@ -127,20 +127,20 @@ describe('AbortSignal.timeout', () => {
     });
   });
 
-  test('that has not fired leaves the run as it was', async () => {
+  test('does not change the run unless it fires', async () => {
     const play = (program: () => unknown) =>
       runSim({ seeds: 1 }, async (sim) => void (await sim.node('a').run(program)));
     expect(await play(() => [read(), AbortSignal.timeout(hour)])).toEqual(await play(() => {}));
   });
 
-  test.each([10, 100 * hour])('of %i ms hides no hang', async (ms) => {
+  test.each([10, 100 * hour])('of %i ms does not hide a hang', async (ms) => {
     const run = runSim({ seeds: 1, nodes: 1 }, (sim) => {
       return sim.node('a').run(() => new Promise<void>(() => AbortSignal.timeout(ms)));
     });
     await expect(run).rejects.toMatchObject({ source: 'hang' });
   });
 
-  test.each([-1, 0.5, Number.NaN, 2 ** 32, '5', undefined])('refuses %s', async (ms) => {
+  test.each([-1, 0.5, Number.NaN, 2 ** 32, '5', undefined])('rejects the delay %s', async (ms) => {
     const run = runSim({ nodes: 1 }, () => void AbortSignal.timeout(ms as number));
     await expect(run).rejects.toThrow(/"delay"/);
   });
@@ -149,7 +149,7 @@ describe('AbortSignal.timeout', () => {
 describe('pino', () => {
   afterEach(() => void vi.restoreAllMocks());
 
-  /** Logs two lines at once, in two runs of one seed. Returns the time of each line. */
+  /** Logs two lines at the same instant, in two runs of one seed. Returns the time of each line. */
   async function logTwice(logger: () => pino.Logger): Promise<number[]> {
     const times: number[] = [];
     await runSim({ seeds: 1, twice: true }, async (sim) => {
@@ -168,7 +168,7 @@ describe('pino', () => {
   }
 
   test.each(['before', 'in'])(
-    'made %s the run writes to stdout, also if it is full',
+    'created %s the run writes to stdout, even if the pipe is full',
     async (when) => {
       const times: number[] = [];
       vi.spyOn(fs, 'writeSync')
@@ -203,7 +203,7 @@ describe('pino', () => {
     expect(times).toEqual(await logTwice(() => log));
   });
 
-  test('is the logger of a peer, with the time of its node', async () => {
+  test('uses the time of the node when it is the logger of a peer', async () => {
     const times: number[] = [];
     const logger = pino({ level: 'debug' }, { write: (line) => times.push(JSON.parse(line).time) });
     await runSim({ seeds: 1, peer: { logger } }, async (sim) => {

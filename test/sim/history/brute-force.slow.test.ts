@@ -1,4 +1,4 @@
-/** The checker agrees with a judge that tries every order. */
+/** The history checker agrees with a brute-force checker that tries every order. */
 
 import { expect, test } from 'vitest';
 import { checkHistory } from '../../../src/sim/history/check-history.ts';
@@ -6,7 +6,7 @@ import { Stream } from '../../../src/sim/world/random.ts';
 import { hasOrder } from './brute-force.ts';
 import { drawSample } from './random-history.ts';
 
-test('the sweep, the search and the explanation are right on 10,000 random histories', () => {
+test('verdicts and explanations match brute force on 10,000 random histories', () => {
   const chance = Stream.of(1, 'histories');
   const met = { illegal: 0, shrunk: 0, neededDowngrade: 0 };
   for (let count = 0; count < 10_000; count += 1) {

@@ -1,6 +1,6 @@
 /**
- * The plainest judge of a history: tries every order of its operations, with a lock table of its
- * own that knows nothing of the checker's.
+ * A brute-force history checker. It tries every order of the operations, using a lock table that is
+ * independent of the real checker.
  */
 
 import type { HistoryModel } from '../../../src/sim/history/lock-rules.ts';
@@ -69,7 +69,7 @@ function step(
   }
 }
 
-/** Whether what is held leaves no room. */
+/** Whether the operation conflicts with the locks that are held. */
 function conflicts(
   operation: HistoryOperation,
   grants: readonly Grant[],

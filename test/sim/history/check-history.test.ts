@@ -1,4 +1,4 @@
-/** What each model allows and forbids, and how a verdict explains itself. */
+/** What each model allows and forbids, and how verdicts are explained. */
 
 import { expect, test } from 'vitest';
 import { type CheckHistoryOptions, checkHistory } from '../../../src/sim/history/check-history.ts';
@@ -29,44 +29,49 @@ const released = [...held, release('a', 4)];
 const expired = [...held, lost('a', 1, { return: 10 })];
 const downgraded = [...held, downgrade('a', 4)];
 
-/** Each row: the claim, a common history, a legal and an illegal addition, and options. */
+/** Each row has a title, a base history, a legal addition, an illegal addition, and options. */
 const rows: [string, History, HistoryOperation, HistoryOperation, CheckHistoryOptions?][] = [
   ['a grant waits for the release', released, grant('b', 6), grant('b', 2)],
-  ['a slow grant may happen at its end', released, grant('b', 2, { return: 9 }), grant('b', 2)],
+  ['a grant may happen at its return', released, grant('b', 2, { return: 9 }), grant('b', 2)],
   ['a lock is not reentrant', released, grant('a', 6), grant('a', 2)],
   ['names are independent', held, grant('b', 2, { names: ['y'] }), grant('b', 2, both)],
   ['a release needs a lock', [], release('a', 0, gone), release('a', 0)],
   ['a held lock is not gone', held, release('a', 2), release('a', 2, gone)],
   ['a loss precedes the next grant', [...expired, grant('b', 4)], look('a', 6, gone), look('a', 6)],
   ['a lost lock stays lost', [...expired, look('a', 4, gone)], look('a', 2), look('a', 6)],
-  ['an open grant may happen', [grant('a', 0, open)], release('a', 5), release('b', 5)],
-  ['an open grant may never happen', held, grant('b', 2, open), grant('b', 2)],
-  ['a crash ends a lock', [...held, lost('a', 4, open)], grant('b', 6), grant('b', 2)],
+  ['a pending grant may happen', [grant('a', 0, open)], release('a', 5), release('b', 5)],
+  ['a pending grant may never happen', held, grant('b', 2, open), grant('b', 2)],
+  ['a crash frees a lock', [...held, lost('a', 4, open)], grant('b', 6), grant('b', 2)],
   ['tokens increase', released, grant('b', 6, { token: 6 }), grant('b', 6, { token: 5 })],
   ['readers exclude only writers', [share('a', 0)], share('b', 2), grant('b', 2)],
   ['readers wait for the downgrade', downgraded, share('b', 6), share('b', 2)],
-  ['writers wait for the end', [...downgraded, release('a', 8)], grant('b', 9), grant('b', 6)],
+  ['writers wait for release', [...downgraded, release('a', 8)], grant('b', 9), grant('b', 6)],
   ['a downgraded lock is held', downgraded, look('a', 6), look('a', 6, gone)],
   ['a holder may downgrade twice', downgraded, downgrade('a', 6), downgrade('b', 6)],
-  ['an ended lock has no downgrade', released, downgrade('a', 6, gone), downgrade('a', 6)],
-  ['an open downgrade may count', [...held, downgrade('a', 2, open)], share('b', 4), grant('b', 4)],
-  ['a downgrade is fenced', downgraded, share('b', 6, { token: 6 }), share('b', 6, { token: 4 })],
-  ['a strict refusal needs a holder', released, busy('b', 4), busy('b', 6), { strict: true }],
+  ['no downgrade after a release', released, downgrade('a', 6, gone), downgrade('a', 6)],
   [
-    'a reader is no reason to refuse a reader',
+    'an unfinished downgrade may take effect',
+    [...held, downgrade('a', 2, open)],
+    share('b', 4),
+    grant('b', 4),
+  ],
+  ['a downgrade is fenced', downgraded, share('b', 6, { token: 6 }), share('b', 6, { token: 4 })],
+  ['strict: busy needs a holder', released, busy('b', 4), busy('b', 6), { strict: true }],
+  [
+    'strict: a reader does not make a lock busy for another reader',
     downgraded,
     busy('b', 6),
     busy('b', 6, { mode: 'shared' }),
     { strict: true },
   ],
   [
-    'tokens of readers have no order among each other',
+    'the tokens of readers are unordered among themselves',
     [share('a', 0, { token: 7 }), release('a', 2)],
     share('b', 4, { token: 3 }),
     grant('b', 4, { token: 7 }),
   ],
   [
-    'the model tokens allows two holders',
+    'the tokens model allows two holders',
     held,
     grant('b', 2, { token: 6 }),
     grant('b', 2, { token: 4 }),
@@ -82,7 +87,7 @@ for (const [claim, common, legal, illegal, options] of rows) {
   });
 }
 
-test('the model fits the history unless it is given, and is not strict by default', () => {
+test('by default, the model is inferred from the history and is not strict', () => {
   expect(checkHistory(released)).toEqual({ verdict: 'ok', model: 'fenced', operations: 2 });
   const stale = [...released, grant('b', 6, { token: 5 })];
   expect(checkHistory(stale, { model: 'exclusive' }).verdict).toBe('ok');
@@ -110,7 +115,7 @@ test.each([
   ['exclusive', 'operation 1 uses a shared lock', share('a', 0)],
   ['exclusive', 'operation 1: return must be at least 5', grant('a', 5, { return: 3 })],
   ['semaphore:0', 'invalid model "semaphore:0". Valid models: exclusive, fenced', grant('a', 0)],
-] as const)('the model %s throws: %s', (model, message, operation) => {
+] as const)('the %s model throws: %s', (model, message, operation) => {
   expect(() => checkHistory([operation], { model })).toThrow(message);
 });
 
@@ -143,14 +148,14 @@ Operations that show the problem (2):
   });
 });
 
-test('the verdict is unknown if the budget is spent', () => {
+test('the verdict is unknown if the search budget runs out', () => {
   const history = [...'abcdefgh'].flatMap((id) => [grant(id, 0, open), release(id, 0)]);
   expect(checkHistory(history).verdict).toBe('ok');
   const reason = expect.stringMatching(/^the search reached its limit/);
   expect(checkHistory(history, { budget: 200 })).toMatchObject({ verdict: 'unknown', reason });
 });
 
-test('a grant with a stale token is not named as its own obstacle', () => {
+test('the reason for a stale token cites the earlier grant, not the grant itself', () => {
   const reason =
     'the fencing token did not increase: a had already acquired "x" with token 5 (operation 1)';
   const history = [...released, grant('b', 6, { ...both, token: 4 })];
@@ -163,7 +168,7 @@ test.each([
     ['x', 'y'],
     ['y', 'x'],
   ],
-])('without hold, the lock on %j ends with a release of %j', (names, released) => {
+])('without a hold ID, the lock on %j is matched with a release of %j', (names, released) => {
   const { verdict } = checkHistory([
     { client: 'a', op: 'acquire', names, call: 0, return: 1, result: 'ok' },
     { client: 'a', op: 'release', names: released, call: 2, return: 3, result: 'ok' },
@@ -171,7 +176,7 @@ test.each([
   expect(verdict).toBe('ok');
 });
 
-test('without hold, spaces do not join the locks of two clients', () => {
+test('without a hold ID, spaces in names do not confuse the locks of two clients', () => {
   const { verdict } = checkHistory([
     { client: 'a', op: 'acquire', names: ['b c'], call: 0, return: 1, result: 'ok' },
     { client: 'a b', op: 'acquire', names: ['c'], call: 2, return: 3, result: 'ok' },

@@ -1,4 +1,4 @@
-/** Histories as text: read, written, and exported for other checkers. */
+/** Parsing and formatting of histories, and their export to other checkers. */
 
 import { describe, expect, test } from 'vitest';
 import { toJepsen, toPorcupine } from '../../../src/sim/deprecated/other-checkers.ts';
@@ -16,11 +16,11 @@ const history: readonly HistoryOperation[] = [
 const firstWith = (fields: object) => [{ ...history[0], ...fields } as HistoryOperation];
 
 describe('parseHistory()', () => {
-  test('reads what formatHistory() writes, also after a byte order mark', () => {
+  test('parses the output of formatHistory(), even after a byte order mark', () => {
     expect(parseHistory(`\uFEFF${formatHistory(history)}`)).toEqual(history);
   });
 
-  test('leaves out empty lines, and counts them', () => {
+  test('skips empty lines, but counts them in line numbers', () => {
     const text = `\n${formatHistory(history.slice(0, 1))}\n\r\n{"client":1}\n`;
     expect(() => parseHistory(text)).toThrow(
       'Cannot read history: line 5: client must be a string, received 1',
@@ -56,12 +56,12 @@ describe('parseHistory()', () => {
     [{ hold: 1 }, 'hold must be a string, received 1'],
   ];
 
-  test.each(faults)('refuses %j', (fields, message) => {
+  test.each(faults)('rejects %j', (fields, message) => {
     const text = `${JSON.stringify(good)}\n${JSON.stringify({ ...good, ...fields })}\n`;
     expect(() => parseHistory(text)).toThrow(`Cannot read history: line 2: ${message}`);
   });
 
-  test('refuses what is no JSON, or no object', () => {
+  test('rejects a line that is not a JSON object', () => {
     expect(() => parseHistory('{"client"')).toThrow(
       'Cannot read history: line 1 must be a JSON object, received {"client"',
     );
@@ -83,7 +83,7 @@ describe('toJepsen()', () => {
 `);
   });
 
-  test('writes those of a register', () => {
+  test('writes the operations of a CAS register', () => {
     const lines = toJepsen(history, { model: 'cas-register' }).split('\n');
     expect(lines[0]).toContain(':f :cas, :value [nil 1], :time 0');
     expect(lines[4]).toContain(':type :invoke, :f :read, :value nil, :time 5');
@@ -91,12 +91,12 @@ describe('toJepsen()', () => {
     expect(lines.at(-2)).toContain(':type :ok, :f :cas, :value [1 nil], :time 9');
   });
 
-  test('names the name, where there are several', () => {
+  test('includes the lock name if the history has several names', () => {
     const two = [...history.slice(0, 1), { ...history[1], names: ['y "z"'] } as HistoryOperation];
     expect(toJepsen(two)).toContain(':value ["y \\"z\\"" {:client 2}]');
   });
 
-  test('gives no process two things to do at once, and none after one without an answer', () => {
+  test('never overlaps the operations of a process, or reuses it after an :info', () => {
     const busy = Array.from({ length: 40 }, (_, index): HistoryOperation => {
       const isLost = index % 7 === 0;
       return {
@@ -118,7 +118,7 @@ describe('toJepsen()', () => {
     expect(dead.size).toBeGreaterThan(3);
   });
 
-  test('refuses what no model of Jepsen knows', () => {
+  test('rejects operations that no Jepsen model supports', () => {
     for (const [odd, what] of [
       [{ mode: 'shared' }, 'uses shared mode'],
       [{ names: ['x', 'y'] }, 'locks several names'],
@@ -132,7 +132,7 @@ describe('toJepsen()', () => {
 });
 
 describe('toPorcupine()', () => {
-  test('writes a line for each operation, and lets all return', () => {
+  test('writes one line per operation, each with a return time', () => {
     const lines = toPorcupine(history).trim().split('\n');
     const [first, , , open] = lines.map((line) => JSON.parse(line));
     expect(first).toEqual({
@@ -148,17 +148,17 @@ describe('toPorcupine()', () => {
     expect(open).toMatchObject({ Call: 6, Output: { result: 'unknown', token: null }, Return: 10 });
   });
 
-  test('tells a token of 0 from none', () => {
+  test('distinguishes a token of 0 from a missing token', () => {
     expect(toPorcupine(firstWith({ token: 0 }))).toContain('"token":0');
   });
 
-  test('says that it cannot export what is malformed', () => {
+  test('rejects a malformed operation, as toJepsen() does', () => {
     const odd = firstWith({ token: 0.5 });
     expect(() => toPorcupine(odd)).toThrow('Cannot export history: operation 1: token must be');
     expect(() => toJepsen(odd)).toThrow('Cannot export history: operation 1: token must be');
   });
 
-  test('writes whole numbers only', () => {
+  test('writes times as integers', () => {
     const odd = firstWith({ call: 0.25, return: 0.5 });
     expect(JSON.parse(toPorcupine(odd))).toMatchObject({ Call: 0, Return: 1 });
   });

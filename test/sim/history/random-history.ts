@@ -1,6 +1,6 @@
 /**
- * Small histories of all kinds, drawn at random: some as locks could have made them, and most of
- * those a little wrong.
+ * Generates small random histories for all models. Some resemble real lock usage, and most of those
+ * contain a small error.
  */
 
 import type { HistoryModel, HistoryModelName } from '../../../src/sim/history/lock-rules.ts';
@@ -21,7 +21,7 @@ const models: readonly HistoryModelName[] = [
   'tokens',
 ];
 
-/** Times are few, so that many are equal. */
+/** The number of distinct times. It is small, so that many operations have equal times. */
 const moments = 12;
 
 export function drawSample(chance: Stream): Sample {
@@ -37,7 +37,7 @@ interface Drawing {
   readonly length: number;
 }
 
-/** Any operation at any time, of few holds, so that they have to do with each other. */
+/** Random operations at random times. They share a few holds, so that they interact. */
 function drawAnything(drawing: Drawing): readonly HistoryOperation[] {
   const { chance, length } = drawing;
   return Array.from({ length }, () => {
@@ -46,7 +46,7 @@ function drawAnything(drawing: Drawing): readonly HistoryOperation[] {
   });
 }
 
-/** Holds with a beginning, a middle and an end; where they overlap, they may clash. */
+/** Holds whose operations are in a plausible order. Overlapping holds may conflict. */
 function drawOrderly(drawing: Drawing): readonly HistoryOperation[] {
   const { chance, length } = drawing;
   const history: HistoryOperation[] = [];
@@ -112,7 +112,7 @@ function baseOf(
   { hold, call, last }: Place,
 ): Omit<HistoryOperation, 'op' | 'result'> {
   const { chance, model } = drawing;
-  // The names belong to the hold, so that all its operations have the same.
+  // The names depend only on the hold, so that all its operations use the same names.
   const names = [['x'], ['x'], ['x', 'y'], ['y']][hold % 4] ?? ['x'];
   const isShared = shares(drawing) && chance.below(2) === 0;
   return {
@@ -122,7 +122,7 @@ function baseOf(
   };
 }
 
-/** Mostly greater, the later. */
+/** A token that usually increases with time. */
 function tokenFor({ chance, model }: Drawing, at: number): { readonly token?: number } {
   if (!/fenced|tokens/.test(model)) return {};
   return { token: at + chance.below(4) };

@@ -12,7 +12,7 @@ async function recordedMesh() {
   return { ...mesh, recorder, recorded: recordPeer(mesh.a, recorder) };
 }
 
-test('tryAcquireAny records the name that it got, and a refusal', async () => {
+test('tryAcquireAny records the name that it acquired, or a busy result', async () => {
   const { world, b, recorded, recorder } = await recordedMesh();
   await world.run(recordPeer(b, recorder).acquire('x'));
   expect((await world.run(recorded.tryAcquireAny(['x', 'y'])))?.name).toBe('y');
@@ -21,7 +21,7 @@ test('tryAcquireAny records the name that it got, and a refusal', async () => {
   expect(checkHistory(recorder.operations, { model: 'fenced', strict: true }).verdict).toBe('ok');
 });
 
-test('tryAcquire of a semaphore records its permit, and a refusal', async () => {
+test('tryAcquire on a semaphore records its permit, or a busy result', async () => {
   const { world, recorded, recorder } = await recordedMesh();
   const pool = recorded.semaphore('pool', 1);
   const permit = await world.run(pool.tryAcquire());
@@ -31,7 +31,7 @@ test('tryAcquire of a semaphore records its permit, and a refusal', async () => 
   expect(linesOf(recorder)).toEqual(['try pool#0 ok', 'try pool#0 busy', 'release pool#0 ok']);
 });
 
-test('a recorded lock shows the values, the signals and the loss of the real lock', async () => {
+test('a recorded lock exposes the properties, signal and loss of the real lock', async () => {
   const { world, a, recorded } = await recordedMesh();
   const acquire = vi.spyOn(a, 'acquire');
   const lock = await world.run(recorded.acquire('x'));
@@ -46,7 +46,7 @@ test('a recorded lock shows the values, the signals and the loss of the real loc
 });
 
 test.each(['page', 'query', 'ready', 'runCoordinator', 'schedule', 'setSecureContext'] as const)(
-  '%s reaches the real peer',
+  '%s is forwarded to the real peer',
   async (method) => {
     const { a, recorded } = await recordedMesh();
     const result = method === 'setSecureContext' ? undefined : Symbol('result');

@@ -1,4 +1,4 @@
-/** A recorded peer behaves like the peer, and its history says what happened. */
+/** A recorded peer behaves like the real peer, and its history is accurate. */
 
 import { expect, test } from 'vitest';
 import type { Peer } from '../../../src/peer/api/peer.ts';
@@ -27,7 +27,7 @@ async function record(verdict: string, scenario: (scene: Scene) => Promise<void>
   return operations.map(({ client, op, result }) => `${client} ${op} ${result}`).join(', ');
 }
 
-test('records grants, refusals, looks and one release', async () => {
+test('records grants, failed attempts, reads of held, and only the first release', async () => {
   const history = await record('ok', async ({ a, b }) => {
     const lock = await a.acquire('x');
     expect(await b.tryAcquire('x')).toBeNull();
@@ -39,14 +39,14 @@ test('records grants, refusals, looks and one release', async () => {
   expect(history).toBe('a acquire ok, b try busy, b acquire timeout, a look held, a release ok');
 });
 
-test('shows that its peer closes', async () => {
+test('forwards the closing signal of its peer', async () => {
   await record('ok', async ({ a, b, sim }) => {
     await sim.node('a').stop({ drain: 100 });
     expect([a.closing.aborted, b.closing.aborted]).toEqual([true, false]);
   });
 });
 
-test('locks.request takes the same options as that of the peer', async () => {
+test('locks.request accepts the same options as on the real peer', async () => {
   await record('ok', async ({ a }) => {
     await using held = await a.acquire('first');
     for (const options of [undefined, null, { holding: [held] }]) {
@@ -55,7 +55,7 @@ test('locks.request takes the same options as that of the peer', async () => {
   });
 });
 
-test('acquireAny and runOnce take recorded locks as holding', async () => {
+test('acquireAny and runOnce accept recorded locks in the holding option', async () => {
   await record('ok', async ({ a }) => {
     await using held = await a.acquire('first');
     await using lock = await a.acquireAny(['first', 'x'], { holding: [held] });
@@ -64,7 +64,7 @@ test('acquireAny and runOnce take recorded locks as holding', async () => {
   });
 });
 
-test('records callbacks, and leaves out invalid calls', async () => {
+test('records calls with callbacks, and omits invalid calls', async () => {
   const history = await record('ok', async ({ a }) => {
     expect(await a.locks.request('x', (lock) => lock.name)).toBe('x');
     await expect(a.acquire('')).rejects.toThrow(TypeError);
@@ -86,7 +86,7 @@ test('records only the granted permit of a semaphore, and its loss', async () =>
   expect(history).toBe('a acquire ok, a release ok, a acquire ok, a lost ok');
 });
 
-test('records one downgrade, and looks at the holder when another lock is granted', async () => {
+test('records one downgrade, and checks the holder when another lock is granted', async () => {
   const history = await record('ok', async ({ a, b }) => {
     const lock = await a.acquire('x');
     await lock.downgrade();
@@ -126,13 +126,13 @@ test('exposes a second holder', async () => {
   expect(history).toBe('a acquire ok, broken acquire ok');
 });
 
-test.each([undefined, null, {}, { now: 5 }])('a recorder with %j asks for a clock', (options) => {
+test.each([undefined, null, {}, { now: 5 }])('a recorder with %j requires a clock', (options) => {
   const create = () => new HistoryRecorder(options as never);
   expect(create).toThrow(HistoryError);
   expect(create).toThrow('now must be a function');
 });
 
-test.each(['grant', 'release'])('a pause just before a %s is recorded is legal', async (step) => {
+test.each(['grant', 'release'])('a pause just before recording a %s is legal', async (step) => {
   let moment = 0;
   let isHeld = true;
   let pausesAfterLook = false;

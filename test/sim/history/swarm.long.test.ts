@@ -39,7 +39,7 @@ async function record(seed: number) {
         const peer = recordPeer(process.peer, recorder);
         recorder.died(node.id);
         while (!process.signal.aborted) {
-          // The history has the failures.
+          // Failures are recorded in the history.
           await takeTurn(peer, process).catch(() => {});
           await process.sleep(20);
         }
@@ -51,7 +51,7 @@ async function record(seed: number) {
   return { history: recorder.operations, trace };
 }
 
-test('histories and traces of the swarm pass their checks, after writing and reading', async () => {
+test('histories and traces of a swarm pass their checks after a text round trip', async () => {
   const seen = new Set<string>();
   for (let seed = 1; seed <= 5; seed += 1) {
     const { history, trace } = await record(seed);

@@ -22,7 +22,7 @@ function holderOf200() {
   return { holder, looks, look };
 }
 
-test('the sample reaches each claim, again and again', () => {
+test('the sample covers every claim in each cycle', () => {
   const { look } = holderOf200();
   const countInFourSteps = () => new Set([look(), look(), look(), look()].flat()).size;
   expect([countInFourSteps(), countInFourSteps()]).toEqual([200, 200]);

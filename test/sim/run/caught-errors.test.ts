@@ -66,7 +66,7 @@ test('an assertion in a logger fails the run', async () => {
   await expect(runSim({ peer: { logger } }, () => {})).rejects.toThrow('untrue');
 });
 
-test('a stop may end the waits of a listener', async () => {
+test('a stop may abort the pending calls of a listener without failing the run', async () => {
   const place: Place = ({ peer, signal, sleep }) => {
     peer.on('lost', () => sleep(60_000, { signal }));
     peer.on('close', () => peer.acquire('x'));
@@ -75,7 +75,7 @@ test('a stop may end the waits of a listener', async () => {
 });
 
 test.each(['lock', 'stop', 'timeout', 'async', 'microtask'] as const)(
-  'an error that Node would not catch fails the run: %s',
+  'an uncaught exception fails the run: %s',
   async (place) => {
     const cause = new Error('Wrong');
     const fail = (): never => {

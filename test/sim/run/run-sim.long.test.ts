@@ -1,6 +1,6 @@
 /**
- * What a user can count on: async code of any kind, run in a simulation, is the same for the same
- * seed, and says how to repeat it when it fails.
+ * Any async code in a simulation behaves the same for the same seed, and a failure reports how to
+ * reproduce it.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -15,7 +15,7 @@ import {
 import { resolveSim } from '../../../src/sim/run/resolve-sim.ts';
 import { type RunSetup, runOnce } from '../../../src/sim/run/run-once.ts';
 
-/** Three nodes take turns; what happened, line by line. */
+/** Three nodes take turns with a lock, and log each event to `lines`. */
 async function takeTurns(sim: Sim, lines: string[]): Promise<void> {
   const turns = sim.nodes.map((node) => {
     return node.run(async ({ id, peer, random, sleep, now }) => {
@@ -37,7 +37,7 @@ async function traceOf(options: SimOptions): Promise<{ lines: string[]; hash: st
   return { lines, hash };
 }
 
-/** What a simulation fails with. */
+/** Returns the failure of a simulation that is expected to fail. */
 async function failureOf(
   options: SimOptions,
   scenario: (sim: Sim) => void | Promise<void>,
@@ -53,14 +53,14 @@ async function failureOf(
 const faulty: SimOptions = { peer: { lease: 1_000 }, faults: swarm({ for: 10_000 }) };
 
 describe('runSim()', () => {
-  test('runs async code the same for the same seed', async () => {
+  test('runs async code identically for the same seed', async () => {
     const one = await traceOf({ seeds: [7] });
     const other = await traceOf({ seeds: [7] });
     expect(one.lines).toHaveLength(30);
     expect(other).toEqual(one);
   });
 
-  test('runs it otherwise for another seed', async () => {
+  test('runs differently for a different seed', async () => {
     const one = await traceOf({ seeds: [7] });
     const other = await traceOf({ seeds: [8] });
     expect(other.lines).not.toEqual(one.lines);
@@ -76,7 +76,7 @@ describe('runSim()', () => {
     expect(await Promise.all(runs)).toEqual(alone);
   });
 
-  test('is the same whatever the scenario draws and notes for itself', async () => {
+  test('is not affected by the random draws and log lines of the scenario', async () => {
     const lines: string[] = [];
     const { hash } = await runSim({ seeds: [7] }, async (sim) => {
       for (let draws = 0; draws < 100; draws += 1) sim.log(`drawn: ${sim.random.next()}`);
@@ -85,7 +85,7 @@ describe('runSim()', () => {
     expect({ lines, hash }).toEqual(await traceOf({ seeds: [7] }));
   });
 
-  test('is the same whether its events and call sites are looked at or not', async () => {
+  test('is not affected by inspecting tasks or recording call sites', async () => {
     const uninstall = installGuards();
     const sim = resolveSim({});
     const hashOf = async (more: Partial<RunSetup>): Promise<string> => {
@@ -101,7 +101,7 @@ describe('runSim()', () => {
     uninstall();
   });
 
-  test('with faults, runs the same when run twice', async () => {
+  test('is deterministic under faults', async () => {
     const report = await runSim({ ...faulty, seeds: 6, twice: true }, async (sim) => {
       for (const node of sim.nodes) {
         void node.run(async ({ peer, sleep }) => {
@@ -132,7 +132,7 @@ describe('runSim()', () => {
     );
   });
 
-  test('runs seeds until one fails, and tells which', async () => {
+  test('runs seeds until one fails, and reports that seed', async () => {
     const seen: number[] = [];
     const failure = await failureOf({ seeds: 10 }, (sim) => {
       seen.push(sim.seed);
@@ -144,7 +144,7 @@ describe('runSim()', () => {
     expect(failure.message).toContain('The fourth is odd');
   });
 
-  test('needs no real time', async () => {
+  test('simulates an hour without waiting in real time', async () => {
     const hourMs = 3_600_000;
     const { simulatedMs } = await runSim({ timeout: 2 * hourMs }, (sim) => sim.sleep(hourMs));
     expect(simulatedMs).toBeGreaterThan(hourMs);
@@ -152,7 +152,7 @@ describe('runSim()', () => {
 });
 
 describe('a failure', () => {
-  /** Fails when a partition met a crash. */
+  /** Fails if the run has both a crash and a partition. */
   const scenario = async (sim: Sim): Promise<void> => {
     await sim.sleep(15_000);
     const { effects } = sim;
@@ -160,7 +160,7 @@ describe('a failure', () => {
     if (isBad) throw new Error('A crash and a partition');
   };
 
-  test('has a token, with which it comes again', async () => {
+  test('has a replay token that reproduces it', async () => {
     const first = await failureOf({ ...faulty, seeds: 50 }, scenario);
     expect(first.message).toContain(`To reproduce: runSim({ …, replay: '${first.token}' }, …)`);
     const second = await failureOf({ ...faulty, seeds: 50, replay: first.token }, scenario);
@@ -168,7 +168,7 @@ describe('a failure', () => {
     expect(second.at).toBe(first.at);
   });
 
-  test('needs no more faults than it takes', async () => {
+  test('is shrunk to the faults that it needs', async () => {
     const whole = await failureOf({ ...faulty, seeds: 50, shrink: false }, scenario);
     const small = await failureOf({ ...faulty, seeds: 50 }, scenario);
     expect(small.seed).toBe(whole.seed);
@@ -176,7 +176,7 @@ describe('a failure', () => {
     expect(small.faults.length).toBeLessThanOrEqual(2);
   });
 
-  test('tells the last events, and what the scenario noted', async () => {
+  test('lists the last events, including the log lines of the scenario', async () => {
     const failure = await failureOf({}, async (sim) => {
       await sim.node('a').peer.acquire('x');
       sim.log('a has it');
@@ -186,7 +186,7 @@ describe('a failure', () => {
     expect(failure.events.join('\n')).toMatch(/b receives prepare .+\n.+ms {2}a has it\n/s);
   });
 
-  test('is an error of a program on a node, too', async () => {
+  test('can come from an error in a program on a node', async () => {
     const failure = await failureOf({}, async (sim) => {
       void sim.node('b').run(async ({ sleep }) => {
         await sleep(5);
@@ -200,7 +200,7 @@ describe('a failure', () => {
 });
 
 describe('goals', () => {
-  test('that no seed reaches fail all of them', async () => {
+  test('that no seed reaches fail the simulation', async () => {
     const run = runSim({ seeds: 3 }, (sim) => {
       sim.sometimes('two', sim.seed === 2);
       sim.sometimes('nine', sim.seed === 9);
@@ -216,14 +216,14 @@ describe('goals', () => {
     expect(witnessed).toEqual(expect.arrayContaining(['a claim was granted', 'begun']));
   });
 
-  test('named in the options must be reached, declared by the scenario or not', async () => {
+  test('in the options must be reached, even if the scenario does not declare them', async () => {
     const run = runSim({ goals: ['the moon'] }, () => {});
     await expect(run).rejects.toMatchObject({ code: 'ERR_SIM_GOALS', goals: ['the moon'] });
   });
 });
 
-describe('the real world', () => {
-  test('is refused, naming the call site', async () => {
+describe('access to real time and randomness', () => {
+  test('is blocked, with an error that names the call site', async () => {
     const failure = await failureOf({}, async (sim) => {
       await sim.sleep(1);
       process.hrtime();
@@ -233,7 +233,7 @@ describe('the real world', () => {
     );
   });
 
-  test('is refused in a program, even if that swallows the error', async () => {
+  test('fails the run even if the program swallows the error', async () => {
     const failure = await failureOf({}, async (sim) => {
       await sim.node('a').run(() => {
         try {
@@ -247,15 +247,15 @@ describe('the real world', () => {
     expect(failure).toMatchObject({ source: 'real world', cause: { call: 'Math.random' } });
   });
 
-  test('is there again afterwards', async () => {
+  test('is restored after the run', async () => {
     await runSim({}, () => {});
     expect(Date.now()).toBeGreaterThan(0);
     expect(Math.random()).toBeLessThan(1);
   });
 });
 
-describe('a failure of twice', () => {
-  test.each([1, 3])('passes one trace to the option trace, with %i seeds', async (seeds) => {
+describe('a failure of the twice check', () => {
+  test.each([1, 3])('passes one trace to the trace callback, with %i seeds', async (seeds) => {
     const lastEvents: unknown[] = [];
     let runs = 0;
     await failureOf(

@@ -1,5 +1,5 @@
 /**
- * Bad input: what a simulation refuses, naming what it got and what it wants.
+ * A simulation rejects invalid input, and reports the received and the expected value.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -11,12 +11,12 @@ import { smallPlan } from '../../support/small-plan.ts';
 
 const nothing = (): void => {};
 
-/** As JavaScript may call it. */
+/** Calls `runSim` without type checks, as JavaScript code can. */
 function run(options: unknown, scenario: unknown = nothing): Promise<unknown> {
   return Reflect.apply(runSim, undefined, [options, scenario]);
 }
 
-describe('runSim() refuses', () => {
+describe('runSim() rejects', () => {
   const plan = smallPlan();
 
   test.each([
@@ -27,37 +27,37 @@ describe('runSim() refuses', () => {
     ],
     ['no nodes', { nodes: 0 }, 'the "nodes" option must be an integer from 1 to 256, received 0'],
     [
-      'half a node',
+      'a fractional node count',
       { nodes: 1.5 },
       'the "nodes" option must be an integer from 1 to 256, received 1.5',
     ],
     ['a bad id', { nodes: ['A 1'] }, 'start with a letter, received "A 1"'],
-    ['an id twice', { nodes: ['a', 'a'] }, 'duplicate node id "a"'],
-    ['an id that is taken', { nodes: ['outside'] }, 'the node id "outside" is reserved'],
+    ['a duplicate id', { nodes: ['a', 'a'] }, 'duplicate node id "a"'],
+    ['a reserved id', { nodes: ['outside'] }, 'the node id "outside" is reserved'],
     ['an unknown node option', { nodes: [{ id: 'a', disc: true }] }, 'unknown option "disc"'],
-    ['options that are none', undefined, 'options must be an object, received undefined'],
+    ['undefined options', undefined, 'options must be an object, received undefined'],
     ['a list as options', [3], 'options must be an object, received an array of length 1'],
     [
-      'a node that is none',
+      'an undefined node',
       { nodes: ['a', undefined] },
       'a node must be an id or an object, received undefined',
     ],
     [
-      'a word as a vote',
+      'a string for votes',
       { nodes: [{ id: 'a', votes: 'no' }] },
       'the "votes" option must be true or false',
     ],
     [
-      'a word as a disk',
+      'a string for disk',
       { nodes: [{ id: 'a', disk: 'ssd' }] },
       'the "disk" option must be true or false',
     ],
     [
-      'nodes that do not vote',
+      'a mesh without voters',
       { nodes: [{ id: 'a', votes: false }] },
       'there are no voters. At least one node must vote',
     ],
-    ['an impossible rate', { nodes: [{ id: 'a', clock: { drift: 1e9 } }] }, "drift of a's clock"],
+    ['an excessive drift', { nodes: [{ id: 'a', clock: { drift: 1e9 } }] }, "drift of a's clock"],
     [
       'a negative time',
       { timeout: -1 },
@@ -76,43 +76,43 @@ describe('runSim() refuses', () => {
     ],
     ['a negative seed', { seeds: [-1] }, 'a seed must be an integer from 0 to'],
     [
-      'a word as a flag',
+      'a string for a boolean option',
       { cold: 'yes' },
       'the "cold" option must be true or false, received "yes"',
     ],
     [
-      'an odd check',
+      'an invalid checks option',
       { checks: 'yes' },
       'checks must be true, false or \'promises\', received "yes"',
     ],
-    ['goals that are no list', { goals: 'x' }, 'goals must be a list of strings, received "x"'],
+    ['a string for goals', { goals: 'x' }, 'goals must be a list of strings, received "x"'],
     [
-      'an option of its own',
+      'a peer option that the simulator manages',
       { peer: { listen: { port: 1 } } },
       'peer.listen is managed by the simulator',
     ],
-    ['a plan of another version', { faults: { ...plan, version: 99 } }, 'version must be 2'],
+    ['an unknown plan version', { faults: { ...plan, version: 99 } }, 'version must be 2'],
     [
       'a plan for more nodes',
       { faults: plan, nodes: 2 },
       'the fault plan needs 3 nodes, but the simulation has only 2',
     ],
     [
-      'faults that only disks can have, without any',
+      'faults that require disks, on nodes without disks',
       { faults: swarm({ kinds: ['disk', 'strobe'] }) },
       'the selected fault kinds (disk, strobe) require a disk on every voter. ' +
         "Set disk: true on each voter, as in nodes: [{ id: 'a', disk: true }]",
     ],
-    ['faults that are none', { faults: 'many' }, 'plan must be an object, received "many"'],
-    ['a token that is none', { replay: 'seed 7' }, 'Copy the token from a failure report'],
+    ['a string for faults', { faults: 'many' }, 'plan must be an object, received "many"'],
+    ['a malformed replay token', { replay: 'seed 7' }, 'Copy the token from a failure report'],
     ['a token of 0.1.0 (4c293409)', { replay: 'sim1-v3-00000000-1' }, 'a different version'],
     [
-      'a token of another version',
+      'a token from a different version',
       { replay: 'sim1-00000000-1' },
       'a different version of lockmesh',
     ],
     [
-      'a token of other options',
+      'a token for different options',
       { replay: `sim1-v${coreVersion}-00000000-1` },
       'nodes, peer, network, faults',
     ],
@@ -121,17 +121,17 @@ describe('runSim() refuses', () => {
     await expect(run(options)).rejects.toThrow(message);
   });
 
-  test('impossible options of a peer, as createPeer does', async () => {
+  test('invalid peer options, as createPeer does', async () => {
     const wrong = run({ peer: { lease: -5 } });
     await expect(wrong).rejects.toMatchObject({ code: 'ERR_CONFIG', field: 'lease' });
   });
 
-  test('a scenario that is no function', async () => {
+  test('a scenario that is not a function', async () => {
     await expect(run({}, 7)).rejects.toThrow('the scenario must be a function, received 7');
   });
 });
 
-describe('swarm() refuses', () => {
+describe('swarm() rejects', () => {
   test.each([
     [{ kinds: ['crush'] }, 'unknown fault kind "crush". Valid kinds: crash, disk, '],
     [{ for: -1 }, 'the "for" option must be a number of milliseconds'],
@@ -141,7 +141,7 @@ describe('swarm() refuses', () => {
   });
 });
 
-describe('a scenario is refused', () => {
+describe('the scenario API rejects', () => {
   const calls: readonly (readonly [string, (sim: Sim) => unknown, string])[] = [
     [
       'an unknown node',
@@ -150,37 +150,49 @@ describe('a scenario is refused', () => {
     ],
     ['a negative sleep', (sim) => sim.sleep(-1), 'Cannot sleep: the duration must be a number of'],
     ['a negative pause', (sim) => sim.node('a').pause(-1), 'Cannot pause a: the duration must be'],
-    ['an endless jump', (sim) => sim.node('a').clock.jump(1e15), 'Cannot set the clock of a'],
-    ['a clock at a stop', (sim) => sim.node('a').clock.drift(-1e6), 'the drift must be an integer'],
+    ['a huge clock jump', (sim) => sim.node('a').clock.jump(1e15), 'Cannot set the clock of a'],
     [
-      'a program that is none',
+      'a drift that stops the clock',
+      (sim) => sim.node('a').clock.drift(-1e6),
+      'the drift must be an integer',
+    ],
+    [
+      'a program that is not a function',
       (sim) => Reflect.apply(sim.node('a').run, sim.node('a'), [7]),
       'a fun',
     ],
-    ['a faster link', (sim) => sim.link('a', 'b').slow(0.5), 'the factor must be a number from 1'],
-    ['half a drop', (sim) => sim.link('a', 'b').drop().times(0.5), 'the count must be an integer'],
     [
-      'a wrong chance',
+      'a speedup factor',
+      (sim) => sim.link('a', 'b').slow(0.5),
+      'the factor must be a number from 1',
+    ],
+    [
+      'a fractional count',
+      (sim) => sim.link('a', 'b').drop().times(0.5),
+      'the count must be an integer',
+    ],
+    [
+      'a probability above 1',
       (sim) => sim.random.chance(2),
       'the probability must be a number from 0 to 1',
     ],
     [
-      'a group that is a node',
+      'a node in place of a group',
       (sim) => Reflect.apply(sim.partition, sim, [['a', 'b']]),
       'Cannot partition: a group must be a list of nodes, received "a"',
     ],
     [
-      'no options of a partition',
+      'null as partition options',
       (sim) => Reflect.apply(sim.partition, sim, ['halves', null]),
       'Cannot partition: options must be an object, received null',
     ],
     [
-      'an order that is none',
+      'a partition order that is not a list',
       (sim) => Reflect.apply(sim.partition, sim, ['halves', { order: 'abc' }]),
       'Cannot partition: the "order" option must be a list of nodes, received "abc"',
     ],
     [
-      'a node twice in an order',
+      'a duplicate node in a partition order',
       (sim) => sim.partition('halves', { order: ['a', 'b', 0] }),
       'Cannot partition: node 0 is already listed in the "order" option',
     ],
@@ -189,8 +201,8 @@ describe('a scenario is refused', () => {
       (sim) => Reflect.apply(sim.sometimes, sim, [5]),
       'Cannot declare a goal: its name must be a string, received 5',
     ],
-    ['nothing to pick', (sim) => sim.random.pick([]), 'the list must not be empty'],
-    ['a wrong range', (sim) => sim.random.between(2, 1), 'the upper bound must be'],
+    ['an empty list to pick from', (sim) => sim.random.pick([]), 'the list must not be empty'],
+    ['a reversed range', (sim) => sim.random.between(2, 1), 'the upper bound must be'],
   ];
 
   test.each(calls)('%s', async (_, call, message) => {
@@ -200,7 +212,7 @@ describe('a scenario is refused', () => {
     });
   });
 
-  test('an unknown death', async () => {
+  test('an unknown network option for crash()', async () => {
     await runSim({}, (sim) => {
       const node = sim.node('a');
       expect(() => Reflect.apply(node.crash, node, [{ network: 'loud' }])).toThrow(
@@ -212,12 +224,12 @@ describe('a scenario is refused', () => {
   });
 });
 
-describe('tokens', () => {
+describe('replay tokens', () => {
   test.each([
     { fingerprint: '0f3c9a21', seed: 0, kept: null },
     { fingerprint: '0f3c9a21', seed: Number.MAX_SAFE_INTEGER, kept: [] },
     { fingerprint: '0f3c9a21', seed: 7, kept: [0, 1, 31, 32, 199] },
-  ])('name the run %j', (name) => {
+  ])('encode and decode the run %j', (name) => {
     expect(parseToken(formatToken(name))).toEqual(name);
     expect(formatToken(name).length).toBeLessThan(200);
   });
@@ -229,7 +241,7 @@ describe('fewest()', () => {
     [[7], 20],
     [[3, 4], 40],
     [[0, 15], 40],
-  ])('finds %j', async (needed, triesMax) => {
+  ])('shrinks a list to %j', async (needed, triesMax) => {
     let tries = 0;
     const items = Array.from({ length: 16 }, (_, index) => index);
     const found = await fewest(
@@ -245,7 +257,7 @@ describe('fewest()', () => {
   });
 });
 
-test('trace gets the run of a replay that passes now', async () => {
+test('the trace callback receives the trace of a replay that passes', async () => {
   const { token } = await runSim({ seeds: 3 }, ({ seed }) => {
     expect(seed).not.toBe(2);
   }).catch((failure) => failure);

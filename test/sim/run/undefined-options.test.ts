@@ -1,6 +1,6 @@
 /**
- * An option that is `undefined` is absent, in the simulator too. That each type takes `undefined`
- * is checked by the compiler: the options below have all names, and no other value.
+ * The simulator treats an `undefined` option as absent. The objects below set every option to
+ * `undefined`, so the compiler also checks that each type accepts it.
  */
 
 import fc from 'fast-check';
@@ -80,12 +80,12 @@ function run(given: SimOptions): Promise<SimReport> {
   return runSim(given, takeTurns);
 }
 
-/** What an arbitrary of fast-check draws first. */
+/** The first value that a fast-check arbitrary generates. */
 function firstOf(arbitrary: fc.Arbitrary<unknown>): unknown {
   return fc.sample(arbitrary, { seed: 1, numRuns: 1 })[0];
 }
 
-test('a run is that of the defaults', async () => {
+test('runSim() uses the defaults for undefined options', async () => {
   const plain = await run({});
   expect(await run(options)).toEqual(plain);
   expect(await run({ peer })).toEqual(plain);
@@ -94,7 +94,7 @@ test('a run is that of the defaults', async () => {
   expect(await run({ nodes: nodes.map((each) => ({ ...each, clock })) })).toEqual(plain);
 });
 
-test('what a scenario does to its mesh is done as without options', async () => {
+test('scenario calls use the defaults for undefined options', async () => {
   const at: Absent<SimAtOptions> = {
     node: undefined,
     nth: undefined,
@@ -121,7 +121,7 @@ test('what a scenario does to its mesh is done as without options', async () => 
   });
 });
 
-test('swarms, commands and plans are drawn as without options', () => {
+test('swarms, commands and plans use the defaults for undefined options', () => {
   expect(swarm({ for: undefined, kinds: undefined })).toEqual(swarm());
   const script = { length: undefined, names: undefined, nodes: undefined, steals: undefined };
   expect(firstOf(lockCommands(script))).toEqual(firstOf(lockCommands()));
@@ -132,7 +132,7 @@ test('swarms, commands and plans are drawn as without options', () => {
   expect(firstOf(simPlan(drawn))).toEqual(firstOf(simPlan()));
 });
 
-test('traces and histories are judged and shown as without options', async () => {
+test('trace and history functions use the defaults for undefined options', async () => {
   const traces: Trace[] = [];
   let ticks = 0;
   const recording: HistoryRecorderOptions = {

@@ -1,4 +1,4 @@
-/** No verdict rests on an option that was ignored. */
+/** Unknown and invalid options are rejected, so that no verdict depends on an ignored option. */
 
 import { expect, test } from 'vitest';
 import * as sim from '../../../src/sim/index.ts';
@@ -20,7 +20,7 @@ const calls = {
   traceToMermaid: (options: never) => sim.traceToMermaid([], options),
 };
 
-test.each(Object.entries(calls))('%s refuses an unknown option', async (_, call) => {
+test.each(Object.entries(calls))('%s rejects an unknown option', async (_, call) => {
   await expect(async () => call({ stict: true } as never)).rejects.toThrow(
     /unknown option "stict"\. Valid options: /,
   );
@@ -36,11 +36,11 @@ test.each([
   ['partition', { breaks: 'no' }, 'the "breaks" option must be true or false'],
   ['toJepsen', { model: 'mutx' }, 'the "model" option must be one of mutex, cas-register'],
   ['traceToMermaid', { last: 'all' }, 'the "last" option must be a number'],
-] as const)('%s refuses %o', async (name, options, message) => {
+] as const)('%s rejects %o', async (name, options, message) => {
   await expect(async () => calls[name](options as never)).rejects.toThrow(message);
 });
 
-test('a process serves as the options of a sleep, and as the clock of a recorder', async () => {
+test('a SimProcess is accepted as the options of sleep() and of a HistoryRecorder', async () => {
   await inRun(async (run) => {
     await run.node(0).run(async (process) => {
       await expect(process.sleep(1, process)).resolves.toBeUndefined();

@@ -1,4 +1,4 @@
-/** After `converge()`, the mesh works, whatever its peers believed before. */
+/** After `converge()`, the mesh grants locks, even if its peers had stale state before. */
 
 import { expect, test } from 'vitest';
 import { runSim, type Sim, swarm } from '../../../src/sim/index.ts';
@@ -12,14 +12,14 @@ async function expectGrants(sim: Sim): Promise<void> {
   }
 }
 
-test('a sound mesh converges at once', async () => {
+test('a healthy mesh converges immediately', async () => {
   await runSim({}, async (sim) => {
     await sim.sleep(1_000);
     await expect(sim.converge(0)).resolves.toBeUndefined();
   });
 });
 
-test('waits for a new mesh if the voters have died without a sign', async () => {
+test('waits for a new mesh if voters have crashed without closing their connections', async () => {
   await runSim({ discovery: {} }, async (sim) => {
     await sim.until(() => sim.deployment.voters.length === 3);
     await sim.sleep(5_000);
@@ -62,7 +62,7 @@ test.each(['stop', 'restart'] as const)('waits for the next process after %s()',
   });
 });
 
-test('healOnly() ends only the pending stops of its nodes', async () => {
+test('healOnly() restarts only the given nodes after their pending stops', async () => {
   await runSim({ peer }, async (sim) => {
     const stops = sim.nodes.map((node) => node.stop());
     sim.healOnly(['a', 'b']);

@@ -1,10 +1,10 @@
-/** `runSim` with the option `discovery`, and the calls of its deployment. */
+/** `runSim` with the `discovery` option, and the methods of `sim.deployment`. */
 
 import { describe, expect, test } from 'vitest';
 import { peerParts } from '../../../src/peer/peer-parts.ts';
 import { runSim, type Sim, type SimOptions, swarm } from '../../../src/sim/index.ts';
 
-/** Founds within three seconds. */
+/** With these options, a mesh bootstraps within three seconds. */
 const quick = { discovery: { cache: 0, lag: 0 }, peer: { discoveryDelay: 0, lease: 2_000 } };
 
 function listOf(sim: Sim, id: string): readonly string[] | undefined {
@@ -19,11 +19,11 @@ function resultsOf(sim: Sim, id: string): readonly string[] | undefined {
 }
 
 describe('a deployment', () => {
-  test('has its lease before it has an instance', async () => {
+  test('reports its lease even without instances', async () => {
     await runSim({ ...quick, nodes: 0 }, ({ mesh }) => expect(mesh.lease).toBe(2_000));
   });
 
-  test('runs one program on all instances, while it scales and rolls', async () => {
+  test('runs one program on all instances, during scaling and a rolling update', async () => {
     const holders = new Set<string>();
     await runSim({ ...quick, nodes: 1, twice: true }, async ({ deployment, nodes }) => {
       deployment.run(({ id, peer }) => peer.locks.request('x', () => holders.add(id)));
@@ -49,7 +49,7 @@ describe('a deployment', () => {
     });
   });
 
-  test('has an address that refuses after a crash, and is silent after a removal', async () => {
+  test('has addresses that refuse after a crash and are unresponsive after a kill', async () => {
     await runSim({ discovery: { lag: 0 }, cold: true }, async (sim) => {
       await sim.sleep(1);
       sim.node('b').crash();
@@ -59,7 +59,7 @@ describe('a deployment', () => {
     });
   });
 
-  test('fails a run with two meshes, unless the scenario allows them', async () => {
+  test('fails a run with split brain, unless the scenario allows it', async () => {
     const evict = (allowedMs: number) => {
       return runSim({ ...quick, nodes: 1 }, async (sim) => {
         sim.deployment.allowTwoMeshes(allowedMs);
@@ -91,7 +91,7 @@ describe('discovery', () => {
     });
   });
 
-  test('truncates, freezes and fails its answers', async () => {
+  test('can truncate, freeze and fail its responses', async () => {
     const discovery = { cache: 0, lag: 0, records: 2 };
     await runSim({ ...quick, discovery, nodes: 1 }, async (sim) => {
       sim.deployment.freezeAnswers({ for: 3_000 });
@@ -139,7 +139,7 @@ describe('invalid input', () => {
       { peer: { discover: 'peers:7400' } },
       'peer.discover is not supported in a simulation. Use the "discovery" option instead',
     ],
-  ])('in the options %j is refused', async (options, message) => {
+  ])('in the options %j is rejected', async (options, message) => {
     await expect(runSim(options as SimOptions, () => {})).rejects.toThrow(message);
   });
 
@@ -159,20 +159,20 @@ describe('invalid input', () => {
       'the "for" option must be a number of milliseconds',
       (sim) => sim.deployment.failAnswers({ for: -1 }),
     ],
-  ])('in a call is refused: %s', async (message, call) => {
+  ])('in a call is rejected: %s', async (message, call) => {
     const run = runSim({ cold: true, discovery: {}, nodes: 1 }, async (sim) => {
       await call(sim);
     });
     await expect(run).rejects.toThrow(message);
   });
 
-  test('includes a deployment without discovery', async () => {
+  test('includes a call to sim.deployment without the discovery option', async () => {
     const run = runSim({ nodes: 1 }, (sim) => sim.deployment.scale(2));
     await expect(run).rejects.toThrow('the "discovery" option is not set');
   });
 });
 
-describe('checkAtRest() two leases after a roll', () => {
+describe('checkAtRest() two leases after a rolling update', () => {
   const options = { discovery: {}, nodes: 4, peer: { lease: 2_000 }, seeds: 2 };
   async function roll(sim: Sim): Promise<void> {
     await sim.sleep(60_000);
@@ -187,7 +187,7 @@ describe('checkAtRest() two leases after a roll', () => {
     });
   });
 
-  test('finds one spare timer', async () => {
+  test('detects a single leaked timer', async () => {
     const run = runSim(options, async (sim) => {
       await roll(sim);
       peerParts.get(sim.node('e').peer)?.runtime.setTimer(1_000, () => {});

@@ -1,9 +1,9 @@
-/** A rule that drops messages can be ended. */
+/** A rule that drops messages can be stopped. */
 
 import { expect, test } from 'vitest';
 import { runSim } from '../../support/rule-checks/with-rules.ts';
 
-test('a drop loses no message after stop()', async () => {
+test('a drop rule drops no more messages after stop()', async () => {
   await runSim({ peer: { lease: 1_000 } }, async (sim) => {
     const drop = sim.link('a', 'b').drop();
     await sim.sleep(2_000);

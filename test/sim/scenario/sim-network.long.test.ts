@@ -1,5 +1,5 @@
 /**
- * What lies between the nodes: links, partitions, channels of one's own, and the world outside.
+ * The network API of a scenario: links, partitions, channels and requests to outside services.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -7,14 +7,14 @@ import { runSim, type Sim, swarm } from '../../../src/sim/index.ts';
 
 const shortLease = { peer: { lease: 1_000 } };
 
-/** Whom a node's peer can reach. */
+/** The voters that the peer on this node can reach. */
 function reached(sim: Sim, id: string): readonly string[] {
   const { voters } = sim.node(id).peer.status();
   return voters.filter(({ state }) => state === 'voting').map((voter) => voter.id);
 }
 
 describe('sim.link()', () => {
-  test('holds one direction, and lets what was sent come later', async () => {
+  test('hold() delays the messages in one direction until release()', async () => {
     await runSim({}, async (sim) => {
       sim.link('a', 'b').hold();
       sim.link('a', 'c').hold();
@@ -28,7 +28,7 @@ describe('sim.link()', () => {
     });
   });
 
-  test('is slow by a factor', async () => {
+  test('slow() multiplies the latency', async () => {
     await runSim({ network: 1 }, async (sim) => {
       for (const to of ['b', 'c']) sim.link('a', to).slow(100);
       const from = sim.now;
@@ -37,7 +37,7 @@ describe('sim.link()', () => {
     });
   });
 
-  test('drops a message of one type, once; the two then find a gap', async () => {
+  test('drop() can drop one message of a type, and the link then closes on the gap', async () => {
     const { effects, witnessed } = await runSim(shortLease, async (sim) => {
       const drop = sim.link('a', 'b').drop('commit').once();
       await using lock = await sim.node('a').peer.acquire('x');
@@ -59,7 +59,7 @@ describe('sim.link()', () => {
     });
   });
 
-  test('breaks', async () => {
+  test('break() closes the link, and the peers reconnect', async () => {
     await runSim({}, async (sim) => {
       sim.link('a', 'b').break();
       await sim.at('link down', { node: 'a', with: 'b' });
@@ -71,7 +71,7 @@ describe('sim.link()', () => {
     ['a', 'a'],
     ['a', 'z'],
     [0, 3],
-  ])('refuses %s and %s', async (from, to) => {
+  ])('rejects a link from %s to %s', async (from, to) => {
     await runSim({}, (sim) => {
       expect(() => sim.link(from, to)).toThrow(
         /^Cannot find the link: (.+, received|unknown node)/,
@@ -81,7 +81,7 @@ describe('sim.link()', () => {
 });
 
 describe('sim.partition()', () => {
-  test('divides into groups, and the rest', async () => {
+  test('separates the given groups from the remaining nodes', async () => {
     await runSim({ nodes: 5, ...shortLease }, async (sim) => {
       const partition = sim.partition([['a', 'b']], { breaks: true });
       await sim.sleep(2_000);
@@ -93,7 +93,7 @@ describe('sim.partition()', () => {
     });
   });
 
-  test('has shapes, with whom one likes in the places', async () => {
+  test('assigns nodes to the positions of a shape in the given order', async () => {
     await runSim({ nodes: 5, ...shortLease }, async (sim) => {
       sim.partition('bridge', { order: ['c', 'a', 'b', 'd', 'e'] });
       await sim.sleep(3_000);
@@ -103,7 +103,7 @@ describe('sim.partition()', () => {
     });
   });
 
-  test('ends by itself after its time', async () => {
+  test('heals automatically after its duration', async () => {
     await runSim(shortLease, async (sim) => {
       sim.partition('isolate', { for: 3_000 });
       await sim.until(() => reached(sim, 'a').length === 1, { timeout: 2_000 });
@@ -118,7 +118,7 @@ describe('sim.partition()', () => {
     ['thirds', 'the shape must be one of bridge, halves, '],
     [7, 'expected a shape or groups of nodes, received 7'],
     ['swizzle', 'the swizzle shape requires a duration in the "for" option'],
-  ])('refuses %j', async (how, message) => {
+  ])('rejects %j', async (how, message) => {
     await runSim({}, (sim) => {
       expect(() => Reflect.apply(sim.partition, sim, [how])).toThrow(message);
     });
@@ -126,7 +126,7 @@ describe('sim.partition()', () => {
 });
 
 describe('channels between programs', () => {
-  test('carry messages in order, both ways', async () => {
+  test('deliver messages in order, in both directions', async () => {
     await runSim({ network: 'jittery' }, async (sim) => {
       void sim.node('b').run(({ listen }) => {
         listen('sums', async (channel) => {
@@ -170,7 +170,7 @@ describe('channels between programs', () => {
 });
 
 describe('request()', () => {
-  test('reaches what is outside, and is late, like anything', async () => {
+  test('reaches an outside service with network latency', async () => {
     await runSim({ network: 10 }, async (sim) => {
       const store = new Map<string, number>();
       const before = await sim.node('a').run(async ({ request, now }) => {
@@ -183,7 +183,7 @@ describe('request()', () => {
     });
   });
 
-  test('happens though the node has crashed: the late write', async () => {
+  test('takes effect even if the node has crashed, as a late write', async () => {
     await runSim({ network: 10 }, async (sim) => {
       const writes: string[] = [];
       let isTold = false;
@@ -198,7 +198,7 @@ describe('request()', () => {
     });
   });
 
-  test('rejects with what it meets there, and waits where its link is held', async () => {
+  test('waits while its link is held, and rejects with the error of the service', async () => {
     await runSim({ network: 10 }, async (sim) => {
       sim.link('a', 'outside').hold();
       const failed = sim.node('a').run(({ request }) => {
@@ -215,7 +215,7 @@ describe('request()', () => {
 });
 
 describe('a hostile link', () => {
-  test('leaves the messages of a channel whole, in order and single', async () => {
+  test('does not corrupt, reorder or duplicate the messages of a channel', async () => {
     const faults = swarm({ kinds: ['hostile'], for: 2_000 });
     const { effects } = await runSim(
       { ...shortLease, nodes: 2, faults, seeds: 20 },
@@ -242,8 +242,8 @@ describe('a hostile link', () => {
   });
 });
 
-describe('a channel that still connects', () => {
-  test('drops its messages at close(), as a client does that gives up', async () => {
+describe('a channel that is still connecting', () => {
+  test('discards its messages on close(), like a client that gives up', async () => {
     await runSim({}, async (sim) => {
       const seen: unknown[] = [];
       await sim.node('b').run(({ listen }) => {
@@ -264,7 +264,7 @@ describe('a channel that still connects', () => {
     });
   });
 
-  test('receives what the listener sends at once', async () => {
+  test('receives a message that the listener sends immediately', async () => {
     await runSim({ seeds: 20 }, async (sim) => {
       await sim.node('b').run(({ listen }) => {
         listen('greet', (channel) => {
@@ -278,7 +278,7 @@ describe('a channel that still connects', () => {
   });
 });
 
-test('a link that healOnly has healed gets no faster by release()', async () => {
+test('release() does not speed up a link that healOnly() has already healed', async () => {
   await runSim({ nodes: 2, network: 10 }, async (sim) => {
     sim.link('a', 'b').slow(10);
     sim.healOnly(['a', 'b']);

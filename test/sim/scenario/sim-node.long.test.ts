@@ -1,5 +1,5 @@
 /**
- * What can be done to a node, and what becomes of the programs on it.
+ * The faults that a scenario can apply to a node, and their effect on its programs.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -8,7 +8,7 @@ import { runSim, type SimProcess, swarm } from '../../../src/sim/index.ts';
 const shortLease = { peer: { lease: 1_000 } };
 
 describe('crash()', () => {
-  test('loses memory: what a program waited for never returns', async () => {
+  test('discards the program, whose pending calls never return, until a restart', async () => {
     await runSim(shortLease, async (sim) => {
       const lines: string[] = [];
       const node = sim.node('a');
@@ -31,7 +31,7 @@ describe('crash()', () => {
     });
   });
 
-  test('keeps what is on a disk, unless that is wiped', async () => {
+  test('keeps the disk, unless it is wiped', async () => {
     const nodes = ['a', 'b', 'c'].map((id) => ({ id, disk: true, clock: { offset: 0 } }));
     const tokens = async (disk: 'last write kept' | 'wiped'): Promise<number[]> => {
       const seen: number[] = [];
@@ -56,7 +56,7 @@ describe('crash()', () => {
     expect(after).toBeLessThan(before);
   });
 
-  test('leaves nothing to be looked into', async () => {
+  test('makes the sizes property throw', async () => {
     await runSim(shortLease, async (sim) => {
       const node = sim.node('a');
       const lock = await node.peer.acquire('x');
@@ -70,7 +70,7 @@ describe('crash()', () => {
     });
   });
 
-  test('tells the others nothing when the power fails', async () => {
+  test('does not notify the other peers if the network option is silent', async () => {
     await runSim(shortLease, async (sim) => {
       const seen = (): string | undefined => {
         return sim
@@ -157,7 +157,7 @@ describe('the clocks of a node', () => {
     });
   });
 
-  test('beyond the assumed drift exclusion is not promised, and not checked', async () => {
+  test('may break exclusion beyond the assumed drift, without failing the run', async () => {
     const double = runSim(shortLease, async (sim) => {
       const lock = await sim.node('a').peer.acquire('x');
       for (const id of ['b', 'c']) sim.node(id).clock.drift(500_000);
@@ -170,7 +170,7 @@ describe('the clocks of a node', () => {
 });
 
 describe('stop() and restart()', () => {
-  test('tell programs to end, and start them again', async () => {
+  test('abort the signal of each program, and start the programs again', async () => {
     await runSim({}, async (sim) => {
       const lines: string[] = [];
       const service = async ({ id, peer, signal }: SimProcess): Promise<void> => {
@@ -190,7 +190,7 @@ describe('stop() and restart()', () => {
     });
   });
 
-  test('do not fail a program for the end of its peer', async () => {
+  test('do not fail the run if a call of a program is rejected as its peer closes', async () => {
     await runSim({}, async (sim) => {
       await sim.node('b').peer.acquire('x');
       void sim.node('a').run(({ peer }) => peer.acquire('x'));
@@ -202,7 +202,7 @@ describe('stop() and restart()', () => {
 });
 
 describe('run()', () => {
-  test('gives each program time and chance of its node', async () => {
+  test('gives each program the clocks and the random source of its node', async () => {
     await runSim({}, async (sim) => {
       const seen = await sim.node('a').run(async ({ id, now, random, sleep, wall }) => {
         const [from, fromWall] = [now(), wall()];
@@ -217,7 +217,7 @@ describe('run()', () => {
     });
   });
 
-  test('lets a sleep end early by a signal', async () => {
+  test('lets a signal abort a sleep', async () => {
     await runSim({ nodes: 1 }, async (sim) => {
       const reason = await sim.node('a').run(async ({ peer, sleep }) => {
         const lock = await peer.acquire('x', { maxHold: 50 });
@@ -274,7 +274,7 @@ test('a paused program notices an aborted sleep only after the pause', async () 
   });
 });
 
-test('a node restarts although its program closes the peer at the abort', async () => {
+test('a node restarts even if its program closes the peer on abort', async () => {
   await runSim({ nodes: 1 }, async (sim) => {
     const node = sim.node('a');
     await node.run(({ peer, signal }) => signal.addEventListener('abort', () => peer.close()));
@@ -336,7 +336,7 @@ test.each([
   });
 });
 
-describe('the stop of a swarm', () => {
+describe('the stop fault of a swarm', () => {
   test('aborts the signal of a program before its peer closes', async () => {
     const states: string[] = [];
     const faults = swarm({ kinds: ['stop'], for: 2_000 });

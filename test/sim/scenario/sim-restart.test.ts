@@ -1,4 +1,4 @@
-/** A scenario adds and removes nodes, and restarts them with other voters. */
+/** A scenario adds and removes nodes, and restarts them with different voters. */
 
 import { expect, test } from 'vitest';
 import type { SimChangedOptions } from '../../../src/sim/index.ts';
@@ -7,7 +7,7 @@ import { runSim } from '../../support/rule-checks/with-rules.ts';
 const peer = { lease: 1_000 };
 const nodes = ['a', 'b', 'c', { id: 'd', spare: true }];
 
-test('a spare node is no voter, and stays down when the mesh is healed', async () => {
+test('a spare node is not a voter, and stays down when the mesh is healed', async () => {
   await runSim({ nodes, peer }, async (sim) => {
     await sim.converge(1_000);
     expect(sim.mesh.voters).toEqual(['a', 'b', 'c']);
@@ -28,7 +28,7 @@ test('restart() starts a spare node and its programs, until remove()', async () 
   });
 });
 
-test('a removed node stays down, although it had crashed', async () => {
+test('a removed node stays down, even if it had crashed before', async () => {
   await runSim({ peer }, async (sim) => {
     sim.node('c').crash();
     await sim.node('c').remove();
@@ -38,7 +38,7 @@ test('a removed node stays down, although it had crashed', async () => {
   });
 });
 
-test('nodes restart with other voters and other ports', async () => {
+test('nodes can restart with different voters and ports', async () => {
   await runSim({ nodes, peer }, async (sim) => {
     await Promise.all(sim.nodes.map((node) => node.remove()));
     const voters = ['a', 'b:7500', 'd'];
@@ -58,14 +58,14 @@ test.each<[SimChangedOptions, string]>([
   [{ voters: ['a:70000'] }, 'Use a node id (a, b, c), optionally followed by a port'],
   [{ voters: ['a', 'a:7500'] }, 'voters lists node "a" more than once'],
   [{ voters: ['b', 'c'], members: false }, 'id must be one of the voters'],
-])('restart() refuses %j, and leaves the node up', async (changed, message) => {
+])('restart() rejects %j, and leaves the node up', async (changed, message) => {
   await runSim({ peer }, async (sim) => {
     await expect(sim.node('a').restart({ peer: changed })).rejects.toThrow(message);
     expect(sim.node('a').isUp).toBe(true);
   });
 });
 
-test('a spare node has no vote of its own, and no place with discovery', async () => {
+test('a spare cannot start as a voter, and discovery rejects fixed-voter features', async () => {
   const voting = runSim({ nodes: ['a', { id: 'b', spare: true, votes: true }] }, () => {});
   await expect(voting).rejects.toThrow('is a spare, so it cannot start as a voter');
   await expect(runSim({ nodes, discovery: {} }, () => {})).rejects.toThrow('deployment.add()');

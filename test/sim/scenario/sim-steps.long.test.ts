@@ -1,5 +1,5 @@
 /**
- * A mesh that moves thing by thing: what passes when it is told to, and what by itself.
+ * Stepwise mode: which messages wait for an explicit step, and which pass automatically.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -7,7 +7,7 @@ import { runSim, type Sim } from '../../../src/sim/index.ts';
 
 const options = { network: 40, peer: { lease: 5_000 } } as const;
 
-/** Once what is made wrong is dialled anew at once. */
+/** Waits until the mesh is stable enough to redial a broken connection immediately. */
 async function settled(sim: Sim): Promise<void> {
   await sim.converge(5_000);
   await sim.sleep(2_000);
@@ -21,7 +21,7 @@ function sees(sim: Sim, from: string, to: string): string | undefined {
 }
 
 describe('sim.stepwise()', () => {
-  test('lets messages arrive one by one, in any order of the links, and at once', async () => {
+  test('delivers messages one by one, in any link order, without advancing time', async () => {
     await runSim(options, async (sim) => {
       await settled(sim);
       const steps = sim.stepwise();
@@ -41,7 +41,7 @@ describe('sim.stepwise()', () => {
     });
   });
 
-  test('lets signs of life pass, unless something waits before them', async () => {
+  test('lets keep-alives pass, unless a held message is ahead of them', async () => {
     await runSim(options, async (sim) => {
       await settled(sim);
       const steps = sim.stepwise();
@@ -57,7 +57,7 @@ describe('sim.stepwise()', () => {
     });
   });
 
-  test('lets an end hear what is under way before it sees the end of a connection', async () => {
+  test('lets a peer receive in-flight messages before it sees the disconnect', async () => {
     await runSim(options, async (sim) => {
       await settled(sim);
       const steps = sim.stepwise();
@@ -77,7 +77,7 @@ describe('sim.stepwise()', () => {
     });
   });
 
-  test('lets an end see a new connection, and hear on it, before the other sees it', async () => {
+  test('lets one side see a new connection and receive on it before the other side', async () => {
     await runSim(options, async (sim) => {
       await settled(sim);
       const steps = sim.stepwise();
@@ -96,7 +96,7 @@ describe('sim.stepwise()', () => {
     });
   });
 
-  test('lets a process that started again be met', async () => {
+  test('can connect to a restarted process', async () => {
     await runSim(options, async (sim) => {
       await settled(sim);
       const steps = sim.stepwise();
@@ -110,7 +110,7 @@ describe('sim.stepwise()', () => {
     });
   });
 
-  test('leaves alone what programs say to each other', async () => {
+  test('does not hold the channels between programs', async () => {
     await runSim(options, async (sim) => {
       await settled(sim);
       sim.stepwise();
@@ -130,7 +130,7 @@ describe('sim.stepwise()', () => {
     });
   });
 
-  test('refuses a node that there is not', async () => {
+  test('rejects an unknown node', async () => {
     await runSim({}, async (sim) => {
       const steps = sim.stepwise();
       expect(() => steps.cut('a', 'z')).toThrow(/^Cannot step: unknown node "z".*\(a, b, c\)/);
@@ -139,8 +139,8 @@ describe('sim.stepwise()', () => {
   });
 });
 
-describe('the links of stepwise', () => {
-  test('keep the holds of others after open()', async () => {
+describe('links in stepwise mode', () => {
+  test('keep the holds from other calls after open()', async () => {
     await runSim(options, (sim) => {
       const links = [sim.link('a', 'b'), sim.link('a', 'outside')];
       const steps = sim.stepwise();
@@ -165,7 +165,7 @@ describe('the links of stepwise', () => {
     });
   });
 
-  test.each(['open', 'heal'])('include those of later instances, until %s()', async (end) => {
+  test.each(['open', 'heal'])('include those of new instances, until %s()', async (end) => {
     await runSim({ discovery: { cache: 0, lag: 0 } }, async (sim) => {
       const steps = sim.stepwise();
       const node = sim.deployment.add({ boot: 0 });

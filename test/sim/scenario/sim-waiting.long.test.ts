@@ -1,5 +1,5 @@
 /**
- * How a scenario waits: exactly, and not for ever.
+ * The waits of a scenario resolve at the exact event, and hangs are reported.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -24,7 +24,7 @@ async function failureOf(
 }
 
 describe('sim.at()', () => {
-  test('goes on when the message is sent, and nowhere delivered', async () => {
+  test('resolves when the message is sent, before it is delivered', async () => {
     await runSim({}, async (sim) => {
       const delivered = sim.at('commit delivered');
       const granted = sim.node('a').peer.acquire('x');
@@ -37,12 +37,12 @@ describe('sim.at()', () => {
     });
   });
 
-  test('lets a crash come between the grant and its news', async () => {
+  test('allows a crash between a grant and the delivery of its commit', async () => {
     const { witnessed } = await runSim({ peer: { lease: 1_000 } }, async (sim) => {
       void sim.node('a').peer.acquire('x');
       await sim.at('commit sent', { node: 'a' });
       sim.node('a').crash({ network: 'reset, tail lost' });
-      // Nobody has heard of the grant, but the votes are bound until the lease is over.
+      // No other peer knows of the grant, but its votes block others until the lease expires.
       const crashedAt = sim.now;
       const next = await sim.node('b').peer.acquire('x');
       expect(sim.now - crashedAt).toBeGreaterThan(500);
@@ -51,7 +51,7 @@ describe('sim.at()', () => {
     expect(witnessed).toContain('a claim was granted');
   });
 
-  test('counts passings from the call', async () => {
+  test('counts occurrences from the time of the call', async () => {
     await runSim({}, async (sim) => {
       const [, third] = await Promise.all([
         sim.node('a').run(async ({ peer, sleep }) => {
@@ -75,7 +75,7 @@ describe('sim.at()', () => {
     });
   });
 
-  test('refuses a point that there is not, naming what there is', async () => {
+  test('rejects an unknown point, and lists the valid points', async () => {
     const point: string = 'comit sent';
     const failure = await failureOf({}, async (sim) => {
       await Reflect.apply(sim.at, sim, [point]);
@@ -86,7 +86,7 @@ describe('sim.at()', () => {
 });
 
 describe('sim.until()', () => {
-  test('goes on before anything else happens', async () => {
+  test('resolves before any further event runs', async () => {
     await runSim({}, async (sim) => {
       let turns = 0;
       void sim.node('a').run(async ({ sleep }) => {
@@ -100,7 +100,7 @@ describe('sim.until()', () => {
     });
   });
 
-  test('rejects with what the condition throws', async () => {
+  test('rejects with the error that the condition throws', async () => {
     await runSim({}, async (sim) => {
       const wrong = (): boolean => {
         if (sim.now > 100) throw new RangeError('Too late');
@@ -110,7 +110,7 @@ describe('sim.until()', () => {
     });
   });
 
-  test('says what it waited for in vain', async () => {
+  test('quotes the condition when it times out', async () => {
     await runSim({}, async (sim) => {
       const waiting = sim.until(() => sim.now < 0, { timeout: 1_000 });
       await expect(waiting).rejects.toThrow(
@@ -119,7 +119,7 @@ describe('sim.until()', () => {
     });
   });
 
-  test('refuses a condition that answers later', async () => {
+  test('rejects an async condition', async () => {
     await runSim({}, async (sim) => {
       await expect(sim.until(async () => true)).rejects.toThrow('received a promise');
     });
@@ -127,7 +127,7 @@ describe('sim.until()', () => {
 });
 
 describe('a scenario that hangs', () => {
-  test('ends with who waits for what, since when, and where that was asked', async () => {
+  test('fails with a list of the pending waits, their start times and call sites', async () => {
     const failure = await failureOf({ timeout: 60_000 }, async (sim) => {
       const lock = await sim.node('a').peer.acquire('x');
       void sim.node('b').run(({ peer }) => peer.acquire('x'));
@@ -149,7 +149,7 @@ describe('a scenario that hangs', () => {
     expect(failure.message).toContain('a is ready');
   });
 
-  test('tells a call that nothing will answer, since its process is dead', async () => {
+  test('reports a call that can never return because its process has exited', async () => {
     const failure = await failureOf({ timeout: 20_000 }, async (sim) => {
       await sim.node('b').peer.acquire('x');
       const never = sim.node('a').peer.acquire('x');
@@ -163,7 +163,7 @@ describe('a scenario that hangs', () => {
     expect(failure.message).toContain('a is down');
   });
 
-  test('ends at once when nothing is left to happen', async () => {
+  test('fails immediately when no events are left', async () => {
     const failure = await failureOf({ nodes: 1 }, async (sim) => {
       await sim.node('a').stop();
       await new Promise(() => {});
@@ -175,9 +175,9 @@ describe('a scenario that hangs', () => {
   });
 
   test.each([
-    ['asks a peer that has closed', ({ peer }: SimProcess) => peer.acquire('x')],
-    ['sleeps when it should end', ({ sleep, signal }: SimProcess) => sleep(10, { signal })],
-  ])('ends where a program %s again and again, and no time passes', async (_, ask) => {
+    ['calls a closed peer', ({ peer }: SimProcess) => peer.acquire('x')],
+    ['sleeps on an aborted signal', ({ sleep, signal }: SimProcess) => sleep(10, { signal })],
+  ])('fails if a program %s in a loop without advancing time', async (_, ask) => {
     const failure = await failureOf({}, async (sim) => {
       void sim.node('a').run(async (process) => {
         for (;;) {
@@ -202,7 +202,7 @@ describe('a scenario that hangs', () => {
     );
   });
 
-  test('ends before it begins when peers refuse each other', async () => {
+  test('fails during startup if the peers refuse each other', async () => {
     const peer = ({ id }: { id: string }) => ({ mesh: id });
     const failure = await failureOf({ peer, timeout: 10_000 }, () => {});
     expect(failure.message).toContain('the scenario is waiting for all peers to be ready');

@@ -1,4 +1,4 @@
-/** `checkTrace` replays and judges a mesh that changes its voters. */
+/** `checkTrace` replays and checks a mesh that changes its voters. */
 
 import { beforeAll, expect, test } from 'vitest';
 import type { Output } from '../../../src/protocol/model/output.ts';
@@ -35,16 +35,16 @@ function failedWith(peer: string, change: (output: Output) => Output | readonly 
   return checkTrace(changed).findings.map(({ check }) => check);
 }
 
-test('a trace with a change is replayed whole, and passes', () => {
+test('a trace with a configuration change is fully replayed, and passes', () => {
   expect(checkTrace(trace)).toMatchObject({ findings: [], grants: 2, unjudged: [] });
 });
 
-test('a peer that ignores a newer state is found', () => {
+test('detects a peer that ignores a newer configuration', () => {
   const failed = failedWith('c', (output) => (output.type === 'configuration' ? [] : output));
   expect(failed).toContain('epochs');
 });
 
-test('a decision for a configuration that no voter has accepted is found', () => {
+test('detects a decision for a configuration that no voter has accepted', () => {
   const failed = failedWith('a', (output) => {
     if (output.type !== 'configuration' || output.epoch === 0) return output;
     return { ...output, configuration: { ...output.configuration, leaseMs: 5_000 } };

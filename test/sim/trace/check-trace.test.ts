@@ -1,10 +1,10 @@
-/** An internal error of a peer fails its run, and the check of its trace. */
+/** An internal error in a peer fails both the run and the trace check. */
 
 import { expect, test, vi } from 'vitest';
 import { Node } from '../../../src/protocol/node.ts';
 import { checkTrace, runSim, type Trace } from '../../../src/sim/index.ts';
 
-test('the check of a trace says whether the replay reproduces an internal error', async () => {
+test('checkTrace reports whether the replay reproduces an internal error', async () => {
   const { step } = Node.prototype;
   const bug = vi.spyOn(Node.prototype, 'step').mockImplementation(function (this: Node, ...call) {
     if (call[0].type === 'release') throw new Error('a bug in the core');

@@ -1,4 +1,4 @@
-/** A trace of another version of the protocol opens, and is judged by its recorded outputs. */
+/** A trace from a different protocol version is readable, and its recorded outputs are checked. */
 
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
@@ -8,7 +8,7 @@ import * as sim from '../../../src/sim/index.ts';
 import { timelineOf } from '../../../src/sim/trace/timeline.ts';
 import { isPeerEvent, type Trace } from '../../../src/sim/trace/trace-event.ts';
 
-/** Marks the processes of these peers as cores of another version. */
+/** Marks the processes of these peers as running a different core version. */
 function asOther(trace: Trace, peers: string): Trace {
   return trace.map((event) => {
     const isOther = event.type === 'start' && peers.includes(event.peer);
@@ -21,12 +21,12 @@ function checksOf(trace: Trace, options?: sim.CheckTraceOptions): string[] {
 }
 
 describe('the stored trace of protocol 2', () => {
-  // Three real processes make calls of many kinds. Then a holds x and is stopped beyond its lease,
-  // b gets x and is killed, c gets x, and b restarts.
+  // Three real processes make many kinds of calls. Peer a then holds x and is paused for longer
+  // than its lease, b acquires x and is killed, c acquires x, and b restarts.
   const text = String(gunzipSync(readFileSync(new URL('protocol-2.ndjson.gz', import.meta.url))));
   const trace = sim.readTrace(text);
 
-  test('is read and written with every field of every record', () => {
+  test('keeps every field of every record when it is read and written', () => {
     const byPlace = (lines: string): Record<string, unknown> => {
       const records = lines
         .trimEnd()
@@ -38,7 +38,7 @@ describe('the stored trace of protocol 2', () => {
     expect(byPlace(sim.formatTrace(trace))).toMatchObject(byPlace(text));
   });
 
-  test('is drawn with each holder', () => {
+  test('is rendered with each holder', () => {
     const { events, holds, lanes } = timelineOf(trace);
     expect(events).toHaveLength(608);
     const holders = holds.filter(({ resource }) => resource === 'x').map(({ lane }) => lanes[lane]);
@@ -48,7 +48,7 @@ describe('the stored trace of protocol 2', () => {
     }
   });
 
-  test('passes by its recorded outputs, and the report says so', () => {
+  test('passes on its recorded outputs, and the report says that it was not replayed', () => {
     expect(sim.checkTrace(trace)).toEqual({
       findings: [],
       compared: 0,
@@ -59,14 +59,14 @@ describe('the stored trace of protocol 2', () => {
   });
 });
 
-describe('a mesh with cores of another version', () => {
+describe('a mesh with cores of a different version', () => {
   let trace: Trace = [];
 
   beforeAll(async () => {
     const keep = (recorded: Trace): void => {
       trace = recorded;
     };
-    // The paused holder learns of its loss after b was granted. Then c is granted.
+    // The paused holder learns of its loss after the grant to b. Then c acquires the lock.
     await sim.runSim({ peer: { lease: 1_000 }, trace: keep }, async (mesh) => {
       await mesh.node('a').peer.acquire('x');
       mesh.node('a').pause(2_000);
@@ -97,7 +97,7 @@ describe('a mesh with cores of another version', () => {
     expect(report.unjudged).toHaveLength(others === '' ? 0 : 1);
   });
 
-  test("reports a step that differs only if today's core recorded it", () => {
+  test('reports a differing step only if the current core version recorded it', () => {
     const changed = change(stepOf('c', 'quorum'), { outputs: [] });
     expect(checksOf(asOther(changed, 'ab'))).toEqual(['replay']);
     expect(checksOf(asOther(changed, 'c'))).toEqual([]);
@@ -105,14 +105,14 @@ describe('a mesh with cores of another version', () => {
 
   test.each([
     ['a holder does not release', 'b', 'release', { input: { type: 'wake' } }],
-    ['a paused holder goes on', 'a', 'lost', { outputs: [] }],
+    ['a paused holder keeps its lock', 'a', 'lost', { outputs: [] }],
   ] as const)('finds two holders if %s', (_, peer, type, fields) => {
     const changed = asOther(change(stepOf(peer, type), fields), peer);
     expect(checksOf(changed)).toContain('exclusion');
     expect(checksOf(changed, { without: ['exclusion'] })).toEqual([]);
   });
 
-  test('finds a token that does not increase, and a second answer', () => {
+  test('finds a token that does not increase, and a duplicate grant', () => {
     const step = stepOf('c', 'granted');
     const grant = step.outputs.find(({ type }) => type === 'granted');
     const checksWith = (...outputs: unknown[]) => checksOf(asOther(change(step, { outputs }), 'c'));
@@ -120,7 +120,7 @@ describe('a mesh with cores of another version', () => {
     expect(checksWith(grant, grant)).toEqual(['answers']);
   });
 
-  test('sees no second holder if the record of a release is missing', () => {
+  test('reports no second holder if the record of a release is missing', () => {
     const { id } = stepOf('b', 'release');
     const report = sim.checkTrace(asOther(trace, 'b').filter((event) => event.id !== id));
     expect(report.findings).toEqual([]);

@@ -1,4 +1,4 @@
-/** The page of a trace, as the package writes it, in Chromium. */
+/** Tests the HTML trace viewer, as the built package writes it, in Chromium. */
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,7 +9,7 @@ import type { Page } from 'playwright-core';
 import { expect, onTestFinished, test } from 'vitest';
 import { inChromium } from '../../support/chromium.ts';
 
-/** @returns the URL of a page with two holds, a cut, and a violation */
+/** @returns the URL of a page with two holds, a partition, and a violation */
 async function writePage(): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'lockmesh-trace-page-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -26,7 +26,7 @@ async function writePage(): Promise<string> {
   return pathToFileURL(file).href;
 }
 
-/** A canvas has no elements, so this notes its texts. Each drawing begins with `setTransform`. */
+/** A canvas has no elements, so this records its text. Each redraw starts with `setTransform`. */
 const noteTexts = `{
   const { prototype } = CanvasRenderingContext2D;
   const { fillText, setTransform } = prototype;

@@ -1,4 +1,4 @@
-/** A trace with missing records gives neither a false alarm nor a false all-clear. */
+/** A trace with missing records causes neither a false alarm nor a false all-clear. */
 
 import { beforeAll, describe, expect, test } from 'vitest';
 import * as sim from '../../../src/sim/index.ts';
@@ -37,11 +37,11 @@ function stepOf(peer: string, input: string): PeerEvent {
 
 const sameTokens = (text: string) => text.replace(/("granted"[^}]*"token":)\d+/g, '$11');
 
-test('whole files leave nothing unjudged', () => {
+test('complete files leave nothing unchecked', () => {
   expect(sim.checkTrace(recorded())).toMatchObject({ findings: [], unjudged: [], grants: 3 });
 });
 
-test('a peer without a file is named', () => {
+test('a peer without a trace file is reported', () => {
   const { findings, unjudged } = sim.checkTrace(recorded(({ peer }) => peer !== 'c'));
   expect(findings).toEqual([]);
   expect(unjudged).toEqual([
@@ -53,53 +53,53 @@ test('a peer without a file is named', () => {
   ]);
 });
 
-test('a file that ends while its peer holds a lock is named, and shows no second holder', () => {
+test('a file that ends during a hold is reported, and causes no false second holder', () => {
   const { sequence } = stepOf('a', 'release');
   const report = sim.checkTrace(recorded((each) => each.peer !== 'a' || each.sequence < sequence));
   expect(report.findings).toEqual([]);
   expect(report.unjudged).toEqual([expect.stringContaining(`a after event a:${sequence - 1}`)]);
 });
 
-test('a release that was dropped shows no second holder', () => {
+test('a missing release record causes no false second holder', () => {
   const report = sim.checkTrace(recorded((each) => each !== stepOf('a', 'release')));
   expect(report).toMatchObject({ findings: [], unjudged: [expect.stringContaining('missing')] });
 });
 
-test('starts alone are no good run', () => {
+test('a trace with only start records is reported as unchecked', () => {
   const { unjudged } = sim.checkTrace(recorded(({ type }) => type === 'start'));
   expect(unjudged).toEqual(['the trace has no steps']);
 });
 
-describe('a period that begins while a holds the lock', () => {
+describe('a time range that begins while a holds the lock', () => {
   const isKept = ({ type, wall }: PeerEvent): boolean => {
     return type === 'start' || wall > stepOf('a', 'acquire').wall + 500;
   };
 
-  test('is judged by the outputs of its later calls, and the report says so', () => {
+  test('is checked by the outputs of its later calls, and the report says so', () => {
     const unjudged = [expect.stringContaining('The first steps of a, b, c are missing')];
     expect(sim.checkTrace(recorded(isKept))).toMatchObject({ findings: [], unjudged, grants: 2 });
     expect(sim.checkTrace(recorded(isKept, sameTokens)).findings[0]?.check).toBe('tokens');
   });
 
-  test('shows two holders', () => {
+  test('still reveals two holders', () => {
     const keepsLock = (text: string) => {
       return text.replace(/("peer":"b".*"input":)\{"type":"release"/, '$1{"type":"heed"');
     };
     expect(sim.checkTrace(recorded(isKept, keepsLock)).findings[0]?.check).toBe('exclusion');
   });
 
-  test('is drawn with its messages', () => {
+  test('is rendered with its messages', () => {
     const { messages } = timelineOf(recorded(isKept));
     const votes = messages.filter(({ label }) => label.includes('vote'));
     expect(votes.map(({ resources }) => resources)).toContainEqual(['x']);
   });
 });
 
-describe('the page', () => {
+describe('the trace viewer', () => {
   const labelOf = (html: string) => /class="verdict \w+">([^<]*)/.exec(html)?.[1];
   const checked = (trace: sim.Trace) => sim.traceToHtml(trace, { report: sim.checkTrace(trace) });
 
-  test('says "No violations" only of a whole trace that was checked', () => {
+  test('shows "No violations" only for a complete trace that was checked', () => {
     expect(labelOf(checked(recorded()))).toBe('No violations');
     expect(labelOf(sim.traceToHtml(recorded()))).toBe('Not checked');
     const partial = checked(recorded(({ peer }) => peer !== 'c'));

@@ -1,4 +1,4 @@
-/** The traces of peers on real sockets are merged and judged. */
+/** The traces of peers on real sockets can be merged and checked. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, test } from 'vitest';
@@ -51,7 +51,7 @@ function steps(): readonly PeerEvent[] {
   return trace.filter(isPeerEvent);
 }
 
-test('every frame that came is traced to where it was sent, and stands behind it', () => {
+test('every received frame is linked to its send event, and is ordered after it', () => {
   const places = new Map(trace.map(({ id }, index) => [id, index]));
   const heard = steps().filter((event) => event.type === 'step' && event.input.type === 'frame');
   expect(heard.length).toBeGreaterThan(100);
@@ -62,7 +62,7 @@ test('every frame that came is traced to where it was sent, and stands behind it
   }
 });
 
-test('clocks count the events of each process, and never go back along a cause', () => {
+test('vector clocks count the events of each process, and respect causality', () => {
   const byId = new Map(steps().map((event) => [event.id, event]));
   for (const { clock, process, cause, sequence } of steps()) {
     expect(clock[process]).toBe(sequence);
@@ -74,15 +74,15 @@ test('clocks count the events of each process, and never go back along a cause',
   expect(new Set(steps().map(({ process }) => process))).toEqual(new Set(['a', 'b', 'c', 'c#2']));
 });
 
-test('the cores, run again on it, ask for the same; no promise is broken', () => {
+test('the replay reproduces every output, and finds no violation', () => {
   const { findings, unjudged, compared, grants } = checkTrace(trace);
   expect({ findings, unjudged }).toEqual({ findings: [], unjudged: [] });
   expect(compared).toBe(steps().filter(({ type }) => type === 'step').length);
   expect(grants).toBe(31);
 });
 
-test('two holders at one time are found by the wall clocks of their peers', async () => {
-  // Two meshes of one, taken for one mesh.
+test('two simultaneous holders are detected by the wall clocks of their peers', async () => {
+  // Two separate single-peer meshes, whose traces are checked as one mesh.
   const texts = await Promise.all(
     ['a', 'b'].map(async (id) => {
       const lines: string[] = [];

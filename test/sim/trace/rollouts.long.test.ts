@@ -1,6 +1,6 @@
 /**
- * `checkTrace` replays a rollout of fixed voters. Each test then takes away the reason for a
- * recorded step, and expects a finding for the rule that needs this reason.
+ * `checkTrace` replays a rolling update of fixed voters. Each test then removes the justification
+ * for a recorded step, and expects a finding for the rule that requires it.
  */
 
 import { beforeAll, describe, expect, test } from 'vitest';
@@ -78,7 +78,7 @@ const inJoint = (fields: object) => (state: State) => (state.target === null ? {
 const withDisks = (ids: string) => [...ids].map((id) => ({ id, disk: true, spare: id > 'c' }));
 const peer = { lease: 500 };
 
-describe('a rollout that replaces c with d, with state files', () => {
+describe('a rolling update that replaces c with d, with state files', () => {
   let trace: Trace = [];
 
   beforeAll(async () => {
@@ -98,7 +98,7 @@ describe('a rollout that replaces c with d, with state files', () => {
     });
   });
 
-  test('is replayed whole, and passes', () => {
+  test('is fully replayed, and passes', () => {
     expect(checkTrace(trace)).toMatchObject({ findings: [], grants: 1, unjudged: [] });
   });
 
@@ -114,9 +114,14 @@ describe('a rollout that replaces c with d, with state files', () => {
   });
 
   test.each<[string, RegExp, Edit, RegExp]>([
-    ['half of the old voters lack the wish', /^a#/, hearsState('b', otherWish), /rules 16.3/],
     [
-      'a wished voter is in recovery',
+      'half of the old voters have a different desired configuration',
+      /^a#/,
+      hearsState('b', otherWish),
+      /rules 16.3/,
+    ],
+    [
+      'a desired voter is in recovery',
       /^a#/,
       hearsState('d', () => ({ isRecovering: true })),
       /rules 16.3/,
@@ -147,14 +152,19 @@ describe('a rollout that replaces c with d, with state files', () => {
       /reports that all have acknowledged/,
     ],
     [
-      'a target shuts a linked outsider out',
+      'a target excludes a linked non-voter',
       /^a$/,
       closesMesh,
       /proposes .*"members":false.*, but .*16.10/,
     ],
     ['a report comes before its write', /^b$/, saysState(() => ({ isSaved: true })), /as saved/],
     ['no start quorum echoes late', /^d$/, hears(() => ({ echo: 1 })), /leaves recovery .*16.5/],
-    ['no start quorum has the wish', /^a$/, hearsState('bc', otherWish), /founds .*rule 16.6/],
+    [
+      'no start quorum shares the desired configuration',
+      /^a$/,
+      hearsState('bc', otherWish),
+      /founds .*rule 16.6/,
+    ],
     ['a voter accepts in recovery', /^a#/, saysState(() => ({ hasAccepted: true })), /in recovery/],
     [
       'a voter promises in recovery',
@@ -183,7 +193,7 @@ describe('a rollout that replaces c with d, with state files', () => {
   });
 });
 
-describe('a full stop after which most voters are gone', () => {
+describe('a full shutdown after which most voters are gone', () => {
   let trace: Trace = [];
 
   beforeAll(async () => {
@@ -196,11 +206,11 @@ describe('a full stop after which most voters are gone', () => {
     });
   });
 
-  test('is replayed whole, and passes', () => {
+  test('is fully replayed, and passes', () => {
     expect(checkTrace(trace)).toMatchObject({ findings: [], grants: 2, unjudged: [] });
   });
 
-  test('fails `wishes` if the founders are not all stranded', () => {
+  test('fails `wishes` if the bootstrapping peers are not all stranded', () => {
     const edit = hearsState('ad', () => ({ isStranded: false }));
     expect(findingsOf(trace, /./, edit)).toMatch(/wishes: .*no start quorum is stranded/);
   });

@@ -1,4 +1,4 @@
-/** Traces and histories as editors save them, and with names that hide characters. */
+/** Traces and histories as editors save them, and with hidden characters in names. */
 
 import { beforeAll, describe, expect, test } from 'vitest';
 import * as sim from '../../../src/sim/index.ts';
@@ -28,12 +28,12 @@ describe.each([
 ])('a $kind', ({ text, read }) => {
   test.each<[string, (text: string) => string]>([
     ['a byte order mark', (clean) => `\uFEFF${clean}`],
-    ['the marks of joined files', (clean) => clean.replaceAll('\n', '\n\uFEFF')],
+    ['the BOMs of joined files', (clean) => clean.replaceAll('\n', '\n\uFEFF')],
     ['CRLF', (clean) => clean.replaceAll('\n', '\r\n')],
     ['CR', (clean) => clean.replaceAll('\n', '\r')],
     ['blank lines', (clean) => `\r\n${clean.replaceAll('\n', '\n \t\r\n')}`],
-    ['no last line end', (clean) => clean.trimEnd()],
-  ])('with %s is the same', (_, save) => {
+    ['no final line break', (clean) => clean.trimEnd()],
+  ])('with %s is parsed the same', (_, save) => {
     expect(read(save(text()))).toEqual(read(text()));
   });
 
@@ -44,22 +44,22 @@ describe.each([
     ['Remove the trailing comma', (clean) => clean.replace('\n', ',\n')],
     ['too many arrays or objects', () => `{"a":${'['.repeat(200_000)}}\n`],
     ['nested too deeply', () => `${'['.repeat(40_000)}${']'.repeat(40_000)}\n`],
-  ])('is refused with the cause: %s', (cause, save) => {
+  ])('is rejected with the cause: %s', (cause, save) => {
     expect(() => read(save(text()))).toThrow(cause);
   });
 
-  test('is refused without its text if it is a secret file', () => {
+  test('is rejected without quoting its content if it is a secret file', () => {
     expect(() => read('hunter2hunter2\n')).toThrow(/^(?!.*hunter).*line 1/);
   });
 });
 
 test.each<[string, () => unknown]>([
-  ['the page', () => sim.traceToHtml(trace, { title: name })],
+  ['the trace viewer', () => sim.traceToHtml(trace, { title: name })],
   ['Mermaid', () => sim.traceToMermaid(trace).replaceAll('#58;', ':')],
   ['ShiViz', () => sim.traceToShiviz(trace)],
   ['a finding', () => sim.checkTrace(withOtherOutputs()).findings[0]?.message],
   ['a verdict', () => Object(sim.checkHistory(history)).message],
-  ['its reason', () => Object(sim.checkHistory(history)).reason],
+  ['the reason of a verdict', () => Object(sim.checkHistory(history)).reason],
   ['the error for a trace', () => errorOf(() => sim.readTrace(`${JSON.stringify([name])}\n`))],
   ['the error for a history', () => errorOf(() => sim.parseHistory(JSON.stringify([name])))],
 ])('%s shows hidden characters as escapes', (_, write) => {
@@ -73,7 +73,7 @@ test('a written trace or history has no hidden characters, and keeps each name',
   expect(sim.parseHistory(sim.formatHistory(history))).toEqual(history);
 });
 
-test('the page writes each token as the API does', () => {
+test('the trace viewer formats tokens as the API does', () => {
   const html = sim.traceToHtml(trace);
   for (const text of [`"token":"${token}"`, `granted, token ${token}`, `token=${token}`]) {
     expect(html).toContain(text);
@@ -81,7 +81,7 @@ test('the page writes each token as the API does', () => {
   expect(html).not.toMatch(/token\W+\d+\.\d/);
 });
 
-/** The call of the lock has outputs that no core gives, so a finding names the call. */
+/** Gives the acquire step outputs that no core produces, so that a finding names the call. */
 function withOtherOutputs(): sim.Trace {
   return trace.map((event) => {
     const isAsking = event.type === 'step' && event.input.type === 'acquire';

@@ -1,4 +1,4 @@
-/** How a simulation is recorded, and how its trace is read, drawn and judged. */
+/** How a simulation is recorded, and how its trace is parsed, rendered and checked. */
 
 import { Script } from 'node:vm';
 import { beforeAll, describe, expect, test } from 'vitest';
@@ -12,7 +12,7 @@ import { traceToMermaid } from '../../../src/sim/trace/to-mermaid.ts';
 import { isPeerEvent, type Trace } from '../../../src/sim/trace/trace-event.ts';
 import { checkTrace, runSim } from '../../support/rule-checks/with-rules.ts';
 
-/** Two claims of one name, a crash of its holder, and a cut. */
+/** Two claims on one name, a crash of the holder, and a partition. */
 async function scenario(sim: Sim): Promise<void> {
   await sim.node('a').peer.acquire('x');
   const waiting = sim.node('b').peer.acquire(['x', 'y<b>']);
@@ -36,7 +36,7 @@ beforeAll(async () => {
   await runSim({ peer: { lease: 1_000 }, trace: keep }, scenario);
 });
 
-test('the option trace receives the last run or the failing run, and changes neither', async () => {
+test('the trace callback receives the last or the failing run, and changes neither', async () => {
   const traces: Trace[] = [];
   const options = { seeds: 2, trace: (each: Trace) => traces.push(each) };
   expect((await runSim(options, scenario)).hash).toBe((await runSim({ seeds: 2 }, scenario)).hash);
@@ -46,11 +46,11 @@ test('the option trace receives the last run or the failing run, and changes nei
 });
 
 describe('a trace', () => {
-  test('is the same when it was written and read', () => {
+  test('survives a text round trip', () => {
     expect(readTrace(formatTrace(trace))).toEqual(trace);
   });
 
-  test('tells what led to what: faults to ends and starts, grants to releases', () => {
+  test('links faults to process exits and starts, and grants to releases', () => {
     const byId = new Map(trace.map((event) => [event.id, event]));
     const killed = trace.find((event) => event.type === 'end' && event.killed === true);
     expect(byId.get(killed?.cause ?? '')).toMatchObject({ type: 'fault', phase: 'begins' });
@@ -60,7 +60,7 @@ describe('a trace', () => {
     expect(JSON.stringify(byId.get(release?.cause ?? ''))).toContain('"type":"granted"');
   });
 
-  test('has every event of a process in the past of its next one', () => {
+  test('has vector clocks that count the events of each process in order', () => {
     const last = new Map<string, number>();
     for (const { process, clock } of trace.filter(isPeerEvent)) {
       expect(clock[process]).toBe((last.get(process) ?? 0) + 1);
@@ -71,7 +71,7 @@ describe('a trace', () => {
 });
 
 describe('a timeline', () => {
-  test('has who held what, until when, and why no longer', () => {
+  test('lists the holders of each lock, with the end of each hold and its reason', () => {
     const { holds, lanes, resources } = timelineOf(trace);
     expect(resources).toEqual(['x', 'y<b>']);
     const [first, second] = holds.filter(({ resource }) => resource === 'x');
@@ -80,7 +80,7 @@ describe('a timeline', () => {
     expect(second?.from).toBeGreaterThan(first?.to ?? 0);
   });
 
-  test('has faults from their beginning to their end', () => {
+  test('lists faults with their start and end', () => {
     const { faults, events } = timelineOf(trace);
     const times = faults.map(({ from, to, lanes }) => {
       const lasted = (events[to]?.at ?? 0) - (events[from]?.at ?? 0);
@@ -96,7 +96,7 @@ describe('a timeline', () => {
   });
 });
 
-test('ShiViz gets the clock of each host counted by one, and none that it has not seen', () => {
+test('in ShiViz output, each host clock advances by one and cites no future event', () => {
   const [header, blank, ...lines] = traceToShiviz(trace).trimEnd().split('\n');
   expect(header).toBe('(?<host>\\S*) (?<clock>{.*})\\n(?<event>.*)');
   expect(blank).toBe('');
@@ -113,7 +113,7 @@ test('ShiViz gets the clock of each host counted by one, and none that it has no
   expect(lines.length).toBeGreaterThan(100);
 });
 
-test('Mermaid gets arrows and notes, and no sign that ends a line of its', () => {
+test('Mermaid output has only valid lines, with no angle brackets in their text', () => {
   const [first, ...lines] = traceToMermaid(trace, { last: 30 }).trimEnd().split('\n  ');
   expect(first).toBe('sequenceDiagram');
   const form = /^(participant \w+|\w+->>\w+: [^<>]+|note over \w+(,\w+)?: [^<>]+)$/;
@@ -135,7 +135,7 @@ test('Mermaid shows a wait of a second or more, and no shorter one', async () =>
   expect(drawn.match(/[\d.]+ s later/g)).toEqual(['2.5 s later']);
 });
 
-test('the page needs nothing else, and cannot be broken out of', () => {
+test('the HTML page is self-contained, and escapes injected markup', () => {
   const html = traceToHtml(trace, { title: '</title><script>' });
   expect(html).not.toMatch(/\b(src|href)=/);
   expect(html.match(/<script/g)).toHaveLength(2);
@@ -145,7 +145,7 @@ test('the page needs nothing else, and cannot be broken out of', () => {
   expect(() => new Script(script)).not.toThrow();
 });
 
-describe('what is no trace', () => {
+describe('a malformed trace', () => {
   const start = (): string => formatTrace(trace.slice(0, 1));
 
   test.each([
@@ -153,18 +153,18 @@ describe('what is no trace', () => {
     ['[]', 'line 2: an event must be an object, received []'],
     ['{"type":"stop"}', 'type must be one of start, step, end, fault, violation, received "stop"'],
     ['{"type":"fault","at":-1}', 'line 2: at must be a number of milliseconds, received -1'],
-  ])('is named by the number of its line: %s', (line, message) => {
+  ])('is rejected with its line number: %s', (line, message) => {
     const reading = () => readTrace(`${start()}${line}\n`);
     expect(reading).toThrow(TraceSyntaxError);
     expect(reading).toThrow(message);
   });
 
-  test('may be of a later version: the error says what helps', () => {
+  test('from a later version is rejected with a suggestion to update', () => {
     const text = start().replace('"version":3', '"version":4');
     expect(() => readTrace(text)).toThrow('at most 3, received 4. Update lockmesh');
   });
 
-  test('is refused also deep in a frame', () => {
+  test('is rejected for an invalid field inside a frame', () => {
     const text = formatTrace(trace).replace(
       '"type":"vote","round":1,',
       '"type":"vote","round":-1,',
@@ -174,7 +174,7 @@ describe('what is no trace', () => {
     );
   });
 
-  test('may be the last line, which its process could not finish', () => {
+  test('is accepted if a line is truncated because its process exited', () => {
     const text = formatTrace(trace);
     expect(readTrace(text.slice(0, -20))).toEqual(trace.slice(0, -1));
     const [first = '', second = ''] = text.split('\n');
@@ -183,8 +183,8 @@ describe('what is no trace', () => {
   });
 });
 
-describe('a trace that was changed', () => {
-  test('differs from what the core does: the step is named', () => {
+describe('a modified trace', () => {
+  test('fails the replay at the step that differs from the core', () => {
     const granted = trace.find((event) => JSON.stringify(event).includes('"type":"granted"'));
     const changed = trace.map((event) => (event === granted ? { ...event, outputs: [] } : event));
     const { findings } = checkTrace(changed);
@@ -204,7 +204,7 @@ describe('a trace that was changed', () => {
     expect(messages.join().includes('released as soon as granted')).toBe(isFound);
   });
 
-  test('has no incarnation twice', () => {
+  test('must not contain the same incarnation twice', () => {
     const text = formatTrace(trace);
     const again = readTrace(text + formatTrace(trace.filter(({ id }) => id === 'a#2:1')));
     expect(checkTrace(again).findings).toMatchObject([
@@ -217,14 +217,14 @@ describe('a trace that was changed', () => {
     ]);
   });
 
-  test('is judged as far as nothing is missing', () => {
+  test('is checked up to the first missing event', () => {
     const without = trace.filter(({ id }) => id !== 'b:40');
     const { findings, unjudged } = checkTrace(without);
     expect(unjudged).toEqual(['process b from event b:41 onward. Events 40 to 40 are missing']);
     expect(findings).toEqual([]);
   });
 
-  test('is not judged where its beginning is not known', () => {
+  test('is not checked for a process without a start event', () => {
     const { unjudged } = checkTrace(trace.filter(({ id }) => id !== 'c:1'));
     expect(unjudged).toEqual(['process c. Its trace has no start event (it begins at event c:2)']);
   });

@@ -1,5 +1,5 @@
 /**
- * The loop of a world: one turn after the other, each with all that follows from it.
+ * The simulator's event loop runs one turn at a time, including the microtasks of that turn.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -32,7 +32,7 @@ function processOn(kernel: Kernel): Process {
 }
 
 describe('Kernel.run()', () => {
-  test('jumps from task to task, and ends when nothing is left', async () => {
+  test('jumps from task to task, and returns when no task is left', async () => {
     const kernel = new Kernel();
     const seen: number[] = [];
     for (const at of [30, 10, hour]) later(kernel, at, () => seen.push(kernel.nowUs));
@@ -40,7 +40,7 @@ describe('Kernel.run()', () => {
     expect(seen).toEqual([10, 30, hour]);
   });
 
-  test('ends at its limit of time, and when it is over', async () => {
+  test('returns when its stop condition holds, or at its time limit', async () => {
     const kernel = new Kernel();
     later(kernel, 10, () => {});
     later(kernel, 20, () => {});
@@ -75,7 +75,7 @@ describe('Kernel.run()', () => {
     expect(seen).toEqual(['microtask', 'next']);
   });
 
-  test('ends turns after the microtasks, and before the next task', async () => {
+  test('runs end-of-turn callbacks after the microtasks and before the next task', async () => {
     const kernel = new Kernel();
     const process = processOn(kernel);
     const seen: string[] = [];
@@ -89,7 +89,7 @@ describe('Kernel.run()', () => {
     expect(seen).toEqual(['microtask', 'end of turn', 'next']);
   });
 
-  test('hashes what happens, where, and when', async () => {
+  test('hashes the time and the detail of each task', async () => {
     const hashOf = async (at: number, detail: string): Promise<string> => {
       const kernel = new Kernel();
       kernel.add({ atUs: at, kind: 'fault', actor: null, detail, run() {} });
@@ -101,7 +101,7 @@ describe('Kernel.run()', () => {
     expect(await hashOf(1, 'x')).not.toBe(await hashOf(1, 'y'));
   });
 
-  test('keeps the latest tasks, in order, and a hash of each thousand', async () => {
+  test('keeps the latest tasks in order, and a checkpoint hash per thousand tasks', async () => {
     const kernel = new Kernel();
     for (let at = 1; at <= 2_500; at += 1) later(kernel, at, () => {});
     await kernel.run(() => false, hour);
@@ -127,7 +127,7 @@ describe('a process', () => {
     expect(seen).toEqual(['10 at 90', '20 at 90', '30 at 90']);
   });
 
-  test('that is slow takes one turn after the other, and none overtakes', async () => {
+  test('that is slow runs its turns one at a time, in order', async () => {
     const kernel = new Kernel();
     const process = processOn(kernel);
     process.machine.turnCostUs = 10_000;
@@ -139,7 +139,7 @@ describe('a process', () => {
     expect(seen).toEqual(['1 at 1', '2 at 11', '3 at 21', '11 at 31', '12 at 41']);
   });
 
-  test('on a suspended machine finds its timers as far off as before', async () => {
+  test('on a suspended machine keeps the remaining delay of its timers', async () => {
     const kernel = new Kernel();
     const process = processOn(kernel);
     const seen: number[] = [];
@@ -157,7 +157,7 @@ describe('a process', () => {
     expect(seen).toEqual([110]);
   });
 
-  test('that has ended runs no timer and no end of turn', async () => {
+  test('that has exited runs no timers and no end-of-turn callbacks', async () => {
     const kernel = new Kernel();
     const process = processOn(kernel);
     const seen: string[] = [];
@@ -168,7 +168,7 @@ describe('a process', () => {
     expect(seen).toEqual([]);
   });
 
-  test('a cancelled timer does not ring, not even one that waited in line', async () => {
+  test('does not fire a canceled timer, even if it was already queued', async () => {
     const kernel = new Kernel();
     const process = processOn(kernel);
     const seen: string[] = [];

@@ -1,5 +1,5 @@
 /**
- * Delays: in whole microseconds, and as their distribution says.
+ * Delays are whole microseconds, and follow their distribution.
  */
 
 import { expect, test } from 'vitest';
@@ -18,25 +18,25 @@ function quantile(delays: readonly number[], share: number): number {
   return delays.toSorted((one, other) => one - other)[Math.floor(delays.length * share)] ?? 0;
 }
 
-test.each(Object.entries(latencies))('%s gives whole microseconds', (_, latency) => {
+test.each(Object.entries(latencies))('%s returns whole microseconds', (_, latency) => {
   expect(sample(latency).filter((delay) => !Number.isSafeInteger(delay) || delay < 0)).toEqual([]);
 });
 
-test('uniform: within its bounds, and in the middle on average', () => {
+test('uniform: stays within its bounds, with the mean at the midpoint', () => {
   const delays = sample({ kind: 'uniform', leastUs: 100, mostUs: 300 });
   expect(Math.min(...delays)).toBeGreaterThanOrEqual(100);
   expect(Math.max(...delays)).toBeLessThanOrEqual(300);
   expect(mean(delays)).toBeCloseTo(200, -1);
 });
 
-test('exponential: its least, and its mean above that', () => {
+test('exponential: respects its minimum, and adds the given mean to it', () => {
   const delays = sample({ kind: 'exponential', leastUs: 1_000, meanUs: 500 });
   expect(Math.min(...delays)).toBeGreaterThanOrEqual(1_000);
   expect(mean(delays)).toBeGreaterThan(1_450);
   expect(mean(delays)).toBeLessThan(1_550);
 });
 
-test('log-normal: its median, and a long tail', () => {
+test('log-normal: has the given median and a long tail', () => {
   const delays = sample({ kind: 'log-normal', medianUs: 1_000 });
   expect(quantile(delays, 0.5)).toBeGreaterThan(900);
   expect(quantile(delays, 0.5)).toBeLessThan(1_100);
@@ -44,7 +44,7 @@ test('log-normal: its median, and a long tail', () => {
   expect(quantile(delays, 0.975)).toBeLessThan(5_000);
 });
 
-test('bimodal: one in a thousand is rare', () => {
+test('bimodal: about one delay in a thousand has the rare value', () => {
   const delays = sample({ kind: 'bimodal', usualUs: 1, rareUs: 2 });
   const rare = delays.filter((delay) => delay === 2).length;
   expect(rare).toBeGreaterThan(5);

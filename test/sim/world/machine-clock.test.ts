@@ -8,7 +8,7 @@ import { MachineClock, wallAtZeroMs } from '../../../src/sim/world/machine-clock
 
 const second = 1_000_000;
 
-test('a fast clock gains its millionths, a slow one loses them', () => {
+test('a clock gains or loses time according to its drift in ppm', () => {
   const fast = new MachineClock({ offsetMs: 0, driftPpm: 500 }, 0);
   const slow = new MachineClock({ offsetMs: 0, driftPpm: -500 }, 0);
   expect(fast.monotonicUs(1_000 * second)).toBe(1_000 * second + 500_000);
@@ -24,7 +24,7 @@ test('a suspended machine loses monotonic time, and no wall time', () => {
   expect(clock.wallMs(101 * second)).toBe(wallAtZeroMs + 101_000);
 });
 
-test('a jump moves the wall clock alone', () => {
+test('a jump moves only the wall clock', () => {
   const clock = new MachineClock({ offsetMs: 100, driftPpm: 0 }, 0);
   clock.jump(-3_600_000);
   expect(clock.wallMs(second)).toBe(wallAtZeroMs + 1_000 + 100 - 3_600_000);
@@ -55,12 +55,12 @@ test('the monotonic clock never goes back, whatever happens to it', () => {
   );
 });
 
-test('trueUsOf() is the first moment at which the clock shows so much', () => {
+test('trueUsOf() returns the first true time at which the clock shows a value', () => {
   fc.assert(
     fc.property(fc.integer({ min: -9_999, max: 9_999 }), fc.nat(100 * second), (driftPpm, ms) => {
       const clock = new MachineClock({ offsetMs: 0, driftPpm }, 0);
       const atUs = clock.trueUsOf(ms, 0);
-      // A clock in whole microseconds may show it one of them late.
+      // The clock counts whole microseconds, so it may show the value one microsecond late.
       expect(clock.monotonicUs(atUs + 1)).toBeGreaterThanOrEqual(ms);
       expect(clock.monotonicUs(atUs - 2)).toBeLessThanOrEqual(ms);
     }),

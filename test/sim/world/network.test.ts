@@ -1,5 +1,5 @@
 /**
- * The simulated network is a transport like any other, and breaks in all the ways that sockets do.
+ * The simulated network satisfies the transport contract, and fails in the ways that sockets do.
  */
 
 import { afterEach, describe, expect, test } from 'vitest';
@@ -41,7 +41,7 @@ class Wires {
     this.network = new Network({ kernel, effects, seed: 1, latency: latencies.local });
   }
 
-  /** A connection from a to b, with whoever listens at its ends. */
+  /** Opens a connection from a to b, with a recorder at each end. */
   async join() {
     const far = new Recorder();
     const ends: { close(reason: string): void; send(bytes: Uint8Array): void }[] = [];
@@ -75,7 +75,7 @@ describeTransport('Network', () => {
   const wires = new Wires();
   const pump = { isOver: false };
   pumps.push(pump);
-  // Time passes by itself, and lets the test look in between.
+  // Advances time automatically, and lets the test's microtasks run between ticks.
   const tick = (): void => {
     wires.kernel.noteMicrotasks();
     wires.kernel.after(100, { kind: 'fault', actor: null, detail: '', run: tick });
@@ -95,7 +95,7 @@ function bytesOf(recorder: Recorder): readonly number[] {
 }
 
 describe('a link that is held', () => {
-  test('keeps what is sent, and lets it through in order when it is released', async () => {
+  test('buffers messages, and delivers them in order when it is released', async () => {
     const wires = new Wires();
     const { connection, far } = await wires.join();
     const link = wires.network.link('a', 'b');
@@ -110,7 +110,7 @@ describe('a link that is held', () => {
     expect(connection.backlog).toBe(0);
   });
 
-  test('carries the other way all the same', async () => {
+  test('still delivers in the opposite direction', async () => {
     const wires = new Wires();
     const { acceptor, near } = await wires.join();
     wires.network.link('a', 'b').hold();
@@ -119,7 +119,7 @@ describe('a link that is held', () => {
     expect(bytesOf(near)).toEqual([9]);
   });
 
-  test('swallows dials until it is released', async () => {
+  test('blocks dials until it is released', async () => {
     const wires = new Wires();
     await wires.join();
     wires.network.link('a', 'b').hold();
@@ -134,7 +134,7 @@ describe('a link that is held', () => {
 });
 
 describe('a connection', () => {
-  test('reset() tells both ends, each in its time, and loses what is under way', async () => {
+  test('reset() closes each end after its own delay, and drops in-flight messages', async () => {
     const wires = new Wires();
     const { connection, near, far } = await wires.join();
     connection.send(new Uint8Array([1]));
@@ -147,7 +147,7 @@ describe('a connection', () => {
     expect(wires.effects.of('messages lost')).toBe(1);
   });
 
-  test('halfOpen() leaves an end that believes in it, and what it sends is lost', async () => {
+  test('halfOpen() leaves one end open, and drops its messages', async () => {
     const wires = new Wires();
     const { near, far, acceptor } = await wires.join();
     wires.network.halfOpen('a', 'b', 'a');
@@ -159,7 +159,7 @@ describe('a connection', () => {
     expect(wires.effects.of('connections half-open')).toBe(1);
   });
 
-  test('of a process that was killed is reset at the other end', async () => {
+  test('to a killed process is reset at the other end', async () => {
     const wires = new Wires();
     const { near } = await wires.join();
     wires.b.isAlive = false;
@@ -168,7 +168,7 @@ describe('a connection', () => {
     expect(near.events).toEqual(['open', 'close']);
   });
 
-  test('of a machine that went dark is not, until the machine is back', async () => {
+  test('to a machine that lost power is reset only when the machine is back', async () => {
     const wires = new Wires();
     const { near } = await wires.join();
     wires.b.isAlive = false;
@@ -203,7 +203,7 @@ describe('a hostile link', () => {
     ['corrupted', (got: readonly Uint8Array[]) => got.some(([first]) => first === 0xc1)],
     ['truncated', (got: readonly Uint8Array[]) => got.some(({ length }) => length < 2)],
     ['replayed', (got: readonly Uint8Array[]) => got.length > 420],
-  ] as const)('has messages %s, and counts them', async (mishap, isSo) => {
+  ] as const)('causes %s messages, and counts them', async (mishap, isSo) => {
     const { got, wires } = await arrived(mishap);
     expect(isSo(got)).toBe(true);
     const count = wires.effects.of(`messages ${mishap}`);
@@ -211,13 +211,13 @@ describe('a hostile link', () => {
     expect(count).toBeLessThan(120);
   });
 
-  test('that sends too much is cut off by the receiver', async () => {
+  test('that sends an oversized message is closed by the receiver', async () => {
     const { wires } = await arrived('oversized');
     expect(wires.effects.of('messages oversized')).toBeGreaterThan(0);
     expect(wires.network.openCount).toBe(0);
   });
 
-  test('does the same to a message whatever befell those before it', async () => {
+  test('decides the fate of each message independently of earlier messages', async () => {
     const fates = (tap: 'all' | 'but the first'): readonly (string | null)[] => {
       const { network } = new Wires();
       const link = network.link('a', 'b');

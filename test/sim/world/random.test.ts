@@ -1,13 +1,12 @@
 /**
- * Chance from a seed: named streams that are the same each time and have nothing to do with each
- * other.
+ * Seeded randomness: named streams that are deterministic and independent of each other.
  */
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { draw, keyOf, Stream } from '../../../src/sim/world/random.ts';
 
-test('a stream is the same for the same seed and label, and another for another', () => {
+test('a stream is the same for the same seed and label, and differs otherwise', () => {
   const take = (seed: number, label: string) => {
     const stream = Stream.of(seed, label);
     return Array.from({ length: 8 }, () => stream.next());
@@ -18,7 +17,7 @@ test('a stream is the same for the same seed and label, and another for another'
   expect(take(2 ** 32 + 7, 'net/a→b')).not.toEqual(take(7, 'net/a→b'));
 });
 
-test('the streams of today are the streams of tomorrow: seeds are kept for years', () => {
+test('a seed yields the same values in every release, because users store seeds', () => {
   const stream = Stream.of(42, 'plan');
   const first = [stream.next(), stream.next(), stream.below(100), stream.between(5, 9)];
   expect([keyOf(42, 'plan'), ...first]).toMatchInlineSnapshot(`
@@ -32,7 +31,7 @@ test('the streams of today are the streams of tomorrow: seeds are kept for years
   `);
 });
 
-test('draw() gives all of 32 bits about equally often', () => {
+test('draw() is roughly uniform over the 32-bit range', () => {
   const key = keyOf(1, 'even');
   const counts = Array.from({ length: 16 }, () => 0);
   for (let index = 0; index < 16_000; index += 1) {
@@ -43,7 +42,7 @@ test('draw() gives all of 32 bits about equally often', () => {
   expect(Math.max(...counts)).toBeLessThan(1_150);
 });
 
-test('below(), between(), pick() and shuffled() stay within what they are given', () => {
+test('below(), between(), pick() and shuffled() stay within their bounds', () => {
   fc.assert(
     fc.property(fc.nat(), fc.integer({ min: 1, max: 50 }), (seed, size) => {
       const stream = Stream.of(seed, 'bounds');
@@ -57,7 +56,7 @@ test('below(), between(), pick() and shuffled() stay within what they are given'
   );
 });
 
-test.each([1.5, -1, Number.NaN, 2 ** 53])('a seed of %s is refused', (seed) => {
+test.each([1.5, -1, Number.NaN, 2 ** 53])('a seed of %s is rejected', (seed) => {
   expect(() => Stream.of(seed, 'x')).toThrow(
     `Cannot generate random values: the seed must be an integer from 0 to 2^53 - 1, ` +
       `received ${seed}`,

@@ -1,5 +1,5 @@
 /**
- * What is to happen comes in the order of time, and of equal times in the order asked for.
+ * Tasks are ordered by time, and then by insertion order.
  */
 
 import fc from 'fast-check';
@@ -11,7 +11,7 @@ function task(atUs: number, detail: string): Task {
   return { atUs, kind: 'fault', actor: null, detail, run() {} };
 }
 
-test('tasks come by time, then in the order added; cancelled ones do not come', () => {
+test('tasks are taken by time, then in insertion order, and canceled tasks are skipped', () => {
   fc.assert(
     fc.property(fc.array(fc.record({ atUs: fc.nat(20), isCancelled: fc.boolean() })), (wishes) => {
       const schedule = new Schedule();
@@ -32,7 +32,7 @@ test('tasks come by time, then in the order added; cancelled ones do not come', 
   );
 });
 
-test('what is added while others are taken finds its place', () => {
+test('a task that is added between takes is ordered correctly', () => {
   const schedule = new Schedule();
   schedule.add(task(10, 'ten'));
   schedule.add(task(30, 'thirty'));
