@@ -1,5 +1,5 @@
 /**
- * The `@example` of each call in the API reference compiles, runs, and shows true results.
+ * The `@example` of each call in the API reference compiles, runs, and shows correct results.
  */
 
 import { describe, expect, test } from 'vitest';

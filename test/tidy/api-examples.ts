@@ -1,5 +1,5 @@
 /**
- * The calls of the package, with the `@example` blocks of their doc comments.
+ * The public functions and methods of the package, with their `@example` blocks.
  */
 
 import ts from 'typescript';
@@ -8,7 +8,7 @@ import { type Snippet, snippetsOf } from './snippets.ts';
 
 /** A function or a method that users call. */
 export interface Call {
-  /** As `createPeer` or `Peer.acquire`. */
+  /** For example, `createPeer` or `Peer.acquire`. */
   readonly name: string;
   readonly examples: readonly Snippet[];
 }
@@ -18,12 +18,14 @@ const detailsOfSimulator =
   'History\\w+|LockScript|Sim(Channel|Clock|Drop|Link|Partition|Process|Random|Steps|Test|Verdict)';
 const brokenAssumptions = 'SimDeployment\\.(allowTwoMeshes|freezeAnswers|unlist)';
 
-/** The names of the calls that may lack an example. */
+/** Matches the names of the calls that need no example. */
 export const needsNoExample: RegExp = new RegExp(
   `^((${implementedByUsers}|${detailsOfSimulator})\\.\\w+|${brokenAssumptions})$`,
 );
 
-/** The functions of a module and the methods of its types, unless deprecated or not shown. */
+/**
+ * The functions of a module and the methods of its types, unless deprecated, hidden or internal.
+ */
 export function callsOf({ checker, exports }: PublicModule): readonly Call[] {
   const isCallable = (symbol: ts.Symbol): boolean =>
     (symbol.flags & (ts.SymbolFlags.Function | ts.SymbolFlags.Method)) !== 0 ||
@@ -54,7 +56,7 @@ function examplesOf(declaration: ts.Declaration): readonly Snippet[] {
   return examplesIn(fileName, comments.join('\n'));
 }
 
-/** The blocks of TypeScript that follow an `@example` in the doc comments of a text. */
+/** The TypeScript blocks that follow an `@example` tag in the doc comments of `text`. */
 export function examplesIn(path: string, text: string): readonly Snippet[] {
   const lines = text.split('\n').map((line) => line.replace(/^ *\* ?/, ''));
   return snippetsOf(path, lines.join('\n')).filter(({ language, line }) => {

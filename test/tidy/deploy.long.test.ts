@@ -1,7 +1,7 @@
 /**
  * The server in docs/deploy.md runs as documented, and the deployment pages quote examples/deploy
  * exactly.
- * test/system/recipes gives those files to the real tools.
+ * test/system/recipes runs those files with the real tools.
  */
 
 import { once } from 'node:events';
@@ -33,7 +33,7 @@ test('the deployment pages quote whole files, or lines of a manifest', () => {
   expect(otherCommands).toEqual([]);
 });
 
-test('install.md shows the banner with which test/system/install bundles', () => {
+test('install.md shows the bundler banner that test/system/install uses', () => {
   const [, banner = 'no banner in install.md'] = /--banner:js="(.+)"/.exec(bundle) ?? [];
   expect(textOf('test/system/install/main.ts')).toContain(banner);
 });
@@ -43,7 +43,7 @@ test('install.md names the file that `npm pack` writes', () => {
   expect(textOf('docs/install.md')).toContain(`${name}-${version}.tgz`);
 });
 
-test('the server of deploy.md pays, admits an unknown outcome, and ends on SIGTERM', async () => {
+test('the server in deploy.md pays, reports an unknown outcome, and exits on SIGTERM', async () => {
   const [port] = await freePorts(1);
   const [variables = '', file = ''] = serve.trim().split(' node ');
   const env = Object.fromEntries(variables.split(' ').map((one) => one.split(/=(.*)/)));

@@ -1,6 +1,6 @@
 /**
- * The diagrams of docs/how-it-works.md are drawn from a run of real peers in the simulator.
- * `npx vitest run test/tidy/diagrams.test.ts --update` draws them into the page again.
+ * The diagrams of docs/how-it-works.md are generated from a run of real peers in the simulator.
+ * `npx vitest run test/tidy/diagrams.test.ts --update` regenerates them.
  */
 
 import { expect, test } from 'vitest';
@@ -10,7 +10,7 @@ import { traceToMermaid } from '../../src/sim/trace/to-mermaid.ts';
 import { isPeerEvent, type Trace } from '../../src/sim/trace/trace-event.ts';
 import { textOf } from '../support/sources.ts';
 
-/** Plays a grant, a hand-over and a crash. Returns the times before, between and after them. */
+/** Runs a grant, a handoff and a crash. Returns the times before, between and after them. */
 async function play(sim: Sim): Promise<readonly number[]> {
   const times: number[] = [];
   const acquire = (id: string) => sim.node(id).peer.acquire('invoice');
@@ -28,7 +28,7 @@ async function play(sim: Sim): Promise<readonly number[]> {
   return times;
 }
 
-test('how-it-works.md shows a grant, a hand-over and a crash as they happen', async () => {
+test('how-it-works.md matches a simulated grant, handoff and crash', async () => {
   let trace: Trace = [];
   let times: readonly number[] = [];
   const keep = (recorded: Trace): void => {

@@ -16,7 +16,7 @@ import * as simVitest from '../../src/sim/vitest.ts';
 import { freePorts } from '../support/free-ports.ts';
 import { root } from '../support/sources.ts';
 
-/** What the examples use and do not declare. docs/api/README.md explains these names. */
+/** Declares the names that the examples use without declaring. docs/api/README.md explains them. */
 export const exampleNames = `
 declare const peer: import('lockmesh').Peer;
 declare const observer: import('lockmesh/observer').Observer;
@@ -24,7 +24,10 @@ declare const sim: import('lockmesh/sim').Sim;
 declare function work(options?: { signal?: AbortSignal; fence?: number }): Promise<void>;
 `;
 
-/** Other names come from the last build. Its matchers would replace those of other test files. */
+/**
+ * Modules to load from source. Other imports use the last build, whose matchers would replace those
+ * of other test files.
+ */
 const modules: Readonly<Record<string, unknown>> = {
   'lockmesh/sim': sim,
   'lockmesh/sim/fast-check': simFastCheck,
@@ -77,7 +80,7 @@ type Mesh = (
   ports: readonly number[],
 ) => { peers: readonly PeerOptions[]; access: ObserverOptions | DiscoverObserverOptions };
 
-/** One peer votes, because the others get their votes only after a lease. */
+/** Single-host mode. Only one peer votes, because the others become voters only after a lease. */
 export const inFolder: Mesh = (folder) => {
   const access = { discover: join(folder, 'locks') };
   return { peers: [access, access, access], access };
@@ -86,7 +89,7 @@ export const inFolder: Mesh = (folder) => {
 /** All three peers vote. */
 export const ofFixedVoters: Mesh = (_folder, ports) => onLoopback(ports);
 
-/** Also puts the certificates into the folder. */
+/** Also copies the certificates into the directory. */
 export const withTls: Mesh = (folder, ports) => {
   const copy = (from: string, to = from): Buffer => {
     copyFileSync(join(root, `test/support/certificates/${from}.pem`), join(folder, `${to}.pem`));
@@ -103,8 +106,8 @@ function onLoopback(ports: readonly number[], tls?: PeerOptions['tls']): ReturnT
 }
 
 /**
- * Runs code on all three peers of a new mesh at once, as on three instances. No peer may warn.
- * `~/.billing-locks` and `/etc/billing` become temporary folders, and 8080 a free port.
+ * Runs code concurrently on all three peers of a new mesh, as on three instances. No peer may warn.
+ * `~/.billing-locks` and `/etc/billing` become temporary directories, and 8080 a free port.
  */
 export async function runInMesh(code: string, mesh: Mesh): Promise<void> {
   const folder = mkdtempSync('/tmp/lockmesh-');
@@ -137,7 +140,7 @@ export async function runInMesh(code: string, mesh: Mesh): Promise<void> {
 
 const givenPorts = new Set<number>();
 
-/** Meshes start at the same time, so a free port may already be meant for another one. */
+/** Meshes start concurrently, so a free port may already be assigned to another mesh. */
 async function unusedPorts(count: number): Promise<readonly number[]> {
   const ports = await freePorts(count);
   if (ports.some((port) => givenPorts.has(port))) return unusedPorts(count);

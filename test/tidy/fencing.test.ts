@@ -1,5 +1,5 @@
 /**
- * The SQL of docs/guarantees.md refuses late writes. SQLite runs the statements that it knows.
+ * The SQL of docs/guarantees.md rejects late writes. SQLite runs the statements that it supports.
  * test/system/recipes/fencing.ts runs all of them on the real servers.
  */
 
@@ -12,7 +12,7 @@ const path = 'docs/guarantees.md';
 const blocks = snippetsOf(path, textOf(path)).filter(({ language }) => language === 'sql');
 const [column = '', rows = '', table = '', names = '', mysql = ''] = blocks.map(({ code }) => code);
 
-/** The statements of a block. SQLite counts parameters as `?1`, not as `$1`. */
+/** The statements of a block. SQLite writes parameters as `?1`, not as `$1`. */
 function statementsOf(block: string): readonly string[] {
   const code = block.replaceAll(/--.*$/gm, '').replaceAll('$', '?');
   return code.split(';').filter((statement) => statement.trim() !== '');
@@ -26,7 +26,7 @@ function createInvoices(): Database.Database {
   return database;
 }
 
-test('PostgreSQL: a row accepts its first holder, and refuses an older one', () => {
+test('PostgreSQL: a row accepts its first holder, and rejects a stale token', () => {
   const database = createInvoices();
   const [mark = '', write = ''] = statementsOf(rows);
   const read = database.prepare(mark);
@@ -38,14 +38,14 @@ test('PostgreSQL: a row accepts its first holder, and refuses an older one', () 
   expect(pay.run(1, 7).changes).toBe(1);
 });
 
-test('PostgreSQL: a table of tokens does the same for any write', () => {
+test('PostgreSQL: a token table rejects a stale token for any write', () => {
   const database = createInvoices();
   database.exec(table);
   const mark = database.prepare(statementsOf(names).at(-1) ?? '');
   expect([5, 5, 7, 5, 8].map((token) => mark.run('stock', token).changes)).toEqual([1, 1, 1, 0, 1]);
 });
 
-test('MySQL: a row accepts its first holder, and refuses an older one', () => {
+test('MySQL: a row accepts its first holder, and rejects a stale token', () => {
   const database = createInvoices();
   const [mark, read, pay] = statementsOf(mysql).map((statement) => database.prepare(statement));
   expect(mark?.run(5, 1, 5).changes).toBe(1);

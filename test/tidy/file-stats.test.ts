@@ -1,7 +1,7 @@
 /**
  * Node keeps the result of the last stat in one shared array. If that array shows a socket or a
  * pipe, `realpathSync` stops following links, and the application's `import()` fails
- * (nodejs/node#51142). A call with `bigint: true`, or from node:fs/promises, uses another array.
+ * (nodejs/node#51142). A call with `bigint: true`, or from node:fs/promises, uses a separate array.
  */
 
 import ts from 'typescript';
@@ -28,7 +28,7 @@ function sharedStats(source: Source): readonly string[] {
   return nodes.filter((it) => isStat(it) && !hasBigint(it)).map((it) => place(source, it));
 }
 
-test('no stat in src misleads the module loader', () => {
+test('no stat call in src overwrites the array that the module loader reads', () => {
   expect(sourcesIn('src').flatMap(sharedStats)).toEqual([]);
 });
 

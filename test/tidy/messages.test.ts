@@ -57,7 +57,7 @@ test('quotes messages as the peer writes them', () => {
   expect(quoted.map(({ code }) => code.trimEnd())).toEqual(messages);
 });
 
-test('has the reason of each loss', () => {
+test('troubleshooting.md lists the message of each lock loss reason', () => {
   const lock = { names: ['invoice:42'], token: 1 };
   const losses = [
     lostError(lock, 'lease'),

@@ -1,5 +1,5 @@
 /**
- * The planted bugs fit the sources, and their runner counts only true findings.
+ * Every mutant applies to the sources, and the mutation runner counts only real kills.
  */
 
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -11,7 +11,7 @@ import { Thread } from '../search/mutation/thread.ts';
 import { textOf } from '../support/sources.ts';
 import { inSections, rulesOf, specification } from './rules.ts';
 
-describe('the planted bugs', () => {
+describe('the mutants', () => {
   test('have unique names', () => {
     expect(new Set(bugs.map(({ name }) => name)).size).toBe(bugs.length);
   });
@@ -24,7 +24,7 @@ describe('the planted bugs', () => {
     expect(inSections(rules, 11).filter((row) => !cited.includes(row))).toEqual([]);
   });
 
-  test.each(bugs)('$name fits the sources', (bug) => {
+  test.each(bugs)('$name applies to the sources', (bug) => {
     for (const [file, text] of plant(bug)) expect(text).not.toBe(textOf(file));
   });
 });
@@ -35,7 +35,7 @@ describe('an edit', () => {
   test.each([
     ['formatting and comments', 'add(\n  sum, // why\n  true,\n);', 'add(-sum, true);'],
     ['a rename', 'add(total, true);', 'add(-total, true);'],
-    ['a similar place', 'add(a, true); add(sum, true);', 'add(a, true); add(-sum, true);'],
+    ['a similar line', 'add(a, true); add(sum, true);', 'add(a, true); add(-sum, true);'],
   ])('survives %s', (_, source, expected) => {
     expect(applyEdit(source, edit)).toBe(expected);
   });
@@ -46,36 +46,36 @@ describe('an edit', () => {
     ['put(total, true);', '0 places'],
     ['add(sum, false);', '0 places'],
     ['// add(sum, true);', '0 places'],
-  ])('refuses %s', (source, message) => {
+  ])('rejects %s', (source, message) => {
     expect(() => applyEdit(source, edit)).toThrow(message);
   });
 });
 
-describe('planting', () => {
+describe('applying a mutant', () => {
   const file = 'src/protocol/model/assert.ts';
   const bugWith = (code: string): Bug =>
     parseBug(`sample: check crash, rules 1\nA bug.\n@ ${file}\n- if (!condition)\n+ ${code}`);
 
-  test('changes only the thread that has the bug', async () => {
+  test('changes only the thread that has the mutant', async () => {
     const [planted, sound] = [new Thread(file, plant(bugWith('if (condition)'))), new Thread(file)];
     onTestFinished(() => sound.close());
     await expect(planted.call('assert', [true, 'it'])).rejects.toThrow('Broken invariant');
     await expect(sound.call('assert', [true, 'it'])).resolves.toBeUndefined();
   });
 
-  test('stops a run that never ends', async () => {
+  test('times out a run that never returns', async () => {
     const thread = new Thread(file, plant(bugWith('while (condition);')), 500);
     await expect(thread.call('assert', [true, 'it'])).rejects.toThrow('did not end');
   });
 });
 
-describe('a search', () => {
+describe('the search for a killing seed', () => {
   const passes: Run = async () => null;
   function fails(check: string, message = ''): Run {
     return async () => ({ check, message });
   }
 
-  test('goes on until the declared check fails', async () => {
+  test('continues until the declared check fails', async () => {
     const withBug: Run = (seed) => fails(seed === 'a/1' ? 'tokens' : 'crash')(seed);
     const finding = await search('crash', ['a/1', 'a/2', 'a/3'], { withBug, withoutBug: passes });
     expect(finding).toMatchObject({ seed: 'a/2', others: [{ seed: 'a/1', check: 'tokens' }] });

@@ -1,5 +1,6 @@
 /**
- * What users install is whole, and asks nothing of them. test/system/install installs it.
+ * The published package is complete, and installs without prompts or conflicts. test/system/install
+ * installs it.
  */
 
 import { posix } from 'node:path';
@@ -14,7 +15,7 @@ describe('dist/package', () => {
     expect(files.filter((path) => /\d/.test(path) || textOf(path).trim() === '')).toEqual([]);
   });
 
-  test('names each package that is built in, with its version', () => {
+  test('lists each bundled package with its version in NOTICE', () => {
     const code = files.filter((path) => path.endsWith('js')).map(textOf);
     const built = code.join('').matchAll(/^\/\/ .*node_modules\/([^/]+)|Includes (Preact)/gm);
     const names = new Set([...built].map(([, name, other]) => name ?? other?.toLowerCase()));
@@ -53,7 +54,7 @@ describe('package.json', () => {
 
   // npm resolves each entry of peerDependencies, also an optional one, and even `*` can fail. It
   // ignores a name that is only in peerDependenciesMeta, which pnpm and Yarn read as any version.
-  test('has no optional peer that can block an install', () => {
+  test('has no optional peer dependency that can block an install', () => {
     expect(manifest.peerDependencies).toBeUndefined();
     const names = ['@prometheus-io/client', 'fast-check', 'prom-client', 'vitest'];
     const optional = Object.fromEntries(names.map((name) => [name, { optional: true }]));
@@ -65,14 +66,15 @@ describe('package.json', () => {
     expect(manifest.dependencies.ws).toContain(`~${major}.${minor}.`);
   });
 
-  test('has the version of the lock file, and of each tarball in the manual', () => {
+  test('has the same version as the lockfile and each tarball in the manual', () => {
     expect(JSON.parse(textOf('package-lock.json')).version).toBe(version);
     const manual = ['README.md', ...filesIn('docs', '.md')].map(textOf).join('');
     expect([...new Set(manual.match(/(?<=lockmesh-)[\d.]+(?=\.tgz)/g))]).toEqual([version]);
   });
 
-  // npm warns of them, also of `prepare` where a package is no registry's. `postprepare` does the
-  // same for `npm ci` and for Git URLs, and `prepack` for `npm pack`.
+  // npm warns about these scripts, including `prepare` if the package is not from a registry.
+  // Instead of `prepare`, `postprepare` covers `npm ci` and Git URLs, and `prepack` covers `npm
+  // pack`.
   test('has no script that npm asks users to approve', () => {
     const asked = ['preinstall', 'install', 'postinstall', 'prepare'];
     expect(asked.filter((name) => name in scripts)).toEqual([]);

@@ -1,5 +1,5 @@
 /**
- * What a module offers its users, as the compiler sees it: a readable list, and what lacks words.
+ * Uses the compiler to list the public API of a module, and to find its undocumented parts.
  */
 
 import { join } from 'node:path';
@@ -11,13 +11,13 @@ interface Export {
   readonly symbol: ts.Symbol;
 }
 
-/** The exports of one module, with the compiler's knowledge of them. */
+/** The exports of one module, with the type checker that resolves them. */
 export interface PublicModule {
   readonly checker: ts.TypeChecker;
   readonly exports: readonly Export[];
 }
 
-/** A program of the modules at `paths`, from the root of the project: read once for all of them. */
+/** Creates one program for all modules at `paths`, which are relative to the project root. */
 export function programOf(paths: readonly string[]): ts.Program {
   const config = ts.readConfigFile(join(root, 'tsconfig.json'), ts.sys.readFile);
   const { options } = ts.parseJsonConfigFileContent(config.config, ts.sys, root);
@@ -60,7 +60,7 @@ export function undocumented({ checker, exports }: PublicModule): readonly strin
 }
 
 /**
- * The optional members of what users fill in that refuse `undefined`: with TypeScript's
+ * The optional members of option types that do not accept `undefined`. With TypeScript's
  * `exactOptionalPropertyTypes`, users could not pass on a value that may be undefined.
  */
 export function refusingUndefined({ exports }: PublicModule): readonly string[] {
@@ -73,7 +73,7 @@ export function refusingUndefined({ exports }: PublicModule): readonly string[] 
     });
 }
 
-/** The names of the interfaces that users fill in. */
+/** Matches the names of the interfaces that users pass as options. */
 const filledIn = /(Options|Limits|Address|Server|NamedLock|HistoryModel)$/;
 
 const ofStatus = /(Status|OptionDifference)$/;
@@ -145,7 +145,7 @@ function printed(type: ts.TypeNode): string {
   return text.replace(/\s+/g, ' ');
 }
 
-/** Well-known symbols carry a number of the compiler's own in their names. */
+/** Removes the internal ID that the compiler appends to the names of well-known symbols. */
 function printable(member: ts.Symbol): string {
   return member.name.replace(/^__@(\w+?)@\d+$/, '[Symbol.$1]');
 }

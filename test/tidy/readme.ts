@@ -1,11 +1,12 @@
 /**
- * What README.md and its like say, taken apart so that it can be held against the code.
+ * Extracts parts of README.md and other Markdown pages, so that tests can compare them with the
+ * code.
  */
 
 import ts from 'typescript';
 import { type Source, walk } from '../support/sources.ts';
 
-/** The text between a heading of any depth and the next of the same depth or less. */
+/** The text between a heading and the next heading of the same or a higher level. */
 export function section(markdown: string, title: string): string {
   const lines = markdown.split('\n');
   const start = lines.findIndex((line) => /^#+\s/.test(line) && headingText(line) === title);
@@ -16,7 +17,7 @@ export function section(markdown: string, title: string): string {
   return rest.slice(0, end === -1 ? rest.length : end).join('\n');
 }
 
-/** The anchors that code hosts give to the headings of a text. */
+/** The anchors that code hosts generate for the headings of a page. */
 export function anchorsOf(markdown: string): readonly string[] {
   const headings = markdown.split('\n').filter((line) => /^#+\s/.test(line));
   return headings.map((line) => {
@@ -25,17 +26,17 @@ export function anchorsOf(markdown: string): readonly string[] {
   });
 }
 
-/** The headings of a list in docs/api that have a text below them. */
+/** The headings in a docs/api list that are followed by a description. */
 export function entriesOf(markdown: string): readonly string[] {
   return markdown.match(/(?<=^## ).+(?=\n\n[^#\n])/gm) ?? [];
 }
 
-/** The code in the first cells of the tables in `markdown`: `` | `lease` | … `` gives `lease`. */
+/** The code in the first cells of the tables in `markdown`: `` | `lease` | … `` yields `lease`. */
 export function tableKeys(markdown: string): readonly string[] {
   return markdown.split('\n').flatMap((line) => /^\|\s*`([^`]+)`/.exec(line)?.[1] ?? []);
 }
 
-/** The files that a text names in `` `code` `` or links to, from the root of the project. */
+/** The files that a page names in `` `code` `` or links to. */
 export function filesNamed(markdown: string): readonly string[] {
   const inCode = /`((?:src|test|examples|bench|docs)\/[\w./-]+\.\w+)`/g;
   const linked = /\]\((?!https?:)([\w./-]+)\)/g;
@@ -44,7 +45,7 @@ export function filesNamed(markdown: string): readonly string[] {
   );
 }
 
-/** The members of an interface, in the order of the text. */
+/** The members of an interface, in source order. */
 export function membersOfInterface(source: Source, name: string): readonly string[] {
   return walk(source.tree).flatMap((node) => {
     if (!ts.isInterfaceDeclaration(node) || node.name.text !== name) return [];

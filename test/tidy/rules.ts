@@ -2,7 +2,7 @@
  * The numbered rules of the protocol specification, and where code and traces cite them.
  *
  * A rule begins a paragraph, a list item or a table row with its number in bold: `**4.2**`. Code
- * cites it as `rule 4.2` or `rules 4.2 and 4.3`; a trace in its header, as `# Rules: 4.2, 5.1`.
+ * cites it as `rule 4.2` or `rules 4.2 and 4.3`. A trace header cites it as `# Rules: 4.2, 5.1`.
  */
 
 import { filesIn, textOf } from '../support/sources.ts';
@@ -13,7 +13,7 @@ export const specification: string = filesIn('docs/internals/protocol', '.md')
   .map(textOf)
   .join('\n');
 
-/** A file as far as it matters here. */
+/** The path and the content of a file. */
 interface Text {
   readonly path: string;
   readonly text: string;
@@ -29,24 +29,24 @@ export function rulesOf(protocol: string): readonly string[] {
   return protocol.split('\n').flatMap((line) => heading.exec(line.trim())?.[1] ?? []);
 }
 
-/** Numbers given to more than one rule. */
+/** The numbers that are assigned to more than one rule. */
 export function repeated(numbers: readonly string[]): readonly string[] {
   return numbers.filter((each, index) => numbers.indexOf(each) !== index);
 }
 
-/** The rules of whole sections. */
+/** The rules that belong to the given sections. */
 export function inSections(numbers: readonly string[], ...sections: number[]): readonly string[] {
   return numbers.filter((each) => sections.includes(Number.parseInt(each, 10)));
 }
 
-/** The rules that comments cite, each with the file that does. */
+/** Maps each rule that a comment cites to a file that cites it. */
 export function citedIn(sources: readonly Text[]): ReadonlyMap<string, string> {
   return cited(sources, (text) =>
     [...unwrapped(text).matchAll(citation)].flatMap((match) => numbersIn(match[1] ?? '')),
   );
 }
 
-/** The rules that the headers of traces name, each with the file that does. */
+/** Maps each rule that a trace header names to a trace that names it. */
 export function namedInTraces(traces: readonly Text[]): ReadonlyMap<string, string> {
   return cited(traces, (text) =>
     text.split('\n').flatMap((line) => numbersIn(/^#\s*Rules?:(.*)$/.exec(line)?.[1] ?? '')),
@@ -68,7 +68,7 @@ function numbersIn(text: string): readonly string[] {
   return text.match(new RegExp(number, 'g')) ?? [];
 }
 
-/** A comment's lines joined, so that a citation may stand across a line's end. */
+/** Joins the lines of a comment, so that a citation may span a line break. */
 function unwrapped(text: string): string {
   return text.replace(/\n\s*(?:\*|\/\/)?\s*/g, ' ');
 }

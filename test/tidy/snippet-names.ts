@@ -1,4 +1,4 @@
-/** What the code blocks of the manual use and do not declare: parts of the reader's service. */
+/** Declares the parts of the reader's service that the manual's code blocks use. */
 
 export const snippetNames = `
 declare const db: { query(sql: string, values: unknown[]): Promise<{ rowCount: number | null }> };

@@ -1,6 +1,6 @@
 /**
- * The code blocks of the manual are right: README.md and the pages in docs/, without the pages for
- * maintainers. api-examples.long.test.ts checks those of the API reference, in their doc comments.
+ * Checks the code blocks in README.md and docs/, except for the pages for maintainers.
+ * api-examples.long.test.ts checks the examples of the API reference in their doc comments.
  */
 
 import { execFile } from 'node:child_process';
@@ -25,11 +25,11 @@ function inLanguage(...languages: readonly string[]) {
   return found;
 }
 
-test('blocks of TypeScript compile', () => {
+test('TypeScript blocks compile', () => {
   expect(typeErrors(inLanguage('ts'), snippetNames)).toEqual([]);
 });
 
-test('blocks for a shell name scripts and files that exist', () => {
+test('shell blocks name scripts and files that exist', () => {
   const { scripts } = JSON.parse(textOf('package.json'));
   const missing = inLanguage('sh').flatMap(({ code, path }) => {
     const named = [...code.matchAll(/\bnpm run (?:-s )?([\w:-]+)/g)].map(([, name = '']) => name);
@@ -55,9 +55,9 @@ function runNode(file: string, code: string, args = [file]) {
   return promisify(execFile)(process.execPath, args, options);
 }
 
-/** The first pattern that matches a block of TypeScript says which test runs it. */
+/** The first pattern that matches a TypeScript block selects the test that runs it. */
 const kinds = Object.entries({
-  // test/system/recipes has the real packages, and gives the work a chance to go wrong.
+  // test/system/recipes runs these with the real packages, and with work that can fail.
   recipes: /'(fastify|prom-client)'|FROM billed|const run =|runOnce/,
   // deploy.long.test.ts crashes a process that has this handler.
   crash: /uncaughtException/,
@@ -76,7 +76,7 @@ function blocksOf(kind: string) {
   return found;
 }
 
-test.each(blocksOf('program'))('$path:$line runs, and ends by itself', async ({ code }) => {
+test.each(blocksOf('program'))('$path:$line runs and exits on its own', async ({ code }) => {
   const compilerOptions = { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2022 };
   const { outputText } = ts.transpileModule(code, { compilerOptions });
   expect((await runNode('main.mjs', outputText)).stderr).toBe('');
@@ -93,7 +93,7 @@ test.each(blocksOf('election'))('$path:$line lets three instances lead in turn',
   return runInMesh(`${work}\n${code}console.log(hasLed); // => true`, inFolder);
 });
 
-test.each(blocksOf('page'))('$path:$line serves the page', ({ code }) => {
+test.each(blocksOf('page'))('$path:$line serves the dashboard', ({ code }) => {
   const serve = code.replace('\ncreateServer', '\nconst server = createServer');
   const visit = `const { status } = await fetch('http://127.0.0.1:7480');
     server.close().closeAllConnections();
@@ -101,7 +101,7 @@ test.each(blocksOf('page'))('$path:$line serves the page', ({ code }) => {
   return runInMesh((serve + visit).replaceAll('7480', '8080'), inFolder);
 });
 
-test('the file for vitest passes, and fails without its fence', async () => {
+test('the vitest example passes, and fails without its fencing check', async () => {
   const code = inLanguage('js').find(({ path }) => path === 'docs/testing.md')?.code ?? '';
   const config = join(root, 'examples/simulate-vitest/vitest.config.ts');
   const args = [join(root, 'node_modules/vitest/vitest.mjs'), 'run', '--root=.', '-c', config];

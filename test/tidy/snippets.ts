@@ -1,5 +1,5 @@
 /**
- * The code blocks of the manual, and what the compiler says of those in TypeScript.
+ * Extracts the code blocks of the manual, and type-checks those in TypeScript.
  */
 
 import { join } from 'node:path';
@@ -8,9 +8,9 @@ import { root } from '../support/sources.ts';
 
 /** A fenced block of code. */
 export interface Snippet {
-  /** The page, from the root of the project. */
+  /** The path of the page, relative to the project root. */
   readonly path: string;
-  /** The line of the page on which the code begins, from 1. */
+  /** The 1-based line on which the code begins. */
   readonly line: number;
   readonly language: string;
   readonly code: string;
@@ -26,14 +26,14 @@ export function snippetsOf(path: string, markdown: string): readonly Snippet[] {
 }
 
 /**
- * The errors that the compiler finds in blocks of TypeScript, each with its place on the page.
+ * The compiler errors in TypeScript blocks, each with its location on the page.
  *
- * @param names declares what the blocks use and do not declare themselves
+ * @param names declarations for the names that the blocks use without declaring
  */
 export function typeErrors(snippets: readonly Snippet[], names: string): readonly string[] {
   const config = ts.readConfigFile(join(root, 'tsconfig.json'), ts.sys.readFile);
   const { options } = ts.parseJsonConfigFileContent(config.config, ts.sys, root);
-  // Readers add what uses the variables of a block.
+  // A block may leave variables unused, because the reader's code would use them.
   const relaxed = {
     ...{ ...options, declaration: false, isolatedDeclarations: false, noEmit: true },
     ...{ noUnusedLocals: false, noUnusedParameters: false },
@@ -42,7 +42,7 @@ export function typeErrors(snippets: readonly Snippet[], names: string): readonl
   const byFile = new Map<string, Snippet>();
   for (const [index, snippet] of snippets.entries()) {
     const file = join(root, `docs/snippet-${index}.ts`);
-    // An `export` makes a module of it, so it may declare the same names as other blocks.
+    // The `export` makes the block a module, so it may declare the same names as other blocks.
     texts.set(file, `${snippet.code}\nexport {};\n`);
     byFile.set(file, snippet);
   }

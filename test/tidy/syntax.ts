@@ -1,4 +1,4 @@
-/** Finds the places in the source that break a house rule. */
+/** Finds the places in the source that break a project convention. */
 
 import ts from 'typescript';
 import { place, type Source, walk } from '../support/sources.ts';
@@ -11,7 +11,7 @@ export function importsOf(sources: readonly Source[], name: string): readonly st
   });
 }
 
-/** `await`, `async` and promises: the core runs to completion. */
+/** The uses of `await`, `async` and `Promise`. The core must be synchronous. */
 export function suspensions(sources: readonly Source[]): readonly string[] {
   const suspends = (node: ts.Node): boolean =>
     ts.isAwaitExpression(node) ||

@@ -1,6 +1,6 @@
 /**
- * The house rules that neither the compiler nor biome.json can check: the order of imports, and
- * that documentation and code say the same.
+ * The project conventions that neither the compiler nor biome.json can check: the layering of
+ * imports, and the agreement of documentation and code.
  */
 
 import { posix } from 'node:path';
@@ -36,7 +36,7 @@ const everything: readonly Source[] = [...src, ...outside, ...tests];
 
 const none: readonly string[] = [];
 
-/** The relative imports, also those on demand, whose target has a higher rank than their file. */
+/** The relative imports, static or dynamic, whose target has a higher rank than their file. */
 function importsUpwards(sources: readonly Source[], rankOf: (path: string) => number): string[] {
   return sources.flatMap(({ path, text }) =>
     (text.match(/(?<=(from |import[ (])')\.[^']+/g) ?? [])
@@ -62,7 +62,7 @@ describe('src', () => {
     expect(importsOf(others, name)).toEqual(none);
   });
 
-  test('shows four parts, each of which imports only the parts before it', () => {
+  test('has four parts, each of which imports only the parts before it', () => {
     const order = ['protocol', 'peer', 'sim', 'tools'];
     const rankOf = (path: string): number => order.indexOf(path.split('/')[1] ?? '');
     expect(src.filter(({ path }) => rankOf(path) < 0)).toEqual([]);
@@ -72,7 +72,7 @@ describe('src', () => {
     ]);
   });
 
-  test('a folder of src/tools imports only the folders before it', () => {
+  test('a directory in src/tools imports only the directories before it', () => {
     const order = ['env', 'health', 'observer', 'report', 'metrics', 'page', 'cli'];
     const rankOf = (path: string): number => {
       return path.startsWith('src/tools/') ? order.indexOf(path.split('/')[2] ?? '') : -1;
@@ -92,8 +92,8 @@ describe('src', () => {
       'api codec options runtime sockets sources trace handshake connections events driver ' +
         'status discovery locks elections jobs',
     ],
-  ])('a folder of %s imports only the folders before it: %s', (root, folders) => {
-    // The files at the top come last. Imports of types count, too.
+  ])('a directory in %s imports only the directories before it: %s', (root, folders) => {
+    // Top-level files rank last. Type imports count, too.
     const order = [...folders.split(' ').map((folder) => `${root}/${folder}`), root];
     const rankOf = (path: string): number => order.indexOf(posix.dirname(path));
     const sources = sourcesIn(root);
@@ -101,17 +101,17 @@ describe('src', () => {
     expect(importsUpwards(sources, rankOf)).toEqual(none);
   });
 
-  test('imports types by declarations, which the linter checks', () => {
+  test('imports types with import declarations, which the linter checks', () => {
     expect(matches(src, /\bimport\('[^']+'\)\.[A-Z]/)).toEqual(none);
   });
 
-  test('knows no value by a global class, which Jest and jsdom replace', () => {
+  test('never uses instanceof on a global class, which Jest and jsdom replace', () => {
     const classes = Object.getOwnPropertyNames(globalThis).filter((name) => /^[A-Z]/.test(name));
     const inHosts = src.filter(({ path }) => !/^src\/tools\/(cli|page\/browser)\//.test(path));
     expect(matches(inHosts, new RegExp(`instanceof (${classes.join('|')})\\b`))).toEqual(none);
   });
 
-  test('never suspends in src/protocol', () => {
+  test('has no async code in src/protocol', () => {
     expect(suspensions(protocolSources)).toEqual(none);
   });
 
@@ -134,7 +134,7 @@ describe('the rules of the protocol', () => {
   const traced = namedInTraces(traces);
   const guarded = inSections(rules, 4, 5, 7, 12, 14, 16);
 
-  test('are numbered once each, in every section that has rules', () => {
+  test('have unique numbers, and sections 4 to 7 are not empty', () => {
     expect(repeated(rules)).toEqual(none);
     for (const of of [4, 5, 6, 7]) expect(inSections(rules, of)).not.toEqual(none);
   });
@@ -148,14 +148,14 @@ describe('the rules of the protocol', () => {
     expect(guarded.filter((rule) => !traced.has(rule))).toEqual(none);
   });
 
-  test('exist where code, tests and traces cite them', () => {
+  test('exist if code, tests or traces cite them', () => {
     const samples = tests.filter(({ path }) => !path.startsWith('test/tidy'));
     const all = new Map([...traced, ...citedIn([...src, ...outside, ...samples])]);
     expect([...all].filter(([rule]) => !rules.includes(rule))).toEqual([]);
   });
 });
 
-describe('the public face', () => {
+describe('the public API', () => {
   const faces = [
     ['src/peer/index.ts', 'exports.txt'],
     ['src/tools/env/index.ts', 'exports-env.txt'],
@@ -170,7 +170,7 @@ describe('the public face', () => {
   const program = programOf([core, ...faces.map(([path]) => path)]);
 
   // Only the names: the contents of snapshots are opaque.
-  test(`${core} has the names that are checked in`, async () => {
+  test(`${core} exports the names in its snapshot`, async () => {
     const names = readModule(program, core).exports.map(({ name }) => `${name}\n`);
     await expect(names.join('')).toMatchFileSnapshot('exports-protocol.txt');
   });
@@ -178,7 +178,7 @@ describe('the public face', () => {
   describe.each(faces)('%s', (path, list) => {
     const module = readModule(program, path);
 
-    test('is the one that is checked in', async () => {
+    test('matches its snapshot', async () => {
       await expect(describeModule(module)).toMatchFileSnapshot(list);
     });
 
@@ -187,13 +187,13 @@ describe('the public face', () => {
       expect(undocumented(module)).toEqual(none);
     });
 
-    test('takes undefined for every option that may be absent', () => {
+    test('accepts undefined for every optional option', () => {
       expect(refusingUndefined(module)).toEqual(none);
     });
   });
 
   // api-examples.long.test.ts runs the examples.
-  test('has an example that makes each call', () => {
+  test('has an example for each function and method', () => {
     const calls = faces.flatMap(([path]) => callsOf(readModule(program, path)));
     const needing = calls.filter(({ name }) => !needsNoExample.test(name));
     const lacking = needing.filter(({ name, examples }) => {
@@ -268,7 +268,7 @@ describe('README.md', () => {
   });
 });
 
-describe('the pages for look-up', () => {
+describe('the reference pages', () => {
   test('have an entry for every error code', () => {
     const codes = codesIn(peerSources.filter(({ path }) => path === 'src/peer/api/errors.ts'));
     expect(codes).not.toEqual(none);
