@@ -1,4 +1,4 @@
-/** How a command finds its mesh. Bad input gets one line and the right exit code. */
+/** How a CLI command finds its mesh. Bad input causes a one-line error and the right exit code. */
 
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -56,7 +56,7 @@ test('help goes to stdout only if it was asked for', async () => {
 });
 
 test.each(['demo', 'status', 'locks', 'jobs', 'watch', 'doctor', 'steal', 'run', 'trace'])(
-  'the help of %s has its exit codes, and fits a terminal',
+  'the help of %s lists its exit codes, and fits in 80 columns',
   async (name) => {
     const { code, stdout } = await run([name, '--help']);
     expect([code, stdout]).toEqual([0, expect.stringContaining('\nExit codes:')]);
@@ -65,7 +65,7 @@ test.each(['demo', 'status', 'locks', 'jobs', 'watch', 'doctor', 'steal', 'run',
 );
 
 test.each(['status', 'locks', 'watch', 'doctor', 'steal x --yes'])(
-  '%s needs an answer',
+  '%s exits with 3 if the secret is wrong or missing, or the peer is down',
   async (line) => {
     const { a, env } = await startMesh();
     const args = line.split(' ');
@@ -79,7 +79,7 @@ test.each(['status', 'locks', 'watch', 'doctor', 'steal x --yes'])(
   },
 );
 
-test.each(['answers', 'is silent'])('a web server that %s is no voter', async (kind) => {
+test.each(['answers', 'is silent'])('exits with 3 for a web server that %s', async (kind) => {
   const server = createServer((_, response) => kind === 'answers' && response.end('\x1b[2J'));
   onTestFinished(() => server.close().closeAllConnections());
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -88,7 +88,7 @@ test.each(['answers', 'is silent'])('a web server that %s is no voter', async (k
   expectFailure(await run(args), 3, address);
 });
 
-test('flags outrank variables, and a stopped voter is skipped', async () => {
+test('flags override environment variables, and a stopped voter is skipped', async () => {
   const { b, urls } = await startMesh();
   await b.close();
   const folder = mkdtempSync(join(tmpdir(), 'lockmesh-cli-'));
@@ -104,7 +104,7 @@ test('flags outrank variables, and a stopped voter is skipped', async () => {
   expect(results.map(({ stdout }) => JSON.parse(stdout).from)).toEqual(['c', 'c', 'c']);
 });
 
-test('certificates come from flags or variables', async () => {
+test('certificates can come from flags or environment variables', async () => {
   const [cert, key] = ['test/support/certificates/cert.pem', 'test/support/certificates/key.pem'];
   const tls = { ca: readFileSync(cert), cert: readFileSync(cert), key: readFileSync(key) };
   const { env } = await startMesh({ tls });
@@ -113,7 +113,7 @@ test('certificates come from flags or variables', async () => {
   expect((await run(args, { ...env, LOCKMESH_TLS_CA_FILE: cert })).code).toBe(0);
 });
 
-test('a mesh without client certificates needs only its authority', async () => {
+test('a mesh without mTLS needs only its CA certificate', async () => {
   const [cert, key] = ['test/support/certificates/cert.pem', 'test/support/certificates/key.pem'];
   const tls = { cert: readFileSync(cert), key: readFileSync(key) };
   const peer = await createPeer({
@@ -130,12 +130,12 @@ test('a mesh without client certificates needs only its authority', async () => 
   expect(stdout).toMatch(/^Locks are being granted by a single voter/);
 });
 
-test('a scheme may be in capitals', async () => {
+test('a URL scheme may be uppercase', async () => {
   const { env, urls } = await startMesh();
   expect((await run(['status', '--url', urls.a.toUpperCase()], env)).code).toBe(0);
 });
 
-test('in a pod of a StatefulSet, a command asks the voter of that pod', async () => {
+test('in a StatefulSet pod, a command queries the voter in that pod', async () => {
   const listen = { host: '127.0.0.1', port: 0 };
   const peer = await createPeer({ id: 'pay-0', listen, secret, logger: false });
   onTestFinished(() => peer.close());
@@ -150,7 +150,7 @@ test('in a pod of a StatefulSet, a command asks the voter of that pod', async ()
   expect(JSON.parse(stdout).from).toBe('pay-0');
 });
 
-test('a secret may come through a pipe, which must end', async () => {
+test('a secret may come from a pipe, and is validated like a file', async () => {
   const { env } = await startMesh();
   const status = (writer: string) => {
     const line = `${writer} | "$NODE" dist/package/cli.cjs status --secret-file /dev/stdin`;

@@ -1,4 +1,4 @@
-/** One command answers each question of an operator. */
+/** The basic CLI commands, against a real mesh. */
 
 import { expect, test } from 'vitest';
 import { packageVersion } from '../../../src/tools/observer/own-report.ts';
@@ -6,7 +6,7 @@ import { run } from '../../support/command.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startMesh, waitFor } from './mesh.ts';
 
-test('status says whether locks are granted, as voters stop', async () => {
+test('status reports whether locks are being granted as voters stop', async () => {
   const { b, c, env } = await startMesh();
   expect(await run(['status'], env)).toEqual({
     code: 0,
@@ -28,7 +28,7 @@ test('status says whether locks are granted, as voters stop', async () => {
   expect(down.code).toBe(1);
 });
 
-test('locks names the holder and the waiter, and steal hands the lock over', async () => {
+test('locks names the holder and the waiter, and steal passes the lock to the waiter', async () => {
   const { b, c, env } = await startMesh({ allowSteal: true });
   await b.acquire('calm');
   const lock = await b.acquire('stuck');
@@ -59,7 +59,7 @@ test('--version prints the version of the package', async () => {
   expect(await run(['--version'])).toEqual({ code: 0, stdout: `${packageVersion}\n`, stderr: '' });
 });
 
-test('the flags of a command may stand before it, even with the name of a command', async () => {
+test('flags may precede the command, even if a flag value is a command name', async () => {
   const { b, env } = await startMesh();
   const { LOCKMESH_URL: url = '', ...others } = env;
   await b.acquire('status');

@@ -1,4 +1,4 @@
-/** The built commands reach real peers by `--discover`. */
+/** The built CLI reaches real peers through `--discover`. */
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { run, start } from '../../support/command.ts';
 import { secret, startPeer, untilSettled } from '../../support/real-peers.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
-test('each command finds the mesh in a folder', async () => {
+test('each command finds the mesh in a discovery directory', async () => {
   const discover = temporaryFolder();
   const options = { discover, allowSteal: true, lease: 10_000 };
   const [holder, other] = [await startPeer(options), await startPeer(options)];
@@ -24,7 +24,7 @@ test('each command finds the mesh in a folder', async () => {
   expect((await run(['steal', 'invoice', '--yes'], env)).stdout).toContain('Stole invoice');
 });
 
-test('commands say what a peer without a mesh waits for', async () => {
+test('commands report what a peer without a mesh is waiting for', async () => {
   const discover = temporaryFolder();
   await startPeer({ discover, discoveryDelay: 600_000, secret });
   const env = { LOCKMESH_DISCOVER: discover, LOCKMESH_SECRET: secret };
@@ -39,7 +39,7 @@ test('commands say what a peer without a mesh waits for', async () => {
   expect(refused).toMatchObject({ code: 3, stderr: expect.stringContaining('LOCKMESH_SECRET') });
 });
 
-test('an empty folder is no answer', async () => {
+test('commands exit with 3 if the discovery directory is empty', async () => {
   const discover = temporaryFolder();
   expect(await run(['status', '--discover', discover])).toMatchObject({
     code: 3,
@@ -50,7 +50,7 @@ test('an empty folder is no answer', async () => {
   expect(code).toBe(3);
 });
 
-test('watch goes on through a rolling update, and through a new founding', async () => {
+test('watch continues through a rolling update and a new bootstrap', async () => {
   const options = { discover: temporaryFolder() };
   const old = await Promise.all([1, 2, 3].map(() => startPeer(options)));
   await untilSettled(old);
@@ -72,7 +72,7 @@ test('watch goes on through a rolling update, and through a new founding', async
   await watch.until('The mesh was bootstrapped at');
 });
 
-test('trace checks and draws two meshes, one after the other', async () => {
+test('trace checks and renders two consecutive meshes', async () => {
   const [discover, out] = [temporaryFolder(), temporaryFolder()];
   const files: string[] = [];
   for (const count of [3, 1]) {
@@ -82,7 +82,7 @@ test('trace checks and draws two meshes, one after the other', async () => {
       return startPeer({ discover, trace });
     });
     const peers = await Promise.all(starting);
-    // These calls wait in cores without voters.
+    // These calls are made while the cores have no voters yet.
     await Promise.all(peers.map(async (peer) => (await peer.acquire('x')).release()));
     await untilSettled(peers);
     for (const peer of peers) {

@@ -8,7 +8,7 @@ import { startMesh } from './mesh.ts';
 
 const perFire = { per: 'fire' } as const;
 
-/** Resolves when the work has started. The work ends with its lock. */
+/** Resolves when the work has started. The work runs until its lock's signal aborts. */
 function startWork(start: (work: (lock: Lock) => unknown) => Promise<unknown>): Promise<void> {
   return new Promise((onStart) => {
     void errorOf(
@@ -24,7 +24,7 @@ function fireAll(peer: Peer, names: readonly string[]): Promise<unknown> {
   return Promise.all(names.map((name) => peer.singleton(name, () => {}, perFire)()));
 }
 
-test('jobs says when and where each job last ran, and how it ended', async () => {
+test('jobs reports when and where each job last ran, and its outcome', async () => {
   const { a, b, c, env } = await startMesh({ allowSteal: true });
   expect(await run(['jobs'], env)).toMatchObject({
     code: 0,
@@ -74,7 +74,7 @@ test('jobs says when and where each job last ran, and how it ended', async () =>
   }
 });
 
-test('jobs lists 20 of 5,000 jobs, or all', async () => {
+test('jobs lists 20 of 5,000 jobs, or all with --all', async () => {
   const { b, env } = await startMesh();
   await fireAll(
     b,

@@ -26,7 +26,7 @@ test('no command prints the hidden characters of a name', async () => {
   expect(watch.stdout).toMatch(/^[ -~\n]+$/);
 });
 
-test('a lock is called free only if all voters have answered', async () => {
+test('a lock is reported as free only if all voters have responded', async () => {
   const { b, c, env } = await startMesh();
   const answer = (code: number, text: RegExp) => ({ code, stdout: expect.stringMatching(text) });
   expect(await run(['locks', 'x'], env)).toMatchObject(answer(0, /^x is free/));
@@ -37,7 +37,7 @@ test('a lock is called free only if all voters have answered', async () => {
   expect(await run(['locks'], env)).toMatchObject(answer(1, /^No locks can be granted/));
 });
 
-test('locks tells leaders, readers, permits and cached locks apart', async () => {
+test('locks distinguishes leaders, readers, permits and cached locks', async () => {
   const { a, b, c, env } = await startMesh();
   await Promise.all([a, b].map((peer) => peer.acquire('catalog', { mode: 'shared' })));
   await Promise.all([a, b].map((peer) => peer.semaphore('smtp', 3).acquire()));
@@ -60,7 +60,7 @@ test('locks tells leaders, readers, permits and cached locks apart', async () =>
   );
 });
 
-test('a large semaphore is one thing for locks, status and steal', async () => {
+test('locks, status and steal treat a large semaphore as one entry', async () => {
   const { a, b, c, env } = await startMesh({ allowSteal: true });
   await Promise.all(Array.from({ length: 1_024 }, () => b.semaphore('smtp', 1_024).acquire()));
   await a.acquire('other');
@@ -78,7 +78,7 @@ test('a large semaphore is one thing for locks, status and steal', async () => {
   expect((await run(['steal', 'smtp', '--yes'], env)).stderr).toMatch(/is a semaphore.*smtp#\d/s);
 });
 
-test('locks points at two peers that wait for each other', async () => {
+test('locks reports a possible deadlock between two peers', async () => {
   const { b, c, env } = await startMesh({ lease: 4_000 });
   await Promise.all([b.acquire('x'), c.acquire('y')]);
   waitFor(b, 'y');
@@ -89,7 +89,7 @@ test('locks points at two peers that wait for each other', async () => {
   });
 });
 
-test('locks lists 20 of many locks, or all', async () => {
+test('locks lists 20 of 5,000 locks, or all with --all', async () => {
   const { b, env } = await startMesh();
   await Promise.all(Array.from({ length: 5_000 }, (_, index) => b.acquire(`order:${index}`)));
   const { stdout } = await run(['locks'], env);
@@ -99,7 +99,7 @@ test('locks lists 20 of many locks, or all', async () => {
   expect((await run(['locks', '--search', ':499'], env)).stdout).toMatch(/^11 lock names contain/);
 });
 
-test.each(['locks', 'watch'])('%s ends quietly if its pipe is closed', async (name) => {
+test.each(['locks', 'watch'])('%s exits quietly if its pipe is closed', async (name) => {
   const command = start([name], (await startMesh()).env);
   command.child.stdout.destroy();
   expect(await command.ended).toMatchObject({ code: 0, stderr: '' });
@@ -141,7 +141,7 @@ test('watch prints a loss once', async () => {
   expect(watch.stdout.match(/b lost the lock/g)).toHaveLength(1);
 });
 
-test('watch prints each change once, and outlives the voter that it asks', async () => {
+test('watch prints each change once, and survives a restart of the queried voter', async () => {
   const mesh = await startMesh();
   const lock = await mesh.b.acquire('x');
   const [text, json] = [start(['watch'], mesh.env), start(['watch', '--json'], mesh.env)];
@@ -174,20 +174,20 @@ test('watch prints each change once, and outlives the voter that it asks', async
   expect(text.stdout.match(/c holds/g)).toHaveLength(1);
 });
 
-test('status says that only some locks are granted, if a group has no quorum', async () => {
+test('status reports that only some locks are granted if a group has no quorum', async () => {
   const { c, env } = await startMesh({ replicas: 1 });
   await c.close();
   const stdout = expect.stringMatching(/^Only some locks can be granted/);
   expect(await run(['status'], env)).toMatchObject({ code: 1, stdout });
 });
 
-test('the finished run of a job holds no lock', async () => {
+test('a finished job run holds no lock', async () => {
   const { b, env } = await startMesh();
   await b.singleton('report', () => {}, { per: 'fire', remember: 60_000 })();
   expect(JSON.parse((await run(['locks', '--json'], env)).stdout).locks).toEqual([]);
 });
 
-test('locks says that the lock of a crashed holder expires', async () => {
+test('locks reports that the lock of a crashed holder will expire', async () => {
   const options = { members: true };
   const { urls, env } = await startMesh(options);
   const setup = JSON.stringify({ ...options, id: 'm', voters: urls, secret });
@@ -201,7 +201,7 @@ test('locks says that the lock of a crashed holder expires', async () => {
   await explains('m is not responding. If it has stopped, the lock will expire within 10 s.');
 });
 
-test('a name that is copied with its escapes is not called free', async () => {
+test('a name that is pasted with its escapes is not reported as free', async () => {
   const { b, env } = await startMesh();
   await b.acquire('e\x1b\u202e');
   for (const command of [['locks'], ['steal', '--yes']]) {
@@ -210,7 +210,7 @@ test('a name that is copied with its escapes is not called free', async () => {
   }
 });
 
-test('a name with a space at its end does not look like the plain name', async () => {
+test('a name with a trailing space does not look like the plain name', async () => {
   const { b, c, env } = await startMesh({ allowSteal: true });
   await b.acquire('job ');
   waitFor(c, 'job ');

@@ -8,7 +8,7 @@ type Id = 'a' | 'b' | 'c';
 
 export interface Mesh extends Record<Id, Peer> {
   readonly urls: Record<Id, string>;
-  /** Lets a command ask `a`. */
+  /** The environment variables that point a command at `a`. */
   readonly env: { readonly LOCKMESH_URL: string; readonly LOCKMESH_SECRET: string };
   start(id: Id): Promise<Peer>;
 }

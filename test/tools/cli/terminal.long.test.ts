@@ -1,4 +1,4 @@
-/** Colours, questions and keys, on a real terminal. */
+/** Colors, prompts and keys, on a real terminal. */
 
 import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
@@ -6,7 +6,7 @@ import { run, startOnTerminal } from '../../support/command.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startMesh, waitFor } from './mesh.ts';
 
-test('a terminal gets colours and cut names, and a pipe gets neither', async () => {
+test('a terminal gets colors and truncated names, and a pipe gets neither', async () => {
   const { b, env } = await startMesh();
   const name = `start${'-'.repeat(150)}end`;
   await b.acquire(name);
@@ -47,7 +47,7 @@ test('steal spares a holder that got the lock while the operator typed', async (
   expect(second.held).toBe(true);
 });
 
-test.each(['q', '\x03'])('watch follows its keys, and %j restores the terminal', async (quit) => {
+test.each(['q', '\x03'])('watch responds to keys, and %j restores the terminal', async (quit) => {
   const { a, b, c, env } = await startMesh();
   await b.acquire('stuck');
   waitFor(c, 'stuck');

@@ -26,7 +26,7 @@ function answer(status: number, text: string) {
   return { status, output: expect.stringContaining(text) };
 }
 
-/** What a mesh of one records. */
+/** The trace of a single-peer mesh. */
 async function record(grants: number): Promise<string> {
   const lines: string[] = [];
   const trace = (each: object) => lines.push(`${JSON.stringify(each)}\n`);
@@ -98,7 +98,7 @@ test.each([
   expect(run(args)).toEqual(answer(status, text));
 });
 
-test('writes a trace in each format, for its owner only, and does so again', () => {
+test('writes each format with mode 0600, and can overwrite its own output', () => {
   const args = 'trace --html page --out merged --shiviz log --mermaid diagram';
   expect([run(args).status, run(args).status]).toEqual([0, 0]);
   for (const name of ['page', 'merged', 'log', 'diagram']) {
@@ -110,7 +110,7 @@ test('writes a trace in each format, for its owner only, and does so again', () 
   expect(read('diagram')).toContain('a->>b: prepare x');
 });
 
-test('an output file that all could read becomes private', () => {
+test('a world-readable output file becomes private', () => {
   write('public', 'old');
   fs.chmodSync(join(cwd, 'public'), 0o644);
   expect(run('trace --html public').status).toBe(0);
@@ -121,7 +121,7 @@ test.each([
   ['trace', 'No violations'],
   ['changed', 'A check failed'],
   ['trace --without exclusion', 'Not fully checked'],
-])('the page of %s says "%s"', (args, label) => {
+])('the HTML page for %s shows "%s"', (args, label) => {
   run(`${args} --check --html judged`);
   expect(read('judged')).toContain(`>${label}<`);
 });
@@ -144,11 +144,11 @@ test.each([
   ['--html trace real', 'is a recording'],
   ['--out trace real', 'is a recording'],
   ['real --out twice --html twice', 'which is also the output of --out'],
-])('%s is refused', (args, why) => {
+])('%s is rejected', (args, why) => {
   expect(run(args)).toEqual(answer(2, why));
 });
 
-test.each(['real', 'a'])('%s is the same in UTF-16, with or without a mark', (name) => {
+test.each(['real', 'a'])('%s reads the same in UTF-16, with or without a BOM', (name) => {
   const little = Buffer.from(`\uFEFF${read(name).replaceAll('\n', '\r\n')}`, 'utf16le');
   const clean = run(name);
   for (const bytes of [little, little.subarray(2), Buffer.from(little).swap16()]) {
@@ -164,14 +164,14 @@ describe('large input', () => {
     ['endless records', 'yes "$(sed -n 2p real)"', '-'],
     ['endless empty lines', 'yes ""', '-'],
     ['one endless line', 'cat /dev/zero', '-'],
-    ['one endless line in a period', 'cat /dev/zero', '- --from 2026-01-01T00:00'],
+    ['one endless line with --from', 'cat /dev/zero', '- --from 2026-01-01T00:00'],
     ['too many lines', 'yes | head -n 1000000', '-'],
     ['too many processes', 'yes "$(head -n 1 real)" | head -n 5000', '-'],
-  ])('is refused with a way forward: %s', (_, source, args) => {
+  ])('is rejected with a suggested fix: %s', (_, source, args) => {
     expect(run(args, source)).toEqual(refusal);
   });
 
-  test('a file of the default limit is refused by its size', () => {
+  test('a 1 GB file is rejected by its size', () => {
     write('full', '');
     fs.truncateSync(join(cwd, 'full'), 1_000_000_000);
     expect(run('full')).toEqual(
@@ -179,7 +179,7 @@ describe('large input', () => {
     );
   });
 
-  test('a trace within the limit is checked and drawn, and a larger one in periods', async () => {
+  test('a trace is processed whole within the limit, and by time range beyond it', async () => {
     const within = await record(17_000);
     expect(within.length).toBeGreaterThan(8_500_000);
     write('within', within);

@@ -1,4 +1,4 @@
-/** The commands find the voters by the same variables as a peer. */
+/** The CLI finds the voters through the same environment variables as a peer. */
 
 import { resolve } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
@@ -32,7 +32,7 @@ test.each<[Record<string, string>, object, string | undefined]>([
   [{ DISCOVER: 'pay:7400' }, { url: 'ws://a' }, undefined],
   [{ DISCOVER: 'pay:7400', URL: 'ws://a' }, {}, undefined],
   [{ URL: 'ws://a' }, { discover: locks }, locks],
-])('with %j and the flags %j, a command discovers by %s', (env, flags, discover) => {
+])('with %j and the flags %j, a command uses the discovery source %s', (env, flags, discover) => {
   for (const [name, text] of Object.entries(env)) vi.stubEnv(`LOCKMESH_${name}`, text);
   const urls = discover === undefined ? ['ws://a'] : [];
   expect(readAccess({ timeout: 1, ...flags })).toMatchObject({ discover, urls });
@@ -42,11 +42,11 @@ test.each([
   [{ discover: 'pay' }, 'Check --discover: the value must be a DNS name with a port'],
   [{ discover: '10.0.0.1:7400' }, 'To connect to a single address, use --url'],
   [{ discover: locks, url: 'ws://a' }, '--discover and --url cannot be used together'],
-])('a command refuses the flags %j', (flags, message) => {
+])('a command rejects the flags %j', (flags, message) => {
   expect(() => readAccess({ timeout: 1, ...flags })).toThrow(message);
 });
 
-test('a command refuses a variable with a damaged name', () => {
+test('a command rejects an environment variable with a malformed name', () => {
   vi.stubEnv('\uFEFFLOCKMESH_URL', 'ws://a');
   expect(() => readAccess({ timeout: 1 })).toThrow(
     'Check LOCKMESH_URL: the name is preceded by a byte-order',

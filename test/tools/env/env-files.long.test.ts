@@ -1,4 +1,4 @@
-/** A `.env` file, as people and tools write it, gives the clean options or names its fault. */
+/** Each common form of a `.env` file yields either the intended options or a precise error. */
 
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -35,7 +35,7 @@ function loadByNode(content: Buffer | string): Environment {
   return JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8', env: {} }));
 }
 
-/** Docker drops a byte-order mark, indentation and comment lines. It takes a value as it is. */
+/** Docker drops a byte-order mark, indentation and comment lines, and keeps values verbatim. */
 function loadByDocker(content: string): Environment {
   const lines = content.split(/\r?\n/);
   const pairs = lines.map((line) => /^([^#=][^=]*)=(.*)$/s.exec(line.trimStart())?.slice(1));
@@ -51,7 +51,8 @@ function outcomeOf(env: Environment): unknown {
   }
 }
 
-// Versions of Node differ in what they repair. So a form with a cause may also be read correctly.
+// Node versions differ in what they repair, so a form with an expected error may also parse
+// correctly.
 const forms: [string, string, RegExp?][] = [
   ['the clean form', clean],
   ['CRLF', clean.replaceAll('\n', '\r\n')],
@@ -73,8 +74,8 @@ const forms: [string, string, RegExp?][] = [
   ['a comment after the secret', clean.replace(secret, '$& # new'), /other text/],
   ['\\n between voters', clean.replaceAll(',', '\\n'), /invalid separator/],
   ['semicolons between voters', clean.replaceAll(',', ';'), /invalid separator/],
-  ['a missing value of Helm', clean.replace(secret, '<no value>'), /placeholder/],
-  ['a reference', clean.replace('/var/lib', `\${DATA}`), /placeholder/],
+  ['a missing Helm value', clean.replace(secret, '<no value>'), /placeholder/],
+  ['a variable reference', clean.replace('/var/lib', `\${DATA}`), /placeholder/],
   ['CR', clean.replaceAll('\n', '\r'), /another variable/],
   ['a missing line break', clean.replace('\n', ''), /another variable/],
 ];
@@ -92,8 +93,8 @@ describe.each([
   });
 });
 
-// Docker refuses such a file by itself.
-test('a file in UTF-16, as Windows PowerShell writes it, is refused', () => {
+// Docker itself rejects such a file.
+test('a file in UTF-16, as Windows PowerShell writes it, is rejected', () => {
   const env = loadByNode(Buffer.from(`\uFEFF${clean}`, 'utf16le'));
   expect(outcomeOf(env)).toMatch(/the file is encoded as UTF-16|nor LOCKMESH_VOTERS is set/);
   expect(outcomeOf({ '\uFFFD\uFFFDL': '', LOCKMESH_VOTERS: 'alone' })).toMatch('UTF-16');

@@ -1,4 +1,4 @@
-/** A small time without a unit was probably meant as seconds. */
+/** A small duration without a unit was probably meant as seconds. */
 
 import { expect, test, vi } from 'vitest';
 import { readOptions } from '../../../src/tools/cli/run/run-options.ts';
@@ -28,6 +28,6 @@ test.each([
   expect(warningsOf(() => optionsFromEnv({}, env))).toEqual(warns ? [warning] : []);
 });
 
-test('a flag, which has its own warning, gets none about a variable', () => {
+test('a flag, which has its own warning, causes no environment variable warning', () => {
   expect(warningsOf(() => readOptions({ discover: '~/locks', lease: '120' }))).toEqual([]);
 });

@@ -98,7 +98,7 @@ test.each<[Environment, object]>([
 
 const noSecret = { SECRET: undefined };
 
-// The last variable of a row is the wrong one.
+// The last environment variable in each row is the invalid one.
 test.each<[Environment, string]>([
   [{ LEASE: '5' }, 'integer from 100 to 3,600,000, received 5'],
   [{ LEASE: '5 days' }, 'invalid duration "5 days". Use a value such as 5000, 500ms, 10s'],
@@ -154,7 +154,7 @@ test.each<[Environment, string]>([
   [{ PORT: '7400' }, 'Did you mean LOCKMESH_LISTEN_PORT?'],
   [{ TLS_KEY: SECRET }, 'Did you mean LOCKMESH_TLS_KEY_FILE?'],
   [{ PASSWORD: SECRET }, 'docs/options.md'],
-])('refuses %j, names the variable and shows no secret', async (env, text) => {
+])('rejects %j, names the variable and shows no secret', async (env, text) => {
   const read = async () => optionsFromEnv({}, prefixed({ ...voter, ...env }));
   const error = await errorOf(read());
   const field = Object.keys(prefixed(env)).at(-1);
@@ -172,7 +172,7 @@ test.each([
   ['LOCKMESH_LEASE: hush\nOTHER', 'LOCKMESH_LEASE=value'],
   ['$env:LOCKMESH_LEASE', 'LOCKMESH_LEASE=value'],
   ['- LOCKMESH_LEASE', 'LOCKMESH_LEASE=value'],
-])('refuses the damaged name %j', (name, cause) => {
+])('rejects the malformed name %j', (name, cause) => {
   const read = () => optionsFromEnv({}, { ...prefixed(voter), [name]: '5000' });
   expect(read).toThrow(new RegExp(`^Check LOCKMESH_LEASE: (?!.*hush).*${cause}`));
 });
@@ -183,14 +183,14 @@ test('ignores a comment in a name, and the names of other programs', () => {
 });
 
 // A search in quadratic time would take minutes.
-test.each([' ', '1', ', ', '" ', '_SERVICE_PORT'])('ends on a long run of %j', (part) => {
+test.each([' ', '1', ', ', '" ', '_SERVICE_PORT'])('quickly rejects a long run of %j', (part) => {
   const long = `1${part.repeat(200_000 / part.length)}!`;
   for (const name of ['LEASE', 'QUORUM', 'SECRET', 'VOTERS', long]) {
     expect(() => optionsFromEnv({}, prefixed({ ...voter, [name]: long }))).toThrow(ConfigError);
   }
 });
 
-test('ignores the variables of Kubernetes, the commands and the simulator', () => {
+test('ignores the environment variables of Kubernetes, the CLI and the simulator', () => {
   const others = {
     PEERS_PORT: 'udp://10.0.0.2:53',
     PEERS_SERVICE_HOST: '10.0.0.2',
@@ -208,13 +208,13 @@ test('ignores the variables of Kubernetes, the commands and the simulator', () =
   expect(optionsFromEnv({}, prefixed({ ...others, VOTERS: 'alone' }))).toEqual({});
 });
 
-test('a variable overrides only its own default', () => {
+test('an environment variable overrides only its own default', () => {
   const defaults = { id: 'a', lease: 200, limits: { lookAhead: 1 }, voters: { a: '' } };
   const options = optionsFromEnv(defaults, prefixed({ LEASE: '300', LIMITS_CLAIMS_MAX: '2' }));
   expect(options).toEqual({ ...defaults, lease: 300, limits: { claimsMax: 2, lookAhead: 1 } });
 });
 
-test('refuses variables in place of the defaults', () => {
+test('rejects environment variables that are passed as the defaults', () => {
   expect(() => optionsFromEnv(prefixed(voter))).toThrow('optionsFromEnv({}, process.env)');
 });
 
@@ -231,7 +231,7 @@ test.each<[Environment, string, object | undefined]>([
   expect(options.listen).toEqual(listen);
 });
 
-test('a StatefulSet on a shared server needs the port, and takes the path', () => {
+test('a StatefulSet on a shared server requires the port, and uses the listen path', () => {
   const defaults = { id: 'pay-0', listen: { server: createServer(), path: '/locks' } };
   expect(() => optionsFromEnv(defaults, prefixed(set))).toThrow('LOCKMESH_STATEFULSET_PORT');
   const { voters } = optionsFromEnv(defaults, prefixed({ ...set, STATEFULSET_PORT: '3000' }));
@@ -246,7 +246,7 @@ test.each([
   ['STATEFULSET_SERVICE', undefined],
   ['STATEFULSET_SIZE', '0'],
   ['STATEFULSET_SIZE', '9999999999'],
-])('a StatefulSet refuses %s=%s', (name, text) => {
+])('a StatefulSet rejects %s=%s', (name, text) => {
   const env = prefixed({ ...set, ID: 'pay-0', [name]: text });
   expect(() => optionsFromEnv({}, env)).toThrow(`Check LOCKMESH_${name}: `);
 });
@@ -266,7 +266,7 @@ test.each<[Environment, object]>([
       zone: 'eu-1a',
     },
   ],
-])('%j gives no id and no voters', (env, options) => {
+])('%j sets no id and no voters', (env, options) => {
   expect(optionsFromEnv({}, { ...prefixed(env), HOSTNAME: 'pay-0' })).toEqual(options);
 });
 
@@ -289,12 +289,12 @@ test.each<[Environment, string]>([
   ],
   [{ SECRET: undefined }, 'SECRET: the listener on all addresses would accept any client'],
   [{ DISCOVER: undefined, VOTERS: 'alone', ZONE: 'a' }, 'ZONE: zone can only be used with'],
-])('discovery refuses %j', (env, message) => {
+])('with discovery, rejects %j', (env, message) => {
   const read = () => optionsFromEnv({}, prefixed({ ...named, ...env }));
   expect(read).toThrow(`Check LOCKMESH_${message}`);
 });
 
-test('a conflict between a variable and an option of the code names both', () => {
+test('a conflict between an environment variable and an option in code names both', () => {
   expect(() => optionsFromEnv({ id: 'a' }, prefixed(named))).toThrow(
     'Check LOCKMESH_DISCOVER: the id option is also set',
   );
@@ -320,13 +320,13 @@ test('real peers link with certificates and secrets from files', async () => {
   expect(await b?.tryAcquire('x')).toBeNull();
 });
 
-test('docs/options.md has every variable, or a page that it links to', () => {
+test('docs/options.md or a page that it links to lists every environment variable', () => {
   const names = ['options', 'fixed-voters', 'api/lockmesh.env'];
   const page = names.map((name) => readFileSync(`docs/${name}.md`, 'utf8')).join('');
   expect(variables.filter((variable) => !page.includes(`\`${variable}\``))).toEqual([]);
 });
 
-test('without any variable, the first advice is discover', () => {
+test('without any environment variable, the error suggests LOCKMESH_DISCOVER first', () => {
   const read = () => optionsFromEnv({}, {});
   expect(read).toThrow(/^Neither .* is set\. Set LOCKMESH_DISCOVER/);
   expect(read).toThrow(ConfigError);

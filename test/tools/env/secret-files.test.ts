@@ -1,4 +1,4 @@
-/** A secret file, as people and tools write it, gives its secrets or an error with the cause. */
+/** Each common form of a secret file yields either its secrets or an error with the cause. */
 
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -31,13 +31,13 @@ const phrase = 'correct horse battery staple';
 const advice = 'Give this secret to every peer, and keep it private.';
 
 test.each<[string, string, string | string[]]>([
-  ['echo', `${key}\n`, key],
-  ['Notepad', `\uFEFF${key}\r\n`, key],
-  ['echo of cmd.exe', `${key} \r\n`, key],
-  ['a block of Helm', `\n    ${key}\n\n`, key],
-  ['a paste from a page', `${key}\u00a0\t`, key],
+  ['the output of echo', `${key}\n`, key],
+  ['a file from Notepad', `\uFEFF${key}\r\n`, key],
+  ['the output of echo in cmd.exe', `${key} \r\n`, key],
+  ['an indented Helm block', `\n    ${key}\n\n`, key],
+  ['a paste from a web page', `${key}\u00a0\t`, key],
   ['a passphrase', `${phrase}\n`, phrase],
-  ['a passphrase with signs', 'Grüße an "Nr. #7"; ok!\n', 'Grüße an "Nr. #7"; ok!'],
+  ['a passphrase with symbols', 'Grüße an "Nr. #7"; ok!\n', 'Grüße an "Nr. #7"; ok!'],
   ['a password that begins with #', '#x7$Lq<9>"p', '#x7$Lq<9>"p'],
   ['a password that begins with $', '$Xk29fLqp', '$Xk29fLqp'],
   ['two keys', `${key}\r\n\r\n${next}\r\n`, [key, next]],
@@ -121,7 +121,7 @@ test.each<[string, string]>([
     'looks like a comment, but would be used as a secret',
   ]),
   ...[...placeholders, ...references].map((text): [string, string] => [text, 'placeholder']),
-])('refuses %j', (text, cause) => {
+])('rejects %j', (text, cause) => {
   const message = new RegExp(`^Check LOCKMESH_SECRET(_FILE)?: (?!.*${key}).*${cause}`);
   expect(() => read({ LOCKMESH_SECRET_FILE: file(text) })).toThrow(message);
   expect(() => read({ LOCKMESH_SECRET: text })).toThrow(message);
@@ -141,7 +141,7 @@ test.each(oddLines)('the line %j is a secret, with a warning that does not show 
   expect(warnings[0]?.[0]).not.toContain(line);
 });
 
-test('any password may share a file, unless it has a comma or begins as a comment', () => {
+test('any password may share a file, unless it has a comma or starts like a comment', () => {
   watchWarnings();
   const passwords = Array.from({ length: 5_000 }, (_, seed) => {
     return String.fromCharCode(...digest(`${seed}`).map((byte) => 33 + (byte % 94))).slice(0, 12);
@@ -151,25 +151,25 @@ test('any password may share a file, unless it has a comma or begins as a commen
 
 test.each([
   ['Windows PowerShell', Buffer.from(`\uFEFF${key}\r\n`, 'utf16le'), 'UTF-16'],
-  ['UTF-16 without a mark', Buffer.from(key, 'utf16le'), 'UTF-16'],
+  ['UTF-16 without a BOM', Buffer.from(key, 'utf16le'), 'UTF-16'],
   ['UTF-16 in big endian', Buffer.from(`\uFEFF${key}`, 'utf16le').swap16(), 'UTF-16'],
   ['Latin-1', Buffer.from('schöne Grüße', 'latin1'), 'not UTF-8 text'],
   ['random bytes', digest('raw'), 'not UTF-8 text'],
   ['200,000 spaces', Buffer.from(`a${' '.repeat(200_000)}b`), 'limit of 65,536 bytes'],
-])('refuses a file of %s', (_, bytes, cause) => {
+])('rejects a secret file: %s', (_, bytes, cause) => {
   expect(() => read({ LOCKMESH_SECRET_FILE: file(bytes) })).toThrow(cause);
 });
 
 const fileKinds = ['SECRET', 'TLS_CA', 'TLS_CERT', 'TLS_KEY'];
 
-test.each(fileKinds)('the %s file has a limit', (name) => {
+test.each(fileKinds)('the %s file has a size limit', (name) => {
   const huge = file('');
-  // On Windows, the empty part of a file takes space on the disk.
+  // On Windows, the empty part of a file takes up disk space.
   truncateSync(huge, isWindows ? 30_000_000 : 3_000_000_000);
   expect(() => read({ [`LOCKMESH_${name}_FILE`]: huge })).toThrow('larger than the limit of');
 });
 
-test('a file without an end has a limit', (context) => {
+test('the size limit also applies to an endless file', (context) => {
   skipOnWindows(context, 'needs /dev/zero');
   for (const name of fileKinds) {
     const env = { [`LOCKMESH_${name}_FILE`]: '/dev/zero' };
@@ -177,7 +177,7 @@ test('a file without an end has a limit', (context) => {
   }
 });
 
-test('the wait for a pipe without a writer ends', (context) => {
+test('reading from a pipe without a writer times out', (context) => {
   skipOnWindows(context, 'needs mkfifo');
   const pipe = join(folder, 'pipe');
   execFileSync('mkfifo', [pipe]);
@@ -186,7 +186,7 @@ test('the wait for a pipe without a writer ends', (context) => {
   expect(() => read({ LOCKMESH_SECRET_FILE: pipe })).toThrow('timed out after 30 s');
 });
 
-test('an authority from Windows is read, and one that Node would ignore is refused', () => {
+test('a CA file from Windows is accepted, and one that Node would ignore is rejected', () => {
   const cert = 'test/support/certificates/cert.pem';
   const pem = readFileSync(cert, 'utf8');
   const withAuthority = (text: string) => () => {

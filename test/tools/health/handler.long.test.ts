@@ -1,4 +1,4 @@
-/** The probes answer in real servers, and leave the other routes alone. */
+/** The health probes work in real servers, and leave other routes alone. */
 
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
@@ -70,13 +70,13 @@ test('invalid options are rejected', async () => {
   expect(() => healthHandler(peer, true as never)).toThrow(TypeError);
 });
 
-test('without next, other paths are not found', async () => {
+test('without a next callback, other paths return 404', async () => {
   const { peer } = await onePeer();
   const ask = await clientOf(createServer(healthHandler(peer)));
   for (const path of ['/', '//', '/%', '/livez/x']) expect(await ask(path)).toBe('404 not found');
 });
 
-test('a recorded peer answers probes and observers', async () => {
+test('a recorded peer supports probes and observers', async () => {
   const { peer } = await onePeer();
   const recorded = recordPeer(peer, new HistoryRecorder({ now: () => 0 }));
   const ask = await clientOf(createServer(healthHandler(recorded)));
@@ -84,7 +84,7 @@ test('a recorded peer answers probes and observers', async () => {
   expect(observePeer(recorded).own()).toEqual(observePeer(peer).own());
 });
 
-test('/livez fails after a fault has closed the peer', async () => {
+test('/livez fails after a fatal error has closed the peer', async () => {
   const onStep = (_core: unknown, { input }: { input: { type: string } }): void => {
     if (input.type === 'acquire') throw new Error('a bug');
   };

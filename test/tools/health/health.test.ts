@@ -1,4 +1,4 @@
-/** `peer.health()` says whether to send requests to a peer, and whether to restart it. */
+/** `peer.health()` reports whether to send requests to a peer, and whether to restart it. */
 
 import { expect, test } from 'vitest';
 import { healthHandler } from '../../../src/tools/health/index.ts';
@@ -14,7 +14,7 @@ test('a member is ready while a quorum votes', async () => {
   expect(m.health()).toEqual(unready('1 of 3 voters voting, 2 required'));
 });
 
-test('with replicas, every name needs its quorum', async () => {
+test('with replicas, a peer is ready only if every name has a quorum', async () => {
   const { world, a, b, c } = await meshOf(['a', 'b', 'c', 'd', 'e'], { replicas: 3 });
   await world.run(Promise.all([a.close(), b.close()]));
   expect(c.health()).toEqual(unready('3 of 5 voters voting, 4 required'));
@@ -22,7 +22,7 @@ test('with replicas, every name needs its quorum', async () => {
 
 test('a restarted voter is not ready before it votes', async () => {
   const { world, a, m } = await meshOf(['a', 'b', 'c', 'm']);
-  // The restarted voter cannot skip its lease while a holder is silent.
+  // The restarted voter cannot skip its lease while a holder is unresponsive.
   await world.run(m.acquire('x'));
   world.network.cut('m', 'a', 'b', 'c');
   await world.run(a.close(), 10);
@@ -31,7 +31,7 @@ test('a restarted voter is not ready before it votes', async () => {
   expect(again.health()).toEqual(unready('this voter is not voting'));
 });
 
-test('a restarted voter says that it copies records, once it votes', async () => {
+test('a restarted voter that already votes is not ready while it copies records', async () => {
   const { world, a, b } = await meshOf(['a', 'b', 'c']);
   await world.run(b.runOnce('x', () => 1, { keep: 60_000 }));
   await world.run(a.close(), 10);
@@ -42,7 +42,7 @@ test('a restarted voter says that it copies records, once it votes', async () =>
   expect(seen).toEqual([unready('this voter is copying the job history')]);
 });
 
-test('a peer that drains is live, and not ready', async () => {
+test('a draining peer is live but not ready', async () => {
   const { world, peer } = await onePeer();
   await peer.acquire('x');
   const closed = peer.close({ drain: 100 });
@@ -51,6 +51,6 @@ test('a peer that drains is live, and not ready', async () => {
   expect(peer.health()).toEqual(unready('closed'));
 });
 
-test('the handler refuses the promise of a peer', () => {
+test('the handler rejects a promise in place of a peer', () => {
   expect(() => healthHandler(Promise.resolve() as never)).toThrow('await createPeer()');
 });

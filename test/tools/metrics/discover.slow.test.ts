@@ -1,4 +1,4 @@
-/** Metrics, probes and the page follow a real peer with `discover` from mesh to mesh. */
+/** Metrics, probes and the dashboard follow a real peer with `discover` from mesh to mesh. */
 
 import { Registry } from 'prom-client';
 import { expect, test } from 'vitest';
@@ -9,7 +9,7 @@ import { eventually } from '../../support/eventually.ts';
 import { Service, startPeer, untilSettled } from '../../support/real-peers.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
-test('a peer without a mesh is live and unready, and says why', async () => {
+test('a peer without a mesh is live and unready, and reports why', async () => {
   const peer = await new Service().start({ discoveryDelay: 600_000 });
   const registry = new Registry();
   registerMetrics(peer, registry);
@@ -48,7 +48,7 @@ test('no series names a voter that has left, or a peer that was replaced', async
   expect(await registry.metrics()).not.toMatch(new RegExp(`${first.id}|${third.id}`));
 });
 
-test('counters and the page go on across a founding', async () => {
+test('counters and the dashboard continue across a bootstrap', async () => {
   const [lost, newer] = [new Service(), new Service()];
   const peer = await lost.start();
   const registry = new Registry();
@@ -71,7 +71,7 @@ test('counters and the page go on across a founding', async () => {
   expect(metrics).toMatch(/^lockmesh_hold_duration_seconds_count{.*} 1$/m);
 });
 
-test.each(['secret', 'mesh'])('an instance with another %s counts its refusals', async (option) => {
+test.each(['secret', 'mesh'])('a peer with the wrong %s counts its refusals', async (option) => {
   const discover = temporaryFolder();
   const registry = new Registry();
   await (await startPeer({ discover })).ready();

@@ -1,4 +1,4 @@
-/** The timer of hand-overs sees each grant, and keeps only the newest names. */
+/** `HandoffTimer` sees each grant, and keeps only the newest names. */
 
 import { expect, test } from 'vitest';
 import { runSim, type Trace } from '../../../src/sim/index.ts';
@@ -8,7 +8,7 @@ const claimOn = (name: string) => {
   return { resources: [{ name, mode: 'exclusive' as const }], askedAt: 0 };
 };
 
-/** The samples of five hand-overs of one lock, if so many new names are granted in each hold. */
+/** The samples from five handoffs of one lock, with `names` new names granted during each hold. */
 function samplesAmong(names: number): number[] {
   const samples: number[] = [];
   const handOvers = new HandoffTimer((ms) => samples.push(ms));
@@ -21,7 +21,7 @@ function samplesAmong(names: number): number[] {
   return samples;
 }
 
-test('a stream of new names costs a hot lock no sample', () => {
+test('a hot lock loses no samples during a stream of new names', () => {
   expect(samplesAmong(4_000)).toEqual([3, 3, 3, 3, 3]);
 });
 

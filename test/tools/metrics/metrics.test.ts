@@ -29,7 +29,7 @@ async function scrape(registry: Registry, id: string): Promise<Record<string, nu
   );
 }
 
-test('follow a lock from its holder to a waiter, and never name it', async () => {
+test('metrics follow a lock from its holder to a waiter, and never include its name', async () => {
   const { world, a, m, of, registry } = await measuredMesh();
   const lock = await world.run(a.acquire('invoice'));
   await world.advance(1_000);
@@ -50,7 +50,7 @@ test('follow a lock from its holder to a waiter, and never name it', async () =>
   expect(await of('m')).toMatchObject({ acquire_duration_seconds_sum: 2.25, calls_waiting: 0 });
 });
 
-test('a hand-over includes neither the time of a holder nor that of a free lock', async () => {
+test('the handoff duration includes neither hold time nor idle time', async () => {
   const { world, a, b, m, of } = await measuredMesh();
   let lock = await world.run(m.acquire('x'));
   for (const peer of [a, m, b, a]) {
@@ -69,7 +69,7 @@ test('a hand-over includes neither the time of a holder nor that of a free lock'
   }
 });
 
-test('count each failed call once, by its reason', async () => {
+test('each failed call is counted once, by its reason', async () => {
   const { world, a, b, of } = await measuredMesh();
   await world.run(b.acquire(['x', 'y']));
   const expired = AbortSignal.abort(new DOMException('late', 'TimeoutError'));
@@ -89,7 +89,7 @@ test('count each failed call once, by its reason', async () => {
   });
 });
 
-test('count the calls in the line of a semaphore, once each', async () => {
+test('each call that waits for a semaphore is counted once', async () => {
   const { world, a, of } = await measuredMesh();
   const semaphore = a.semaphore('s', 1);
   const permit = await world.run(semaphore.acquire());
@@ -104,7 +104,7 @@ test('count the calls in the line of a semaphore, once each', async () => {
   });
 });
 
-test('a permit that no call takes is no grant, and has no hold time', async () => {
+test('a permit that no call takes counts as neither a grant nor a hold', async () => {
   const { world, a, b, of } = await measuredMesh();
   const held = await world.run(Promise.all([1, 2, 3].map(() => b.semaphore('s', 3).acquire())));
   // A claim has the `maxHold` of the call that caused it, so it cannot serve the second call.
@@ -118,7 +118,7 @@ test('a permit that no call takes is no grant, and has no hold time', async () =
   expect(await of('a')).toMatchObject({ grants_total: 1, hold_duration_seconds_count: 1 });
 });
 
-test('a candidate for leader is no waiting call', async () => {
+test('a candidate for leader does not count as a waiting call', async () => {
   const { world, a, b, of } = await measuredMesh();
   await world.run(b.acquire(['election', 'singleton']));
   void errorOf(a.elect('election').run(untilAborted));
@@ -128,7 +128,7 @@ test('a candidate for leader is no waiting call', async () => {
   expect(await of('a')).toMatchObject({ calls_waiting: 0, longest_wait_seconds: 0 });
 });
 
-test('show losses by reason, and a missing quorum', async () => {
+test('metrics show losses by reason, and a missing quorum', async () => {
   const { world, a, b, c, of } = await measuredMesh({ allowSteal: true });
   await world.run(Promise.all([a.acquire('x'), a.acquire('y'), a.acquire('z', { maxHold: 100 })]));
   await world.run(b.acquire('y', { steal: true }), 200);
@@ -149,7 +149,7 @@ test('show losses by reason, and a missing quorum', async () => {
   });
 });
 
-test('each voter reports the last run of a job, also after its peer has ended', async () => {
+test('each voter reports the last run of a job, even after its peer has closed', async () => {
   const { world, m, of, registry } = await measuredMesh();
   const work = () => new Promise<void>((done) => world.runtime('x').setTimer(2_000, done));
   const report = m.singleton('report\n', work, { per: 'fire', overlap: false });
@@ -192,7 +192,7 @@ test('a peer that was closed on purpose reports no voter as missing', async () =
   expect(await of('b')).toMatchObject({ 'voter_voting a': 0, voters_voting: 2 });
 });
 
-test('a peer that a fault has closed reports no quorum, also after close()', async () => {
+test('a peer closed by a fatal error reports no quorum, even after close()', async () => {
   const onStep = (_core: unknown, { input }: { input: { type: string } }): void => {
     if (input.type === 'acquire') throw new Error('a bug');
   };
@@ -204,7 +204,7 @@ test('a peer that a fault has closed reports no quorum, also after close()', asy
   expect(await scrape(registry, 'local')).toMatchObject({ voters_needed: 1, voters_voting: 0 });
 });
 
-test('measure a recorded peer as the peer itself', async () => {
+test('a recorded peer has the same metrics as the real peer', async () => {
   const { world, peer } = await onePeer();
   const recorded = recordPeer(peer, new HistoryRecorder({ now: () => 0 }));
   const registry = new Registry();
@@ -215,7 +215,7 @@ test('measure a recorded peer as the peer itself', async () => {
   await world.run(peer.close());
 });
 
-test('count every refusal, also those without a warning', async () => {
+test('every refusal is counted, including those without a warning', async () => {
   const { world, a, of } = await measuredMesh({ secret: 'the right secret' });
   const warnings = warningsOf(a);
   expect(await of('a')).toMatchObject({ 'refusals_total secret': 0 });
@@ -226,7 +226,7 @@ test('count every refusal, also those without a warning', async () => {
   expect((await of('a'))['refusals_total secret']).toBeGreaterThan(1);
 });
 
-test('sample the event loop until the peer closes', async () => {
+test('the event loop delay is sampled until the peer closes', async () => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
   vi.spyOn(nodeTimers, 'setInterval').mockImplementation(setInterval);
   vi.spyOn(nodeTimers, 'clearInterval').mockImplementation(clearInterval);
@@ -241,7 +241,7 @@ test('sample the event loop until the peer closes', async () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test('refuse wrong arguments, and two open peers with the same labels', async () => {
+test('registerMetrics() rejects invalid arguments and duplicate open peers', async () => {
   const [{ peer }, { peer: twin }] = [await onePeer(), await onePeer()];
   const registry = new Registry();
   expect(() => registerMetrics({} as never, registry)).toThrow('await createPeer()');

@@ -1,4 +1,4 @@
-/** The example for OpenTelemetry works with the real SDK. */
+/** The OpenTelemetry example works with the real SDK. */
 
 import { context, propagation, SpanStatusCode, trace } from '@opentelemetry/api';
 import {
@@ -25,7 +25,7 @@ function startTracing() {
   return { exporter, provider, stop, tracer };
 }
 
-test('each call is a child of the span of its caller, and says how it ended', async () => {
+test('each call has a child span under the span of its caller, with its outcome', async () => {
   const { exporter, provider, stop, tracer } = startTracing();
   const { world, a, b } = await meshOfThree();
   const parents: string[] = [];
@@ -55,7 +55,7 @@ test('each call is a child of the span of its caller, and says how it ended', as
   ]);
 });
 
-test('a stop on purpose is no error of a candidate, but a fault is', async () => {
+test('a span has the error status after a fatal error, but not after close()', async () => {
   const { exporter, provider } = startTracing();
   const { world, a, b } = await meshOfThree();
   await world.run(a.acquire('leader'));

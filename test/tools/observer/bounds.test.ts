@@ -1,4 +1,4 @@
-/** No observer, and no bad report, harms a peer. */
+/** Neither an observer nor a malformed report can harm a peer. */
 
 import { expect, test, vi } from 'vitest';
 import { Dial } from '../../../src/peer/connections/dial.ts';
@@ -27,7 +27,7 @@ test('a peer refuses an observer that continues with a wrong secret', async () =
   expect(observePeer(a).own().counts.refusals).toEqual({ secret: 1 });
 });
 
-test('a peer takes 16 observers, and idle observers lose their places', async () => {
+test('a peer accepts 16 observers, and disconnects idle ones', async () => {
   const { world, observer } = await observedMesh(['a']);
   for (let count = 1; count < 16; count++) await observerIn(world);
   await expect(observerIn(world)).rejects.toMatchObject({ code: 'busy' });
@@ -36,7 +36,7 @@ test('a peer takes 16 observers, and idle observers lose their places', async ()
   expect((await world.run(observer.report())).from).toBe('a');
 });
 
-test('an observer has at most 8 open questions', async () => {
+test('an observer has at most 8 pending queries', async () => {
   const { world, observer } = await observedMesh(['a', 'b', 'c']);
   world.network.silence('a', 'b');
   const calls = Array.from({ length: 9 }, () => errorOf(observer.report()));
@@ -44,7 +44,7 @@ test('an observer has at most 8 open questions', async () => {
   expect(answers.slice(7)).toMatchObject([{ from: 'a' }, { code: 'busy' }]);
 });
 
-test('many questions are first delayed, and then declined', async () => {
+test('excess queries are first delayed, and then declined', async () => {
   const { world, a } = await observedMesh(['a']);
   const [onAnswer, onError] = [vi.fn(), vi.fn()];
   for (let call = 0; call < 200; call++) observePeer(a).locks().then(onAnswer, onError);
@@ -54,7 +54,7 @@ test('many questions are first delayed, and then declined', async () => {
   expect([onAnswer.mock.calls.length, onError.mock.calls.length]).toEqual([175, 25]);
 });
 
-test('a large answer puts one part on a link, until that part is confirmed', async () => {
+test('a large response sends one part at a time, and waits for its acknowledgment', async () => {
   const { world, observer, b } = await observedMesh(['a', 'b', 'c']);
   const names = Array.from({ length: 200 }, (_, at) => `${at}`.padEnd(500, 'é'));
   await world.run(Promise.all(names.map((name) => b.acquire(name))));
@@ -73,11 +73,11 @@ test('a large answer puts one part on a link, until that part is confirmed', asy
 });
 
 test.each([
-  ['no JSON', '{', 'unreachable'],
+  ['not JSON', '{', 'unreachable'],
   ['too long', `{"id":2,"question":"${'x'.repeat(20_000)}"}`, 'unreachable'],
   ['unknown', '{"id":2,"question":{"type":"new"}}', 'busy'],
   ['for peers only', '{"id":2,"question":{"type":"clock"}}', 'busy'],
-])('a question that is %s fails alone', async (_, text, code) => {
+])('a query that is %s fails without affecting the next', async (_, text, code) => {
   const { world, observer } = await observedMesh(['a']);
   world.network.onSend = ({ from, bytes }) =>
     from === 'o' && bytes[1] === 1 ? partOf(text) : bytes;
@@ -100,7 +100,7 @@ test.each(['"stalls":[null]', '"stalls":['])('a report with %s is dropped', asyn
   await expect(world.run(observer.report())).rejects.toMatchObject({ code: 'version' });
 });
 
-test('a call ends at its timeout, or when the observer closes', async () => {
+test('a call rejects at its timeout, or when the observer closes', async () => {
   const { world, observer } = await observedMesh(['a']);
   world.network.silence('a', 'o');
   await expect(world.run(observer.report(), 4_000)).rejects.toMatchObject({ code: 'timeout' });

@@ -53,7 +53,7 @@ async function changingMesh(options: PeerOptions = {}) {
   return { ...mesh, d, e, f, all: [...mesh.peers, d, e, f], lines, linesOf };
 }
 
-test('a healthy change has two events and two lines, and no peer is unready', async () => {
+test('a healthy configuration change emits two events and log lines, and no unready', async () => {
   const { world, a, b, all, lines, linesOf } = await changingMesh();
   const [onConfiguration, onTrouble] = [vi.fn(), vi.fn()];
   b.on('configuration', onConfiguration);
@@ -83,7 +83,7 @@ test('a peer that cannot link with the new voters is unready after a second', as
   expect(m.status().state).toBe('unready');
 });
 
-test('reports, doctor, steal and metrics follow the configuration in force', async () => {
+test('reports, doctor, steal and metrics follow the active configuration', async () => {
   const { world, a, b, c, d, m, observer } = await changingMesh();
   const registry = new Registry();
   registerMetrics(m, registry);
@@ -115,7 +115,7 @@ test('reports, doctor, steal and metrics follow the configuration in force', asy
   expect(lock.held).toBe(false);
 });
 
-test('every tool names the silent holder that a change waits for', async () => {
+test('every tool names the unresponsive holder that delays a configuration change', async () => {
   const { world, a, m, linesOf } = await changingMesh();
   const [view, finder, registry] = [observePeer(a), new ChangeFinder(), new Registry()];
   registerMetrics(a, registry);
@@ -151,7 +151,7 @@ test('every tool names the silent holder that a change waits for', async () => {
   expect(await answered(world, registry.metrics())).not.toContain('other=');
 });
 
-test('if the new voter stops, status says that locks wait, until the change ends', async () => {
+test('if the new voter stops, status reports blocked locks until the change ends', async () => {
   const { world, a, d, m, observer, linesOf } = await changingMesh();
   await world.run(m.acquire('x'));
   world.network.cut('m', ...old);
@@ -172,7 +172,7 @@ test('if the new voter stops, status says that locks wait, until the change ends
   expect((await answered(world, doctor(observer))).json).toMatchObject({ faults: [] });
 });
 
-test('doctor finds no fault, at whichever step of a change it asks', async () => {
+test('doctor finds no problem at any step of a configuration change', async () => {
   const { world, a, d } = await changingMesh();
   const asking: ReturnType<typeof doctor>[] = [];
   const changing = propose(a, ['d', 'e', 'f']);
@@ -200,7 +200,7 @@ test('with replicas, only the voters of a name list it', async () => {
   expect(await answered(world, observer.locks({ limit: 5 }))).toMatchObject({ total: 12 });
 });
 
-test('the report of an older peer has epoch 0, and null for what it lacks', async () => {
+test('the report of an older peer gets defaults for its missing fields', async () => {
   const { a } = await observedMesh(['a']);
   const report = JSON.parse(JSON.stringify(observePeer(a).own()));
   delete report.status.epoch;

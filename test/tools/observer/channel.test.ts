@@ -1,4 +1,4 @@
-/** A channel parses only messages within its limits, and goes on after it has dropped one. */
+/** A channel parses only messages within its limits, and keeps working after it drops one. */
 
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { observerMark } from '../../../src/peer/connections/observer-gate.ts';
@@ -33,10 +33,10 @@ function channelOfLink() {
 
 test.each([
   ['brackets', '['.repeat(50_000) + ']'.repeat(50_000), 1],
-  ['a long question', `{"id":1,"question":{"type":"own","x":"${'x'.repeat(50_000)}"}}`, 1],
-  ['a question for too many claims', claimsOf(listOf('"x"', 20_000)), 1],
-  ['an answer to no open question', answerOf(listOf('1', 50_000), 7), 0],
-])('%s: the message is confirmed and not parsed, and the next is read', async (_, text, faults) => {
+  ['a long query', `{"id":1,"question":{"type":"own","x":"${'x'.repeat(50_000)}"}}`, 1],
+  ['a query for too many claims', claimsOf(listOf('"x"', 20_000)), 1],
+  ['a response to no pending query', answerOf(listOf('1', 50_000), 7), 0],
+])('%s: acknowledged but not parsed, and the next message is read', async (_, text, faults) => {
   const { ask, onMalformed, parse, receive, send } = channelOfLink();
   const parts = receive(text);
   expect([send, parse, onMalformed].map(({ mock }) => mock.calls.length)).toEqual([
@@ -53,21 +53,21 @@ test.each([
   ['is too deep', '['.repeat(40) + ']'.repeat(40)],
   ['has too many values', listOf('1', valuesMax)],
   ['is all empty objects', listOf('{}', 20_000)],
-  ['has ever new keys', `[${Array.from({ length: 3_000 }, (_, at) => `{"k${at}":0}`)}]`],
+  ['has too many distinct keys', `[${Array.from({ length: 3_000 }, (_, at) => `{"k${at}":0}`)}]`],
   [
     'has many wide objects',
     listOf(`{${Array.from({ length: 40 }, (_, at) => `"k${at}":0`)}}`, 500),
   ],
   ['has many numbers as keys', listOf('{"34":0}'.padEnd(20), 17_000)],
   ['hides brackets behind an escaped backslash', `["\\\\",${'['.repeat(40)}${']'.repeat(41)}`],
-])('an answer that %s ends its question, and is not parsed', async (_, value) => {
+])('a response that %s fails its query, and is not parsed', async (_, value) => {
   const { ask, parse, receive } = channelOfLink();
   const asking = ask();
   receive(answerOf(value));
   expect([await asking, parse.mock.calls.length]).toEqual(['declined', 0]);
 });
 
-test('a question admits one answer, also if that is broken', async () => {
+test('a query accepts only one response, even if that response is malformed', async () => {
   const { ask, parse, receive } = channelOfLink();
   const asking = ask();
   receive(answerOf('nonsense'));
@@ -75,13 +75,13 @@ test('a question admits one answer, also if that is broken', async () => {
   expect([await asking, parse.mock.calls.length]).toEqual(['malformed', 1]);
 });
 
-test('parts of one byte are not kept', () => {
+test('a message in one-byte parts is dropped', () => {
   const { answer, receive } = channelOfLink();
   receive('{"id":1,"question":{"type":"own"}}', 1);
   expect(answer).not.toHaveBeenCalled();
 });
 
-test.each([16, 32])('names of any characters arrive in parts of %i KiB', async (size) => {
+test.each([16, 32])('names with any characters arrive intact in parts of %i KiB', async (size) => {
   const { answer, ask, receive } = channelOfLink();
   const names = Array.from({ length: 10_000 }, (_, at) => `${at}\\"${'[{,'.repeat(2)}é\\`);
   const asking = ask();

@@ -1,4 +1,4 @@
-/** An observer with `discover` finds a peer with a quorum, and another when that peer ends. */
+/** An observer with `discover` finds a peer with a quorum, and switches when that peer closes. */
 
 import { expect, onTestFinished, test } from 'vitest';
 import { createObserver, type DiscoverObserverOptions } from '../../../src/tools/observer/index.ts';
@@ -26,7 +26,7 @@ test('it follows a mesh while each instance is replaced', async () => {
   await expect(observer.report()).rejects.toMatchObject({ code: 'closed' });
 });
 
-test('it passes dead addresses and a peer without a mesh, and waits for none', async () => {
+test('it skips dead addresses and a peer without a mesh, without waiting for them', async () => {
   const [lost, service] = [new Service(), new Service()];
   await lost.addSilent();
   await lost.addPort();
@@ -37,7 +37,7 @@ test('it passes dead addresses and a peer without a mesh, and waits for none', a
   expect((await observer.report()).from).toBe(peer?.id);
 });
 
-test('a peer without a mesh says what it waits for, and calls no lock free', async () => {
+test('a peer without a mesh reports what it waits for, and reports no lock as free', async () => {
   const service = new Service();
   const peer = await service.start({ discoveryDelay: 60_000 });
   const observer = await observe({ discover: service.discover, secret });
@@ -50,20 +50,20 @@ test('a peer without a mesh says what it waits for, and calls no lock free', asy
 
 test.each<[string, object, string]>([
   ['an empty list', { discover: () => [] }, 'discovery found no instances'],
-  ['junk', { discover: () => ['billing'] }, 'returned "billing" at index 0'],
+  ['an invalid address', { discover: () => ['billing'] }, 'returned "billing" at index 0'],
   [
-    'a hang',
+    'a discovery function that hangs',
     { discover: () => new Promise(() => {}), timeout: 1 },
     'did not return any addresses within 1 ms',
   ],
-  ['a missing folder', { discover: '/no/such/folder' }, 'does not exist'],
-  ['a relative folder', { discover: 'locks' }, 'Cannot create observer: discover must be'],
-  ['a url, too', { discover: '/run/a', url: 'ws://a' }, 'url must be omitted'],
-])('it refuses %s', async (_, options, message) => {
+  ['a missing directory', { discover: '/no/such/folder' }, 'does not exist'],
+  ['a relative path', { discover: 'locks' }, 'Cannot create observer: discover must be'],
+  ['url together with discover', { discover: '/run/a', url: 'ws://a' }, 'url must be omitted'],
+])('it rejects %s', async (_, options, message) => {
   await expect(createObserver(options as DiscoverObserverOptions)).rejects.toThrow(message);
 });
 
-test('it says why no address answers', async () => {
+test('it reports why no address responds', async () => {
   const service = new Service();
   await service.addPort();
   const { discover } = service;
@@ -72,7 +72,7 @@ test('it says why no address answers', async () => {
   await expect(createObserver({ discover })).rejects.toMatchObject({ code: 'secret' });
 });
 
-test('after a steal has failed for lack of a quorum, it asks another peer', async () => {
+test('after a steal fails without a quorum, it queries a different peer', async () => {
   const [lost, service] = [new Service(), new Service()];
   const ports = { a: await lost.addPort(), b: await lost.addPort() };
   const voters = { a: `ws://127.0.0.1:${ports.a}`, b: `ws://127.0.0.1:${ports.b}` };

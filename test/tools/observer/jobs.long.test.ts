@@ -1,11 +1,11 @@
-/** The bounds of lists and series, with many jobs. */
+/** The size limits of job lists and metric series, with many jobs. */
 
 import { Registry } from 'prom-client';
 import { expect, test } from 'vitest';
 import { registerMetrics } from '../../../src/tools/metrics/index.ts';
 import { observedMesh } from '../../support/observed-mesh.ts';
 
-test('long names cut the list at 4 MiB, and the overdue job is in it and has series', async () => {
+test('a list truncated at 4 MiB and the capped metrics still include the overdue job', async () => {
   const { world, observer, a } = await observedMesh(['a']);
   const registry = new Registry();
   registerMetrics(a, registry);

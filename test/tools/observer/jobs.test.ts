@@ -15,7 +15,7 @@ function fire(peer: Peer, name: string, work: () => unknown = () => {}): Promise
   return errorOf(peer.singleton(name, work, { per: 'fire', remember: 0 })());
 }
 
-/** Changes the short messages that `sender` sends to observers and to asking peers. */
+/** Edits the single-part messages that `sender` sends to observers and to querying peers. */
 function rewrite(world: World, sender: string, edit: (text: string) => string): void {
   world.network.onSend = ({ from, bytes }) => {
     if (from !== sender || bytes[0] !== observerMark || bytes[1] !== 1) return bytes;
@@ -24,7 +24,7 @@ function rewrite(world: World, sender: string, edit: (text: string) => string): 
   };
 }
 
-test('each job says when and where it last ran, and how it ended', async () => {
+test('each job reports when and where it last ran, and its outcome', async () => {
   const { world, observer, b, m, n } = await observedMesh(['a', 'b', 'c', 'm', 'n']);
   const { at: startedAt } = await world.run(observer.jobs());
   const slow = () => new Promise<void>((done) => world.runtime('x').setTimer(2_000, done));
@@ -52,7 +52,7 @@ test('each job says when and where it last ran, and how it ended', async () => {
   }
 });
 
-test('a job is overdue after 1.1 intervals and a minute, and never after one fire', async () => {
+test('a job is overdue after 1.1 intervals plus a minute, unless it ran only once', async () => {
   const { world, observer, a } = await observedMesh(['a']);
   await world.run(Promise.all([fire(a, 'tick'), fire(a, 'single')]), 100_000);
   await world.run(fire(a, 'tick'), 169_000);
@@ -63,7 +63,7 @@ test('a job is overdue after 1.1 intervals and a minute, and never after one fir
   expect(await list()).toMatchObject([{ name: 'tick', overdue: true }, single]);
 });
 
-test.each([3, 1])('only a run without its lock has no end, with %i replicas', async (replicas) => {
+test.each([3, 1])('only a run that lost its lock is unreported (%i replicas)', async (replicas) => {
   const { world, observer, b, m } = await observedMesh(['a', 'b', 'c', 'm'], { replicas });
   for (let at = 0; at < 6; at++) void [fire(b, `b:${at}`, never), fire(m, `m:${at}`, never)];
   await world.settle();
@@ -76,7 +76,7 @@ test.each([3, 1])('only a run without its lock has no end, with %i replicas', as
   ]);
 });
 
-test('a voter that has missed a run makes no job overdue, also in a cut list', async () => {
+test('a voter that missed a run makes no job overdue, even in a truncated list', async () => {
   const { world, observer, b } = await observedMesh(['a', 'b', 'c']);
   await world.run(Promise.all([fire(b, 'first'), fire(b, 'tick')]), 1_000);
   await world.run(Promise.all([fire(b, 'first'), fire(b, 'tick')]), 62_000);
@@ -91,7 +91,7 @@ test('a voter that has missed a run makes no job overdue, also in a cut list', a
   expect(jobs).toMatchObject([{ name: 'tick', startedAt: at - 5_000 }]);
 });
 
-test('a run has its end if any voter has received that end', async () => {
+test('a run shows its outcome if any voter has received it', async () => {
   const { world, observer, b } = await observedMesh(['a', 'b', 'c']);
   const running = fire(
     b,
@@ -104,7 +104,7 @@ test('a run has its end if any voter has received that end', async () => {
   expect((await world.run(observer.jobs())).jobs).toMatchObject([{ outcome: 'succeeded' }]);
 });
 
-test('the start time of a run uses the clock of the asked peer', async () => {
+test('the start time of a run uses the clock of the queried peer', async () => {
   const { world, observer, a } = await observedMesh(['a']);
   await world.run(fire(a, 'tick'), 5_000);
   world.wallAtZero += 3_600_000;
@@ -125,7 +125,7 @@ test('with replicas, each job counts once, and a missing voter is named', async 
   expect((await world.run(observer.jobs({ search: 'jOB:2' }))).total).toBe(11);
 });
 
-test('a peer of an older version is too old, and a busy peer is not', async () => {
+test('a declined query is reported as too-old only if the peer runs an older version', async () => {
   const { world, observer } = await observedMesh(['a']);
   const decline = (text: string) => text.replace(/,"value":.*"jobs":.*/, '}');
   rewrite(world, 'a', decline);
@@ -137,7 +137,7 @@ test('a peer of an older version is too old, and a busy peer is not', async () =
   });
 });
 
-test('an invalid answer is dropped, and invalid arguments are refused', async () => {
+test('an invalid response is dropped, and invalid arguments are rejected', async () => {
   const { world, observer, b } = await observedMesh(['a', 'b', 'c']);
   await world.run(fire(b, 'tick'));
   const spoil = (text: string) => text.replace('"succeeded"', '"unheard-of"');

@@ -1,11 +1,11 @@
-/** An older voter knows no semaphores, and lists each claim on each permit. */
+/** An older voter does not group semaphores, and lists each claim under each permit. */
 
 import { expect, test, vi } from 'vitest';
 import * as voterQueues from '../../../src/tools/observer/voter-queues.ts';
 import { answered, observedMesh } from '../../support/observed-mesh.ts';
 import { errorOf } from '../../support/waiting.ts';
 
-test('beside an older voter, each holder and waiter of a semaphore counts once', async () => {
+test('with an older voter, each holder and waiter of a semaphore counts once', async () => {
   const { listQueues } = voterQueues;
   const listAsOlder = vi.fn<typeof listQueues>((parts, selection) => {
     const { queues, totals } = listQueues(parts, { ...selection, semaphores: false });

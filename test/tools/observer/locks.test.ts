@@ -30,7 +30,7 @@ test('each lock has its kind, and the value of an election stays hidden', async 
   expect(observePeer(m).own().counts).toMatchObject({ held: 3, waiting: 1, grants: 6 });
 });
 
-test('the longest wait comes first, with the ages and with what the waiter holds', async () => {
+test('the longest wait is listed first, with start times and the locks of the waiter', async () => {
   const { world, observer, b, c } = await observedMesh(['a', 'b', 'c']);
   const other = await world.run(c.acquire('other'), 1_000);
   const { token } = await world.run(b.acquire('x'), 2_000);
@@ -46,7 +46,7 @@ test('the longest wait comes first, with the ages and with what the waiter holds
   ]);
 });
 
-test.each([0, 5_000])('a long queue is counted, and cut, with linger %i', async (linger) => {
+test.each([0, 5_000])('a long queue is counted and truncated, with linger %i', async (linger) => {
   const { world, observer, b } = await observedMesh(['a', 'b', 'c'], { linger });
   for (let call = 0; call <= 150; call++) void errorOf(b.acquire('x'));
   await world.settle();
@@ -54,7 +54,7 @@ test.each([0, 5_000])('a long queue is counted, and cut, with linger %i', async 
   expect([lock?.holderCount, lock?.waiterCount, lock?.waiters.length]).toEqual([1, 150, 100]);
 });
 
-test('the longest wait counts, also if its call is not first in the queue', async () => {
+test('the longest wait is reported even if its call is not first in the queue', async () => {
   const { world, observer, a, b } = await observedMesh(['a', 'b', 'c']);
   await world.run(Promise.all([a.acquire('x', { linger: 1_000 }), a.acquire('y')]));
   void errorOf(a.acquire('x', { linger: 1_000 }));
@@ -67,7 +67,7 @@ test('the longest wait counts, also if its call is not first in the queue', asyn
   expect(describeLongestWait(report)).toContain('The longest wait is 3.0 s (lock x).');
 });
 
-test('the count and the search go beyond 10,000 names', async () => {
+test('the total and the search cover more than 10,000 names', async () => {
   const { world, observer, a } = await observedMesh(['a']);
   await world.run(Promise.all(Array.from({ length: 10_050 }, (_, at) => a.acquire(`Job:${at}`))));
   expect((await world.run(observer.locks({ search: 'jOB:1004' }))).locks).toHaveLength(11);
@@ -75,7 +75,7 @@ test('the count and the search go beyond 10,000 names', async () => {
   expect([locks.length, total]).toEqual([10_000, 10_050]);
 });
 
-test('with replicas, each name counts once, also while a voter is down', async () => {
+test('with replicas, each name counts once, even while a voter is down', async () => {
   const { world, observer, b, e } = await observedMesh(['a', 'b', 'c', 'd', 'e'], { replicas: 3 });
   await world.run(Promise.all(Array.from({ length: 60 }, (_, at) => b.acquire(`job:${at}`))));
   await world.run(e.close());
@@ -83,7 +83,7 @@ test('with replicas, each name counts once, also while a voter is down', async (
   expect(report).toMatchObject({ total: 60, unanswered: ['e'] });
 });
 
-test('a lock that the asked voter has never heard of is listed', async () => {
+test('a lock is listed even if the queried voter has no entry for it', async () => {
   const { world, observer, c } = await observedMesh(['a', 'b', 'c']);
   world.network.cut('a', 'c');
   await world.run(c.acquire('x'));
@@ -91,7 +91,7 @@ test('a lock that the asked voter has never heard of is listed', async () => {
   expect(locks).toMatchObject([{ holders: [{ peer: 'c', kind: 'unknown' }] }]);
 });
 
-test('two steals at once take the lock once, and name the next holder', async () => {
+test('two concurrent steals take the lock once, and name the next holder', async () => {
   const { world, observer, b, c } = await observedMesh(['a', 'b', 'c'], { allowSteal: true });
   await world.run(b.acquire('x'));
   const waiting = c.acquire('x');
@@ -104,7 +104,7 @@ test('two steals at once take the lock once, and name the next holder', async ()
   );
 });
 
-test('a steal outwaits the lease of a silent holder', async () => {
+test('a steal waits for the lease of an unresponsive holder to expire', async () => {
   const { world, observer, b } = await observedMesh(['a', 'b', 'c'], { allowSteal: true });
   await world.run(b.acquire('x'));
   world.network.silence('b', 'a', 'c');
@@ -131,7 +131,7 @@ test('a steal needs allowSteal', async () => {
   ]);
 });
 
-test('invalid arguments are refused', async () => {
+test('invalid arguments are rejected', async () => {
   const { observer } = await observedMesh(['a']);
   await expect(observer.steal('')).rejects.toThrow('Cannot steal: a name must');
   await expect(observer.locks({ limit: 1.5 })).rejects.toThrow(
@@ -146,7 +146,7 @@ test('invalid arguments are refused', async () => {
   expect(() => observePeer({} as never)).toThrow('pass the result of await createPeer()');
 });
 
-test('the command steal finds a cached lock free, also without allowSteal', async () => {
+test('lockmesh steal reports a cached lock as free, even without allowSteal', async () => {
   const { world, observer, b } = await observedMesh(['a', 'b', 'c']);
   await world.run((await world.run(b.acquire('x', { linger: 5_000 }))).release());
   const answer = await world.run(steal(observer, 'x', true), 500);

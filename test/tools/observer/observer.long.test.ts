@@ -58,7 +58,7 @@ async function threeVoters(options: PeerOptions = {}) {
   return peers;
 }
 
-test('an observer reports, probes, lists and steals, and no link or warning shows it', async () => {
+test('an observer reports, probes, lists and steals without warnings or voter events', async () => {
   const [a, b, c] = await threeVoters({ allowSteal: true });
   const warnings = [a, b, c].map(warningsOf);
   const changed = vi.fn();
@@ -91,7 +91,7 @@ test('an observer moves to the next url when its voter closes', async () => {
   expect(report).toMatchObject({ from: 'b', peers: [{ missing: 'unreachable' }, {}, {}] });
 });
 
-test('links and probes have a code for each wrong url', async () => {
+test('links and probes report an error code for each kind of wrong URL', async () => {
   const other = await start({ id: 'x', voters: { x: '' } });
   const locked = await start({ id: 'e', voters: { e: '' }, secret: 'another secret' });
   const a = await start({
@@ -104,7 +104,7 @@ test('links and probes have a code for each wrong url', async () => {
   await expect.poll(own, { timeout }).toMatchObject({ links: faults, probes: faults });
 });
 
-test('each failure to connect has its code', async () => {
+test('each connection failure has its own error code', async () => {
   const { url } = await start();
   const dead = await deadUrl();
   const silent = await serve(createTcpServer((socket) => socket.on('error', () => {}).resume()));
@@ -151,12 +151,12 @@ test.each([
   [{ url: 'ws://127.0.0.1', secret: 'short' }, 'secret must be'],
   [{ url: 'ws://127.0.0.1', timeout: 0 }, 'timeout must be'],
   [{ urls: [] }, 'urls is an unknown option. Did you mean url?'],
-])('the options %j are refused', async (options, message) => {
+])('the options %j are rejected', async (options, message) => {
   const creating = createObserver(options as ObserverOptions);
   await expect(creating).rejects.toThrow(`Cannot create observer: ${message}`);
 });
 
-test('no report and no error shows the password or the query of a url', async () => {
+test('reports and errors never show the password or the query string of a URL', async () => {
   const withSecrets = (url: string) => `${url.replace('//', '//me:hunter2@')}/?key=a@hunter2`;
   const ports = await freePorts(2);
   const [a = '', b = ''] = ports.map((port) => `ws://${host}:${port}`);

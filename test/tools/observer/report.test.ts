@@ -8,7 +8,7 @@ import { meshOf, openPeer, voterOptions, World } from '../../support/world.ts';
 
 const ids = ['a', 'b', 'c'] as const;
 
-test('an observer causes no step in any core, and is no member', async () => {
+test('an observer causes no step in any core, and is not a member', async () => {
   const onStep = vi.fn();
   const { world, a, m } = await meshOf([...ids, 'm'], {}, { ...observable, watcher: { onStep } });
   await world.run(m.acquire('x'));
@@ -35,7 +35,7 @@ test('a clock that is ahead is measured, and its times are converted', async () 
   expect(await world.run(view.clocks())).toMatchObject([{ peer: 'b', clockOffsetMs: 30_000 }]);
 });
 
-test('silent and unreachable peers are listed without a report', async () => {
+test('unresponsive and unreachable peers are listed without a report', async () => {
   const { world, observer } = await observedMesh([...ids, 'm']);
   world.network.silence('a', 'b');
   world.network.cut('a', 'm');
@@ -44,7 +44,7 @@ test('silent and unreachable peers are listed without a report', async () => {
 });
 
 test('both sides of a refusal name the option that differs', async () => {
-  // Like a peer of version 2, this one cannot follow other options.
+  // Like a version 2 peer, this peer cannot adopt different options.
   const { world, a } = await observedMesh(['a'], {}, { hasUniqueIds: true });
   const m = await openPeer(world, {
     ...voterOptions('m', ['a']),
@@ -59,7 +59,7 @@ test('both sides of a refusal name the option that differs', async () => {
 });
 
 test.each([0, 6_000])(
-  'idle time before a connection is no part of a stall of %i ms',
+  'idle time before a connection does not count toward a stall of %i ms',
   async (ms) => {
     const { world, a } = await observedMesh(['a']);
     await world.advance(60_000);
@@ -73,7 +73,7 @@ test.each([0, 6_000])(
   },
 );
 
-test('a stall is recorded, and its many losses push out no other event', async () => {
+test('a stall is recorded, and its many lock losses do not evict other events', async () => {
   const { world, a } = await observedMesh(ids);
   await world.run(Promise.all(Array.from({ length: 100 }, (_, at) => a.acquire(`job:${at}`))));
   world.stall(14_000);

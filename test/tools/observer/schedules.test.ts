@@ -24,7 +24,7 @@ function restore(peer: Peer, end: RunEnd): void {
   vi.spyOn(parts.schedules, 'all').mockReturnValue([{ name: 'bill', next: new Date(next), saved }]);
 }
 
-test('a saved failure is listed and measured until the mesh has a record', async () => {
+test('a saved failure appears in lists and metrics until the mesh has a record', async () => {
   const { world, observer, a, m } = await observedMesh(['a', 'b', 'c', 'm']);
   restore(m, { outcome: 'failed', afterMs: 5, error: 'disk full' });
   const report = await world.run(observer.jobs());
@@ -77,7 +77,7 @@ test('only one of the peers with the same schedules sends them', async () => {
   expect(senders).toEqual(['b', 'a']);
 });
 
-test('a voter that does not know the question for schedules still counts as answered', async () => {
+test('a voter that does not support the schedules query still counts as responding', async () => {
   const { world, observer, a } = await observedMesh(['a', 'b', 'c']);
   a.schedule('bill', day, work);
   world.network.onSend = ({ bytes }) => {

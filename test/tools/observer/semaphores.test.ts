@@ -70,7 +70,7 @@ test.each([{}, { replicas: 3 }])(
   },
 );
 
-test('the permits of a peer that does not answer count, too', async () => {
+test('the permits of an unresponsive peer are counted, too', async () => {
   const { world, observer, a, m } = await observedMesh(['a', 'b', 'c', 'm']);
   ask(m.semaphore('smtp', 5), 3);
   await world.settle();
@@ -83,7 +83,7 @@ test('the permits of a peer that does not answer count, too', async () => {
   expect(locks[0]?.holders.filter(({ kind }) => kind === 'unknown')).toHaveLength(3);
 });
 
-test('a list of single permits becomes one row, also during a hand-over', async () => {
+test('a list of single permits becomes one row, even during a handoff', async () => {
   const { world, observer, a, b } = await observedMesh(['a', 'b', 'c']);
   ask(a.semaphore('smtp', 3), 3);
   await world.settle();
@@ -98,7 +98,7 @@ test('a list of single permits becomes one row, also during a hand-over', async 
   ]);
 });
 
-test('many new permits are one change', async () => {
+test('several new permits are reported as one change', async () => {
   const { world, observer, b } = await observedMesh(['a', 'b', 'c']);
   const before = await answered(world, observer.locks({ semaphores }));
   ask(b.semaphore('smtp', 5), 3);

@@ -13,7 +13,7 @@ const objectOf = (length: number, layout: number, valueAt: (key: number) => stri
 const answer = ['{"id":1,"value":[', '],"at":0}'] as const;
 const question = ['{"id":1,"question":{"type":"claims","names":[', ']}}'] as const;
 
-/** The start and the end of a message, the number of its items, and each item. */
+/** For each message: its prefix, its suffix, its item count, and a function that builds an item. */
 const messages: Record<string, readonly [string, string, number, (at: number) => string]> = {
   'question with long names': [...question, 10_000, (at) => `"${`€${at}`.padEnd(1_660)}"`],
   'answer of long texts': [...answer, 10_000, (at) => `"${`€${at}`.padEnd(1_660)}"`],

@@ -1,4 +1,4 @@
-/** What the page says about a real mesh through an observer, and how often it asks. */
+/** What the dashboard shows for a real mesh through an observer, and how often it queries. */
 
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { createObserver } from '../../../src/tools/observer/index.ts';
@@ -17,7 +17,7 @@ async function startFeed() {
   return { peers, observer, feed: new Feed(observer) };
 }
 
-test('100 tabs with different questions ask a small mesh once', async () => {
+test('100 tabs with different searches cause one query to a small mesh', async () => {
   const { feed, observer, peers } = await startFeed();
   await peers[1].acquire('Invoice:7');
   const calls = [vi.spyOn(observer, 'report'), vi.spyOn(observer, 'locks')];
@@ -29,7 +29,7 @@ test('100 tabs with different questions ask a small mesh once', async () => {
   expect(tabs[0]?.chosen?.why).toBe('This lock is free.');
 });
 
-test('no lock is called free while a voter is missing', async () => {
+test('no lock is reported as free while a voter is missing', async () => {
   const { feed, peers } = await startFeed();
   await peers[2].close();
   const { chosen, note } = await feed.snapshot({ search: '', lock: 'x' });
@@ -37,7 +37,7 @@ test('no lock is called free while a voter is missing', async () => {
   expect(note).toMatch(/^No locks found. orders-3/);
 });
 
-test('without a quorum, the page gives no advice to restart the holder', async () => {
+test('without a quorum, the dashboard does not suggest restarting the holder', async () => {
   const { feed, peers } = await startFeed();
   await peers[0].acquire('x');
   await Promise.all([peers[1].close(), peers[2].close()]);
@@ -45,7 +45,7 @@ test('without a quorum, the page gives no advice to restart the holder', async (
   expect(chosen).toMatchObject({ why: expect.stringMatching(/^Too few voters/), steps: [] });
 });
 
-test('an answer is shared for a second, and at most 8 questions are asked in it', async () => {
+test('a response is cached for a second, and at most 8 queries are sent per second', async () => {
   const now = vi.spyOn(performance, 'now').mockReturnValue(0);
   onTestFinished(() => now.mockRestore());
   const answers = new SharedAnswers<number>();

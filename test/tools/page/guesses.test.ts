@@ -1,4 +1,4 @@
-/** Wrong passwords are slow, and keep no address out for good. */
+/** Wrong passwords are rate-limited, but no address is locked out permanently. */
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { addressesMax, Guesses, pauseMs, queueMax } from '../../../src/tools/page/guesses.ts';
@@ -6,7 +6,7 @@ import { addressesMax, Guesses, pauseMs, queueMax } from '../../../src/tools/pag
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-/** Makes all attempts at once. Returns after how many pauses each was answered. */
+/** Makes all attempts concurrently. Returns the delay of each attempt, in units of `pauseMs`. */
 async function pausesOf(attempts: readonly (readonly [string, boolean])[]): Promise<unknown[]> {
   const guesses = new Guesses();
   const startedAt = Date.now();
@@ -18,19 +18,19 @@ async function pausesOf(attempts: readonly (readonly [string, boolean])[]): Prom
   return await Promise.all(turns);
 }
 
-test('a wrong guess delays all later attempts of its address, and a right one none', async () => {
+test('only a wrong guess delays the later attempts from its address', async () => {
   const attempts = [true, false, false, true, true, false, true];
   const pauses = await pausesOf(attempts.map((isRight) => ['a', isRight]));
   expect(pauses).toEqual([0, 0, 1, 2, 2, 2, 3]);
 });
 
-test('a full line refuses also the right password, but not another address', async () => {
+test('a full queue rejects even the right password, but not other addresses', async () => {
   const flood = Array.from({ length: queueMax + 1 }, () => ['a', false] as const);
   const pauses = await pausesOf([...flood, ['a', true], ['b', true]]);
   expect(pauses.slice(-3)).toEqual([queueMax, 'full', 0]);
 });
 
-test('a guesser with very many addresses gets one more line', async () => {
+test('addresses beyond addressesMax share one queue', async () => {
   const flood = Array.from({ length: addressesMax + 3 }, (_, at) => [`${at}`, false] as const);
   expect((await pausesOf(flood)).slice(-4)).toEqual([0, 0, 1, 2]);
 });

@@ -1,4 +1,4 @@
-/** `peer.page()` runs in each framework, only reads, and refuses requests without the right. */
+/** `peer.page()` runs in each framework, is read-only, and rejects unauthorized requests. */
 
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -74,13 +74,13 @@ test.each([
   expect(await statusOf(url, { ...headers, ...signIn('another secret') })).toBe(401);
 });
 
-test('a mesh with a secret asks for it on loopback, where a proxy may leave no sign', async () => {
+test('a mesh secret is required even on loopback, where a proxy may add no header', async () => {
   const url = await site.serve((await site.start('orders-1', { secret })).page());
   expect(await statusOf(url)).toBe(401);
   expect(await statusOf(url, signIn(secret))).toBe(200);
 });
 
-test('a flood of guesses learns nothing, and a browser that has signed in passes it', async () => {
+test('a flood of guesses reveals nothing, and does not block a signed-in browser', async () => {
   const url = await site.serve((await site.start('orders-1', { secret })).page());
   const { headers } = await fetch(url, { headers: signIn(secret) });
   const [cookie] = headers.getSetCookie().map((line) => line.replace(/;.*/, ''));
@@ -104,7 +104,7 @@ test.each([
   ['192.0.2.1', 403],
   ['2001:db8::1', 403],
   [undefined, 403],
-])('without a secret, answers a socket that reports %s with %i', async (value, status) => {
+])('without a secret, responds to the remote address %s with %i', async (value, status) => {
   const page = (await site.start('orders-1')).page();
   const url = await site.serve((request, response) => {
     Object.defineProperty(request.socket, 'remoteAddress', { value });
@@ -128,7 +128,7 @@ test('a password from a file works without its line break, which no browser can 
   expect(await statusOf(url, signIn('for the page\r\n'))).toBe(200);
 });
 
-test('refuses writes and other sites, and says when the peer is closed', async () => {
+test('rejects writes and cross-site requests, and reports a closed peer', async () => {
   const peer = await site.start('orders-1');
   const url = await site.serve(peer.page());
   expect((await fetch(url, { method: 'POST' })).status).toBe(405);

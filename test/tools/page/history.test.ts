@@ -1,4 +1,4 @@
-/** The page finds hand-overs and the grant rate by comparing two looks at the mesh. */
+/** The dashboard derives handoffs and the grant rate by comparing two snapshots of the mesh. */
 
 import { expect, test } from 'vitest';
 import { History } from '../../../src/tools/page/history.ts';
@@ -7,7 +7,7 @@ import { answered, observedMesh } from '../../support/observed-mesh.ts';
 test.each([
   [2_000, [1.5], [{ name: 'moved', from: 'b', to: 'c' }]],
   [31_000, [], []],
-])('a second look after %i ms gives the rates %j', async (gapMs, rates, handoffs) => {
+])('a second snapshot after %i ms yields the rates %j', async (gapMs, rates, handoffs) => {
   const { world, a, b, c, observer } = await observedMesh(['a', 'b', 'c']);
   const history = new History();
   async function look(): Promise<void> {

@@ -1,4 +1,4 @@
-/** A diagnosis rests on codes and facts. Only text from outside is read. */
+/** A diagnosis uses codes and structured facts. Only text from outside sources is parsed. */
 
 import { expect, test } from 'vitest';
 import type { PeerOptions } from '../../../src/peer/index.ts';
@@ -12,7 +12,7 @@ import { openPeer, type Place, voterOptions, World } from '../../support/world.t
 
 const ids = ['a', 'b', 'c'];
 
-/** Like a peer of version 2, such a peer is refused if it has other options. */
+/** Like a version 2 peer, such a peer is refused if it has different options. */
 const cannotFollow = { hasUniqueIds: true };
 
 /** The report of a, after one more peer has tried to join a and b. */
@@ -49,19 +49,19 @@ test.each<[string, Parameters<typeof reportBeside>]>([
     ['c', {}, { wallOffsetMs: 7_200_000 }],
   ],
   ['Two processes (at c:7400 and c:40007) were using the same ID, c.', ['c', {}, { sound: ids }]],
-])('"%s" is found without sentences, and in the report of an older peer', async (what, mesh) => {
+])('"%s" is found from facts alone, and from the text of an older peer', async (what, mesh) => {
   const report = await reportBeside(...mesh);
   const faults = findingsOf(report);
   expect(faults.map((fault) => fault.what).join('\n')).toContain(what);
   const isText = (key: string) => ['detail', 'message', 'reason'].includes(key);
   const reworded = rewritten(report, (key, value) => (value && isText(key) ? 'other' : value));
   expect(findingsOf(reworded)).toEqual(faults);
-  // The commands of older releases read these sentences, too.
+  // The CLI of older releases parses these messages, too.
   const older = rewritten(report, (key, value) => (key === 'facts' ? undefined : value));
   expect(findingsOf(older)).toEqual(faults);
 });
 
-test('a refused peer that cannot follow a change must be upgraded first', async () => {
+test('a peer that cannot follow a configuration change must be upgraded first', async () => {
   const faults = findingsOf(await reportBeside('c', { lease: 5_000 }, cannotFollow));
   expect(faults).toMatchObject([
     {
@@ -74,7 +74,7 @@ test('a refused peer that cannot follow a change must be upgraded first', async 
 test.each([
   [{ secret: 'the secret of a' }, {}, 'm has no secret, unlike a.'],
   [{}, { secret: 'the secret of m' }, 'm has a secret, unlike a.'],
-])('a voter with %j knows who lacks the secret, if a member has %j', async (ofA, ofM, what) => {
+])('a voter with %j reports who has no secret, if a member has %j', async (ofA, ofM, what) => {
   const world = new World();
   const optionsOf = (id: string) => ({ ...voterOptions(id, ['a']), members: true });
   const a = await openPeer(world, { ...optionsOf('a'), ...ofA }, observable);
@@ -84,7 +84,7 @@ test.each([
   expect(m.status().voters[0]?.reason).toMatch(/a (uses|does not use) a secret/);
 });
 
-test('no other file than foreign-text.ts searches a reason or a message', () => {
+test('only foreign-text.ts parses a reason or a message', () => {
   const text = '(reason|message|detail|fault|lastError)';
   const methods = '(includes|startsWith|match|matchAll|split)';
   const search = new RegExp(`${text}\\??\\s*\\.${methods}\\(|\\.(exec|test)\\([\\w.]*${text}\\b`);
@@ -121,7 +121,7 @@ test.each([
   ],
   ['another service answers there with HTTP 404; check the path', { httpStatus: 404 }],
   ['it refused this peer (crowded): b is full', { detail: 'b is full' }],
-])('"%s" of an older peer has the facts %j', (text, facts) => {
+])('the text "%s" from an older peer yields the facts %j', (text, facts) => {
   expect(readFacts(text, 'b')).toMatchObject(facts);
 });
 

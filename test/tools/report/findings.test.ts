@@ -1,4 +1,6 @@
-/** Reports that real processes give only after minutes, or by chance. */
+/**
+ * Findings for synthetic reports that real processes would produce only rarely or after minutes.
+ */
 
 import { expect, test } from 'vitest';
 import { doctor } from '../../../src/tools/cli/doctor.ts';
@@ -97,9 +99,9 @@ test.each<[string, Changes, string[]]>([
   ['a slow client', { a: refused('timeout', 'cron', 0) }, []],
   ['a duplicate', { a: duplicate, b: duplicate }, ['✕ duplicate-id c']],
   ['a duplicate that has ended', { a: refused('duplicate', 'c', 80_000) }, []],
-  ['a start beside a dead link', { a: duplicate, c: { missing: 'silent' } }, ['✕ unreachable c']],
+  ['a restart with a dead link', { a: duplicate, c: { missing: 'silent' } }, ['✕ unreachable c']],
   [
-    'a link that ends during the report',
+    'a link that closes during the report',
     { a: probed('timeout', 'c'), c: { missing: 'unreachable' } },
     ['✕ unreachable c'],
   ],
@@ -110,16 +112,16 @@ test.each<[string, Changes, string[]]>([
   ],
   ['a short pause', { b: stalled(1_500, 0) }, []],
   ['an old pause', { b: stalled(14_000, 16 * 60_000) }, []],
-  ['a slow answer', { b: { clockOffsetMs: 1_400, roundTripMs: 3_000 } }, []],
+  ['a slow response', { b: { clockOffsetMs: 1_400, roundTripMs: 3_000 } }, []],
   ['a peer that cannot dial out', { b: probed('timeout', 'a', 'c') }, ['! one-way b']],
-  ['a peer without a name server', { b: probed('unresolved', 'a', 'c') }, ['! dead-name b']],
+  ['a peer without DNS', { b: probed('unresolved', 'a', 'c') }, ['! dead-name b']],
   [
-    'another mesh at the url of a linked voter',
+    'a different mesh at the URL of a linked voter',
     { b: probed('secret', 'c') },
     ['! wrong-address c'],
   ],
   [
-    'a reason that one peer knows',
+    'a cause that only one peer reports',
     { a: cutFromC('closed'), b: cutFromC('tls') },
     ['✕ certificate c'],
   ],
@@ -133,11 +135,11 @@ test.each<[string, Changes, string[]]>([
     { a: probed('unresolved', 'b'), b: stalled(14_000, 0), c: diskFull },
     ['✕ state-file c', '! dead-name b', '! stall b'],
   ],
-])('the faults of %s', (_, changes, wanted) => {
+])('the findings for %s', (_, changes, wanted) => {
   expect(findingsOf(reportWith(changes)).map(summaryOf)).toEqual(wanted);
 });
 
-/** Three peers with `discover` in three zones. Each gets this list. */
+/** A report of three peers with `discover` in three zones, each with this address list. */
 function discovered(list: readonly string[], changes: Changes = {}): reports.MeshReport {
   const report = reportWith(changes);
   for (const { id, report: own } of report.peers) {
@@ -154,17 +156,17 @@ const twoMeshes = (ageMs: number): Change => ({
 });
 
 test.each<[string, string, Changes, string[]]>([
-  ['a whole list', 'abc', {}, []],
-  ['a list without an old peer', 'ab', {}, ['! not-listed']],
+  ['a complete list', 'abc', {}, []],
+  ['a list without a long-running peer', 'ab', {}, ['! not-listed']],
   ['a list without a new peer', 'ab', { c: { own: { startedAt: at - 60_000 } } }, []],
-  ['a list that is cut at 8 addresses', 'abdefghi', {}, []],
-  ['two meshes last night', 'abc', { b: twoMeshes(8 * 3_600_000) }, ['! two-meshes']],
-  ['two meshes last week', 'abc', { b: twoMeshes(7 * 86_400_000) }, []],
-])('with discover, the faults of %s', (_, list, changes, wanted) => {
+  ['a list that is truncated at 8 addresses', 'abdefghi', {}, []],
+  ['split brain last night', 'abc', { b: twoMeshes(8 * 3_600_000) }, ['! two-meshes']],
+  ['split brain last week', 'abc', { b: twoMeshes(7 * 86_400_000) }, []],
+])('with discover, the findings for %s', (_, list, changes, wanted) => {
   expect(findingsOf(discovered([...list], changes)).map(summaryOf)).toEqual(wanted);
 });
 
-test('a second mesh counts before it is settled', () => {
+test('split brain is reported even while the new mesh is still starting', () => {
   const report = discovered(voters);
   const status = report.peers[2]?.report?.status;
   const discovery = { ...status?.discovery, foundedAt: 2 };
@@ -188,7 +190,7 @@ test.each([
   expect(addressFindingsOf(listing).map(summaryOf)).toEqual(wanted);
 });
 
-test('with discover, no cure speaks of fixed voters', () => {
+test('with discover, no suggested fix mentions fixed voters', () => {
   const down = { a: cutFromC('connection-refused'), c: { missing: 'unreachable' } } as const;
   const faults = findingsOf(discovered(voters, { ...down, b: { clockOffsetMs: 9_000 } }));
   expect(faults.map(({ mend }) => mend)).toEqual([
@@ -231,11 +233,11 @@ test('a fault fails its own check, and no other', async () => {
 test.each([
   ['first', { b: diskFull }],
   ['second', { b: diskFull, c: diskFull }],
-])('the next step is the %s fault, which is the cause', async (which, changes) => {
+])('the suggested next step is the %s problem, which is the root cause', async (which, changes) => {
   const { lines } = await doctor({ jobs, report: async () => reportWith(changes) });
   expect(JSON.stringify(lines)).toContain(`Fix the ${which} problem`);
 });
 
-test('the docs have an entry for each fault, the worst first', () => {
+test('the docs list each kind of finding, most severe first', () => {
   expect(entriesOf(textOf('docs/api/findings.md'))).toEqual(findingKinds);
 });

@@ -1,4 +1,4 @@
-/** How the command and the page describe jobs and their locks. */
+/** How the CLI and the dashboard describe jobs and their locks. */
 
 import { expect, test, vi } from 'vitest';
 import { recordName } from '../../../src/peer/jobs/record-names.ts';
@@ -26,7 +26,7 @@ function textOf({ lines }: CommandResult): string {
   return lines.map((line) => (typeof line === 'string' ? line : line.text)).join('\n');
 }
 
-test('the command marks an overdue job in words, and says no for that job', async () => {
+test('the CLI labels an overdue job, and exits with 1 for that job', async () => {
   const { world, view } = await stoppedJobs();
   const list = textOf(await world.run(listJobs(view, {})));
   expect(list).toMatch(/^2 jobs: 2 overdue\./);
@@ -38,7 +38,7 @@ test('the command marks an overdue job in words, and says no for that job', asyn
   expect(describeJobs(cut)).toBe('2 jobs: at least 1 overdue.');
 });
 
-test('the card marks overdue jobs, and keeps its rows if the mesh does not answer', async () => {
+test('the jobs card marks overdue jobs, and keeps its rows if a query fails', async () => {
   const { world, view } = await stoppedJobs();
   const feed = new JobsFeed(view);
   await world.run(feed.refresh());
@@ -51,7 +51,7 @@ test('the card marks overdue jobs, and keeps its rows if the mesh does not answe
   expect(await feed.card('PORT')).toMatchObject({ ...card, note });
 });
 
-test("only lockmesh's own locks have a purpose", () => {
+test('only the internal locks of lockmesh have a described purpose', () => {
   for (const kind of ['job', 'fire', 'run', 'running', 'once'] as const) {
     expect(purposeOf(recordName(kind, 'x'))?.sentence).toContain('holds this lock');
   }
@@ -60,7 +60,7 @@ test("only lockmesh's own locks have a purpose", () => {
   }
 });
 
-test('a lock that is kept for older peers is explained, and is not in use', async () => {
+test('a lock that is kept for older peers is explained, and is not shown as active', async () => {
   const { world, view, peer } = await stoppedJobs();
   await world.run(peer.acquire('report@1'));
   const [report, locks] = await world.run(Promise.all([view.report(), view.locks()]));
@@ -80,7 +80,7 @@ test.each([
   ['2026-03-04T03:00', '03:00:00'],
   ['2026-03-03T23:59', 'Mar 03 23:59:00'],
   ['2031-03-04T03:00', 'Mar 04 2031 03:00:00'],
-])('the moment %s reads as %s', (at, text) => {
+])('the time %s is formatted as %s', (at, text) => {
   expect(formatMoment(Date.parse(at), Date.parse('2026-03-04T08:00'))).toBe(text);
 });
 

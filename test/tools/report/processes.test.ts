@@ -1,4 +1,4 @@
-/** Advice to restart a holder names its process. */
+/** A suggestion to restart a holder names its process. */
 
 import { expect, test } from 'vitest';
 import { isMeshReport } from '../../../src/tools/observer/report-shapes.ts';
@@ -6,7 +6,7 @@ import { describeChosen } from '../../../src/tools/page/locks.ts';
 import { lockRows } from '../../../src/tools/report/lock-rows.ts';
 import { observedMesh } from '../../support/observed-mesh.ts';
 
-test('each holder is named with its process, unless it is too old to report one', async () => {
+test('each holder is listed with its PID, unless its version does not report one', async () => {
   const { world, observer, b, c } = await observedMesh(['a', 'b', 'c']);
   await world.run(Promise.all([b, c].map((peer) => peer.acquire('x', { mode: 'shared' }))));
   const [report, locks] = await world.run(Promise.all([observer.report(), observer.locks()]));

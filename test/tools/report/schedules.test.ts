@@ -1,4 +1,4 @@
-/** What the observer, the commands, the page and the metrics say about schedules. */
+/** What the observer, the CLI, the dashboard and the metrics report about schedules. */
 
 import { Registry } from 'prom-client';
 import { expect, onTestFinished, test } from 'vitest';
@@ -47,7 +47,7 @@ async function setUp(options: PeerOptions = {}) {
   return { ...mesh, next, view, jobs, gauge };
 }
 
-test('a job has failed only after its last attempt, and its error stays text', async () => {
+test('a job counts as failed only after its last attempt, and its error is escaped', async () => {
   const { world, b, next, view, jobs, gauge } = await setUp();
   b.schedule('mail', hour, fail, { ...atOnce, retries: 1 });
   await world.advance(500);
@@ -68,14 +68,14 @@ test('a job has failed only after its last attempt, and its error stays text', a
   expect(await feed.card('')).toMatchObject({ rows: [{ error, health: 'bad' }] });
 });
 
-test('a job has failed if the next due time comes before its retry', async () => {
+test('a job counts as failed if its next run is due before its retry', async () => {
   const { world, b, jobs } = await setUp();
   b.schedule('mail', hour, fail, { ...atOnce, retries: 9 });
   await world.advance(90_000);
   expect(await jobs()).toMatchObject([{ attempt: 5, retrying: false }]);
 });
 
-test('a retry and a due time are missed after a minute, also after a late run', async () => {
+test('a retry or a run counts as missed after a minute, and a late run clears that', async () => {
   const { world, b, jobs } = await setUp();
   const job = b.schedule('mail', hour, fail, { ...atOnce, retries: 2 });
   await world.advance(2_000);
@@ -88,7 +88,7 @@ test('a retry and a due time are missed after a minute, also after a late run', 
   expect(await jobs()).toMatchObject([{ outcome: 'succeeded', attempt: 1, overdue: false }]);
 });
 
-test.each([3, 1])('a later holder hides no crash, with %i replicas', async (replicas) => {
+test.each([3, 1])('a later holder does not hide a crash, with %i replicas', async (replicas) => {
   const { world, b, m, jobs, gauge } = await setUp({ replicas });
   const names = ['one', 'two', 'three', 'four'];
   for (const name of names) m.schedule(name, hour, never, atOnce);
@@ -101,7 +101,7 @@ test.each([3, 1])('a later holder hides no crash, with %i replicas', async (repl
   if (replicas === 3) expect(await gauge('job_failed')).toBe(1);
 });
 
-test('long runs are neither stuck nor a deadlock, but a call behind them waits', async () => {
+test('long runs count as neither stuck nor deadlocked, but a blocked call waits', async () => {
   const { world, a, b, view, gauge } = await setUp();
   a.schedule('one', hour, never, atOnce);
   b.schedule('two', hour, never, atOnce);
@@ -127,7 +127,7 @@ test('long runs are neither stuck nor a deadlock, but a call behind them waits',
   expect(describeLongestWait(await world.run(view.locks()))).toContain('is 2.0 s (lock one)');
 });
 
-test('the answer of an older voter counts, and hides no field of a schedule', async () => {
+test('the response of an older voter counts, and hides no schedule field', async () => {
   const { world, b, next } = await setUp();
   b.schedule('mail', hour, fail, atOnce);
   await world.advance(100);
@@ -164,7 +164,7 @@ test('doctor and the dashboard report failed and overdue jobs, with exit code 0'
   expect(await feed.card('healthy')).toMatchObject({ alarm });
 });
 
-test('doctor says so if it cannot read the jobs', async () => {
+test('doctor reports that it could not read the jobs', async () => {
   const { world, view } = await setUp();
   const answer = await world.run(
     doctor({ ...view, jobs: () => Promise.reject(new Error('busy')) }),

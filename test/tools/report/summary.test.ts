@@ -1,4 +1,4 @@
-/** What the commands and the page say about a mesh that waits on purpose. */
+/** How the CLI and the dashboard describe waits that are normal. */
 
 import { expect, test } from 'vitest';
 import { status } from '../../../src/tools/cli/status.ts';
@@ -9,7 +9,7 @@ import { answered, observable, observedMesh } from '../../support/observed-mesh.
 import { untilAborted } from '../../support/waiting.ts';
 import { openPeer, voterOptions, World } from '../../support/world.ts';
 
-test('the candidates of an election are called candidates', async () => {
+test('election candidates are shown as candidates, not as waiting calls', async () => {
   const { world, observer, a, b } = await observedMesh(['a', 'b', 'c']);
   for (const peer of [a, b]) {
     void peer.elect('boss').run(untilAborted);
@@ -23,7 +23,7 @@ test('the candidates of an election are called candidates', async () => {
   expect(said).toEqual([['1 candidate', expect.stringMatching(/ 1 candidate is waiting\.$/)]]);
 });
 
-test('in the first lease, status says that the voters wait', async () => {
+test('during the first lease, status reports that the voters are recovering', async () => {
   const [world, ids] = [new World(), ['a', 'b', 'c']];
   const open = (id: string) => {
     return openPeer(world, { ...voterOptions(id, ids), members: true }, observable);

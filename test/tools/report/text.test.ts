@@ -45,7 +45,7 @@ test.each([
   [60_000, '1 min'],
   [10_260_000, '2 h 51 min'],
   [532_800_000, '6 d 4 h'],
-])('%d ms are written as %s', (ms, text) => {
+])('%d ms is formatted as %s', (ms, text) => {
   expect(formatDuration(ms)).toBe(text);
 });
 

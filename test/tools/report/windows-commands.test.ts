@@ -22,11 +22,11 @@ test.each([
   expect(commandFor('locks', name)).toBe(`npx lockmesh locks ${words}`);
 });
 
-test.each([...'"“”$`%!&|<>^\\\n\u202e'])('a name that ends with %j is left out', (character) => {
+test.each([...'"“”$`%!&|<>^\\\n\u202e'])('a name that ends with %j becomes NAME', (character) => {
   expect(commandFor('steal', `a${character}`)).toBe('npx lockmesh steal NAME');
 });
 
-test('the advice for a paused process names no program of Linux', () => {
+test('the fix for a paused process names no Linux tool', () => {
   expect(unresponsiveFix('timeout', true)).not.toMatch(/\b(ss|lsof)\b/);
 });
 

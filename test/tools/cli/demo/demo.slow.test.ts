@@ -1,4 +1,4 @@
-/** The demo gives its verdict, serves its page, and leaves no process behind. */
+/** The demo prints its verdict, serves its dashboard, and leaves no process behind. */
 
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,7 +11,7 @@ const variables = { NO_COLOR: '1', TMPDIR: mkdtempSync(join(tmpdir(), 'lockmesh-
 
 afterAll(() => rmSync(variables.TMPDIR, { recursive: true }));
 
-/** The processes that the output names, and that still run. */
+/** The processes named in the output that are still running. */
 function survivors(output: string): readonly string[] {
   const pids = output.match(/(?<=process )\d+/g) ?? [];
   expect(pids.length).toBeGreaterThanOrEqual(2);
@@ -24,7 +24,7 @@ function survivors(output: string): readonly string[] {
   });
 }
 
-test('--once ends by itself, and keeps the log of the peers out of its JSON', {
+test('--once exits on its own, and keeps the peer logs out of its JSON', {
   timeout: 120_000,
 }, async () => {
   const { code, stdout, stderr } = await run(['demo', '--once', '--verbose', '--json'], variables);
@@ -42,7 +42,7 @@ test('--once ends by itself, and keeps the log of the peers out of its JSON', {
   expect(survivors(stdout)).toEqual([]);
 });
 
-test('serves the page and answers commands until Ctrl-C', { timeout: 180_000 }, async () => {
+test('serves the dashboard and the CLI until Ctrl-C', { timeout: 180_000 }, async () => {
   const demo = startOnTerminal('demo', variables);
   await demo.until('A rolling update');
   await demo.until('Safe. Finished in');
@@ -50,7 +50,7 @@ test('serves the page and answers commands until Ctrl-C', { timeout: 180_000 }, 
   const page = await fetch(/http:\/\/127\.0\.0\.1:\d+/.exec(demo.stdout)?.[0] ?? '');
   expect(page.status).toBe(200);
   expect(await page.text()).toMatch(/<title>/);
-  // No instance of the start is left, so the page has followed the mesh.
+  // None of the original instances is left, so the dashboard must have followed the mesh.
   expect(await (await fetch(`${page.url}?data`)).json()).toMatchObject({ mesh: 'demo' });
   const exported = [...demo.stdout.matchAll(/(LOCKMESH_\w+)=(\S+)/g)].map((all) => all.slice(1));
   expect((await run(['locks'], Object.fromEntries(exported))).stdout).toContain('import:catalog');
@@ -59,7 +59,7 @@ test('serves the page and answers commands until Ctrl-C', { timeout: 180_000 }, 
   expect(survivors(demo.stdout)).toEqual([]);
 });
 
-test.each(['SIGTERM', 'SIGKILL'] as const)('%s also ends a paused worker', async (signal) => {
+test.each(['SIGTERM', 'SIGKILL'] as const)('%s also kills a paused worker', async (signal) => {
   const demo = start(['demo', '--once'], variables);
   await demo.until('SIGSTOP');
   demo.child.kill(signal);
@@ -76,7 +76,7 @@ test('fails with the reason if a worker cannot create its peer', async () => {
   expect(code).toBe(3);
 });
 
-test('ends with all its processes if its reader leaves', async () => {
+test('exits with all its processes if its stdout is closed', async () => {
   const demo = start(['demo'], variables);
   await demo.until('take turns');
   demo.child.stdout.destroy();

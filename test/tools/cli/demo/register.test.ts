@@ -1,9 +1,9 @@
-/** The referee of the demo reports each breach of exclusion, and excuses only a pause or a kill. */
+/** The demo's register reports each exclusion violation, unless the holder was paused or killed. */
 
 import { expect, test } from 'vitest';
 import { Register } from '../../../../src/tools/cli/demo/register.ts';
 
-/** A register that a has entered with token 1. */
+/** A register whose critical section worker a has entered with token 1. */
 function entered() {
   const troubles: string[] = [];
   const register = new Register((what) => troubles.push(what));
@@ -12,7 +12,7 @@ function entered() {
   return { register, troubles, a, b };
 }
 
-test('reports two workers inside, even if one was paused in an earlier visit', () => {
+test('reports two simultaneous holders, even if one was paused during an earlier hold', () => {
   const { register, troubles, a, b } = entered();
   register.pause(a);
   register.answer(a, { type: 'leave', token: 1, held: true });

@@ -1,4 +1,4 @@
-/** A refused client certificate and a missing secret are named, over real sockets. */
+/** A rejected client certificate and a missing secret are diagnosed over real sockets. */
 
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -51,7 +51,7 @@ async function threeVoters(usual: PeerOptions, ofC: PeerOptions) {
   return { a, c, faults };
 }
 
-/** The cause of a dial that trusts the server, and has no certificate. */
+/** The failure cause of a dial that trusts the server but has no client certificate. */
 function causeWithoutCertificate(url: string): Promise<unknown> {
   const connection = new WebSocketTransport({ tls: { ca, cert: '', key: '' } }).dial(url);
   return new Promise((resolve) => {
@@ -62,8 +62,8 @@ function causeWithoutCertificate(url: string): Promise<unknown> {
 describe.each(['TLSv1.2', 'TLSv1.3'] as const)('on a shared server with %s', (maxVersion) => {
   test.each([
     ['is for servers only', ca],
-    ['has an unknown authority', good.cert],
-  ])('an observer learns that its certificate is refused, if it %s', async (_, trusted) => {
+    ['has an unknown CA', good.cert],
+  ])('an observer reports that its certificate was rejected if it %s', async (_, trusted) => {
     const { server, url } = await serve({ maxVersion, requestCert: true, ca: trusted });
     await start({ listen: { server, path: '/' }, secret });
     await expect(createObserver({ url, secret, timeout, tls: forServers })).rejects.toMatchObject({
@@ -74,12 +74,12 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('on a shared server with %s', (ma
     await (await createObserver({ url, secret, timeout, tls: good })).close();
   });
 
-  test('a dial learns that it needs a certificate', async () => {
+  test('a dial reports that a client certificate is required', async () => {
     const { url } = await serve({ maxVersion, requestCert: true });
     expect(await causeWithoutCertificate(url)).toMatchObject({ clientCertificate: 'missing' });
   });
 
-  test('a hang-up is not blamed on a certificate that was not asked for', async () => {
+  test('a hang-up is not blamed on a certificate that the server did not request', async () => {
     const { server, url } = await serve({ maxVersion });
     server.on('upgrade', (_request, socket) => socket.destroy());
     const observing = createObserver({ url, timeout, tls: good });
@@ -94,7 +94,7 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('on a shared server with %s', (ma
   });
 });
 
-test('doctor and both logs name the voter whose certificate is refused', async () => {
+test('doctor and the logs on both sides report a rejected voter certificate', async () => {
   const { a, c, faults } = await threeVoters({ tls: good }, { tls: forServers });
   const what = 'The client certificate of c was rejected by a and b.';
   await expect.poll(faults, { timeout }).toMatchObject([{ code: 'certificate', peer: 'c', what }]);
@@ -114,7 +114,7 @@ test('a peer logs a client without a certificate', async () => {
     .toMatch(/Refused a connection from 127\.0\.0\.1:\d+: the client sent no cert/);
 });
 
-test('a command names the flags for a refused certificate, even beside a dead url', async () => {
+test('a command names the flags for a rejected certificate, even if one URL is dead', async () => {
   const { url } = await start({ tls: good });
   const files = { tlsCertFile: pathOf('server-cert'), tlsKeyFile: pathOf('server-key') };
   const urls = [`wss://${host}:${await freePorts(1)}`, url];
@@ -135,7 +135,7 @@ test.each([
     'remove LOCKMESH_SECRET',
   ],
   [secret, `${secret}!`, 'a uses a different secret.', 'Set LOCKMESH_SECRET'],
-])('a command says which side lacks the secret: %s, %s', async (ofPeer, own, what, mend) => {
+])('a command reports which side has no secret: %s, %s', async (ofPeer, own, what, mend) => {
   const { url } = await start({ secret: ofPeer });
   const flags = { url, timeout, ...(own && { secret: own }) };
   await expect(withObserver(flags, async () => {})).rejects.toMatchObject({
@@ -147,7 +147,7 @@ test.each([
 test.each([
   [{ secret }, {}, 'c has no secret, unlike a and b.', 'c'],
   [{}, { secret }, 'c has a secret, unlike a and b.', 'a'],
-] as const)('doctor says which voters lack the secret: %j, %j', async (usual, ofC, what, bare) => {
+] as const)('doctor names the voters without a secret: %j, %j', async (usual, ofC, what, bare) => {
   const mesh = await threeVoters(usual, ofC);
   const fault = expect.objectContaining({ code: 'secret', peer: 'c', what });
   await expect.poll(mesh.faults, { timeout }).toContainEqual(fault);

@@ -22,7 +22,7 @@ async function examine(discover: PeerOptions['discover'], options: object = { se
   };
 }
 
-/** Waits until one report has exactly these faults, and these words. */
+/** Waits until one report has exactly the `wanted` findings, and its text matches `words`. */
 function finds(discover: PeerOptions['discover'], wanted: string[], words: string | RegExp = '') {
   return eventually(async () => {
     const { codes, exitCode, text } = await examine(discover);
@@ -40,7 +40,7 @@ function finds(discover: PeerOptions['discover'], wanted: string[], words: strin
 }
 
 describe('a healthy mesh', { timeout: 120_000 }, () => {
-  test.each([1, 2, 3, 30])('of %i peers has no fault and no doubt', async (count) => {
+  test.each([1, 2, 3, 30])('of %i peers has no findings and no open questions', async (count) => {
     const service = new Service();
     await service.startSettled(count, count > 3 ? { lease: 10_000 } : {});
     const { codes, text } = await examine(service.discover, { secret, timeout: 40_000 });
@@ -49,13 +49,13 @@ describe('a healthy mesh', { timeout: 120_000 }, () => {
     expect(text).not.toMatch(/^\?|state ?file|its "?voters/im);
   });
 
-  test('in a folder has no fault, although it has one zone', async () => {
+  test('in single-host mode has no findings, although it has one zone', async () => {
     const discover = temporaryFolder();
     await untilSettled(await Promise.all([1, 2, 3].map(() => startPeer({ discover }))));
     expect(await examine(discover, { timeout: 40_000 })).toMatchObject({ codes: [], exitCode: 0 });
   });
 
-  test('has no fault after a scale-down, while the list still has an ended instance', async () => {
+  test('has no findings after a scale-down, while a stopped instance is still listed', async () => {
     const service = new Service();
     const [first, ...others] = await service.startSettled(4);
     await first?.close();
@@ -66,7 +66,7 @@ describe('a healthy mesh', { timeout: 120_000 }, () => {
 });
 
 describe('without a mesh, doctor reports', () => {
-  test('what a forming mesh waits for', async () => {
+  test('what a bootstrap is waiting for', async () => {
     const service = new Service();
     await service.start({ discoveryDelay: 60_000 });
     await service.start({ discoveryDelay: 60_000 });
@@ -74,7 +74,7 @@ describe('without a mesh, doctor reports', () => {
     await finds(service.discover, ['✕ no-quorum'], words);
   });
 
-  test('a list without the instance', async () => {
+  test('an address list that omits the instance', async () => {
     const service = new Service();
     await service.start({ discover: () => [] });
     await finds(
@@ -84,7 +84,7 @@ describe('without a mesh, doctor reports', () => {
     );
   });
 
-  test('a silent address', async () => {
+  test('an unresponsive address', async () => {
     const service = new Service();
     const port = await service.addSilent();
     await service.start();
@@ -92,7 +92,7 @@ describe('without a mesh, doctor reports', () => {
     await finds(service.discover, ['✕ no-quorum', '✕ silent-address'], words);
   });
 
-  test('addresses that refuse', async () => {
+  test('addresses that refuse connections', async () => {
     const service = new Service();
     await service.addPort();
     await service.addPort();
@@ -105,7 +105,7 @@ describe('without a mesh, doctor reports', () => {
     await finds(service.discover, ['✕ no-quorum', '✕ refusing-addresses'], words);
   });
 
-  test('a source that fails, for the peers or for the command', async () => {
+  test('a discovery source that fails, for the peers or for the command', async () => {
     const service = new Service();
     const discover = () => Promise.reject(new Error('the registry is down'));
     await service.start({ discover });
@@ -113,7 +113,7 @@ describe('without a mesh, doctor reports', () => {
     expect(await examine(discover)).toMatchObject({ codes: ['✕ no-list'], exitCode: 3 });
   });
 
-  test('a peer with fixed voters, and does not call it silent', async () => {
+  test('a peer with fixed voters, and does not call it unresponsive', async () => {
     const service = new Service();
     const listen = { host: '127.0.0.1', port: await service.addPort() };
     await startPeer({ id: 'old', voters: { old: `ws://${service.list[0]}` }, listen, secret });
@@ -124,7 +124,7 @@ describe('without a mesh, doctor reports', () => {
   });
 });
 
-describe('beside a running mesh, doctor reports', () => {
+describe('with a running mesh, doctor reports', () => {
   test('a wrong secret on one instance, but fails if its own secret is wrong', async () => {
     const service = new Service();
     await service.startSettled(2);
@@ -145,14 +145,14 @@ describe('beside a running mesh, doctor reports', () => {
     await expect(asking).rejects.toMatchObject({ code: 'secret' });
   });
 
-  test('an instance of another service', async () => {
+  test('an instance of a different service', async () => {
     const service = new Service();
     await service.startSettled(2);
     await service.start({ mesh: 'shop' });
     await finds(service.discover, ['✕ options'], 'mesh shop');
   });
 
-  test('a silent address as a later harm', async () => {
+  test('an unresponsive address as not urgent', async () => {
     const service = new Service();
     await service.startSettled(1);
     await service.addSilent();
@@ -174,7 +174,7 @@ describe('beside a running mesh, doctor reports', () => {
     await finds(service.discover, ['! port-in-use'], second.id);
   });
 
-  test('two meshes while they run, and after they have met', async () => {
+  test('split brain, both while it lasts and after the meshes have merged', async () => {
     const [one, other] = [new Service(), new Service()];
     const peers = [...(await one.startSettled(1)), ...(await other.startSettled(1))];
     const all = [...one.list, ...other.list];

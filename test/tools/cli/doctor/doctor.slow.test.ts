@@ -1,4 +1,7 @@
-/** Each fault is seeded in real processes, found by the built command, and mended. */
+/**
+ * Each test causes a fault in real processes, and the built CLI must find it. Most tests then fix
+ * the fault.
+ */
 
 import { once } from 'node:events';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -49,7 +52,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await mesh.finds();
   });
 
-  test('finds a port that is closed one way', async ({ mesh }) => {
+  test('finds a port that is reachable in only one direction', async ({ mesh }) => {
     await mesh.startReady('a', 'b');
     await mesh.start('c', { options: { listen: { host: '127.0.0.1', port: mesh.sparePort } } });
     await mesh.finds(['! one-way c', 'what', `a and b cannot open a new connection to c`]);
@@ -60,7 +63,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
   test.for([
     ['secret', { secret: 'another secret' }, 'has a different secret'],
     ['options', { mesh: 'other' }, '"mesh" option is other on c, but lockmesh on a and b'],
-  ] as const)('finds a voter with other %s: %j', async ([code, options, what], { mesh }) => {
+  ] as const)('finds a voter with mismatched %s: %j', async ([code, options, what], { mesh }) => {
     await mesh.startReady('a', 'b');
     await mesh.start('c', { options });
     await mesh.finds([`✕ ${code} c`, 'what', what]);
@@ -68,7 +71,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await mesh.finds();
   });
 
-  test('finds a voter with another lease, which votes all the same', async ({ mesh }) => {
+  test('finds a voter with a different lease, which still votes', async ({ mesh }) => {
     await mesh.startReady('a', 'b');
     await mesh.start('c', { options: { lease: 5_000 } });
     await mesh.finds([
@@ -80,7 +83,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await mesh.finds();
   });
 
-  test('finds a voter with other voters', async ({ mesh }) => {
+  test('finds a voter with a different voters option', async ({ mesh }) => {
     await mesh.startReady('a', 'b');
     const voters = { ...mesh.voters, d: `ws://127.0.0.1:${mesh.sparePort}` };
     await mesh.start('c', { options: { voters } });
@@ -94,7 +97,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await mesh.finds();
   });
 
-  test('blames the asked voter if it differs from all others', async ({ mesh }) => {
+  test('blames the queried voter if it differs from all others', async ({ mesh }) => {
     await mesh.startReady('b', 'c');
     await mesh.start('a', { options: { mesh: 'other' } });
     await mesh.finds('✕ no-quorum', [
@@ -105,14 +108,14 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await mesh.finds('✕ no-quorum', ['✕ options a', 'why', /a is process \d+/]);
   });
 
-  test('finds a wss url of a voter without TLS', async ({ mesh }) => {
+  test('finds a wss URL for a voter without TLS', async ({ mesh }) => {
     await mesh.startReady('a', 'c');
     const voters = { ...mesh.voters, c: `wss://127.0.0.1:${mesh.portOf('c')}` };
     await mesh.start('b', { options: { voters } });
     await mesh.finds(['! certificate c', 'what', 'from b to c']);
   });
 
-  test('finds a member with another secret', async ({ mesh }) => {
+  test('finds a member with a different secret', async ({ mesh }) => {
     mesh.options = { members: true };
     await mesh.startReady('a', 'b', 'c');
     await mesh.start('cron', { options: { secret: 'another secret' } });
@@ -122,7 +125,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await mesh.finds();
   });
 
-  test('finds a member for which the voters have no room', async ({ mesh }) => {
+  test('finds a member that is refused because of membersMax', async ({ mesh }) => {
     mesh.options = { members: true, limits: { membersMax: 1 } };
     await mesh.startReady('a', 'b', 'c', 'first');
     await mesh.start('second');
@@ -168,7 +171,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await mesh.finds();
   });
 
-  test('finds a url that leads to another voter', async ({ mesh }) => {
+  test('finds a URL that leads to the wrong voter', async ({ mesh }) => {
     await mesh.startReady('a', 'c');
     await mesh.start('b', {
       options: { voters: { ...mesh.voters, c: `ws://localhost:${mesh.portOf('a')}` } },
@@ -206,7 +209,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await mesh.start('c', { options: { stateFile } });
     await mesh.startReady('a', 'b');
     await mesh.finds();
-    // A file takes the place of the folder: even the superuser cannot write into it.
+    // Replace the directory with a file, so that even root cannot write into it.
     rmSync(place, { recursive: true });
     writeFileSync(place, '');
     await mesh.processOf('a').tell('acquire');

@@ -1,4 +1,6 @@
-/** The mesh goes on without a frozen process. The page and the commands must still show it. */
+/**
+ * The mesh continues without a frozen process, but the dashboard and the CLI must still show it.
+ */
 
 import { resolve } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -19,7 +21,7 @@ async function pageOf(view: MeshView) {
   return describeMesh(report, locks, new History());
 }
 
-test('a frozen instance of three shows on each peer, until it resumes', async () => {
+test('each peer reports a frozen third instance until it resumes', async () => {
   const discover = temporaryFolder();
   const peers = [await startPeer({ discover, lease }), await startPeer({ discover, lease })];
   const views = peers.map((peer) => observePeer(peer));

@@ -5,7 +5,7 @@ import { expect, onTestFinished } from 'vitest';
 import { type Running, start, type Variables } from '../../../support/command.ts';
 import { eventually } from '../../../support/eventually.ts';
 
-/** A job whose three processes ignore SIGTERM. `timeout` makes a process group of its own. */
+/** A job whose three processes ignore SIGTERM. `timeout` creates its own process group. */
 export const stubborn = `trap 'echo term' TERM
   timeout 60 sh -c 'trap "" TERM; echo "pids $0 $PPID $$."; exec sleep 60' $$ &
   while :; do wait; done`;
@@ -34,7 +34,7 @@ export function guardOf({ child }: Running): number {
   return Number(readdirSync('/proc').find(isChild));
 }
 
-/** A process with a pending SIGKILL runs no more code, even if it has had no time to end. */
+/** A process with a pending SIGKILL counts as stopped, because it runs no more code. */
 export function isRunning(pid: number): boolean {
   try {
     const status = readFileSync(`/proc/${pid}/status`, 'utf8');

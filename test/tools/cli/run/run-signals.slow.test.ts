@@ -1,4 +1,4 @@
-/** `lockmesh run` passes signals on, and its command ends before the next holder starts. */
+/** `lockmesh run` forwards signals, and its command exits before the next holder starts. */
 
 import { constants } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -39,11 +39,12 @@ test('the lock stays held while a child outlives the command, and signals reach 
   expect((await job.ended).code).toBe(4);
 });
 
-test('a message to a full stderr does not cost the lock', async () => {
+test('writing a message to a full stderr does not lose the lock', async () => {
   const { env } = await startService(4_000);
   const child = `trap 'echo ends early' TERM; sleep 6 && echo ends`;
   const line = `head -c 3000000 /dev/zero >&2 & (${child}) 2>&- &`;
-  // Node gives its children sockets, which keep room for a short message. A shell makes a pipe.
+  // Node gives its children sockets, which keep room for a short message. A shell creates a real
+  // pipe.
   const script = '{ "$@" 2>&1 >&3 | cat >&2; } 3>&1';
   const call = [process.execPath, 'dist/package/cli.cjs', 'run', 'job', '--', 'sh', '-c', line];
   const job = new Running('sh', ['-c', script, 'sh', ...call], env);
@@ -57,7 +58,7 @@ test('a message to a full stderr does not cost the lock', async () => {
   );
 });
 
-test('a run that has started no guard yet keeps its shared pipes blocking', async () => {
+test('lockmesh run leaves its shared pipes in blocking mode before it starts a guard', async () => {
   const probe = `import { readFileSync as read, writeSync } from 'node:fs';
     process.on('exit', () => [1, 2].map((fd) => writeSync(1, read('/proc/self/fdinfo/' + fd))));`;
   const call = ['--import', `data:text/javascript,${probe}`, 'dist/package/cli.cjs', 'run', '-h'];
@@ -66,7 +67,7 @@ test('a run that has started no guard yet keeps its shared pipes blocking', asyn
   expect(flags.map((each) => each & constants.O_NONBLOCK)).toEqual([0, 0]);
 });
 
-test('a signal ends the wait, and the command does not run', async () => {
+test('a signal aborts the wait for the lock, and the command does not run', async () => {
   const { peer, env } = await startService();
   await peer.acquire('job');
   const job = startJob('echo ran', env);
@@ -77,7 +78,7 @@ test('a signal ends the wait, and the command does not run', async () => {
   expect(await waiters()).toEqual([]);
 });
 
-test('on a terminal, the command reads keys, gets Ctrl-C once, and outlasts Ctrl-Z', async () => {
+test('on a terminal, the command reads keys, gets Ctrl-C once, and survives Ctrl-Z', async () => {
   const { env } = await startService();
   const program = `process.on('SIGINT', () => console.log('interrupt'));
     process.stdin.on('data', (text) => console.log('got', String(text)));
@@ -99,7 +100,7 @@ test('on a terminal, the command reads keys, gets Ctrl-C once, and outlasts Ctrl
 });
 
 test.each(['SIGINT', 'SIGTERM'] as const)(
-  'a copy of %s is dropped, and a later one arrives',
+  'an immediate duplicate of %s is dropped, and a later one is forwarded',
   async (signal) => {
     const { env } = await startService();
     const CODE = `for (const name of ['${signal}', 'SIGUSR2']) {
@@ -124,7 +125,7 @@ test.each(['SIGINT', 'SIGTERM'] as const)(
   },
 );
 
-test('if SIGINT ends the command, it also ends lockmesh run, so a script stops', async () => {
+test('if SIGINT kills the command, it also kills lockmesh run, so a script stops', async () => {
   const { peer, env } = await startService();
   const job = startJob('echo runs; exec sleep 60', env);
   await job.until('runs');
@@ -134,7 +135,7 @@ test('if SIGINT ends the command, it also ends lockmesh run, so a script stops',
   expect(await peer.tryAcquire('job')).not.toBeNull();
 });
 
-test('a stolen lock ends the command and its children before the next grant', async () => {
+test('a steal kills the command and its children before the next grant', async () => {
   const { peer, env } = await startService();
   const job = startJob(stubborn, env);
   const pids = await pidsOf(job);
@@ -151,7 +152,7 @@ describe.each([
   ['session', 'setsid'],
   ['process group', `perl -e 'setpgrp or die; exec @ARGV'`],
 ])('a command with its own %s', (_, wrapper) => {
-  /** One child stays behind in the group of the guard. */
+  /** One child remains in the guard's process group. */
   async function startMoved(lease?: number) {
     const { peer, env } = await startService(lease);
     const line = `sleep 60 & echo $!; exec ${wrapper} sh -c "$JOB"`;
@@ -161,7 +162,7 @@ describe.each([
     return { peer, job, pids };
   }
 
-  test('ends before its stolen lock is granted', async () => {
+  test('is killed before its stolen lock is granted', async () => {
     const { peer, job, pids } = await startMoved();
     await peer.acquire('job', { steal: true });
     expect(pids.filter(isRunning)).toEqual([]);
@@ -169,7 +170,7 @@ describe.each([
   });
 
   test.each(['SIGKILL', 'SIGSTOP'] as const)(
-    'ends before the next grant if run gets %s',
+    'is killed before the next grant if run gets %s',
     async (signal) => {
       const { peer, job, pids } = await startMoved(4_000);
       job.child.kill(signal);
@@ -191,7 +192,7 @@ test('a command that kills its group, and so the guard, leaves no child behind',
   expect((await job.ended).code).toBe(76);
 });
 
-test('a lock that is stolen before the start is reported waits for the guard', async () => {
+test('a steal before the guard reports the start waits until the guard has exited', async () => {
   const { peer, env } = await startService();
   const lock = await peer.acquire('job');
   const job = startJob(stubborn, env);
@@ -224,7 +225,7 @@ test('the command does not outlive a killed guard', async () => {
     env,
   );
   const pids = await pidsOf(job);
-  // The guard has reported the start once it passes a signal on.
+  // Once the guard forwards a signal, it has also reported the start.
   job.child.kill('SIGUSR1');
   await job.until('usr');
   expect(pids.filter(isRunning)).toHaveLength(3);
@@ -233,7 +234,7 @@ test('the command does not outlive a killed guard', async () => {
   expect(pids.filter(isRunning)).toEqual([]);
 });
 
-test('if run is paused, the command gets SIGTERM, and ends before the next grant', async () => {
+test('if run is paused, the command gets SIGTERM, and exits before the next grant', async () => {
   const { peer, env } = await startService(5_000);
   const job = startJob(stubborn, env);
   const pids = await pidsOf(job);
@@ -245,7 +246,7 @@ test('if run is paused, the command gets SIGTERM, and ends before the next grant
   expect((await job.ended).code).toBe(76);
 });
 
-test('the command outlasts a lease and one voter, and is ended without a quorum', async () => {
+test('the command survives a lease and one lost voter, and stops without a quorum', async () => {
   const { a, b, c, urls, env } = await startMesh({ members: true, lease: 3_000 });
   const voters = ['--voters', `a=${urls.a},b=${urls.b},c=${urls.c}`];
   const line = `trap 'echo term; exit 0' TERM; echo runs; sleep 3.5; echo lasts; sleep 60 & wait`;
@@ -265,7 +266,7 @@ test.each([
   [[], 7_000],
   [['--lease', '9s'], 9_000],
 ])(
-  'calls of run with %j that are most of the voters change no other option',
+  'run processes with %j change no other option, even as a majority of the voters',
   async (flags, lease) => {
     const { peer, env } = await startService(7_000);
     const jobs = [1, 2].map(() => startJob('echo runs; read line', env, ['--shared', ...flags]));
@@ -277,7 +278,7 @@ test.each([
   },
 );
 
-test('a signal that the command sends to its own group does not end the guard', async () => {
+test('a signal that the command sends to its own group does not kill the guard', async () => {
   const { env } = await startService();
   const job = startJob('trap "" ALRM; kill -ALRM 0; sleep 0.3; exit 5', env);
   expect((await job.ended).code).toBe(5);

@@ -1,4 +1,4 @@
-/** `lockmesh run` takes its call, joins a mesh, and runs a command under a lock. */
+/** `lockmesh run` parses its arguments, joins a mesh, and runs a command under a lock. */
 
 import { once } from 'node:events';
 import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -17,7 +17,7 @@ import { startJob } from './run-jobs.ts';
 
 const inFolder = () => ({ LOCKMESH_DISCOVER: temporaryFolder() });
 
-test('the lines of the manual run', async () => {
+test('the example commands in the manual work', async () => {
   const snippets = snippetsOf('operating.md', readFileSync('docs/operating.md', 'utf8'));
   const snippet = snippets.find(({ code }) => code.startsWith('npx lockmesh run'));
   const npx = `npx() { shift; "$NODE" dist/package/cli.cjs "$@"; }`;
@@ -29,7 +29,7 @@ test('the lines of the manual run', async () => {
   });
 });
 
-test('the command runs if a script loads lockmesh, and no new process can read it', async () => {
+test('the command runs if a script loads the CLI and the package is then deleted', async () => {
   const folder = temporaryFolder();
   cpSync('dist/package', join(folder, 'package'), { recursive: true });
   symlinkSync(resolve('node_modules'), join(folder, 'node_modules'));
@@ -43,7 +43,7 @@ test('the command runs if a script loads lockmesh, and no new process can read i
   expect(await ended).toEqual({ code: 0, stdout: 'ran\n', stderr: '' });
 });
 
-test('calls that start at once in an empty folder take turns, with rising tokens', async () => {
+test('concurrent calls in an empty directory take turns, with increasing tokens', async () => {
   const env = { ...inFolder(), OUT: join(temporaryFolder(), 'out') };
   const line = 'echo $LOCK_TOKEN >> $OUT; sleep 0.1; echo $LOCK_TOKEN >> $OUT';
   const results = await Promise.all([1, 2, 3, 4, 5].map(() => startJob(line, env).ended));
@@ -54,7 +54,7 @@ test('calls that start at once in an empty folder take turns, with rising tokens
   expect(tokens).toEqual(rising.flatMap((token) => [token, token]));
 });
 
-test('of calls with --if-available that start at once, one runs', async () => {
+test('only one of several concurrent calls with --if-available runs', async () => {
   const env = inFolder();
   const jobs = [1, 2, 3].map(() => startJob('read line', env, ['--if-available']));
   const codes = () => jobs.map(({ child }) => child.exitCode).sort();
@@ -63,7 +63,7 @@ test('of calls with --if-available that start at once, one runs', async () => {
   await eventually(() => expect(codes()).toEqual([0, 75, 75]));
 });
 
-test('the command gets its words and its streams unchanged, and gives its exit code', async () => {
+test('arguments, standard streams and the exit code pass through unchanged', async () => {
   const words = ['--help', '--json', '--', '$HOME; *', ''];
   const line = 'printf "[%s]" "$@" >&2; cat; head -c 3000000 /dev/zero; exit 7';
   const args = ['dist/package/cli.cjs', 'run', 'job', '--', 'sh', '-c', line, 'sh', ...words];
@@ -74,11 +74,11 @@ test('the command gets its words and its streams unchanged, and gives its exit c
   expect([stdout.slice(0, 5), stdout.length]).toEqual(['input', 3_000_005]);
 });
 
-test('a command that starts a session gives its own exit code', async () => {
+test('the exit code of a command that starts its own session passes through', async () => {
   expect((await startJob('exec setsid sh -c "exit 5"', inFolder()).ended).code).toBe(5);
 });
 
-test('a command that cannot start has the exit code of a shell, and frees the lock', async () => {
+test('a command that cannot start exits with 126 or 127, and frees the lock', async () => {
   const env = inFolder();
   const peer = await startPeer({ discover: env.LOCKMESH_DISCOVER, lease: 10_000 });
   const text = join(temporaryFolder(), 'text');
@@ -108,7 +108,7 @@ test('a missing command exits with 127, even if PATH has an unreadable directory
   expect(await Promise.all(commands.map(exitCodeOf))).toEqual([127, 127, 126, 0]);
 });
 
-test('beside a reader, only a call with --shared runs', async () => {
+test('while a reader holds the lock, only a call with --shared runs', async () => {
   const env = inFolder();
   const peer = await startPeer({ discover: env.LOCKMESH_DISCOVER, lease: 10_000 });
   await peer.acquire('job', { mode: 'shared' });
@@ -121,7 +121,7 @@ test('beside a reader, only a call with --shared runs', async () => {
   });
 });
 
-test('a nested call takes another lock, and is refused the same one', async () => {
+test('a nested call can take a different lock, but not the same lock', async () => {
   const env = { ...inFolder(), NODE: process.execPath, CLI: resolve('dist/package/cli.cjs') };
   const line = '"$NODE" "$CLI" run other -- "$NODE" "$CLI" run job -- echo ran';
   expect(await startJob(line, env).ended).toEqual({
@@ -131,7 +131,7 @@ test('a nested call takes another lock, and is refused the same one', async () =
   });
 });
 
-test('a nested call is refused the same lock through a link to a new folder', async () => {
+test('a nested call detects the same lock through a symlink to a new directory', async () => {
   const [parent, link] = [temporaryFolder(), join(temporaryFolder(), 'link')];
   symlinkSync(parent, link);
   const call = (path: string) => ['run', 'job', '--discover', `${path}/new`, '--timeout=20s', '--'];
@@ -143,7 +143,7 @@ test('a nested call is refused the same lock through a link to a new folder', as
   });
 });
 
-test('a nested call is refused the same lock if only one call writes ~/', async () => {
+test('a nested call detects the same lock if only one path uses ~/', async () => {
   const home = temporaryFolder();
   const call = (path: string) => ['run', 'job', '--discover', `${path}/new`, '--timeout=20s', '--'];
   const inner = [process.execPath, 'dist/package/cli.cjs', ...call(home), 'echo', 'ran'];
@@ -151,7 +151,7 @@ test('a nested call is refused the same lock if only one call writes ~/', async 
   expect(stderr).toContain('enclosing "lockmesh run" already holds the lock job');
 });
 
-test('with the variables of a fixed voter, it is a member without its id and files', async () => {
+test('in the environment of a fixed voter, it joins as a member and uses no files', async () => {
   const { a, urls, env } = await startMesh({ members: true, lease: 5_000, mesh: 'billing' });
   const file = join(temporaryFolder(), 'of-a');
   const job = startJob('echo "ran as $LOCKMESH_ID"; read line', {
@@ -173,7 +173,7 @@ test('with the variables of a fixed voter, it is a member without its id and fil
   expect(existsSync(file)).toBe(false);
 });
 
-test('voters without members end the wait, and the message says what to set', async () => {
+test('it gives up if the voters accept no members, and names the option to set', async () => {
   const { urls, env } = await startMesh();
   const job = startJob('echo ran', env, ['--voters', `a=${urls.a},b=${urls.b},c=${urls.c}`]);
   const stderr = expect.stringMatching(/^The command did not run.*members: true.*\n$/);
@@ -206,7 +206,7 @@ test('without --timeout, it waits two minutes for a mesh, and longer for a holde
 test.each([
   [1, ['--secret', 'another secret of some length'], /staging.*compare the secret/s],
   [2, ['--mesh', 'shop'], /is in mesh lockmesh.*Compare the "mesh" and "discover" options/],
-])('%i calls with %j end, because they would block a founding', async (count, flags, why) => {
+])('%i calls with %j exit, because they would block a bootstrap', async (count, flags, why) => {
   const env = inFolder();
   await (await startPeer({ discover: env.LOCKMESH_DISCOVER })).ready();
   const jobs = Array.from({ length: count }, () => startJob('echo ran', env, flags));
@@ -216,7 +216,7 @@ test.each([
   }
 });
 
-test('a call that an instance accepts outlasts a wrong process', async () => {
+test('a call that one instance accepts waits until a misconfigured peer exits', async () => {
   const env = inFolder();
   const wrong = await startPeer({ discover: env.LOCKMESH_DISCOVER, mesh: 'shop' });
   await startPeer({ discover: env.LOCKMESH_DISCOVER });
@@ -227,7 +227,7 @@ test('a call that an instance accepts outlasts a wrong process', async () => {
   expect(await job.ended).toEqual({ code: 0, stdout: 'ran\n', stderr });
 });
 
-test('its peer, if unlisted, does not blame its port', async () => {
+test('its peer does not blame its port if it is not listed', async () => {
   const own = { listen: { host: '127.0.0.1', port: 0 }, logger: false } as const;
   const peer = await joinMesh({ discover: () => [], discoveryDelay: 0, ...own });
   onTestFinished(() => peer.close());
@@ -236,7 +236,7 @@ test('its peer, if unlisted, does not blame its port', async () => {
   );
 });
 
-test('its peer gets a vote only at a listed address', async () => {
+test('its peer becomes a voter only at a listed address', async () => {
   const service = new Service();
   const [first] = await service.startSettled(1);
   async function joinAt(port: number) {
@@ -246,7 +246,7 @@ test('its peer gets a vote only at a listed address', async () => {
     await peer.ready();
     return peer;
   }
-  // The oldest member would get the first vote.
+  // The unlisted peer is the oldest member, so it would otherwise become a voter first.
   const unlisted = await joinAt((await freePorts(1))[0] ?? 0);
   const listed = [await joinAt(await service.addPort()), await joinAt(await service.addPort())];
   const voters = () => unlisted.status().voters.map(({ id }) => id);
@@ -276,6 +276,6 @@ test.each([
   ['trace --skew 2', /^--skew 2 means 2 ms/],
   ['status --timeout 5', /^--timeout 5 means 5 ms.*\nNo mesh specified/],
   ['run job --timeout 1000 -- echo --timeout 5', /^No mesh specified/],
-])('only a small time without a unit gets a warning: %s', async (line, stderr) => {
+])('only a small duration without a unit causes a warning: %s', async (line, stderr) => {
   expect((await run(line.split(' '))).stderr).toMatch(stderr);
 });
