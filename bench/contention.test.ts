@@ -1,11 +1,9 @@
-/**
- * What contenders tell of their grants is judged right.
- */
+/** Checks the statistics that are computed from the contenders' grants. */
 
 import { describe, expect, test } from 'vitest';
 import { judge, shared } from './measures/contention.ts';
 
-/** One contender's grants: asked for, had, given back. */
+/** One contender's grants, each as its request, grant and release times. */
 function grants(...each: readonly (readonly [number, number, number])[]): Float64Array {
   return Float64Array.from(each.flat());
 }
@@ -13,17 +11,17 @@ function grants(...each: readonly (readonly [number, number, number])[]): Float6
 const never = Number.POSITIVE_INFINITY;
 
 describe('contenders', () => {
-  test('are shared among processes as evenly as it goes', () => {
+  test('are spread across processes as evenly as possible', () => {
     expect(shared(8, 3)).toEqual([3, 3, 2]);
     expect(shared(10_000, 3)).toEqual([3_334, 3_333, 3_333]);
     expect(shared(1, 3)).toEqual([1, 0, 0]);
   });
 });
 
-describe('their grants', () => {
+describe('grant statistics', () => {
   const span = { fromMs: 100, untilMs: 200 };
 
-  test('count within the span only', () => {
+  test('count only the grants within the time span', () => {
     const one = grants([90, 95, 95], [95, 110, 111], [111, 150, 150]);
     const other = grants([90, 120, 121], [121, 201, 201]);
     const { grantsPerS, jain, maxOverMin } = judge([one, other], span);
@@ -32,7 +30,7 @@ describe('their grants', () => {
     expect(maxOverMin).toBe(2);
   });
 
-  test('have gaps from a release to the next grant on any instance', () => {
+  test('measure a handoff from a release to the next grant on any instance', () => {
     const one = grants([100, 110, 112], [112, 130, 131]);
     const other = grants([100, 115, 116]);
     const { handoffP50Ms, handoffP99Ms, overlaps } = judge([one, other], span);
@@ -41,15 +39,15 @@ describe('their grants', () => {
     expect(overlaps).toBe(0);
   });
 
-  test('overlap where the next has it before the release', () => {
+  test('count an overlap if a grant precedes the previous release', () => {
     expect(judge([grants([100, 110, 120]), grants([100, 119, 121])], span).overlaps).toBe(1);
   });
 
-  test('that come after the end count for the longest wait', () => {
+  test('include a grant after the time span in the longest wait', () => {
     expect(judge([grants([100, 110, 111]), grants([105, 260, 261])], span).longestWaitMs).toBe(155);
   });
 
-  test('that never come have waited until the end', () => {
+  test('treat a request that is never granted as waiting until the span ends', () => {
     const { longestWaitMs, maxOverMin } = judge(
       [grants([100, 110, 111]), grants([105, never, never])],
       span,

@@ -1,13 +1,11 @@
-/**
- * The suite discovery compares the right figures, and shows only what was measured.
- */
+/** The `discovery` suite compares the right figures, and shows only what was measured. */
 
 import { expect, test } from 'vitest';
 import { discoveryRatios, discoveryTables } from './discovery/figures.ts';
 
 const member = { 'member.member.pairP50Ms': 3, 'member.voter.pairP50Ms': 2 };
 
-test('a member is compared with a voter, and a folder with proper-lockfile', () => {
+test('a member is compared with a voter, and single-host mode with proper-lockfile', () => {
   const raw = {
     ...member,
     'folder.lockmesh.pairP50Ms': 2,
@@ -25,20 +23,20 @@ test('a member is compared with a voter, and a folder with proper-lockfile', () 
   });
 });
 
-test('a measure that was not taken has no ratio and no table', () => {
+test('a measurement that was not taken has no ratio and no table', () => {
   const text = discoveryTables([member]).join('\n');
   expect(text).toMatch(/memberOverVoter +1\.500/);
   expect(text).not.toContain('folder');
 });
 
-test('a mesh that only the first round measures keeps its figures', () => {
+test('a mesh that is measured only in the first round still appears in the tables', () => {
   const first = { ...member, 'instances.100.pairP50Ms': 4, 'instances.100.readyMs': 12_000 };
   const text = discoveryTables([first, member, member]).join('\n');
   expect(text).toMatch(/100 +4\.00/);
   expect(text).toMatch(/instances\.100\.readyMs +12,000/);
 });
 
-test('scripts are compared with as many scripts under flock', () => {
+test('scripts are compared with the same number of scripts under flock', () => {
   const raw = {
     'scripts.1.close.totalMs': 500,
     'scripts.1.close.cpuMs': 200,

@@ -1,6 +1,4 @@
-/**
- * The command line of the benchmark, and what is measured for it.
- */
+/** The benchmark's command-line flags, and the measurements that they select. */
 
 import { describe, expect, test } from 'vitest';
 import { parseFlags, type ScaleFlags, type SpeedFlags } from './flags.ts';
@@ -21,7 +19,7 @@ function scaleFlags(...args: readonly string[]): ScaleFlags {
 }
 
 describe('flags', () => {
-  test('are all off by default, for three rounds of everything', () => {
+  test('are all off by default, which runs three rounds of everything', () => {
     expect(parseFlags([])).toEqual({
       json: false,
       measures: null,
@@ -32,7 +30,7 @@ describe('flags', () => {
     });
   });
 
-  test('name systems, which come in their own order', () => {
+  test('select systems, which keep their predefined order', () => {
     expect(speedFlags(['--systems', 'redis, central,lockmesh-3']).systems).toEqual([
       'central',
       'lockmesh-3',
@@ -58,13 +56,13 @@ describe('flags', () => {
     [['--suite', 'discovery', '--quick', '--measures', 'mesh30'], 'Cannot measure mesh30'],
     [['--pairs', '10'], 'Cannot run suite speed with --pairs 10'],
     [['--measures', 'lingering'], 'Cannot measure lingering'],
-  ])('%j is refused', (args, message) => {
+  ])('%j is rejected', (args, message) => {
     expect(() => parseFlags(args)).toThrow(message);
   });
 });
 
-describe('flags of the suite scale', () => {
-  test('are for three rounds of everything', () => {
+describe('flags of the scale suite', () => {
+  test('default to three rounds of everything', () => {
     expect(scaleFlags()).toEqual({
       json: false,
       measures: scaleMeasures,
@@ -73,7 +71,7 @@ describe('flags of the suite scale', () => {
     });
   });
 
-  test('name measures, which come in their own order', () => {
+  test('select measurements, which keep their predefined order', () => {
     const { measures, json, rounds } = scaleFlags(
       '--measures',
       'many,idle',
@@ -87,8 +85,8 @@ describe('flags of the suite scale', () => {
   });
 });
 
-describe('flags of the suite permits', () => {
-  test('are for three rounds of everything', () => {
+describe('flags of the permits suite', () => {
+  test('default to three rounds of everything', () => {
     expect(parseFlags(['--suite', 'permits'])).toEqual({
       json: false,
       measures: ['free', 'backlog', 'rate'],
@@ -98,14 +96,14 @@ describe('flags of the suite permits', () => {
     });
   });
 
-  test('choose a quick run, and measures', () => {
+  test('select a quick run and its measurements', () => {
     const flags = parseFlags(['--suite', 'permits', '--quick', '--measures', 'rate,free']);
     expect(flags).toMatchObject({ quick: true, measures: ['free', 'rate'] });
   });
 });
 
-describe('flags of the suite service', () => {
-  test('are for three rounds of 300 pairs, in all settings and systems', () => {
+describe('flags of the service suite', () => {
+  test('default to three rounds of 300 pairs, in all settings and systems', () => {
     expect(parseFlags(['--suite', 'service'])).toMatchObject({
       measures: ['local', 'delayed', 'busy'],
       pairs: 300,
@@ -114,14 +112,14 @@ describe('flags of the suite service', () => {
     });
   });
 
-  test('shorten a quick run, unless they give its length', () => {
+  test('shorten a quick run, unless --pairs sets its length', () => {
     const quick = ['--suite', 'service', '--quick'];
     expect(parseFlags(quick)).toMatchObject({ pairs: 25 });
     expect(parseFlags([...quick, '--pairs', '70'])).toMatchObject({ pairs: 70 });
   });
 });
 
-describe('flags of the suite discovery', () => {
+describe('flags of the discovery suite', () => {
   test('leave the large meshes out of a quick run', () => {
     const small = ['member', 'folder', 'takeover', 'scripts', 'mesh3'];
     expect(parseFlags(['--suite', 'discovery']).measures).toEqual([...small, 'mesh30', 'mesh100']);
@@ -137,7 +135,7 @@ describe('a run', () => {
     expect(names()).toEqual(systemNames);
   });
 
-  test('that is quick leaves out what the first ratios do not need', () => {
+  test('with --quick omits the systems and measurements that the first ratios do not need', () => {
     const quick = planOf(speedFlags(['--quick']));
     expect(names('--quick')).not.toContain('lockmesh-7');
     expect(names('--quick')).toContain('redlock-3');
@@ -149,13 +147,13 @@ describe('a run', () => {
     expect(names('--quick', '--systems', 'lockmesh-7')).toEqual(['lockmesh-7']);
   });
 
-  test('takes only the measures in --measures', () => {
+  test('takes only the measurements in --measures', () => {
     const plan = planOf(speedFlags(['--measures', 'held,in64']));
     expect(plan.measures).toEqual(['in64', 'held']);
     expect(plan.life).toBe(false);
   });
 
-  test('knows how many pairs are in flight by the name of the measure', () => {
+  test('derives the number of concurrent pairs from the name of the measurement', () => {
     expect(claimsIn('sequential')).toBe(1);
     expect(claimsIn('in64')).toBe(64);
     expect(claimsIn('contended')).toBeNull();

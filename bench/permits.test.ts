@@ -1,6 +1,4 @@
-/**
- * How the suite permits turns grants and costs into figures.
- */
+/** Checks how the `permits` suite computes its figures from grants and costs. */
 
 import { describe, expect, test } from 'vitest';
 import type { Grants } from './calls.ts';
@@ -11,7 +9,7 @@ import type { Raw } from './scale/raw.ts';
 
 const span = { fromMs: 100, untilMs: 200 };
 
-/** The grants of one instance, each from its grant until its release. */
+/** One instance's grants, each as its grant and release times. */
 function held(...holds: readonly (readonly [number, number])[]): Grants {
   return Float64Array.from(holds.flatMap((hold) => [0, ...hold]));
 }
@@ -35,13 +33,13 @@ describe('a backlog', () => {
     expect(judgeBacklog([held([150, 200]), held([100, 150])], 1, span).holdersMax).toBe(1);
   });
 
-  test('fails with more holders than permits, also outside the span', () => {
+  test('fails with more holders than permits, even outside the span', () => {
     const instances = [held([0, 50]), held([10, 60]), held([49, 70])];
     expect(() => judgeBacklog(instances, 2, span)).toThrow('3 callers held a permit at once');
   });
 });
 
-describe('the figures of permits', () => {
+describe('the permit figures', () => {
   const judge = (name: string, raw: Raw): readonly unknown[] =>
     permitFigures
       .filter((figure) => figure.name === name)
@@ -66,7 +64,7 @@ describe('the figures of permits', () => {
   test.each([
     [1_000, 1_600],
     [1_600, 1_000],
-  ])('compare with the faster client of Redis, of %d and %d', (plain, pipelined) => {
+  ])('use the faster Redis client as the baseline, at rates of %d and %d', (plain, pipelined) => {
     const raw = {
       'lockmesh.permitsPerS': 1_200,
       'redis.permitsPerS': plain,

@@ -1,6 +1,4 @@
-/**
- * The ratios of the benchmark are made of the right figures, and medians of the right rounds.
- */
+/** The benchmark computes its ratios from the right figures, and medians from the right rounds. */
 
 import { describe, expect, test } from 'vitest';
 import { ratioNames, ratiosOf, verdictOn } from './ratios.ts';
@@ -29,7 +27,7 @@ const medians: Medians = {
 };
 
 describe('ratios', () => {
-  test('are those of lockmesh with three voters to the others', () => {
+  test('compare lockmesh with three voters to the other systems', () => {
     const expected = {
       acquireOverFloor: 1.2,
       acquireOverRedis: 0.5,
@@ -59,7 +57,7 @@ describe('ratios', () => {
     for (const name of ratioNames) expect(ratios[name], name).toBeCloseTo(expected[name]);
   });
 
-  test('are null where a system was not there', () => {
+  test('are null if a system was not measured', () => {
     const { redis: _, ...withoutRedis } = medians;
     const ratios = ratiosOf(withoutRedis);
     expect(ratios).toMatchObject({ acquireOverRedis: null, pairsOverRedis: null });
@@ -67,7 +65,7 @@ describe('ratios', () => {
     expect(Object.values(ratiosOf({}))).toEqual(ratioNames.map(() => null));
   });
 
-  test('are judged by whether less or more is better', () => {
+  test('get a verdict that depends on whether lower or higher is better', () => {
     expect(verdictOn('acquireOverFloor', 1.1)).toBe('aim');
     expect(verdictOn('acquireOverFloor', 1.35)).toBe('reached');
     expect(verdictOn('acquireOverFloor', 1.6)).toBe('short');
@@ -85,16 +83,16 @@ describe('results', () => {
   }
   results.add({ system: 'redis', measure: 'sequential', round: 1, figures: { pairsPerS: 5 } });
 
-  test('are medians over the rounds, measure by measure', () => {
+  test('are the medians over the rounds, for each measurement', () => {
     expect(results.medians().redis?.in64).toEqual({ pairsPerS: 20, overlaps: 1 });
     expect(results.medians().redis?.sequential).toEqual({ pairsPerS: 5 });
   });
 
-  test('can be seen for one round', () => {
+  test('can be read for a single round', () => {
     expect(results.round(2)).toEqual({ redis: { in64: { pairsPerS: 1_000, overlaps: 1 } } });
   });
 
-  test('know the worst of all rounds', () => {
+  test('report the worst value across all rounds', () => {
     expect(results.worst('redis', 'overlaps')).toBe(2);
     expect(results.worst('central', 'overlaps')).toBe(0);
   });

@@ -1,6 +1,4 @@
-/**
- * The figures of the suite scale are made of what was found, and judged by what they are to be.
- */
+/** The `scale` suite computes its figures from raw measurements, and compares them with goals. */
 
 import { describe, expect, test } from 'vitest';
 import { goalText, verdict } from './goals.ts';
@@ -31,7 +29,7 @@ const raw: Raw = {
 };
 
 describe('figures', () => {
-  test('are made of what was found', () => {
+  test('are computed from the raw measurements', () => {
     const expected = {
       lingeringPairsPerS: 400_000,
       handOverOverFresh: 1.2,
@@ -52,13 +50,13 @@ describe('figures', () => {
     for (const name of figureNames) expect(figures[name], name).toBeCloseTo(expected[name]);
   });
 
-  test('are null where something was not measured', () => {
+  test('are null if an input was not measured', () => {
     const { freshP50Ms: _, ...without } = raw;
     expect(figuresOf(without).handOverOverFresh).toBeNull();
     expect(Object.values(figuresOf({}))).toEqual(figureNames.map(() => null));
   });
 
-  test('are judged, where more is not aimed at, by what they are to reach', () => {
+  test('are compared with their required value, and with their optional stretch goal', () => {
     const verdicts = figureNames.map((name) => verdict(figureGoals[name], figuresOf(raw)[name]));
     expect(verdicts).toEqual([
       'reached',
@@ -79,7 +77,7 @@ describe('figures', () => {
     expect(verdict(figureGoals.pairs7Over3, null)).toBe('missing');
   });
 
-  test('stand in a table with their goals', () => {
+  test('appear in a table with their goals', () => {
     const table = figureTable(figuresOf(raw), [figuresOf(raw), figuresOf({})]);
     expect(table).toMatch(/lingering.* 400,000 .*≥ 300,000 +≥ 1,000,000 +reached/);
     expect(table).toMatch(/per waiter.* 1,600 .*≤ 1,500 +≤ 600 +short/);
@@ -87,12 +85,12 @@ describe('figures', () => {
   });
 });
 
-describe('what was found', () => {
-  test('comes together round by round', () => {
+describe('raw measurements', () => {
+  test('are merged round by round', () => {
     expect(merged([{ a: 1 }, { a: 2 }], [{ b: 3 }])).toEqual([{ a: 1, b: 3 }, { a: 2 }]);
   });
 
-  test('is the median of the rounds that have it', () => {
+  test('are summarized as the median of the rounds that include them', () => {
     expect(mediansOf([{ a: 1, b: 7 }, { a: 5 }, { a: 2 }])).toEqual({ a: 2, b: 7 });
   });
 });

@@ -1,6 +1,4 @@
-/**
- * The suite service compares the right figures, and counts each pair that a stall delays.
- */
+/** The `service` suite compares the right figures, and counts each pair that a stall delays. */
 
 import { describe, expect, test } from 'vitest';
 import type { LockClient } from './clients/lock-client.ts';
@@ -21,7 +19,7 @@ describe('the ratios', () => {
     'busy.redis.pairP99Ms': 10,
   };
 
-  test('are of p50, and of p99 beside busy neighbours', () => {
+  test('compare p50, or p99 in the setting with busy neighbors', () => {
     expect(judgeRounds('', serviceFigures, [round]).summary.figures).toEqual({
       localP50OverRedis: { figure: 1.5, reach: 1.5, aim: 1, verdict: 'reached' },
       delayedP50OverRedis: { figure: 0.5, reach: 0.7, aim: 0.55, verdict: 'aim' },
@@ -34,7 +32,7 @@ describe('the ratios', () => {
     expect(summary.figures.localP50OverRedis?.verdict).toBe('missing');
   });
 
-  test('come with their range over the rounds, as do the times', () => {
+  test('are shown with their range across the rounds, as are the latencies', () => {
     const rounds = [round, { ...round, 'local.lockmesh-3.pairP50Ms': 5 }];
     expect(judgeRounds('', serviceFigures, rounds).table).toMatch(/2\.000 +1\.500 to 2\.500/);
     const table = pacedTable('local', ['lockmesh-3', 'redlock-3'], rounds);
@@ -48,7 +46,7 @@ test.each([
   { holdMs: 0.5, relayedMs: 2, corrected: 0.75 },
   { holdMs: 1, relayedMs: 9, corrected: 0 },
   { holdMs: 1, relayedMs: 1, corrected: 1 },
-])('the relay holds data for the rest of 1 ms: %j', ({ holdMs, relayedMs, corrected }) => {
+])('the relay adjusts its delay to add 1 ms each way: %j', ({ holdMs, relayedMs, corrected }) => {
   expect(correctedHoldMs(holdMs, { directMs: 0.5, relayedMs })).toBe(corrected);
 });
 
@@ -59,7 +57,7 @@ describe('paced pairs', () => {
     close: async () => {},
   });
 
-  test('begin while earlier ones wait, each with a name of its own', async () => {
+  test('start while earlier pairs are still waiting, each with its own lock name', async () => {
     const keys: string[] = [];
     const grants: (() => void)[] = [];
     const client = clientOf(
@@ -74,7 +72,7 @@ describe('paced pairs', () => {
     expect(keys).toEqual(['k:0', 'k:1', 'k:2']);
   });
 
-  test('have no figures if one fails', async () => {
+  test('fail the measurement if one pair fails', async () => {
     const client = clientOf(() => Promise.reject(new Error('No quorum')));
     await expect(runPaced(client, allDue)).rejects.toThrow('No quorum');
   });

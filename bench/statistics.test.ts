@@ -1,20 +1,18 @@
-/**
- * The figures of the benchmark are made as they are said to be.
- */
+/** The benchmark's statistics match their definitions. */
 
 import { describe, expect, test } from 'vitest';
 import { jainIndex, maxOverMin, median, quantile } from './statistics.ts';
 
 describe('median', () => {
-  test('is the middle one, in whatever order they come', () => {
+  test('is the middle value, regardless of input order', () => {
     expect(median([30, 1, 2])).toBe(2);
   });
 
-  test('is half way between two', () => {
+  test('is the mean of the two middle values for an even count', () => {
     expect(median([4, 1, 2, 100])).toBe(3);
   });
 
-  test('of nothing is not a number', () => {
+  test('of an empty list is NaN', () => {
     expect(median([])).toBeNaN();
   });
 });
@@ -31,27 +29,27 @@ describe('quantile', () => {
     expect(quantile(hundred, share)).toBe(expected);
   });
 
-  test('leaves the values in their order', () => {
+  test('does not reorder its input', () => {
     expect(hundred[0]).toBe(100);
   });
 
-  test('of nothing is not a number', () => {
+  test('of an empty list is NaN', () => {
     expect(quantile(new Float64Array(), 0.5)).toBeNaN();
   });
 });
 
 describe('fairness', () => {
-  test('is 1 when all have the same', () => {
+  test('is 1 when all shares are equal', () => {
     expect(jainIndex([7, 7, 7])).toBe(1);
     expect(maxOverMin([7, 7, 7])).toBe(1);
   });
 
-  test('is one part in so many when one has it all', () => {
+  test('is 1/n when one of n contenders gets everything', () => {
     expect(jainIndex([9, 0, 0, 0])).toBe(0.25);
     expect(maxOverMin([9, 0, 0, 0])).toBe(Number.POSITIVE_INFINITY);
   });
 
-  test('lies between where some have less', () => {
+  test('lies between these extremes when the shares are unequal', () => {
     expect(jainIndex([1, 2, 3])).toBeCloseTo(36 / 42);
     expect(maxOverMin([1, 2, 3])).toBe(3);
   });
