@@ -1,7 +1,7 @@
 /**
- * Keeps the faults of a rollout within the assumptions A, B and C (protocol.md, section 16). Any
- * fault is allowed until a whole start quorum starts at one time. Then the network is sound until
- * all nodes are ready.
+ * Keeps the faults of a rolling update within assumptions A, B and C (section 16). Any fault is
+ * allowed until an entire start quorum is starting at the same time. The network then stays healthy
+ * until all nodes are ready.
  */
 
 import type { Peer } from '../../../src/peer/index.ts';

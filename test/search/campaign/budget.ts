@@ -1,6 +1,7 @@
 /**
- * By when a run of discovery must grant a lock again. That follows from the faults that happen, and
- * from the times in README.md. The budget never asks a peer what it waits for.
+ * Computes the deadline by which a discovery run must grant a lock again. The deadline follows from
+ * the faults that occur and from the times in README.md. It never depends on what a peer reports
+ * that it is waiting for.
  */
 
 import type { Host } from '../../../src/sim/world/host.ts';

@@ -1,4 +1,4 @@
-/** The kinds of call that an application makes, each from its request to its release. */
+/** The kinds of calls that an application makes, each from request to release. */
 
 import type { AcquireOptions, Lock, LockMode } from '../../../src/peer/index.ts';
 import type { SimProcess } from '../../../src/sim/index.ts';

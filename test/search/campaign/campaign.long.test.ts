@@ -1,17 +1,17 @@
-/** The campaign, and the calls of `Sim` with which it ends each run. */
+/** Tests the campaign, and the `Sim` methods that it calls at the end of each run. */
 
 import { expect, test } from 'vitest';
 import { runSim, type Scenario, swarm } from '../../../src/sim/index.ts';
 import { failureOf } from './failure-of.ts';
 import { gather, ofDiscovery, ofFixedVoters, parseRun, runsOf } from './stories.ts';
 
-test('the first round plays each story', () => {
+test('the first round runs every story', () => {
   const names = [...runsOf(ofFixedVoters, ''), ...runsOf(ofDiscovery, '')];
   const titles = new Set(names.map((name) => parseRun(name).title));
   expect([...titles]).toEqual([...ofFixedVoters.keys(), ...ofDiscovery.keys()]);
 });
 
-test('a new story changes no other run', () => {
+test('adding a story does not affect other runs', () => {
   const before = runsOf(gather([[1, { old: {} }]]), '', 4);
   const after = runsOf(gather([[1, { added: { share: 1 / 2 }, old: {} }]]), '', 6);
   expect(after.filter((name) => name.startsWith('old'))).toEqual(before);
@@ -19,7 +19,7 @@ test('a new story changes no other run', () => {
 
 test.each([
   [
-    'a full link may send an empty frame before its answers',
+    'a full link may send an empty frame before its responses',
     'busy processes take many locks that are mostly free/430',
   ],
   [
@@ -27,7 +27,7 @@ test.each([
     'processes make bursts of calls in one turn/1602',
   ],
   [
-    'a late branch of a probe does not make a deadlock a false one',
+    'a late branch of a probe does not make a real deadlock count as a false positive',
     'callers wait for each other across groups of voters/3163',
   ],
   [
@@ -38,7 +38,7 @@ test.each([
   expect(await failureOf(name)).toBe(null);
 });
 
-test('healOnly() ends the faults of some nodes, and the others last until heal()', async () => {
+test('healOnly() clears the faults of some nodes, and the rest last until heal()', async () => {
   await runSim({}, async (sim) => {
     for (const node of sim.nodes) node.pause(1_000);
     sim.healOnly(['a', 'b']);
@@ -58,7 +58,7 @@ test('checkAtRest() fails a run that has not released its lock', async () => {
   await expect(runSim({}, forgetful)).rejects.toMatchObject({ source: 'rest' });
 });
 
-test('a node that starts while its disk fails starts again later', async () => {
+test('a node that starts while its disk is failing is restarted later', async () => {
   const nodes = ['a', 'b', 'c'].map((id) => ({ id, disk: true }));
   const faults = swarm({ kinds: ['crash', 'disk'], for: 10_000 });
   const { effects } = await runSim({ nodes, faults, seeds: 20 }, async (sim) => {
@@ -68,7 +68,7 @@ test('a node that starts while its disk fails starts again later', async () => {
   expect(effects['processes restarted']).toBeGreaterThan(0);
 });
 
-test('a rare slow message does not count as a deadlock that ends too late', async () => {
+test('a rare slow message is not reported as a deadlock that was resolved too late', async () => {
   const network = { kind: 'bimodal', usualUs: 1_000, rareUs: 500_000 } as const;
   await runSim({ network, peer: { deadlockProbeAfter: 50 } }, async (sim) => {
     const nest = async (id: string, first: string, second: string): Promise<void> => {

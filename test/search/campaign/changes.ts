@@ -1,4 +1,6 @@
-/** Proposes changes in one run, and knows which nodes the mesh can do without. */
+/**
+ * Proposes configuration changes in one run, and tracks which nodes the mesh can afford to lose.
+ */
 
 import { ChangeError } from '../../../src/peer/driver/proposals.ts';
 import { LockmeshError, type Peer } from '../../../src/peer/index.ts';

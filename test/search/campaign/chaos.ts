@@ -1,4 +1,4 @@
-/** Random faults and random scaling for the stories of discovery. They keep its assumption. */
+/** Random faults and scaling for the discovery stories, within the discovery assumption. */
 
 import type { SimNode } from '../../../src/sim/index.ts';
 import { type DeployedRun, isReady } from './deployed-run.ts';

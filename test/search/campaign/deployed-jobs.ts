@@ -1,4 +1,4 @@
-/** Stories of jobs with `discover`. The instances run schedulers.ts beside their service. */
+/** Job stories with `discover`. Each instance runs schedulers.ts in addition to its service. */
 
 import { drainOf } from './chaos.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';

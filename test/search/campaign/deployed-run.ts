@@ -1,6 +1,6 @@
 /**
- * One run of a story of discovery. All instances run service.ts. Each time without a grant must
- * keep its budget. The run ends with one mesh that has the right number of voters.
+ * One run of a discovery story. All instances run service.ts. Every period without a grant must
+ * stay within its budget. The run must end with one mesh that has the right number of voters.
  */
 
 import type { Peer, WarningType } from '../../../src/peer/index.ts';

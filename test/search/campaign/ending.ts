@@ -1,6 +1,6 @@
 /**
- * The end of each run. First only a quorum is healed, and it must answer all its calls in time.
- * Then all faults end, and nothing may be left over.
+ * The final phases of each run. First, only a quorum is healed, and it must complete all its calls
+ * in time. All faults are then cleared, and no state may be left over.
  */
 
 import type { Election } from '../../../src/peer/index.ts';

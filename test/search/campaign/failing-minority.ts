@@ -1,4 +1,4 @@
-/** Stories in which a holder needs the votes that a failed peer's claim has got first. */
+/** Stories in which a holder needs votes that a failed peer's claim received first. */
 
 import type { Lock } from '../../../src/peer/index.ts';
 import type { PlanMesh, SimNode } from '../../../src/sim/index.ts';

@@ -1,4 +1,4 @@
-/** Which check a run fails, if any. */
+/** Reports which check a run fails, if any. */
 
 import { SimFailure, Violation } from '../../../src/sim/index.ts';
 import { playRun } from './scenario.ts';

@@ -1,4 +1,4 @@
-/** Each story reaches its situation, within its first runs. */
+/** Each story reaches its intended situation within its first few runs. */
 
 import { expect, test } from 'vitest';
 import { playRun } from './scenario.ts';

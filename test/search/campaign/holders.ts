@@ -1,4 +1,4 @@
-/** Processes in a folder that each hold locks, for which other processes wait. */
+/** Processes in single-host mode that each hold locks, which other processes wait for. */
 
 import { PeerClosedError } from '../../../src/peer/index.ts';
 import type { SimNode } from '../../../src/sim/index.ts';

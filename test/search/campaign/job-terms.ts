@@ -1,4 +1,4 @@
-/** What a story tells the checks of jobs and of `runOnce`, and what they share. */
+/** The parameters that a story passes to the job and `runOnce` checks, and their shared helpers. */
 
 import { LockmeshError } from '../../../src/peer/index.ts';
 import type { Sim, SimProcess } from '../../../src/sim/index.ts';

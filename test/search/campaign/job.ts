@@ -1,4 +1,4 @@
-/** One job that all instances call, and the check `jobs` of its runs (protocol.md, section 15). */
+/** One job that all instances call, and the `jobs` check for its runs (section 15). */
 
 import { type Lock, OverloadedError } from '../../../src/peer/index.ts';
 import type { SimProcess } from '../../../src/sim/index.ts';

@@ -1,4 +1,4 @@
-/** What every run of the campaign has: a simulation that any of its checks can end at once. */
+/** The base class of all campaign runs: a simulation that any check can fail immediately. */
 
 import { type Sim, Violation } from '../../../src/sim/index.ts';
 

@@ -1,4 +1,4 @@
-/** The election of a run, and what its applications may rely on. */
+/** Runs a leader election, and checks the guarantees that applications rely on. */
 
 import type { Election, Lock, Peer } from '../../../src/peer/index.ts';
 import { type Call, work } from './calls.ts';

@@ -1,4 +1,4 @@
-/** An operator who rolls out releases with fixed ids, one node at a time (section 16). */
+/** A simulated operator that updates peers with fixed IDs, one node at a time (section 16). */
 
 import type { SimNode, SimProcess } from '../../../src/sim/index.ts';
 import { slowestMs } from '../../../src/sim/world/latency.ts';

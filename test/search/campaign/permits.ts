@@ -1,4 +1,4 @@
-/** The callers of one semaphore, and what they may rely on. The checks see only their permits. */
+/** The callers of one semaphore, and checks of its guarantees, which see only the permits. */
 
 import type { Peer, Permit } from '../../../src/peer/index.ts';
 import type { SimProcess } from '../../../src/sim/index.ts';

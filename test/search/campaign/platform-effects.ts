@@ -1,4 +1,7 @@
-/** What the platform really does to the instances of a run, whichever story or swarm causes it. */
+/**
+ * Tracks the faults that actually affect a run's instances, whether a story or the swarm causes
+ * them.
+ */
 
 import type { Sim, SimNode } from '../../../src/sim/index.ts';
 import { runStateOfSim } from '../../../src/sim/scenario/sim.ts';

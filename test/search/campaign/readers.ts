@@ -1,4 +1,6 @@
-/** Readers that ask again within their callbacks, and the writers that wait for them. */
+/**
+ * Readers that request the lock again inside their callbacks, and the writers that wait for them.
+ */
 
 import { type Lock, LockLostError } from '../../../src/peer/index.ts';
 import type { Call } from './calls.ts';

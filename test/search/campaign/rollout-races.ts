@@ -1,4 +1,4 @@
-/** Schedules that a rule of section 16 exists for, and that chance rarely draws. */
+/** Races that rules in section 16 guard against, and that random faults rarely produce. */
 
 import type { SimNode } from '../../../src/sim/index.ts';
 import type { Operator } from './operator.ts';

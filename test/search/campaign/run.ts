@@ -1,4 +1,4 @@
-/** One run of the campaign: makes calls on its nodes, and knows which of them are still open. */
+/** One campaign run. Makes calls on its nodes, and tracks which calls are still pending. */
 
 import { LockLostError, LockmeshError, type Peer } from '../../../src/peer/index.ts';
 import type { PlanMesh, Sim, SimNode, SimProcess, SimRandom } from '../../../src/sim/index.ts';

@@ -1,6 +1,7 @@
 /**
- * `schedule-saved`: in single-host mode, the job's file has the latest attempt that has started,
- * and its outcome once the voters have that. A full shutdown at any moment therefore loses neither.
+ * The `schedule-saved` check. In single-host mode, the job's file must contain the latest started
+ * attempt, and its outcome once the voters have it. A full shutdown at any moment therefore loses
+ * neither.
  */
 
 import type { Attempt } from '../../../src/peer/jobs/next-step.ts';

@@ -1,6 +1,6 @@
 /**
- * Plays a story. With fixed voters, a seed draws the mesh, and `swarm()` draws the faults.
- * ending.ts then requires that the mesh recovers.
+ * Runs a story. With fixed voters, the seed determines the mesh, and `swarm()` chooses the faults.
+ * ending.ts then checks that the mesh recovers.
  */
 
 import type { Election } from '../../../src/peer/index.ts';

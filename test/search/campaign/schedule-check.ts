@@ -1,9 +1,9 @@
 /**
- * The promises of one schedule. The check sees the work, and the record at the cores.
+ * Checks the guarantees of one schedule, by observing the work and the record in each core.
  *
- * - `schedule-lock`: each run has the job's lock, and no other run goes on under it.
+ * - `schedule-lock`: each run holds the job's lock, and no other run is in progress under it.
  * - `schedule-once`: no attempt starts twice, too early, or without being due.
- * - `schedule-done`: a due time is tried until it succeeds, has no attempt left, or the next comes.
+ * - `schedule-done`: a run is retried until it succeeds, has no attempts left, or the next is due.
  */
 
 import type { ScheduledRun } from '../../../src/peer/api/schedule.ts';

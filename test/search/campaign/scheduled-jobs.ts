@@ -1,4 +1,4 @@
-/** The schedules of each instance, with work that throws or hangs. Faults can aim at their runs. */
+/** Each instance's schedules, with work that throws or hangs. Faults can target their runs. */
 
 import type { Schedule, ScheduledRun } from '../../../src/peer/api/schedule.ts';
 import type { Sim, SimNode, SimProcess } from '../../../src/sim/index.ts';

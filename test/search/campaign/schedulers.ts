@@ -1,4 +1,4 @@
-/** The program of each instance in a story of jobs: schedulers, late calls, and `runOnce`. */
+/** The program that each instance runs in a job story: schedulers, late calls and `runOnce`. */
 
 import { peerParts } from '../../../src/peer/peer-parts.ts';
 import type { SimNode, SimProcess } from '../../../src/sim/index.ts';

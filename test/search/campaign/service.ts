@@ -1,4 +1,4 @@
-/** The program of each instance in a story of discovery, and what its application may rely on. */
+/** The program that each instance runs in a discovery story, and the guarantees that it checks. */
 
 import { setMaxListeners } from 'node:events';
 import { type Lock, LockLostError, LockmeshError, type Peer } from '../../../src/peer/index.ts';

@@ -1,4 +1,4 @@
-/** Work that all instances call with `runOnce`, and the check `run-once` (rule 15.9). */
+/** Work that all instances call with `runOnce`, and the `run-once` check (rule 15.9). */
 
 import type { SimProcess } from '../../../src/sim/index.ts';
 import { isAlive, mayFail, mayRepeat, reach, type Terms } from './job-terms.ts';

@@ -1,6 +1,6 @@
 /**
- * Schedules around the announcement of a founder in a folder. A held link stands for a process that
- * is slow to read. Times are in seconds.
+ * Stories about the announcement of a bootstrap in single-host mode. A held link models a process
+ * that is slow to read. Times are in seconds.
  */
 
 import assert from 'node:assert/strict';

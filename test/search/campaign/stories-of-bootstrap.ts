@@ -1,6 +1,7 @@
 /**
- * Schedules that each aim at one rule of section 13. Random faults almost never find them. Times
- * are in seconds. A founder announces itself after 30 s, and opens its mesh after 40 s.
+ * Stories that each target one rule in section 13, in situations that random faults almost never
+ * reach. Times are in seconds. A bootstrapping peer announces itself after 30 s, and opens its mesh
+ * after 40 s.
  */
 
 import type { SimNode } from '../../../src/sim/index.ts';

@@ -1,4 +1,4 @@
-/** Bootstraps in single-host mode beside a process that is busy with synchronous work. */
+/** Bootstraps in single-host mode while a process is busy with synchronous work. */
 
 import type { SimNode } from '../../../src/sim/index.ts';
 import type { DeployedRun, DeployedStory } from './deployed-run.ts';

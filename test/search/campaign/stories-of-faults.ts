@@ -1,4 +1,4 @@
-/** Faults at the moments at which the protocol has most to lose. */
+/** Stories with faults at the moments when the protocol is most vulnerable. */
 
 import type { PlanMesh, SimNode } from '../../../src/sim/index.ts';
 import type { Kind } from './calls.ts';

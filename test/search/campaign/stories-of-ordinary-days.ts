@@ -1,6 +1,7 @@
 /**
- * What happens to a small service on an ordinary day. The faults aim at the moments and the
- * timeouts of discovery, and go on while the run is judged. All play with each source.
+ * Routine events in a small service. The faults target the critical moments and timeouts of
+ * discovery, and continue while the run is being checked. Every story runs with each discovery
+ * source.
  */
 
 import type { SimNode, SimStopOptions } from '../../../src/sim/index.ts';

@@ -1,4 +1,4 @@
-/** Large semaphores, and shared locks within each other. permits.ts and readers.ts judge them. */
+/** Stories of large semaphores and nested shared locks. permits.ts and readers.ts check them. */
 
 import { LockmeshError } from '../../../src/peer/index.ts';
 import type { SwarmOptions } from '../../../src/sim/index.ts';

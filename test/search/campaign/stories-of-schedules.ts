@@ -1,4 +1,4 @@
-/** Stories of `peer.schedule`. Their faults aim at the runs, and schedule-check.ts judges them. */
+/** Stories of `peer.schedule`, with faults that target the runs. schedule-check.ts checks them. */
 
 import type { SimNode } from '../../../src/sim/index.ts';
 import type { FileCall } from '../../../src/sim/world/run-files.ts';

@@ -1,4 +1,4 @@
-/** Stories that follow one rule of schedules each, with work whose outcome is known. */
+/** Stories that each test one rule for schedules, using work with a known outcome. */
 
 import { peerParts } from '../../../src/peer/peer-parts.ts';
 import type { DeployedStory } from './deployed-run.ts';

@@ -1,4 +1,4 @@
-/** Stories of jobs that meet a stop or their `maxHold` (rules 15.1, 15.9). */
+/** Stories of jobs that are interrupted by a shutdown or by `maxHold` (rules 15.1, 15.9). */
 
 import { calm, type Story, three } from './story.ts';
 

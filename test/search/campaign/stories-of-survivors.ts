@@ -1,6 +1,6 @@
 /**
- * Processes in a folder end, and that costs the others neither a lock nor a lease. Times are in
- * seconds.
+ * Stories in which processes exit in single-host mode. The survivors must neither lose a lock nor
+ * wait for a lease to expire. Times are in seconds.
  */
 
 import type { Lock, Peer } from '../../../src/peer/index.ts';

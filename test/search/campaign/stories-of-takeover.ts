@@ -1,4 +1,4 @@
-/** Stories of killed processes in a folder (rules 13.16, 13.17). Times are in seconds. */
+/** Stories of killed processes in single-host mode (rules 13.16, 13.17). Times are in seconds. */
 
 import { type Lock, LockmeshError, type Peer } from '../../../src/peer/index.ts';
 import type { SimNode, SimProcess } from '../../../src/sim/index.ts';

@@ -1,4 +1,4 @@
-/** What users bring: crowds, bursts, many locks, odd clocks, rollouts. */
+/** Stories of real-world use: crowds, bursts, many locks, unusual clocks and rolling updates. */
 
 import type { Lock, Peer } from '../../../src/peer/index.ts';
 import type { SimNode } from '../../../src/sim/index.ts';

@@ -1,6 +1,6 @@
 /**
- * All stories, and the order in which a search plays them. A run is named by its story and its
- * seed, as in `cold-3/17`. So a new story changes no other run.
+ * All stories, in the order in which a search runs them. A run is named after its story and seed,
+ * as in `cold-3/17`, so adding a story does not affect other runs.
  */
 
 import { keyOf } from '../../../src/sim/world/random.ts';

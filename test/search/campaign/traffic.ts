@@ -1,4 +1,4 @@
-/** Random calls. Each run leaves out most kinds, so that the others meet often. */
+/** Random calls. Each run omits most kinds of calls, so that the remaining kinds interact often. */
 
 import type { Kind, Wish } from './calls.ts';
 import type { Run } from './run.ts';

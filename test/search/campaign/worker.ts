@@ -1,4 +1,6 @@
-/** A thread of the campaign. It plays each run that it receives, and answers with the outcome. */
+/**
+ * A campaign worker thread. It executes each run that it receives, and replies with the outcome.
+ */
 
 import { parentPort, workerData } from 'node:worker_threads';
 import { asFailure, type Failure } from './failure-of.ts';

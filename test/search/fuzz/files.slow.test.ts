@@ -1,4 +1,4 @@
-/** Fuzzes the parsers of files and variables. */
+/** Fuzzes the parsers for files and environment variables. */
 
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
@@ -30,7 +30,7 @@ vi.setConfig({ testTimeout: fuzzTimeoutMs });
 
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 
-test('a state file is refused, or has the values that were saved', async () => {
+test('a mutated state file is rejected, or yields the values that were saved', async () => {
   const disk = new Disk();
   const { world, peer } = await onePeer({ id: 'a' }, { storage: disk });
   await world.run(peer.acquire('x'));
@@ -50,7 +50,7 @@ test('a state file is refused, or has the values that were saved', async () => {
   });
 });
 
-test('variables are refused without showing the secret, or name no fewer voters', async () => {
+test('a mutated environment is rejected with the secret hidden, or drops no voter', async () => {
   const secret = 'q7Xw2Lk9Zr4Tn8Vb';
   const common = `LOCKMESH_SECRET=${secret}\0LOCKMESH_LEASE=5000\0LOCKMESH_MEMBERS=true`;
   const samples = [
@@ -80,7 +80,7 @@ test('variables are refused without showing the secret, or name no fewer voters'
   });
 });
 
-test('a trace is refused, or can be checked and drawn', async () => {
+test('a mutated trace is rejected, or can be checked and rendered', async () => {
   let sample = '';
   await runSim({ trace: (trace) => (sample = formatTrace(trace)) }, async (sim) => {
     const lock = await sim.node('a').peer.acquire('x');
@@ -107,7 +107,7 @@ test('a trace is refused, or can be checked and drawn', async () => {
   });
 });
 
-test('a history is refused, or gets the same verdict after it is written again', async () => {
+test('a mutated history is rejected, or gets the same verdict after a round trip', async () => {
   const { world, peers } = await meshOfThree();
   let now = 0;
   const recorder = new HistoryRecorder({ now: () => ++now });

@@ -1,6 +1,6 @@
 /**
- * Gives a parser changed copies of real samples. `FUZZ_TIMES=100` makes the search 100 times as
- * long, and `FUZZ_SEED=2` makes it another search.
+ * Feeds a parser mutated copies of real samples. `FUZZ_TIMES=100` makes the search 100 times as
+ * long, and `FUZZ_SEED=2` selects different mutations.
  */
 
 import { mkdtempSync, writeFileSync } from 'node:fs';

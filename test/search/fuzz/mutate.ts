@@ -1,4 +1,4 @@
-/** Changes a sample at random: its bytes, one of its words, or one of its values. */
+/** Randomly mutates a sample: its bytes, one of its words, or one of its values. */
 
 import { pack } from 'msgpackr';
 import { decode } from '../../../src/peer/codec/codec.ts';

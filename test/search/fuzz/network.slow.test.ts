@@ -1,4 +1,4 @@
-/** Fuzzes the parsers of what arrives on a connection. */
+/** Fuzzes the parsers for data that arrives on a connection. */
 
 import { readFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
@@ -24,7 +24,7 @@ import { changeJsonLines, changeMessagePack } from './mutate.ts';
 
 vi.setConfig({ testTimeout: fuzzTimeoutMs });
 
-test('a frame is refused, or means the same after it is written again', async () => {
+test('a mutated frame is rejected, or is unchanged by re-encoding and parsing', async () => {
   const wire = readFileSync(new URL('../../peer/codec/wire.txt', import.meta.url), 'utf8');
   await fuzz({
     samples: (wire.match(/^[\da-f]+$/gm) ?? []).map((hex) => Buffer.from(hex, 'hex')),
@@ -41,7 +41,7 @@ test('a frame is refused, or means the same after it is written again', async ()
 const dialler = options('a', { isExposed: true });
 const listener = options('b', { isExposed: true });
 
-test('a handshake with one changed message fails, or links the same two peers', async () => {
+test('a handshake with one mutated message fails, or links the same two peers', async () => {
   const { fromDialler, fromListener, ...honest } = meet(dialler, listener);
   await fuzz({
     samples: [...fromDialler, ...fromListener],
@@ -66,7 +66,7 @@ test('a handshake with one changed message fails, or links the same two peers', 
   });
 });
 
-test('a peer with the secret is admitted or refused, whatever it says about itself', async () => {
+test('a peer with the secret is admitted or refused, whatever identity it sends', async () => {
   const { fromDialler, fromListener } = meet(dialler, listener);
   const bodyOf = (bytes?: Uint8Array) => (bytes && parseEnvelope(bytes)?.body) ?? Uint8Array.of();
   const greetings = [bodyOf(fromDialler[0]), bodyOf(fromListener[0])];
@@ -84,7 +84,7 @@ test('a peer with the secret is admitted or refused, whatever it says about itse
   });
 });
 
-test('a question is declined, or answered without an error in the log', async () => {
+test('a mutated observer request is rejected, or handled without logging an error', async () => {
   const error = vi.fn();
   const logger = { debug() {}, info() {}, warn() {}, error };
   const { world, a, b } = await observedMesh(['a', 'b', 'c'], { logger, allowSteal: true });
@@ -112,7 +112,7 @@ test('a question is declined, or answered without an error in the log', async ()
   });
 });
 
-test('a report is refused, or the commands can describe it', async () => {
+test('a mutated report is rejected, or the CLI can format it', async () => {
   const { world, a, b, c, observer } = await observedMesh(['a', 'b', 'c']);
   await world.run(a.acquire(['x', 'y']));
   await world.run(a.semaphore('pool', 2).acquire());
@@ -142,7 +142,7 @@ test('a report is refused, or the commands can describe it', async () => {
   });
 });
 
-/** Asks a question, and receives `bytes` as the answer. */
+/** Sends a request, and receives `bytes` as the response. */
 async function receive<T>(
   bytes: Uint8Array,
   shape: (value: unknown) => value is T,

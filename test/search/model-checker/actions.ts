@@ -1,6 +1,4 @@
-/**
- * Everything that can happen in a mesh. A new kind of fault is one more entry here.
- */
+/** All actions that can occur in a mesh. To model a new kind of fault, add an entry here. */
 
 import { describeMessage } from '../../../src/sim/trace/describe.ts';
 import { nameOf, type Status } from './callers.ts';

@@ -1,6 +1,4 @@
-/**
- * What the callers know about their claims, checked against the guarantees at every change.
- */
+/** Tracks the callers' view of their claims, and checks the guarantees whenever it changes. */
 
 import type { Resource } from '../../../src/protocol/index.ts';
 import { conflicts, sharedOnly } from '../../../src/protocol/model/resources.ts';

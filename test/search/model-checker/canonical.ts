@@ -1,6 +1,6 @@
 /**
- * One form for all snapshots, and all frames, that behave alike. Lists without an order are sorted.
- * Fields that only explain an error are emptied. Sequence numbers are reset, because a frame is
+ * Maps equivalent snapshots and frames to one canonical form. Unordered lists are sorted, and
+ * fields that only explain an error are cleared. Sequence numbers are reset, because a frame is
  * lost only together with its connection.
  */
 

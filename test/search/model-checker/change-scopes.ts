@@ -1,6 +1,4 @@
-/**
- * The scopes in which the configuration changes. In a name, the numbers count old and new voters.
- */
+/** Scopes with a configuration change. The numbers in a name are the old and new voter counts. */
 
 import { change, claim, type Goal, leaseMs, type Scope, scope } from './scope.ts';
 

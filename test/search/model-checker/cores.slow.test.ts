@@ -1,6 +1,7 @@
 /**
- * A core that is restored from its canonical snapshot before each step behaves like one that runs
- * on. This fails if a snapshot misses a field, or if the canonical form drops one that matters.
+ * A core that is restored from its canonical snapshot before each step behaves like a core that
+ * keeps running. This fails if a snapshot omits a field, or if the canonical form drops a field
+ * that matters.
  */
 
 import { expect, test } from 'vitest';
@@ -59,7 +60,7 @@ function inSequence(event: Event, node: Node, time: Time): Event {
 
 test.each(releaseScopes)('restored cores behave like live ones in $name', (scope) => {
   expect.hasAssertions();
-  // The paths through a change, or through copies of records, are long.
+  // Paths that include a configuration change or record copies are long.
   const seeds = scope.changes.length > 0 || scope.knowsRecords ? 1 : 3;
   for (let seed = 1; seed <= seeds; seed += 1) {
     const random = Stream.of(seed, scope.name);

@@ -1,6 +1,6 @@
 /**
- * Runs the real protocol core, and remembers what it did. Millions of states of a mesh are made of
- * far fewer states of single cores, so nearly every step of a search is a look-up.
+ * Runs the real protocol core and memoizes its steps. Millions of mesh states are composed of far
+ * fewer core states, so nearly every step of a search is a lookup.
  */
 
 import {

@@ -1,5 +1,6 @@
 /**
- * What the peers have proposed, accepted and decided, checked against the guarantees of a change.
+ * Tracks what the peers have proposed, accepted and decided, and checks the guarantees for
+ * configuration changes.
  */
 
 import type { Configuration, MeshState, PeerId } from '../../../src/protocol/index.ts';

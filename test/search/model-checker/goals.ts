@@ -1,6 +1,4 @@
-/**
- * The situations that a scope can demand to reach. A search that misses them has shown little.
- */
+/** The situations that a scope requires its search to reach, so that passing is meaningful. */
 
 import type { MeshState, Round } from '../../../src/protocol/index.ts';
 import { unreachable } from '../../../src/protocol/model/assert.ts';

@@ -1,6 +1,6 @@
 /**
- * The check of a mesh at rest. Time goes on without faults. Then every call must be answered, each
- * change must end, and no core may keep anything.
+ * The liveness check for a mesh at rest. Time passes without faults. Every call must then complete,
+ * every configuration change must finish, and no core may retain anything.
  */
 
 import { nameOf, Violation } from './callers.ts';

@@ -1,6 +1,6 @@
 /**
- * What the callers have read and written, checked against the guarantee of section 14. A record is
- * a set of marks. A writer reads the record, and writes it again with its own mark.
+ * Tracks what the callers have read and written, and checks the guarantee of section 14. A record
+ * is a set of marks. A writer reads the record, and writes it back with its own mark added.
  *
  *     granted ─▶ reading ─▶ read ─▶ writing ─▶ written
  */

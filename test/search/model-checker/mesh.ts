@@ -1,6 +1,6 @@
 /**
- * A mesh that moves from state to state. It knows how processes, connections, clocks and state
- * files behave. It contains no rule of the protocol.
+ * The state transitions of a mesh. This file models processes, connections, clocks and state files,
+ * but contains no protocol rules.
  */
 
 import {

@@ -1,5 +1,6 @@
 /**
- * Each part of the rules for changes and records is needed, and the explorer notices its lack.
+ * Each part of the rules for configuration changes and records is necessary, and the model checker
+ * detects its removal.
  */
 
 import { expect, onTestFinished, test } from 'vitest';
@@ -10,12 +11,12 @@ import { mutants } from './mutants.ts';
 import { search } from './search.ts';
 import type { Result } from './traverse.ts';
 
-test('each bug that is planted for the explorer has a scope', () => {
+test('each mutant that the model checker must kill has a scope', () => {
   const planted = bugs.filter(({ check }) => check === 'explorer').map(({ name }) => name);
   expect(mutants.map(({ scope }) => scope.name)).toEqual(planted);
 });
 
-test.each(mutants)('$scope.name fails only with its bug', async ({ scope, failure }) => {
+test.each(mutants)('$scope.name fails only with its mutant', async ({ scope, failure }) => {
   expect(search(scope)).toMatchObject({ failure: null, path: [] });
   const thread = new Thread('test/search/model-checker/search.ts', plant(bugNamed(scope.name)));
   onTestFinished(() => thread.close());

@@ -1,7 +1,6 @@
 /**
- * For each planted bug in the change of the configuration: a scope in which the explorer finds it,
- * and the words of the violation. The preludes keep the searches small. The list ends with the
- * bugs in the records.
+ * Lists each configuration change mutant with a scope in which the model checker kills it, and the
+ * expected violation message. The preludes keep the searches small. The record mutants come last.
  */
 
 import { longMs } from './change-scopes.ts';

@@ -1,9 +1,10 @@
 /**
- * What is under way between the peers: one queue of events for each direction.
+ * Models what is in flight between the peers, as one event queue per direction.
  *
- * A connection that breaks leaves two link events behind the frames in each queue: `link-down`, and
- * the `link-up` of the next connection. A peer's frames go nowhere until it has taken both. So a
- * partition is a link event that waits, and a reconnect needs no action of its own.
+ * When a connection breaks, two link events are added behind the frames in each queue: `link-down`,
+ * and the `link-up` of the next connection. A peer's outgoing frames are dropped until it has
+ * received both. A partition is therefore just a pending link event, and reconnecting needs no
+ * separate action.
  */
 
 import type { Input } from '../../../src/protocol/index.ts';

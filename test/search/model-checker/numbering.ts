@@ -1,6 +1,4 @@
-/**
- * Gives each distinct value a small number, so that a state of the mesh is a row of integers.
- */
+/** Assigns each distinct value a small number, so that a mesh state is a row of integers. */
 
 export class Numbering<Value> {
   readonly #values: Value[] = [];

@@ -1,6 +1,4 @@
-/**
- * For each planted bug in the records: a scope in which the explorer finds it.
- */
+/** Lists each record mutant with a scope in which the model checker kills it. */
 
 import {
   asked,

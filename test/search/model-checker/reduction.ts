@@ -1,15 +1,16 @@
 /**
- * Partial-order reduction: if steps of different peers commute, one order stands for all.
+ * Partial-order reduction: if steps of different peers commute, only one order is explored.
  *
- * Once all budgets are spent, every action is a step of one peer. The step takes from the head of a
- * queue to that peer, and adds to the tails of queues from it. Take a group of peers whose queues
- * from all other peers are busy. Nothing that the other peers do can change the group's next steps.
- * So these steps may go first, if no check depends on their order (a persistent set). No step is
- * put off for ever, because each step uses up something that does not come back.
+ * Once all budgets are spent, every action is a step of one peer. The step removes the head of one
+ * of that peer's incoming queues, and appends to its outgoing queues. Consider a group of peers
+ * whose incoming queues from all other peers are nonempty. Nothing that the other peers do can
+ * change the group's next steps, so these steps may go first if no check depends on their order (a
+ * persistent set). No step is postponed forever, because each step consumes something that is not
+ * replenished.
  *
- * Only a core that closes a link reaches further. It does so while time passes, or in its first
- * step after a pause. So a scope with pauses is not reduced. Nor is a scope in which a change can
- * open or close a link.
+ * Only a core that closes a link has wider effects. It does so while time passes, or in its first
+ * step after a pause. The reduction is therefore disabled in scopes with pauses, and in scopes
+ * where a configuration change can open or close a link.
  */
 
 import type { Action } from './actions.ts';

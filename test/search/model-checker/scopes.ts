@@ -1,6 +1,4 @@
-/**
- * The scopes that the explorer searches. scope.ts has the defaults.
- */
+/** The scopes that the model checker searches. The defaults are in scope.ts. */
 
 import { changeScopes, largeChangeScopes } from './change-scopes.ts';
 import { largeRecordScopes, recordScopes } from './record-scopes.ts';

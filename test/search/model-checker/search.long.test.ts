@@ -1,6 +1,4 @@
-/**
- * The search reports what is wrong, and its shortcuts lose nothing.
- */
+/** The search reports violations, and its optimizations lose no outcomes. */
 
 import { expect, onTestFinished, test } from 'vitest';
 import { bugNamed } from '../mutation/mutants.ts';
@@ -21,7 +19,7 @@ test.each([
   ['revoked-once', 'steal-one-voter', 'is waiting for ever'],
   ['stolen-without-its-holder', 'steal', 'are both valid'],
   ['shared-below-the-writer', 'downgrade-later', 'a token that is not greater'],
-])('finds the planted bug %s in %s', async (bug, name, failure) => {
+])('kills the mutant %s in scope %s', async (bug, name, failure) => {
   const thread = new Thread('test/search/model-checker/search.ts', plant(bugNamed(bug)));
   onTestFinished(() => thread.close());
   const searched = releaseScopes.find((each) => each.name === name);
@@ -71,7 +69,7 @@ test.each([
   expect(reduced.outcomes).toEqual(full.outcomes);
 });
 
-/** Every state of a core, every set of claims that are valid together, and every state at rest. */
+/** Every core state, every set of claims that are valid together, and every state at rest. */
 function outcomesOf(searched: Scope, cores: Cores, isReduced: boolean) {
   const outcomes = new Set<string>();
   const visit = (mesh: Mesh, isAtRest: boolean): void => {
@@ -87,7 +85,7 @@ function outcomesOf(searched: Scope, cores: Cores, isReduced: boolean) {
   return { states, outcomes: [...outcomes].sort() };
 }
 
-test('the table keeps each state once, also with so many that hashes collide', () => {
+test('StateTable stores each state once, even with so many states that hashes collide', () => {
   const table = new StateTable(2);
   for (let count = 0; count < 1_000_000; count += 1) {
     table.add(Int32Array.of(count % 500_000, Math.imul(count % 1_000, 0x01234567)), 0, 0);

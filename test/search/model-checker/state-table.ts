@@ -1,6 +1,6 @@
 /**
- * The states that a search has seen, in the order in which it saw them. Each is stored whole, so a
- * collision of hashes cannot hide a state. A `Set` would end at 16 million entries.
+ * The states that a search has visited, in order. Each is stored in full, so a hash collision
+ * cannot hide a state. A `Set` would be limited to 16 million entries.
  */
 
 export class StateTable {

@@ -1,6 +1,6 @@
 /**
- * The present state of a mesh, as one row of integers. Each part of the model reserves its own
- * words. The search saves and restores the row without knowing what the words mean.
+ * The current state of a mesh, as one row of integers. Each part of the model reserves its own
+ * words in that row. The search saves and restores the row without interpreting it.
  */
 
 const widthMax = 256;

@@ -1,6 +1,5 @@
 /**
- * What schedules write down while they run: calls for locks and what became of them, and when a
- * lock was lost.
+ * Helpers that let a scenario record its lock requests, their outcomes, and when a lock is lost.
  */
 
 import { LockmeshError } from '../../../src/peer/api/errors.ts';

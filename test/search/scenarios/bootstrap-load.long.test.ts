@@ -1,12 +1,12 @@
-/** The cost of a founding grows with the pods, and not with their square (rules 13.4, 13.18). */
+/** The cost of a bootstrap grows with the pod count, not with its square (rules 13.4, 13.18). */
 
 import { expect, test } from 'vitest';
 import { foundingLoad, steepCounts } from './bootstrap-load.ts';
 
-test('a pod among 40 costs at most twice as much as a pod among 10', async () => {
+test('the bootstrap load per pod at most doubles from 10 to 40 pods', async () => {
   const small = await foundingLoad(10);
   const large = await foundingLoad(40);
   expect(steepCounts(small, large)).toEqual([]);
-  // Each list has all pods, so only the founder may go on fetching one each second.
+  // Each list contains all pods, so only the bootstrapping peer may keep fetching one per second.
   expect(large.blocked.lists).toBe(10);
 });

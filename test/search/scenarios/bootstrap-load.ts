@@ -1,4 +1,4 @@
-/** Counts what a founding costs in Kubernetes. docs/internals/simulator.md has the figures. */
+/** Measures the cost of a bootstrap in Kubernetes. See docs/internals/simulator.md for figures. */
 
 import type { Connection } from '../../../src/peer/runtime/transport.ts';
 import { runSim, type Sim, type SimNode } from '../../../src/sim/index.ts';

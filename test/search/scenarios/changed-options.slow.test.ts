@@ -1,6 +1,6 @@
 /**
- * Mesh options that change by a rollout, one node after the other. The simulation itself checks
- * that a lock has never two holders.
+ * Changes mesh options in a rolling update, one node at a time. The simulation itself checks that a
+ * lock never has two holders.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -16,11 +16,11 @@ import { checkTrace, runSim } from '../../support/rule-checks/with-rules.ts';
 const rollouts: readonly [string, SimPeerOptions, SimChangedOptions][] = [
   ['a shorter lease', { lease: 8_000 }, { lease: 1_000 }],
   ['a longer lease', { lease: 1_000 }, { lease: 8_000 }],
-  ['a majority in place of all', { lease: 1_000, quorum: 'unanimous' }, { quorum: 'majority' }],
-  ['all in place of a majority', { lease: 1_000 }, { quorum: 'unanimous' }],
-  ['other clocks', { lease: 1_000 }, { maxClockDrift: 0.05 }],
-  ['members', { lease: 1_000 }, { members: true }],
-  ['an address', { lease: 1_000 }, { members: true, voters: ['a', 'b:7500', 'c'] }],
+  ['a majority quorum', { lease: 1_000, quorum: 'unanimous' }, { quorum: 'majority' }],
+  ['a unanimous quorum', { lease: 1_000 }, { quorum: 'unanimous' }],
+  ['a different maxClockDrift', { lease: 1_000 }, { maxClockDrift: 0.05 }],
+  ['a mesh with members', { lease: 1_000 }, { members: true }],
+  ['a new voter address', { lease: 1_000 }, { members: true, voters: ['a', 'b:7500', 'c'] }],
 ];
 
 async function roll(sim: Sim, ids: string, peer: SimChangedOptions): Promise<void> {
@@ -35,7 +35,7 @@ function votersOf(sim: Sim, id: string): string {
 describe.each([false, true])('with state files: %s', (disk) => {
   const nodes = [...'abcde'].map((id, at) => ({ id, disk, spare: at > 2 }));
 
-  test.each(rollouts)('a lock outlasts a rollout of %s', async (_, before, after) => {
+  test.each(rollouts)('a lock survives a rolling update to %s', async (_, before, after) => {
     await runSim({ nodes, peer: before, seeds: 5 }, async (sim) => {
       const first = await sim.node('a').peer.acquire('x');
       await roll(sim, 'bc', after);
@@ -63,7 +63,7 @@ describe.each([false, true])('with state files: %s', (disk) => {
     });
   });
 
-  test('one node with other options changes nothing, and gets locks', async () => {
+  test('one node with different options changes nothing, and can acquire locks', async () => {
     await runSim({ nodes, peer: { lease: 1_000 } }, async (sim) => {
       await roll(sim, 'c', { quorum: 'unanimous' });
       await sim.sleep(30_000);
@@ -74,7 +74,7 @@ describe.each([false, true])('with state files: %s', (disk) => {
     });
   });
 
-  test('the trace of a rollout can be replayed', async () => {
+  test('the trace of a rolling update can be replayed', async () => {
     let text = '';
     const trace = (events: Parameters<typeof formatTrace>[0]): void => {
       text = formatTrace(events);

@@ -1,19 +1,17 @@
-/**
- * Clocks that jump, stop or run wrong, and processes that do not see the time go by.
- */
+/** Clocks that jump, stop or drift, and processes that do not notice time passing. */
 
 import { describe, expect } from 'vitest';
 import type { Sim } from '../../../src/sim/scenario/sim.ts';
 import { ask, cut, granted, lossOf } from './asked.ts';
 import { simTest } from './sim-test.ts';
 
-// Kleppmann, "How to do distributed locking", on Redlock: (1) the clock of one node jumps ahead, it
-// drops a lock early, and with those that never had it makes a second majority; (2) a client stands
-// still for longer than the lock lasts, finds the answers in its buffers when it goes on, and
-// believes them.
-describe('schedule 5: a clock that jumps', () => {
-  // Rule 6.8: a voter expires by its monotonic clock alone.
-  simTest('a voter between two that do not hear each other', { network: 1 }, async (sim) => {
+// Kleppmann's "How to do distributed locking" describes two Redlock failures. (1) One node's clock
+// jumps ahead, so it drops a lock early, and forms a second majority with the nodes that never had
+// the lock. (2) A client pauses for longer than the lock lasts, finds the responses in its buffers
+// when it resumes, and trusts them.
+describe('scenario 5: a forward jump of the wall clock', () => {
+  // Rule 6.8: a voter uses only its monotonic clock to expire sessions.
+  simTest('at the only voter that two rivals reach frees no lock', { network: 1 }, async (sim) => {
     cut(sim, 'a', 'c');
     const first = await sim.node('a').peer.acquire('x');
     sim.node('b').clock.jump(3 * sim.mesh.lease);
@@ -26,8 +24,9 @@ describe('schedule 5: a clock that jumps', () => {
     expect((await granted(sim, second, 10)).token).toBeGreaterThan(first.token);
   });
 
-  // Rule 6.7: a holder cannot tell that from having been suspended, and ends early, which is safe.
-  simTest('the holder itself', { network: 1 }, async (sim) => {
+  // Rule 6.7: a holder cannot distinguish a jump from a suspension, so it gives up its lock early,
+  // which is safe.
+  simTest('at the holder makes it lose its lock early', { network: 1 }, async (sim) => {
     const first = await sim.node('a').peer.acquire('x');
     const loss = lossOf(sim, first);
     const second = ask(sim, 'c', 'x');
@@ -41,9 +40,9 @@ describe('schedule 5: a clock that jumps', () => {
   });
 });
 
-describe('schedule 5: a pause past the lease, with answers in the buffer', () => {
-  // Rule 6.4: the votes that wait in the buffer echo a stamp that is older than a lease.
-  simTest('of one who asks', { network: 1, seeds: 10 }, async (sim) => {
+describe('scenario 5: a pause longer than the lease, with responses in the buffer', () => {
+  // Rule 6.4: the buffered votes echo a timestamp that is more than a lease old.
+  simTest('a paused waiter ignores its expired votes', { network: 1, seeds: 10 }, async (sim) => {
     const first = ask(sim, 'a', 'x');
     await sim.at('vote sent', { node: 'c', with: 'a' });
     sim.node('a').pause();
@@ -55,7 +54,7 @@ describe('schedule 5: a pause past the lease, with answers in the buffer', () =>
 
     const read = sim.at('vote delivered', { node: 'a', timeout: 1 });
     sim.node('a').resume();
-    // What arrived may be lost with the connections that the others have given up meanwhile.
+    // Buffered data may be lost, because the other peers have closed the connections meanwhile.
     sim.sometimes('the answers are read', await read.then(Boolean, () => false));
     await sim.sleep(1_000);
     expect([first.lock, lock.held]).toEqual([null, true]);
@@ -63,8 +62,8 @@ describe('schedule 5: a pause past the lease, with answers in the buffer', () =>
     expect((await granted(sim, first, 10)).token).toBeGreaterThan(lock.token);
   });
 
-  // Rule 6.6, "lost is final": the deadline is looked at before anything that has arrived.
-  simTest('of one who holds', { network: 1 }, async (sim) => {
+  // Rule 6.6, "lost is final": the deadline is checked before any received message.
+  simTest('a paused holder has lost its lock when it resumes', { network: 1 }, async (sim) => {
     const store = { token: 0 };
     const write = (token: number): boolean => {
       if (token < store.token) return false;
@@ -81,7 +80,8 @@ describe('schedule 5: a pause past the lease, with answers in the buffer', () =>
     expect(write(lock.token)).toBe(true);
 
     sim.node('a').resume();
-    // At the first look, before any timer or message: the signal could not abort meanwhile.
+    // `held` is false before any timer or message is handled. The signal could not abort during the
+    // pause.
     expect([first.held, loss.at]).toEqual([false, Number.POSITIVE_INFINITY]);
     expect(write(first.token)).toBe(false);
     await sim.until(() => loss.at <= sim.now, { timeout: 1 });
@@ -92,14 +92,15 @@ describe('schedule 5: a pause past the lease, with answers in the buffer', () =>
   });
 });
 
-// redis-semaphore 24: the laptop lid closes on a whole set of virtual machines; monotonic clocks
-// and timers stand still in all of them, and each believes, when it goes on, that no time went by.
+// redis-semaphore 24: closing a laptop's lid suspends a whole set of virtual machines. Their
+// monotonic clocks and timers stop, and on resuming, each assumes that no time has passed.
 //
-// Here a holder adds to its monotonic clock what the wall clock has gained on it (rule 6.7).
-describe('schedule 13: suspended virtual machines', () => {
+// In lockmesh, a holder adds to its monotonic clock the time that the wall clock has gained on it
+// (rule 6.7).
+describe('scenario 13: suspended virtual machines', () => {
   const suspendedMs = 90_000;
 
-  simTest('all of them, and resumed together', { network: 1 }, async (sim) => {
+  simTest('the lock is lost if all peers are suspended', { network: 1 }, async (sim) => {
     const first = await sim.node('a').peer.acquire('x');
     const loss = lossOf(sim, first);
     const second = ask(sim, 'b', 'x');
@@ -114,14 +115,14 @@ describe('schedule 13: suspended virtual machines', () => {
     expect(lock.token).toBeGreaterThan(first.token);
   });
 
-  simTest('the holder and one more, while the third goes on', { network: 1 }, async (sim) => {
+  simTest('a holder suspended with one voter loses its lock', { network: 1 }, async (sim) => {
     const first = await sim.node('a').peer.acquire('x');
     await sim.sleep(500);
     for (const id of ['a', 'b']) sim.node(id).suspend(suspendedMs);
     await sim.sleep(suspendedMs);
     expect(first.held).toBe(false);
 
-    // As a voter, b has seen no time go by (rule 6.8), and a says itself that it has ended.
+    // Voter b has seen no time pass (rule 6.8), but a itself reports that its round has ended.
     const second = ask(sim, 'c', 'x');
     const lock = await granted(sim, second, 2 * sim.mesh.lease);
     expect(lock.token).toBeGreaterThan(first.token);
@@ -129,18 +130,18 @@ describe('schedule 13: suspended virtual machines', () => {
   });
 });
 
-// What Redlock, and every lease, stands on: clocks that run at about the same rate. lockmesh
-// assumes that rates differ by `maxClockDrift` at most (section 1). A clock that stands still is as
-// slow as can be: harmless at a voter, which then keeps what it could drop; and seen at a holder,
-// by its wall clock. One that is too fast is beyond the assumption.
-describe('schedule 16: clocks beyond the bound', () => {
-  /** As close as it gets: the last that passes between the two is an answer of b's, to a. */
+// Redlock, like every lease, relies on clocks that run at about the same rate. lockmesh assumes
+// that rates differ by at most `maxClockDrift` (section 1). A stopped clock is the slowest case. It
+// is harmless at a voter, which merely keeps entries that it could drop, and a holder detects it
+// with its wall clock. A clock that runs too fast violates the assumption.
+describe('scenario 16: clock drift around and beyond maxClockDrift', () => {
+  /** The worst case: the last message between a and b is a response from b. */
   const cutAfterAnEcho = async (sim: Sim): Promise<void> => {
     await sim.node('a').peer.acquire('y');
     cut(sim, 'a', 'b');
   };
 
-  simTest('the clock of a voter stops', { network: 1 }, async (sim) => {
+  simTest("a voter's stopped clock only delays the next grant", { network: 1 }, async (sim) => {
     cut(sim, 'a', 'c');
     const first = await sim.node('a').peer.acquire('x');
     const loss = lossOf(sim, first);
@@ -150,7 +151,7 @@ describe('schedule 16: clocks beyond the bound', () => {
     await sim.sleep(2 * sim.mesh.lease);
     expect(sim.node('b').clock.monotonic).toBe(seen);
     expect(loss.at).toBeLessThan(sim.now);
-    // b would wait for ever before it expires what it keeps for a.
+    // While its clock is stopped, b never expires a's session.
     expect(sim.effects['leases expired'] ?? 0).toBe(0);
     const early = ask(sim, 'c', 'x', { timeout: 1_000 });
     await sim.sleep(3_000);
@@ -163,7 +164,7 @@ describe('schedule 16: clocks beyond the bound', () => {
     expect(lock.token).toBeGreaterThan(first.token);
   });
 
-  simTest('the clock of the holder stops', { network: 1 }, async (sim) => {
+  simTest('an isolated holder with a stopped clock loses its lock', { network: 1 }, async (sim) => {
     const first = await sim.node('a').peer.acquire('x');
     const second = ask(sim, 'c', 'x');
     await sim.sleep(100);
@@ -174,7 +175,7 @@ describe('schedule 16: clocks beyond the bound', () => {
     expect(lock.token).toBeGreaterThan(first.token);
   });
 
-  simTest('a voter is 5 % fast: two holders, and tokens in order', { network: 1 }, async (sim) => {
+  simTest('a 5% fast voter allows two holders, in token order', { network: 1 }, async (sim) => {
     sim.node('b').clock.drift(50_000);
     cut(sim, 'a', 'c');
     const first = await sim.node('a').peer.acquire('x');
@@ -183,14 +184,14 @@ describe('schedule 16: clocks beyond the bound', () => {
     const second = ask(sim, 'c', 'x');
     await cutAfterAnEcho(sim);
     const lock = await granted(sim, second);
-    // The very thing that no clock within the bound can bring about.
+    // Two holders, which no clock within the bound can cause.
     expect([first.held, lock.held]).toEqual([true, true]);
     expect(lock.token).toBeGreaterThan(first.token);
     await sim.until(() => !first.held, { timeout: 0.05 * sim.mesh.lease });
     expect(loss.at).toBeGreaterThan(second.grantedAt);
   });
 
-  simTest('a voter is 0.9 % fast: one holder', { network: 1 }, async (sim) => {
+  simTest('a 0.9% fast voter still allows only one holder', { network: 1 }, async (sim) => {
     sim.node('b').clock.drift(9_000);
     cut(sim, 'a', 'c');
     const first = await sim.node('a').peer.acquire('x');

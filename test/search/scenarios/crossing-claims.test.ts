@@ -6,15 +6,16 @@ import { describe, expect } from 'vitest';
 import { type Asked, ask, granted } from './asked.ts';
 import { simTest } from './sim-test.ts';
 
-// JGroups PEER_LOCK asks every member, and each grants to whom it hears first: a grants to x and
-// then hears y, b hears y and then x; each of the two has one yes, needs both, and waits for ever.
+// JGroups PEER_LOCK asks every member, and each grants the first request that it receives. If a
+// receives x first and b receives y first, each request has one vote, needs both, and waits
+// forever.
 //
-// Here a voter at which one of higher priority waits behind a vote asks for it back (INQUIRE, rule
-// 4.3), and a coordinator that is undecided gives it back (YIELD, 5.4).
-describe('schedule 3: cross order', () => {
+// In lockmesh, a voter asks for its vote back if a higher-priority round is waiting behind it
+// (INQUIRE, rule 4.3), and an undecided coordinator gives it back (YIELD, 5.4).
+describe('scenario 3: claims that cross are granted in turn', () => {
   const options = { network: 1, peer: { quorum: 'unanimous' } } as const;
 
-  simTest('each hears its own claim first', options, async (sim) => {
+  simTest('when each voter receives its own claim first', options, async (sim) => {
     const given = sim.at('yield delivered', { timeout: 10 });
     const both = [ask(sim, 'a', 'x'), ask(sim, 'b', 'x')];
     await given;
@@ -29,7 +30,7 @@ describe('schedule 3: cross order', () => {
     expect(second?.lock?.token).toBeGreaterThan(first?.lock?.token ?? 0);
   });
 
-  simTest('two names, asked for in opposite orders', options, async (sim) => {
+  simTest('when two names are requested in opposite orders', options, async (sim) => {
     const given = sim.at('yield delivered', { timeout: 10 });
     const one = ask(sim, 'a', ['x', 'y']);
     const other = ask(sim, 'b', ['y', 'x']);
@@ -41,7 +42,7 @@ describe('schedule 3: cross order', () => {
     expect(one.lock?.token).not.toBe(other.lock?.token);
   });
 
-  simTest('five at once, in a cycle of names', { ...options, nodes: 5 }, async (sim) => {
+  simTest('when five claims form a cycle of names', { ...options, nodes: 5 }, async (sim) => {
     const names = ['v', 'w', 'x', 'y', 'z'];
     const all = sim.nodes.map(({ id, index }): Asked => {
       return ask(sim, id, [names[index] ?? '', names[(index + 1) % 5] ?? '']);

@@ -1,19 +1,17 @@
-/**
- * Coordinators that die, and holders that end while their connections do.
- */
+/** Coordinators that crash, and holders that release or shut down while their connections fail. */
 
 import { describe, expect } from 'vitest';
 import { ask, failed, granted, lossOf } from './asked.ts';
 import { simTest } from './sim-test.ts';
 
-// The hole of two-phase commit (Gray 1978; Skeen 1981): the coordinator dies after the voters have
-// said yes and before they hear what was decided. They may neither commit nor abort.
+// The blocking problem of two-phase commit (Gray 1978; Skeen 1981): the coordinator crashes after
+// the voters have voted yes, but before they learn the decision. They can neither commit nor abort.
 //
-// Here what they said is good for a lease: the session of the dead incarnation expires, and takes
-// its entries with it (rules 4.6, 4.9); those that may have been held raise the floor (4.6). With a
-// unanimous quorum the mesh does wait for the dead voter, and says so.
-describe('schedule 14: the coordinator crashes between prepare and commit', () => {
-  simTest('while its question is under way', { network: 1 }, async (sim) => {
+// In lockmesh, a vote lasts for a lease. The crashed incarnation's session expires along with its
+// entries (rules 4.6, 4.9), and entries that may have been held raise the floor (4.6). With a
+// unanimous quorum, the mesh does wait for the crashed voter, and reports that it has no quorum.
+describe('scenario 14: the coordinator crashes between prepare and commit', () => {
+  simTest('with PREPARE in flight, the next grant takes a lease', { network: 1 }, async (sim) => {
     ask(sim, 'a', 'x');
     await sim.at('prepare sent', { node: 'a', with: 'c' });
     sim.node('a').crash({ network: 'reset' });
@@ -28,7 +26,7 @@ describe('schedule 14: the coordinator crashes between prepare and commit', () =
     expect(second.grantedAt - diedAt).toBeLessThan(sim.mesh.lease + 10);
   });
 
-  simTest('when it has decided, and COMMIT is lost with it', { network: 1 }, async (sim) => {
+  simTest('with COMMIT lost, the next token is still greater', { network: 1 }, async (sim) => {
     const first = ask(sim, 'a', 'x');
     await sim.at('commit sent', { node: 'a', with: 'c' });
     const lostBefore = sim.effects['messages lost'] ?? 0;
@@ -42,12 +40,12 @@ describe('schedule 14: the coordinator crashes between prepare and commit', () =
     const second = ask(sim, 'b', 'x');
     const lock = await granted(sim, second);
     expect(second.grantedAt - diedAt).toBeLessThan(sim.mesh.lease + 10);
-    // Nobody knows that it was held, but for its application; the voters allow for it.
+    // Only the crashed application knew that the lock was held, but the voters allow for that case.
     expect(lock.token).toBeGreaterThan(token);
   });
 
   const nodes = ['a', 'b', 'c'].map((id) => ({ id, clock: { drift: 0, offset: 0 } }));
-  simTest('and an older call takes its place', { nodes, network: 1 }, async (sim) => {
+  simTest('an older waiting call gets a greater token', { nodes, network: 1 }, async (sim) => {
     const links = ['a', 'c'].map((id) => sim.link('b', id));
     for (const link of links) link.hold();
     const second = ask(sim, 'b', 'x');
@@ -58,14 +56,14 @@ describe('schedule 14: the coordinator crashes between prepare and commit', () =
     sim.node('a').crash({ network: 'reset, tail lost' });
     for (const link of links) link.release();
 
-    // Its ticket is smaller than the token that a has had.
+    // The second call's ticket is smaller than the token that a was granted.
     const lock = await granted(sim, second);
     expect(sim).toHaveWitnessed('a token was raised');
     expect(lock.token).toBeGreaterThan(token);
   });
 
   const unanimous = { network: 1, peer: { quorum: 'unanimous' } } as const;
-  simTest('unanimous: nothing is granted until it is back', unanimous, async (sim) => {
+  simTest('a unanimous mesh grants nothing until it restarts', unanimous, async (sim) => {
     ask(sim, 'a', 'x');
     await sim.at('prepare sent', { node: 'a', with: 'c' });
     sim.node('a').crash({ network: 'reset' });
@@ -81,13 +79,13 @@ describe('schedule 14: the coordinator crashes between prepare and commit', () =
   });
 });
 
-// Curator 1193: the connection is gone while a lock is released; the delete is lost or retried
-// without end, and the lock stays with one who does not want it.
+// Curator 1193: the connection is down while a lock is released. The delete is lost or retried
+// forever, and the lock stays with a client that no longer wants it.
 //
-// Here a release takes effect at once for its holder. Voters hear of it as soon as they are reached
-// again: LIVE does not name it (rule 3.4); if they are not, their session expires (6.3).
-describe('schedule 15: RELEASE during connection loss', () => {
-  simTest('the connections come back', { network: 1 }, async (sim) => {
+// In lockmesh, a release takes effect immediately for the holder. The voters learn of it on
+// reconnecting, because LIVE omits the round (rule 3.4). Otherwise, the session expires (6.3).
+describe('scenario 15: RELEASE during connection loss', () => {
+  simTest('the waiter gets the lock soon after a reconnect', { network: 1 }, async (sim) => {
     const first = await sim.node('a').peer.acquire('x');
     const second = ask(sim, 'b', 'x');
     await sim.sleep(50);
@@ -100,13 +98,13 @@ describe('schedule 15: RELEASE during connection loss', () => {
     partition.heal();
     const healedAt = sim.now;
     const lock = await granted(sim, second);
-    // What a redial waits at most, and some trips.
+    // The maximum redial delay, plus a few round trips.
     expect(second.grantedAt - healedAt).toBeLessThan(1_100);
     expect(lock.token).toBeGreaterThan(first.token);
     expect(sim).toHaveWitnessed('an entry was ended by not being named');
   });
 
-  simTest('they do not come back', { network: 1 }, async (sim) => {
+  simTest('without a reconnect, the lock is freed within a lease', { network: 1 }, async (sim) => {
     const first = await sim.node('a').peer.acquire('x');
     const second = ask(sim, 'b', 'x');
     await sim.sleep(50);
@@ -119,13 +117,13 @@ describe('schedule 15: RELEASE during connection loss', () => {
   });
 });
 
-// A deploy sends SIGTERM to a holder. Where that is a crash, the next one waits for a whole lease;
-// where shutdown waits for servers that do not answer, it hangs until it is killed.
+// A deploy sends SIGTERM to a holder. If that acts as a crash, the next holder waits a whole lease.
+// If the shutdown waits for unresponsive servers, it hangs until the process is killed.
 //
-// Here `close` releases what is held, in one message (section 7), and waits for nobody for longer
-// than the second that its connections have.
-describe('schedule 15: SIGTERM', () => {
-  simTest('while holding: the next is granted at once', { network: 1 }, async (sim) => {
+// In lockmesh, `close` releases all held locks in one message (section 7), and waits at most one
+// second for its connections to close.
+describe('scenario 15: SIGTERM', () => {
+  simTest('a holder that closes hands off its lock immediately', { network: 1 }, async (sim) => {
     const first = await sim.node('a').peer.acquire('x');
     const loss = lossOf(sim, first);
     const second = ask(sim, 'b', 'x');
@@ -139,7 +137,7 @@ describe('schedule 15: SIGTERM', () => {
     expect(lock.token).toBeGreaterThan(first.token);
   });
 
-  simTest('while holding: the holder may finish', { network: 1 }, async (sim) => {
+  simTest('a holder that drains may finish its work', { network: 1 }, async (sim) => {
     const first = await sim.node('a').peer.acquire('x');
     const second = ask(sim, 'b', 'x');
     const third = ask(sim, 'a', 'y');

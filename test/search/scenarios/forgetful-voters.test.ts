@@ -1,19 +1,18 @@
-/**
- * Voters that restart have forgotten whom they voted for.
- */
+/** Voters that restart, and forget the votes that they have cast. */
 
 import { describe, expect } from 'vitest';
 import { ask, cut, granted, lossOf } from './asked.ts';
 import { simTest } from './sim-test.ts';
 
-// dsync (MinIO) tells of this in its README: lock servers keep their votes in memory. Of eight,
-// three are down; a lock is taken with the votes of 1 to 5; 4 and 5 crash; 4 to 8 start, and are
-// five that know of nothing: the lock is granted a second time, while the first holder lives.
+// The README of dsync (MinIO) describes this failure: lock servers keep their votes in memory. With
+// three of eight servers down, a lock is acquired with the votes of servers 1 to 5. Servers 4 and 5
+// crash, and then 4 to 8 start. These five have no state, so they grant the lock again while the
+// first holder is still running.
 //
-// Here a voter that has restarted casts no vote (rule 7.1) before every other voter has told it
-// what it holds (7.2, 7.3) or nobody can count any more what it forgot: one lease.
-describe('schedule 1: volatile votes, eight voters', () => {
-  simTest('the five that restart learn of the held lock', { nodes: 8, network: 1 }, async (sim) => {
+// In lockmesh, a restarted voter casts no vote (rule 7.1) until every other voter has reported the
+// locks that it holds (7.2, 7.3), or until the forgotten votes have expired, after one lease.
+describe('scenario 1: volatile votes, eight voters', () => {
+  simTest('five restarted voters learn of the held lock', { nodes: 8, network: 1 }, async (sim) => {
     for (const id of ['f', 'g', 'h']) sim.node(id).crash();
     const first = await sim.node('a').peer.acquire('x');
     for (const id of ['d', 'e']) sim.node(id).crash();
@@ -33,7 +32,7 @@ describe('schedule 1: volatile votes, eight voters', () => {
   });
 
   simTest(
-    'cut off from the holder, they wait for a lease',
+    'five restarted voters that cannot reach the holder wait for a lease',
     { nodes: 8, network: 1 },
     async (sim) => {
       for (const id of ['f', 'g', 'h']) sim.node(id).crash();
@@ -49,7 +48,7 @@ describe('schedule 1: volatile votes, eight voters', () => {
       expect(sim.effects['votes forgotten']).toBe(2);
       expect(loss).toMatchObject({ code: 'ERR_LOCK_LOST' });
       expect(loss.at).toBeLessThan(second.grantedAt);
-      // Clocks differ by a hundred millionths.
+      // Clock rates differ by 100 ppm.
       expect(second.grantedAt - restartedAt).toBeGreaterThan(sim.mesh.lease - 2);
       expect(second.grantedAt - restartedAt).toBeLessThan(sim.mesh.lease + 100);
       expect(lock.token).toBeGreaterThan(first.token);
@@ -57,10 +56,10 @@ describe('schedule 1: volatile votes, eight voters', () => {
   );
 });
 
-// Redis's page on Redlock asks for "delayed restarts" for the same reason: a node that comes back
-// empty within the time of a lock makes a second majority possible. Here: rules 7.1 to 7.3.
-describe('schedule 12: a restarted voter that forgot', () => {
-  simTest('it is between two that do not hear each other', { network: 1 }, async (sim) => {
+// Redis's Redlock page recommends "delayed restarts" for the same reason: a node that restarts
+// without its state during a lock's lifetime allows a second majority. See rules 7.1 to 7.3.
+describe('scenario 12: a voter restarts and forgets its votes', () => {
+  simTest('it votes again for the holder, not for a cut-off rival', { network: 1 }, async (sim) => {
     cut(sim, 'a', 'c');
     const first = await sim.node('a').peer.acquire('x');
     sim.node('b').crash();
@@ -71,7 +70,7 @@ describe('schedule 12: a restarted voter that forgot', () => {
 
     const second = ask(sim, 'c', 'x');
     await sim.sleep(3 * sim.mesh.lease);
-    // By its own vote and by the one that b, told of it, has cast again.
+    // The lock is held by a's own vote, and by the vote that b cast again after learning of it.
     expect(first.held).toBe(true);
     expect(second.lock).toBe(null);
     expect(sim).toHaveWitnessed('a held claim was told to a voter in recovery');
@@ -81,7 +80,7 @@ describe('schedule 12: a restarted voter that forgot', () => {
     expect((await granted(sim, second, 10)).token).toBeGreaterThan(first.token);
   });
 
-  simTest('it is all that the others reach', { network: 1 }, async (sim) => {
+  simTest('it waits for a lease if it cannot reach the holder', { network: 1 }, async (sim) => {
     cut(sim, 'a', 'c');
     const first = await sim.node('a').peer.acquire('x');
     const loss = lossOf(sim, first);
@@ -98,7 +97,7 @@ describe('schedule 12: a restarted voter that forgot', () => {
     expect(sim).toHaveWitnessed('a voter left recovery after a lease');
   });
 
-  simTest('two restart at once, and keep the lock', { network: 1 }, async (sim) => {
+  simTest('the lock survives two concurrent restarts', { network: 1 }, async (sim) => {
     const first = await sim.node('a').peer.acquire('x');
     await sim.sleep(5);
     for (const id of ['b', 'c']) sim.node(id).crash();
@@ -113,7 +112,7 @@ describe('schedule 12: a restarted voter that forgot', () => {
     expect(await sim.node('b').peer.tryAcquire('x')).toBe(null);
   });
 
-  simTest('two restart at once, cut off from the holder', { network: 1 }, async (sim) => {
+  simTest('two voters cut off from the holder wait for a lease', { network: 1 }, async (sim) => {
     const first = await sim.node('a').peer.acquire('x');
     const loss = lossOf(sim, first);
     await sim.sleep(5);
@@ -131,13 +130,12 @@ describe('schedule 12: a restarted voter that forgot', () => {
   });
 });
 
-// An earlier recovery rule of lockmesh itself: a restarted voter asked the others for snapshots of
-// what they knew, and voted again when a quorum had answered. It fails when a claim is held by a
-// vote that it gained after the grant, together with one that was forgotten: five million random
-// steps aimed at it did not find that (protocol.md, end of section 11). Hence rule 7.3: all or
-// a lease.
+// A simpler recovery rule would let a restarted voter vote again once a quorum has sent it
+// snapshots of their queues. That rule fails if a claim is held by a vote that it gained after the
+// grant, together with a forgotten vote. Five million random steps that targeted this case did not
+// find it (end of section 11). Rule 7.3 therefore waits for all voters, or for a lease.
 simTest(
-  'schedule 12: five voters, snapshots from a quorum would not be enough',
+  'scenario 12: with five voters, recovery from a quorum of snapshots would be unsafe',
   { nodes: 5, network: 1 },
   async (sim) => {
     const joinD = cut(sim, 'a', 'd');
@@ -148,8 +146,8 @@ simTest(
     cut(sim, 'a', 'c');
     const lastHeardByC = sim.now;
 
-    // Two seconds later b, which a has just heard from, restarts, and cannot reach a. It may ask c,
-    // d and e: d and e know nothing of x.
+    // Two seconds later, b sends a vote to a, restarts, and cannot reach a. It can reach c, d and
+    // e, but d and e have no entry for x.
     await sim.sleep(2_000);
     ask(sim, 'a', 'y', { timeout: 10 });
     await sim.at('vote delivered', { node: 'a', with: 'b', timeout: 5 });
@@ -160,19 +158,19 @@ simTest(
     await sim.node('b').restart();
     await sim.at('settled delivered', { node: 'b', nth: 3, timeout: 500 });
 
-    // Now d hears of x, and votes: a counts itself, d, and what b has forgotten.
+    // d learns of x and votes. Peer a then counts its own vote, d's vote, and b's forgotten vote.
     const told = sim.at('vote delivered', { node: 'a', with: 'd', timeout: 1_000 });
     joinD();
     await told;
     expect(sim).toHaveWitnessed('a held claim gained a vote');
 
-    // e asks for x. When c has expired what it kept for a, it votes for e, as does e itself.
+    // e requests x and votes for itself. Once c has expired a's session, c votes for e too.
     const second = ask(sim, 'e', 'x');
     const voted = await sim.at('vote delivered', { node: 'e', with: 'c', nth: 2 });
     expect(voted.at - lastHeardByC).toBeGreaterThan(sim.mesh.lease - 10);
     expect(sim.effects['leases expired']).toBe(1);
 
-    // b would be the third: it must not vote yet, since a still holds by what it forgot.
+    // b would complete e's quorum. It must not vote yet, because a still counts its forgotten vote.
     expect(first.held).toBe(true);
     const b = sim
       .node('e')

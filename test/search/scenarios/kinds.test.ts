@@ -6,15 +6,14 @@ import { describe, expect } from 'vitest';
 import { type Asked, ask, granted } from './asked.ts';
 import { simTest } from './sim-test.ts';
 
-// Curator 796 and 1138: a writer downgrades to a reader while another writer is queued; the new
-// reader stands behind that writer, which waits for it. Redisson 4796: two readers both ask for the
-// writer's place and keep their own: each waits for the other.
+// Curator 796 and 1138: a writer downgrades to a reader while another writer is queued. The new
+// reader queues behind that writer, which is waiting for it. Redisson 4796: two readers both
+// request the write lock while keeping their read locks, so each waits for the other.
 //
-// lockmesh does not downgrade or upgrade a lock that is held: who wants another mode releases, and
-// asks anew. What can be shown is what such calls will have to keep: a reader that comes after a
-// waiting writer waits (section 8: writers do not starve), and two readers who both become writers
-// get there, one after the other.
-describe('schedule 10: readers and a queued writer', () => {
+// In these tests, a caller changes its mode by releasing the lock and requesting it again. A reader
+// that arrives after a waiting writer must wait (section 8: writers do not starve), and two readers
+// that both become writers get the lock in turn.
+describe('scenario 10: readers and a queued writer', () => {
   const shared = { mode: 'shared' } as const;
 
   simTest('a reader behind a waiting writer waits', { network: 1 }, async (sim) => {
@@ -35,7 +34,7 @@ describe('schedule 10: readers and a queued writer', () => {
     expect(read.token).toBeGreaterThan(written.token);
   });
 
-  simTest('a writer becomes a reader while another is queued', { network: 1 }, async (sim) => {
+  simTest('a writer that reacquires as a reader queues last', { network: 1 }, async (sim) => {
     const first = await sim.node('a').peer.acquire('x');
     const writer = ask(sim, 'b', 'x');
     await sim.sleep(10);
@@ -46,7 +45,7 @@ describe('schedule 10: readers and a queued writer', () => {
     expect(reader.grantedAt).toBeGreaterThan(writer.grantedAt);
   });
 
-  simTest('two readers who both become writers do not deadlock', { network: 1 }, async (sim) => {
+  simTest('two readers that both become writers do not deadlock', { network: 1 }, async (sim) => {
     const readers = await Promise.all(
       ['a', 'b'].map((id) => sim.node(id).peer.acquire('x', shared)),
     );

@@ -1,19 +1,17 @@
-/**
- * Messages that come late, twice or not at all.
- */
+/** Messages that arrive late, twice or not at all. */
 
 import { describe, expect } from 'vitest';
 import { type Plan, planVersion } from '../../../src/sim/deprecated/plan.ts';
 import { ask, failed, granted } from './asked.ts';
 import { simTest } from './sim-test.ts';
 
-// etcd 22082: an unlock names the session of its owner rather than the lock that it ends. Repeated,
-// by a client that retries or by the network, it ends the lock that the same owner holds by now.
+// etcd 22082: an unlock identifies the owner's session rather than the lock that it releases. If a
+// retrying client or the network repeats it, it releases a newer lock of the same owner.
 //
-// Here RELEASE names a round, and no round's number is used twice (section 2); a frame that is
-// repeated closes its link (rule 3.2); and a lock object ends what it stands for, once.
-describe('schedule 7: a repeated release and a newer hold of the same peer', () => {
-  simTest('the holder releases twice', { network: 1 }, async (sim) => {
+// In lockmesh, RELEASE identifies a round, and round numbers are never reused (section 2). A
+// repeated frame closes its link (rule 3.2), and a lock object releases only its own claim, once.
+describe('scenario 7: an old release does not free a newer lock of the same peer', () => {
+  simTest('when the holder releases twice', { network: 1 }, async (sim) => {
     const { peer } = sim.node('a');
     const first = await peer.acquire('x');
     await first.release();
@@ -39,7 +37,7 @@ describe('schedule 7: a repeated release and a newer hold of the same peer', () 
     })),
   };
 
-  simTest('the network repeats it', { network: 1, faults: hostile }, async (sim) => {
+  simTest('when the network repeats RELEASE', { network: 1, faults: hostile }, async (sim) => {
     const { peer } = sim.node('a');
     const first = await peer.acquire('x');
     await sim.sleep(55);
@@ -55,7 +53,7 @@ describe('schedule 7: a repeated release and a newer hold of the same peer', () 
     expect(await sim.node('c').peer.tryAcquire('x')).toBe(null);
   });
 
-  simTest('it is lost, and the newer hold renews the link', { network: 1 }, async (sim) => {
+  simTest('when RELEASE is lost, and the link reconnects', { network: 1 }, async (sim) => {
     const { peer } = sim.node('a');
     const first = await peer.acquire('x');
     await sim.sleep(5);
@@ -75,23 +73,23 @@ describe('schedule 7: a repeated release and a newer hold of the same peer', () 
   });
 });
 
-// Textbook two-phase commit, as first written down for locks: (1) the COMMIT to one voter is lost;
-// to that voter the round is still open, and it gives its vote to another who asks. (2) A yes
-// arrives after the coordinator has aborted; nobody answers it, and the voter keeps the lock for
-// nobody.
+// Textbook two-phase commit has two problems when it is applied to locks. (1) If the COMMIT to one
+// voter is lost, that voter considers the round undecided, and gives its vote to another requester.
+// (2) If a vote arrives after the coordinator has aborted, it gets no response, and the voter keeps
+// the lock reserved for nobody.
 //
-// Here a voter never takes a vote back by itself: it asks (INQUIRE), and a coordinator that has
-// decided does not give it (rule 5.4). And an ABORT goes to every voter, whether or not it has been
-// heard from (5.5), behind the PREPARE on a link that keeps the order, or breaks (3.2).
-describe('schedule 8: COMMIT is lost to one voter', () => {
-  // c's ticket is to be the smaller one, though it asks at the same time.
+// In lockmesh, a voter never takes a vote back unilaterally. It sends INQUIRE, and a coordinator
+// that has decided does not yield (rule 5.4). ABORT goes to every voter, whether or not it has
+// responded (5.5), and follows the PREPARE on a link that delivers in order or breaks (3.2).
+describe('scenario 8: COMMIT is lost to one voter', () => {
+  // The offsets give c the smaller ticket, although it makes its request at the same time.
   const nodes = [
     { id: 'a', clock: { drift: 0, offset: 40 } },
     { id: 'b', clock: { drift: 0, offset: 0 } },
     { id: 'c', clock: { drift: 0, offset: -40 } },
   ];
 
-  simTest('and that voter is asked by another', { nodes, network: 1 }, async (sim) => {
+  simTest('that voter does not give its vote to a rival', { nodes, network: 1 }, async (sim) => {
     await sim.sleep(500);
     const lost = sim.link('a', 'b').drop('commit').once();
     for (const id of ['a', 'b']) sim.link('c', id).hold();
@@ -113,8 +111,8 @@ describe('schedule 8: COMMIT is lost to one voter', () => {
   });
 });
 
-describe('schedule 8: a late yes after ABORT', () => {
-  simTest('is freed', { network: 1 }, async (sim) => {
+describe('scenario 8: a vote that arrives after ABORT', () => {
+  simTest('does not block the next claim', { network: 1 }, async (sim) => {
     for (const id of ['b', 'c']) sim.link(id, 'a').hold();
     const aborted = sim.at('abort sent', { node: 'a' });
     const first = ask(sim, 'a', 'x', { timeout: 50 });
@@ -129,7 +127,7 @@ describe('schedule 8: a late yes after ABORT', () => {
     expect(sim.node('a').peer.status()).toMatchObject({ held: 0, pending: 0 });
   });
 
-  simTest('is freed though ABORT is lost', { network: 1 }, async (sim) => {
+  simTest('does not block the next claim even if ABORT is lost', { network: 1 }, async (sim) => {
     const lost = ['b', 'c'].map((id) => sim.link('a', id).drop('abort').once());
     for (const id of ['b', 'c']) sim.link(id, 'a').hold();
     const first = ask(sim, 'a', 'x', { timeout: 50 });
@@ -138,7 +136,7 @@ describe('schedule 8: a late yes after ABORT', () => {
     await sim.sleep(5);
     expect(lost.map(({ count }) => count)).toEqual([1, 1]);
 
-    // Until the next frame from a, at the latest after a fifth of a lease, nobody knows of the gap.
+    // The voters notice the gap with a's next frame, after at most a fifth of a lease.
     const second = ask(sim, 'b', 'x');
     await granted(sim, second);
     expect(second.grantedAt - second.askedAt).toBeLessThan(sim.mesh.lease / 5 + 100);

@@ -1,11 +1,9 @@
-/**
- * A look at the whole mesh, in a simulated one.
- */
+/** Mesh-wide queries in a simulated mesh. */
 
 import { expect, test } from 'vitest';
 import { runSim } from '../../support/rule-checks/with-rules.ts';
 
-test('a member sees what voters know, and which of them is cut off', async () => {
+test('a query from a member reports holders, waiters and unreachable voters', async () => {
   const nodes = ['a', 'b', 'c', 'd', 'e', 'm'].map((id) => ({ id, votes: id !== 'm' }));
   const peer = { lease: 1_000, replicas: 3 };
   await runSim({ nodes, seeds: 5, peer }, async (sim) => {

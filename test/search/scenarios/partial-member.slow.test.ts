@@ -6,7 +6,7 @@ import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 const options = { discovery: {}, network: 1, nodes: 5, seeds: 3 };
 
-/** Each of the two members then reaches only one voter, and not the same. */
+/** Partitions the two members so that each reaches only one voter, and not the same one. */
 async function cutMembers(sim: Sim, waitMs = 30_000): Promise<SimNode[]> {
   await sim.sleep(90_000);
   const { instances, voters } = sim.deployment;
@@ -22,7 +22,7 @@ async function cutMembers(sim: Sim, waitMs = 30_000): Promise<SimNode[]> {
 }
 
 test.each([0, 10_000])(
-  'their calls let others pass after a hold of %i ms, and stay in order',
+  'calls without a quorum do not block other peers after a hold of %i ms, and keep their order',
   async (ms) => {
     await runSim(options, async (sim) => {
       const members = await cutMembers(sim);
@@ -48,7 +48,7 @@ test.each([0, 10_000])(
   },
 );
 
-test('their calls delay others only once, and time out as calls without a quorum', () =>
+test('calls without a quorum delay other peers only once, and time out with that reason', () =>
   runSim(options, async (sim) => {
     const calls = (await cutMembers(sim)).map((member) =>
       member.run(({ peer }) => peer.acquire('x', { timeout: 21_000 }).catch((it) => it.message)),
@@ -63,7 +63,7 @@ test('their calls delay others only once, and time out as calls without a quorum
     }
   }));
 
-test('calls that began before the links ended let others pass too', () =>
+test('calls that started before the links closed do not block other peers either', () =>
   runSim(options, async (sim) => {
     for (const member of await cutMembers(sim, 0)) void member.run(({ peer }) => peer.acquire('x'));
     await sim.sleep(30_000);
@@ -73,7 +73,7 @@ test('calls that began before the links ended let others pass too', () =>
     expect(await call).toBe('granted');
   }));
 
-test('behind a holder, a call keeps its place, and a timeout names the holder', () =>
+test('a call that waits behind a holder keeps its place, and its timeout names the holder', () =>
   runSim(options, async (sim) => {
     const member = sim.random.pick(await cutMembers(sim));
     const voter = sim.random.pick(sim.deployment.voters);

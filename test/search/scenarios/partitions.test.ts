@@ -1,22 +1,20 @@
-/**
- * Meshes that are divided, in the ways in which lock services were caught by it.
- */
+/** Network partitions of the kinds that have broken other lock services. */
 
 import { describe, expect } from 'vitest';
 import type { Sim } from '../../../src/sim/scenario/sim.ts';
 import { type Asked, ask, cut, failed, granted, lossOf } from './asked.ts';
 import { simTest } from './sim-test.ts';
 
-// dsync and others: a holder keeps its lock alive by refreshing it, and takes silence, or its own
-// sending, for success. Cut off, it refreshes into the void; the majority ends its lock, and grants
-// it again.
+// In dsync and others, a holder keeps its lock alive by refreshing it, and treats a refresh as
+// successful once it is sent or gets no response. An isolated holder's refreshes never arrive, so
+// the majority expires its lock and grants it again.
 //
-// Here what counts is what has come back: a vote counts until a lease after the newest stamp of
-// this holder that the voter has *echoed* (rule 6.4), and the holder ends earlier than any voter
-// does (6.3). Where frames get through one way only, no echoes come either (6.2).
-describe('schedule 2: a holder that refreshes into the void', () => {
+// In lockmesh, only responses count. A vote counts until a lease after the holder's newest
+// timestamp that the voter has *echoed* (rule 6.4), and the holder's lease expires before that of
+// any voter (6.3). If frames get through in only one direction, no echoes arrive either (6.2).
+describe('scenario 2: a holder whose renewals do not arrive', () => {
   for (const shape of ['isolate', 'one-way'] as const) {
-    simTest(`it knows before another is granted: ${shape}`, { network: 1 }, async (sim) => {
+    simTest(`is notified before the next grant: ${shape}`, { network: 1 }, async (sim) => {
       const { lease } = sim.mesh;
       const first = await sim.node('a').peer.acquire('x');
       const loss = lossOf(sim, first);
@@ -30,7 +28,7 @@ describe('schedule 2: a holder that refreshes into the void', () => {
       expect(sim.effects['leases expired']).toBeGreaterThanOrEqual(2);
       expect(loss).toMatchObject({ code: 'ERR_LOCK_LOST' });
       expect(loss.at).toBeLessThan(second.grantedAt);
-      // What was heard last may be as old as two frames without a message are apart.
+      // The last echo may be as old as the interval between two keep-alive frames.
       expect(loss.at - cutAt).toBeGreaterThan(0.5 * lease);
       expect(second.grantedAt - cutAt).toBeLessThan(lease + 5);
       expect(lock.token).toBeGreaterThan(first.token);
@@ -42,17 +40,17 @@ describe('schedule 2: a holder that refreshes into the void', () => {
   }
 });
 
-// JGroups and others count votes "of the members that I see": when the group splits, each half is
-// unanimous over its survivors, both grant, and the merge finds two holders.
+// JGroups and others count votes among the members that they can see. When the group splits, each
+// half is unanimous among its survivors and grants the lock, so the merge finds two holders.
 //
-// Here N is configured, and never what can be seen (section 2, "voter"; section 10).
-describe('schedule 4: two halves, each unanimous over its survivors', () => {
+// In lockmesh, N is configured, and never depends on reachability (section 2, "voter"; section 10).
+describe('scenario 4: a mesh that is partitioned into equal halves', () => {
   const asked = (sim: Sim): readonly [Asked, Asked] => [ask(sim, 'a', 'x'), ask(sim, 'c', 'x')];
 
   for (const quorum of ['unanimous', 'majority'] as const) {
     const options = { nodes: 4, network: 1, peer: { quorum } };
     simTest(
-      `neither half grants, and the merge has one holder: ${quorum}`,
+      `neither half grants a lock, and there is one holder after healing: ${quorum}`,
       options,
       async (sim) => {
         const partition = sim.partition('halves');
@@ -76,12 +74,12 @@ describe('schedule 4: two halves, each unanimous over its survivors', () => {
   }
 
   const options = { nodes: 4, network: 1, peer: { quorum: 'unanimous' } } as const;
-  simTest('what was held before stays held, and is respected after', options, async (sim) => {
+  simTest('a unanimous lock stays held during and after the split', options, async (sim) => {
     const first = await sim.node('a').peer.acquire('x');
     const partition = sim.partition('halves');
     expect(await failed(sim, ask(sim, 'c', 'x'))).toBe('ERR_NO_QUORUM');
     await sim.sleep(3 * sim.mesh.lease);
-    // Nobody can pass a voter that is the holder itself (rule 6.4).
+    // The holder is itself a voter, so no rival can get a unanimous quorum (rule 6.4).
     expect(first.held).toBe(true);
 
     partition.heal();
@@ -93,13 +91,13 @@ describe('schedule 4: two halves, each unanimous over its survivors', () => {
   });
 });
 
-// Erlang/OTP 5611 (`global`): a hears b, b hears c, a does not hear c; each agrees with b on who
-// the cluster is, and locks are granted by two overlapping ones.
+// Erlang/OTP 5611 (`global`): a reaches b and b reaches c, but a does not reach c. Both agree with
+// b on the cluster's membership, so two overlapping clusters grant locks.
 //
-// Here both need a quorum of the one configured set, and any two have a voter in common: b, which
-// keeps one order (section 4). It also carries the news of a release to whom the holder does not
-// reach (rule 4.6: its newer vote).
-simTest('schedule 11: overlapping partitions, a–b–c with a–c cut', { network: 1 }, async (sim) => {
+// In lockmesh, both need a quorum of the same configured voters. Their quorums share the voter b,
+// which orders the claims (section 4). Its newer vote also conveys a release to a waiter that the
+// holder cannot reach (rule 4.6).
+simTest('scenario 11: a and c take turns if both reach only b', { network: 1 }, async (sim) => {
   cut(sim, 'a', 'c');
   let last = 0;
   for (const [holder, waiter] of [

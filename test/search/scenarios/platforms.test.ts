@@ -1,4 +1,4 @@
-/** What a peer gains from a folder and from Kubernetes (rules 13.16 to 13.21). */
+/** Behavior that is specific to single-host mode or Kubernetes (rules 13.16 to 13.21). */
 
 import { expect, test } from 'vitest';
 import { formatTrace, readTrace, type Trace } from '../../../src/sim/index.ts';
@@ -9,17 +9,17 @@ import { failureOf } from '../campaign/failure-of.ts';
 
 test.each([
   ['a waiter gets the lock of a killed member within 1 s', 'takeover-member-of-2'],
-  ['the survivor of two keeps locks of each kind', 'takeover-keeps-each-kind-with-steal'],
-  ['the survivor of two stays the leader', 'takeover-keeps-leadership'],
+  ['the survivor of two peers keeps locks of each kind', 'takeover-keeps-each-kind-with-steal'],
+  ['the survivor of two peers stays the leader', 'takeover-keeps-leadership'],
   ['the jobs of a survivor run once', 'takeover-keeps-jobs'],
-  ['a pod gets a lock within 15 s beside crashed pods', 'kubernetes-beside-crashing-release'],
-  ['a pod gets a lock within 22 s after the crash of its voter', 'kubernetes-voter-of-2'],
+  ['a pod gets a lock within 15 s despite crashed pods', 'kubernetes-beside-crashing-release'],
+  ['a pod gets a lock within 22 s after its voter crashes', 'kubernetes-voter-of-2'],
   ['a pod without a podIP gets no vote', 'kubernetes-young-voter-ends'],
-  ['the votes leave Terminating pods', 'kubernetes-terminating-without-close'],
-  ['a slow boot of the crashed voter delays no founding', 'kubernetes-status-boots-slowly'],
-  ['a silent pod blocks no founding once it is stopped', 'kubernetes-status-stopped-and-silent'],
-  ['the status of an earlier container gives no vote', 'kubernetes-status-end-is-late'],
-  ['a firewall before restarted voters gives no second mesh', 'kubernetes-firewall-after-restarts'],
+  ['votes move off Terminating pods', 'kubernetes-terminating-without-close'],
+  ['a slowly restarting voter delays no bootstrap', 'kubernetes-status-boots-slowly'],
+  ['a stopped, unresponsive pod blocks no bootstrap', 'kubernetes-status-stopped-and-silent'],
+  ['an outdated container status gives a pod no vote', 'kubernetes-status-end-is-late'],
+  ['firewalled restarted voters cause no split brain', 'kubernetes-firewall-after-restarts'],
 ])('%s', async (_, story) => {
   expect(await failureOf(`${story}/1`)).toBe(null);
 });
@@ -47,7 +47,7 @@ test('a pod that is listed late does not bootstrap while a hidden pod has a mesh
   });
 });
 
-test('a holder needs no notice of a loss if its own release ends a long pause', async () => {
+test('a lock that is released first after a long pause is not reported as lost', async () => {
   await runSim({ nodes: 3, discovery: { source: 'kubernetes' } }, async (sim) => {
     const node = sim.node(0);
     const done = node.run(async ({ peer, sleep }) => {
@@ -62,7 +62,7 @@ test('a holder needs no notice of a loss if its own release ends a long pause', 
   });
 });
 
-test('the trace of a carry and of a takeover is read, replayed and drawn', async () => {
+test('a trace with carried-over locks and a takeover is read, replayed and rendered', async () => {
   let text = '';
   const options = { nodes: 2, trace: (events: Trace) => (text = formatTrace(events)) };
   await runSim({ ...options, discovery: { source: 'folder' } }, async (sim) => {

@@ -1,6 +1,6 @@
 /**
- * The voters stop, and start with other options, while some of the old peers still run. Their state
- * files keep the old configuration (rules 16.7, 16.9).
+ * The voters stop, and restart with different options while some of the old peers are still
+ * running. Their state files contain the old configuration (rules 16.7, 16.9).
  */
 
 import { describe, expect, test } from 'vitest';
@@ -8,10 +8,10 @@ import type { Lock } from '../../../src/peer/index.ts';
 import type { SimChangedOptions, SimPeerOptions } from '../../../src/sim/index.ts';
 import { runSim } from '../../support/rule-checks/with-rules.ts';
 
-/** Each letter of `voters` is an id. */
+/** Each letter of `voters` is an ID. */
 type Options<Rest> = Omit<Rest, 'voters'> & { readonly voters: string };
 
-/** What happens to the locks that `holder` has before the change. It may be a member. */
+/** A configuration change. `holder`, which may be a member, acquires locks before the change. */
 interface Change {
   readonly before: Options<SimPeerOptions>;
   readonly after: Options<SimChangedOptions>;
@@ -75,7 +75,7 @@ describe.each(Object.entries(kept))('%s', (_, change) => {
   });
 });
 
-test('not covered by assumption A: voters without state files found before a redial', async () => {
+test('not covered by assumption A: voters without state files bootstrap too early', async () => {
   const change = { before: { voters: 'abcd' }, after: { voters: 'ab' }, holder: 'd' };
   expect(await outcomeOf({ ...change, hasDisks: false })).toBe('two holders');
 });
@@ -87,11 +87,11 @@ async function outcomeOf(change: Change): Promise<string> {
     return { id, disk, votes: voters.includes(id), spare: !(voters + holder).includes(id) };
   });
   let outcomes: string[] = [];
-  // The outcome says whether a lock had two holders.
+  // The checks are off, because the outcome reports whether a lock had two holders.
   await runSim({ nodes, checks: false, peer: { lease: 2_000, ...peer } }, async (sim) => {
     const names = [...'xyz'];
     const locks = await Promise.all(names.map((name) => sim.node(holder).peer.acquire(name)));
-    // Removed voters run on if the holder is one of them.
+    // Removed voters keep running if the holder is one of them.
     const staying = sim.nodes.filter(({ id }) => {
       return id === holder || (voters.includes(holder) && !after.voters.includes(id));
     });

@@ -1,4 +1,4 @@
-/** Situations that the mesh must get out of. Random seeds reach them too rarely. */
+/** Situations that the mesh must recover from, and that random seeds reach too rarely. */
 
 import { expect, test } from 'vitest';
 import { runSim } from '../../support/rule-checks/with-rules.ts';
@@ -7,7 +7,7 @@ import { smallPlan } from '../../support/small-plan.ts';
 test.each([
   { lease: 500, cutMs: 600, ppm: 200_000, lossMs: 1_200 },
   { lease: 1_000, cutMs: 3_500, ppm: 50_000, lossMs: 5_000 },
-])('peers link soon after a lost message of the handshake: %o', async (times) => {
+])('peers link soon after a handshake message is lost: %o', async (times) => {
   const { lease, cutMs, ppm, lossMs } = times;
   const act = { do: 'hostile', from: 0, to: 1, mishap: 'lost', ppm, forMs: lossMs } as const;
   const faults = smallPlan([{ when: { atMs: 0 }, act }]);
@@ -22,7 +22,7 @@ test.each([
   expect(effects['messages lost']).toBeGreaterThan(10);
 });
 
-test('a member that has never reached a quorum keeps no other claim waiting', async () => {
+test('a member that has never reached a quorum does not block other claims', async () => {
   const nodes = ['a', 'b', 'c', { id: 'm', votes: false }];
   await runSim({ nodes, cold: true, peer: { lease: 1_000 } }, async (sim) => {
     sim.partition('isolate', { order: ['m', 'b', 'c'] });
@@ -33,7 +33,7 @@ test('a member that has never reached a quorum keeps no other claim waiting', as
   });
 });
 
-test('a voter writes its state file for the claim of another peer', async () => {
+test('a voter writes its state file for a claim from another peer', async () => {
   const nodes = ['a', 'b', 'c'].map((id) => ({ id, disk: true }));
   await runSim({ nodes, peer: { replicas: 1 } }, async (sim) => {
     for (const { peer } of sim.nodes) {
@@ -44,7 +44,7 @@ test('a voter writes its state file for the claim of another peer', async () => 
   });
 });
 
-test('a query ends though its peer is paused, and names the silent voter', async () => {
+test('a query completes after its peer pauses, and names the unresponsive voter', async () => {
   await runSim(
     { nodes: ['a', 'b', { id: 'm', votes: false }], peer: { lease: 1_000 } },
     async (sim) => {

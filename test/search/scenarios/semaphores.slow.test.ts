@@ -1,6 +1,6 @@
 /**
- * Semaphores in a mesh in which things go wrong: never more holders than permits, and each slot has
- * one, by the judgement of the history checker.
+ * Semaphores under faults. The history checker verifies that there are never more holders than
+ * permits, and that each slot has at most one holder.
  */
 
 import { expect, test } from 'vitest';
@@ -13,12 +13,12 @@ import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 const permits = 2;
 
-/** Each slot is a lock; of the semaphore, a permit is one of its name. */
+/** Each slot is recorded as a separate lock. Renames them all to one semaphore name. */
 function asSemaphore(history: readonly HistoryOperation[]): readonly HistoryOperation[] {
   return history.map((operation) => ({ ...operation, names: [{ name: 'pool' }] }));
 }
 
-/** Instances that take a permit, keep it for a while, and give it back, or lose it. */
+/** Each instance repeatedly acquires a permit, holds it briefly, and releases or loses it. */
 async function takeTurns(sim: Sim, recorder: HistoryRecorder): Promise<void> {
   for (const node of sim.nodes) {
     void node.run(async ({ peer, random, sleep }) => {
@@ -35,7 +35,7 @@ async function takeTurns(sim: Sim, recorder: HistoryRecorder): Promise<void> {
   await sim.sleep(8_000);
 }
 
-test('a try is granted a permit while one is free, however many try at once', async () => {
+test('concurrent tryAcquire calls all get a permit while enough permits are free', async () => {
   let grants = 0;
   for (const quorum of ['majority', 'unanimous'] as const) {
     await runSim({ nodes: 5, seeds: 10, network: 'local', peer: { quorum } }, async (sim) => {
@@ -46,7 +46,7 @@ test('a try is granted a permit while one is free, however many try at once', as
   expect(grants).toBe(2 * 10 * 5);
 });
 
-test('no more hold one than it has permits, whatever goes wrong', async () => {
+test('a semaphore never has more holders than permits under random faults', async () => {
   let grants = 0;
   let losses = 0;
   let most = 0;
@@ -63,7 +63,7 @@ test('no more hold one than it has permits, whatever goes wrong', async () => {
     const granted = history.filter(({ op, result }) => op === 'acquire' && result === 'ok');
     grants += granted.length;
     losses += history.filter(({ op }) => op === 'lost').length;
-    // That two hold at once is used: one permit would be too few.
+    // Confirm that both permits were held concurrently: the history is illegal with only one.
     const { verdict } = checkHistory(asSemaphore(history), { model: 'semaphore:1' });
     if (verdict === 'illegal') most += 1;
   });

@@ -1,4 +1,4 @@
-/** `simTest`, with the checks of single rules of the protocol. */
+/** `simTest`, with the checks for individual protocol rules enabled. */
 
 import { type DeclareSimTest, simTest as declareTest } from '../../../src/sim/vitest.ts';
 import { withRules } from '../../support/rule-checks/with-rules.ts';

@@ -10,7 +10,7 @@ interface Parts {
   readonly voter: SimNode;
 }
 
-/** A round trip of `slow` takes 5 s, which is half of the lease. So its links stay up. */
+/** A round trip of `slow` takes 5 s, which is half the lease period, so its links stay up. */
 function withSlowMember(play: (parts: Parts) => Promise<void>) {
   const options = { discovery: { source: 'folder' }, network: 1, nodes: 4, seeds: 3 } as const;
   return runSim({ ...options, peer: { allowSteal: true } }, async (sim) => {
@@ -23,7 +23,7 @@ function withSlowMember(play: (parts: Parts) => Promise<void>) {
   });
 }
 
-test('its waiting calls let other peers pass, and are granted in order once it is fast', () =>
+test('a slow member does not block others, and gets its locks in order once it is fast', () =>
   withSlowMember(async ({ sim, slow, voter }) => {
     const granted: number[] = [];
     const numbers = [...Array(20).keys()];
@@ -39,7 +39,7 @@ test('its waiting calls let other peers pass, and are granted in order once it i
     expect(granted).toEqual(numbers);
   }));
 
-test('its calls for a permit, and for one of several names, let other peers pass', () =>
+test('a slow member that waits for a permit or in acquireAny does not block others', () =>
   withSlowMember(async ({ sim, slow, voter }) => {
     const takeBoth = (node: SimNode, timeout: number) =>
       node.run(async ({ peer }) => {
@@ -58,7 +58,7 @@ test('its calls for a permit, and for one of several names, let other peers pass
     sim.checkAtRest();
   }));
 
-test('the timeout of its call counts from the call', () =>
+test('the timeout of a slow member counts from its original call', () =>
   withSlowMember(async ({ sim, slow }) => {
     const askedAt = sim.now;
     const call = slow.run(({ peer }) => peer.acquire('x', { timeout: 30_000 }).catch((it) => it));
@@ -66,7 +66,7 @@ test('the timeout of its call counts from the call', () =>
     expect(Math.round((sim.now - askedAt) / 1_000)).toBe(30);
   }));
 
-test('its drain waits for its calls', () =>
+test('a slow member that drains waits for its pending calls', () =>
   withSlowMember(async ({ sim, slow }) => {
     const calls = slow.run(({ peer }) => {
       return Promise.all([peer.locks.request('x', () => 'done'), peer.close({ drain: 60_000 })]);
@@ -76,14 +76,14 @@ test('its drain waits for its calls', () =>
     expect(await calls).toContain('done');
   }));
 
-test('its steal fails, and does not end one holder after the other', () =>
+test('a steal by a slow member fails instead of revoking one holder after another', () =>
   withSlowMember(async ({ slow }) => {
     const options = { steal: true, timeout: 60_000 };
     const call = slow.run(({ peer }) => peer.acquire('x', options).catch((it) => it));
     expect(await call).toMatchObject({ code: 'ERR_NO_QUORUM' });
   }));
 
-test('its call for another name keeps its place', () =>
+test('a slow member keeps its place in the queue for a different name', () =>
   withSlowMember(async ({ sim, slow, voter }) => {
     const granted: string[] = [];
     const ask = (node: SimNode) =>
@@ -99,7 +99,7 @@ test('its call for another name keeps its place', () =>
     expect(granted).toEqual([slow.id, voter.id]);
   }));
 
-test('its waiting call outlasts the failed tryAcquire whose round it shares', () =>
+test('a waiting call on a slow member outlasts a failed tryAcquire that shares its round', () =>
   withSlowMember(async ({ sim, slow }) => {
     const calls = slow.run(({ peer }) => {
       const first = peer.tryAcquire('x', { linger: 100 }).catch(({ code }) => code);

@@ -1,9 +1,9 @@
-/** A stealing claim keeps its place before the later claims of its peer (rules 5.2, 8.8). */
+/** A stealing claim stays ahead of later claims from the same peer (rules 5.2, 8.8). */
 
 import { expect, test } from 'vitest';
 import { runSim } from '../../support/rule-checks/with-rules.ts';
 
-test('a later claim does not pass a stealing claim that lets an older one go first', async () => {
+test('a later claim does not overtake a stealing claim that waits for an older one', async () => {
   // Different voters decide on x and y, so the votes for y come first in some seeds.
   const peer = { allowSteal: true, replicas: 3 };
   await runSim({ nodes: 7, peer, network: 'world', seeds: 5 }, async (sim) => {

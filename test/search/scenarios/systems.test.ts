@@ -1,9 +1,9 @@
-/** The simulator reports the same on Linux, macOS and Windows. */
+/** The simulator produces the same results on Linux, macOS and Windows. */
 
 import { expect, test } from 'vitest';
 import { runSim } from '../../../src/sim/index.ts';
 
-test('a token from Linux replays a run in a folder', async () => {
+test('a replay token from Linux replays a run in single-host mode', async () => {
   const options = {
     discovery: { source: 'folder' },
     nodes: 1,
@@ -12,7 +12,7 @@ test('a token from Linux replays a run in a folder', async () => {
   await expect(runSim(options, () => {})).resolves.toBeDefined();
 });
 
-test('a hang names the place in the scenario, and none in the library', async () => {
+test('a hang is reported with its location in the scenario, not in the library', async () => {
   const run = runSim({ nodes: 1, seeds: 1, timeout: 1_000 }, (sim) => sim.sleep(100_000));
   await expect(run).rejects.toThrow(/started at .*systems\.test\.ts:\d+/);
 });

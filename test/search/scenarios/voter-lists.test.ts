@@ -6,12 +6,12 @@ import { expect, test } from 'vitest';
 import { type Host, urlOf } from '../../../src/sim/world/host.ts';
 import { World } from '../../../src/sim/world/world.ts';
 
-// MinIO 7652: servers started with different lists of endpoints. Each counts a quorum of its own
-// list, two quorums need not meet, and locks are granted twice.
+// MinIO 7652: servers start with different endpoint lists. Each counts a quorum of its own list, so
+// two quorums need not intersect, and locks are granted twice.
 //
-// Here a list is only a wish (rule 16.1). A peer with another list joins the running mesh, and
-// counts the voters in force.
-test('schedule 11: peers with different voter lists count the same voters', async () => {
+// In lockmesh, a voter list is only a desired configuration (rule 16.1). A peer with a different
+// list joins the running mesh, and counts the voters in force.
+test('scenario 11: peers with different voter lists count the same voters', async () => {
   const world = new World({ seed: 1, latency: { kind: 'constant', us: 1_000 } });
   const hosts = ['a', 'b', 'c'].map((id) => addHost(world, id, ['a', 'b', 'c']));
   const odd = addHost(world, 'd', ['b', 'c', 'd']);
@@ -46,7 +46,7 @@ function addHost(world: World, id: string, voters: readonly string[]): Host {
   });
 }
 
-/** Lets a world live until `scenario` has ended. */
+/** Runs the simulation until `scenario` has finished. */
 async function play(
   { kernel }: World,
   scenario: (sleep: (ms: number) => Promise<void>) => Promise<void>,

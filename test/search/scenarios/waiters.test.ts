@@ -1,19 +1,17 @@
-/**
- * Claims that outlive themselves, or stand in their own way.
- */
+/** Claims that outlive their session or their call, or that block a retry by the same peer. */
 
 import { describe, expect } from 'vitest';
 import { ask, failed, granted } from './asked.ts';
 import { simTest } from './sim-test.ts';
 
-// etcd 11456 and 16221: a client waits in the queue of a mutex, its lease expires meanwhile, the
-// key ahead of its own is deleted, and it takes that for its turn: the lock is "granted" to a
-// session that there is no more, and to another besides.
+// etcd 11456 and 16221: a client's lease expires while it waits in a mutex queue. When the key
+// ahead of its own is deleted, it assumes that its turn has come. The lock is then granted both to
+// an expired session and to another client.
 //
-// Here a waiting claim lives on the same sessions as a held one (rule 6.9): its votes stop counting
-// before any voter drops it (6.3, 6.4), whatever ends ahead of it.
+// In lockmesh, a waiting claim depends on the same sessions as a held one (rule 6.9). Its votes
+// stop counting before any voter drops it (6.3, 6.4), regardless of which rounds end ahead of it.
 simTest(
-  'schedule 6: a waiter whose session expired is not granted by a release',
+  'scenario 6: a waiter whose session expired is not granted by a release',
   { network: 1, seeds: 10 },
   async (sim) => {
     const held = await sim.node('b').peer.acquire('x');
@@ -21,7 +19,7 @@ simTest(
     await sim.sleep(20);
     const next = ask(sim, 'c', 'x');
     await sim.sleep(20);
-    // With the votes that a has, this is all that it waits for; it is the first in its buffer.
+    // Peer a has its votes, and waits only for this RELEASE, which is first in its buffer.
     const sent = sim.at('release sent', { node: 'b', with: 'a' });
     await held.release();
     await sent;
@@ -42,18 +40,18 @@ simTest(
   },
 );
 
-// node-redlock 369: an attempt gets some votes, not enough, and gives up without taking them back
-// in time; the next attempt of the same caller finds its own votes in its way, and so on for ever.
+// node-redlock 369: an attempt gets too few votes, and gives up without returning them in time.
+// Those votes block the same caller's next attempt, and this repeats forever.
 //
-// Here the votes of an attempt that has ended are ended, too: by ABORT (rule 5.5), on the same link
-// and so before the next PREPARE; and where the link breaks, by LIVE, which does not name it (3.4).
-describe('schedule 9: the next attempt of the same peer', () => {
-  simTest('is not stopped by the votes of the one before', { network: 1 }, async (sim) => {
+// In lockmesh, ABORT ends the votes of a failed attempt (rule 5.5). It uses the same link, so it
+// arrives before the next PREPARE. If the link breaks, LIVE ends them by omitting the round (3.4).
+describe('scenario 9: the next attempt of the same peer', () => {
+  simTest('is not blocked by the votes for the previous attempt', { network: 1 }, async (sim) => {
     const partition = sim.partition('isolate');
     expect(await failed(sim, ask(sim, 'a', 'x', { timeout: 500 }))).toBe('ERR_LOCK_TIMEOUT');
     const again = ask(sim, 'a', 'x', { timeout: 500 });
     expect(await failed(sim, again)).toBe('ERR_LOCK_TIMEOUT');
-    // Of b and c no answer came; what a asked of them, and took back, is still on its way.
+    // b and c have not responded. The PREPARE and ABORT messages from a are still in flight.
     expect(sim.effects['messages held']).toBeGreaterThanOrEqual(4);
     const voted = sim.at('vote delivered', { node: 'a', timeout: 10 });
     partition.heal();
@@ -66,7 +64,7 @@ describe('schedule 9: the next attempt of the same peer', () => {
     expect(sim.node('a').peer.status()).toMatchObject({ held: 0, pending: 0 });
   });
 
-  simTest('is not stopped by votes that a broken link kept', { network: 1 }, async (sim) => {
+  simTest('is not blocked by votes whose ABORT was lost', { network: 1 }, async (sim) => {
     const lost = ['b', 'c'].map((id) => sim.link('a', id).drop('abort').once());
     for (const id of ['b', 'c']) sim.link(id, 'a').hold();
     expect(await failed(sim, ask(sim, 'a', 'x', { timeout: 500 }))).toBe('ERR_LOCK_TIMEOUT');
@@ -76,24 +74,24 @@ describe('schedule 9: the next attempt of the same peer', () => {
 
     const again = ask(sim, 'a', 'x');
     await granted(sim, again);
-    // Its first frame shows the gap; the links are made anew.
+    // The first frame of the new attempt reveals the gap, so the links reconnect.
     expect(again.grantedAt - again.askedAt).toBeLessThan(200);
     expect(sim).toHaveWitnessed('a link was closed for a gap in its frames');
     expect(sim).toHaveWitnessed('an entry was ended by not being named');
   });
 });
 
-// Several clients race their own timeout against the answer: the call has failed, and a moment
-// later the lock is granted to nobody, who never releases it.
+// Several clients race their own timeout against the response. The call fails, and a moment later
+// the lock is granted to a caller that has left, so it is never released.
 //
-// Here the core decides which came first: a round that was given up is aborted, and what is heard
-// of it later is ignored (rules 5.4, 5.5).
-describe('schedule 9: a timed-out acquire that completes later', () => {
+// In lockmesh, the core decides which came first. An abandoned round is aborted, and later messages
+// about it are ignored (rules 5.4, 5.5).
+describe('scenario 9: a release that races a timeout leaves no lock without a caller', () => {
   const exact = { drift: 0, offset: 0 };
   const nodes = ['a', 'b', 'c'].map((id) => ({ id, clock: exact }));
 
   for (const early of [2, 0.5]) {
-    simTest(`the release is sent ${early} ms before`, { nodes, network: 1 }, async (sim) => {
+    simTest(`sent ${early} ms before the timeout`, { nodes, network: 1 }, async (sim) => {
       const held = await sim.node('b').peer.acquire('x');
       const waiter = ask(sim, 'a', 'x', { timeout: 500 });
       await sim.sleep(500 - early);
@@ -102,7 +100,7 @@ describe('schedule 9: a timed-out acquire that completes later', () => {
       await sent;
       await sim.sleep(5);
 
-      // It takes a millisecond.
+      // The release takes 1 ms to arrive.
       const isInTime = early > 1;
       expect(waiter.code).toBe(isInTime ? null : 'ERR_LOCK_TIMEOUT');
       const { held: count, pending } = sim.node('a').peer.status();

@@ -1,6 +1,6 @@
 /**
- * The faults of the sweep. Each affects the node that has just taken a step: a fault of a different
- * node commutes with that step, and is injected at that node's own steps.
+ * The faults that the fault sweep injects. Each affects the node that has just taken a step. A
+ * fault on a different node commutes with that step, and is injected at that node's own steps.
  */
 
 import type { Sim, SimLink, SimNode } from '../../../src/sim/index.ts';

@@ -1,4 +1,4 @@
-/** The bootstraps that the sweep disturbs. */
+/** The bootstraps into which the fault sweep injects faults. */
 
 import type { Sim, SimOptions } from '../../../src/sim/index.ts';
 import { hostOfNode } from '../../../src/sim/scenario/sim-node.ts';

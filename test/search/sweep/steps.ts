@@ -1,6 +1,6 @@
 /**
- * Describes the steps of a bootstrap. A description has no times or counters, so repeated polling
- * counts as one step. This file knows no rule of bootstrap, only inputs, outputs and reports.
+ * Describes the steps of a bootstrap. A description contains no times or counters, so repeated
+ * polling counts as one step. This file uses only inputs, outputs and reports, not bootstrap rules.
  */
 
 import { Discovery } from '../../../src/protocol/discovery/discovery.ts';

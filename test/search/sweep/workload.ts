@@ -1,4 +1,4 @@
-/** What the applications do during a sweep. They hold locks, and wait for each other's. */
+/** The applications in a fault sweep. They hold locks, and wait for each other's locks. */
 
 import { type Lock, type Peer, PeerClosedError } from '../../../src/peer/index.ts';
 import type { SimNode } from '../../../src/sim/index.ts';

@@ -1,4 +1,4 @@
-/** The mutants of bootstrap that the model checker kills, each with a scope that does so. */
+/** The bootstrap mutants, each with a scope in which the model checker kills it. */
 
 import { type Bug, bugNamed, parseBug } from '../../mutation/mutants.ts';
 import type { BootstrapScope } from './scope.ts';

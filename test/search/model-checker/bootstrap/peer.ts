@@ -1,4 +1,4 @@
-/** The words of one peer in the model of bootstrap. */
+/** The state of one peer in the bootstrap model, stored as integers in the state row. */
 
 import { type PeerId, peerId } from '../../../../src/protocol/model/ids.ts';
 import { idOf } from '../scope.ts';

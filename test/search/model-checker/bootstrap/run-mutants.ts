@@ -1,6 +1,6 @@
 /**
- * `npm run test:model:mutation` runs each mutant of bootstrap against the scope that kills it.
- * With names, it tries those planted bugs in all scopes. It exits with 1 if a mutant survives.
+ * `npm run test:model:mutation` runs each bootstrap mutant against the scope that kills it. Given
+ * mutant names, it tries those mutants in all scopes. It exits with 1 if a mutant survives.
  */
 
 import { parseArgs } from 'node:util';

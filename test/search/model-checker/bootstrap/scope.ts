@@ -1,4 +1,4 @@
-/** The bounds of one search of bootstrap. */
+/** The bounds of one search in the bootstrap model. */
 
 /**
  * How a peer begins. A voter, member or holder has just lost the quorum of the old mesh. In a

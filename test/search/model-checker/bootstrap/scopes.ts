@@ -1,4 +1,4 @@
-/** The scopes of bootstrap that `npm run test:model` searches. */
+/** The bootstrap scopes that `npm run test:model` searches. */
 
 import type { BootstrapScope } from './scope.ts';
 

@@ -1,4 +1,4 @@
-/** The model of bootstrap still fits `Discovery`. `npm run test:model` does the full searches. */
+/** The bootstrap model still matches `Discovery`. `npm run test:model` runs the full searches. */
 
 import { expect, test } from 'vitest';
 import { bugNamed } from '../../mutation/mutants.ts';

@@ -1,4 +1,4 @@
-/** Searches one scope of bootstrap. */
+/** Searches one bootstrap scope. */
 
 import {
   findPossible,

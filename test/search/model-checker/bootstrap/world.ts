@@ -1,6 +1,6 @@
 /**
- * Runs the real `Discovery` of each peer over a model of its driver and core. A modelled mesh has
- * one voter, which stands for a quorum: it may report no quorum, and still serve a member.
+ * Runs each peer's real `Discovery` on top of a model of its driver and core. A modeled mesh has
+ * one voter, which represents a quorum. That voter may report no quorum and still serve a member.
  */
 
 import type {
