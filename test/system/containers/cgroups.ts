@@ -1,4 +1,4 @@
-/** New cgroups below those of this process, so that its limits also apply to all containers. */
+/** Creates cgroups below those of this process, so that its limits also apply to all containers. */
 
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';

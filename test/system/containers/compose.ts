@@ -1,4 +1,4 @@
-/** The shipped Compose file, with the commands of the manual. */
+/** Runs the shipped Compose file with the commands from the manual. */
 
 import assert from 'node:assert/strict';
 import { appendFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** `npm run compare`: under faults the older ways admit two holders, and lockmesh never does. */
+/** `npm run compare`: under faults, the baselines allow two holders, and lockmesh never does. */
 
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
@@ -10,7 +10,7 @@ function compare(...flags: readonly string[]) {
   return { status, stdout, stderr };
 }
 
-test('only the older ways grant twice, and only under faults', { timeout: 120_000 }, () => {
+test('only the baselines grant a lock twice, and only under faults', { timeout: 120_000 }, () => {
   const lines = compare('--seeds', '3', '--json').stdout.trimEnd().split('\n');
   const rows: readonly Row[] = JSON.parse(lines.at(-1) ?? '').rows;
   expect(rows).toHaveLength(6 * 4);
@@ -33,6 +33,6 @@ test('the same seeds print the same figures', { timeout: 120_000 }, () => {
 test.each([
   ['--seeds=0', /from 1 to 100000, received 0\nUsage/],
   ['--fast', /Unknown option '--fast'.*\nUsage/],
-])('%s is rejected with the usage', (flag, message) => {
+])('%s is rejected with a usage message', (flag, message) => {
   expect(compare(flag)).toEqual({ status: 2, stdout: '', stderr: expect.stringMatching(message) });
 });

@@ -1,6 +1,6 @@
 /**
- * The examples run as a reader would run them, each as a process of its own, and print what their
- * comments say.
+ * Runs each example in its own process, as a reader would, and checks that it prints what its
+ * comments describe.
  */
 
 import { execFile } from 'node:child_process';
@@ -13,7 +13,7 @@ import { root } from '../../support/sources.ts';
 import { Recipes } from '../recipes/recipes.ts';
 
 describe('the examples', () => {
-  test('quick-start, started as README.md says, lets three processes take turns', async () => {
+  test('quick-start, started as in README.md, lets three processes take turns', async () => {
     await Recipes.use([], async (recipes) => {
       recipes.write(firstLock.file, programIn(join(recipes.folder, 'locks')));
       const { stdout, stderr } = await recipes.run('sh', '-c', firstLock.start);
@@ -22,7 +22,7 @@ describe('the examples', () => {
     });
   });
 
-  test('three-peers lets one in at a time, and goes on without one peer', async () => {
+  test('three-peers admits one holder at a time, and survives the loss of a peer', async () => {
     expect(await run('three-peers', String(await threeFreePorts()))).toEqual([
       'a mesh of three voters, with a quorum of two',
       'at most 1 peer held the lock at a time',
@@ -32,7 +32,7 @@ describe('the examples', () => {
     ]);
   });
 
-  test('permits lets two in at a time, and gives whichever is free', async () => {
+  test('permits admits two holders at a time, and grants whichever lock is free', async () => {
     expect(await run('permits', String(await threeFreePorts()))).toEqual([
       'at most 2 exports ran at once',
       'in slots 0 and 1',
@@ -42,7 +42,7 @@ describe('the examples', () => {
     ]);
   });
 
-  test('look tells who holds and who waits, and who did not answer', async () => {
+  test('look prints the holders, the waiters and the unresponsive voters', async () => {
     const seen = ['a holds report (exclusive)', 'b holds invoice:1 (exclusive)'];
     seen.push('b holds invoice:2 (shared)', 'b waits for report');
     expect(await run('look', String(await threeFreePorts()))).toEqual([
@@ -55,7 +55,7 @@ describe('the examples', () => {
     ]);
   });
 
-  test('steal tells the worker, and its late write is refused', async () => {
+  test('steal notifies the worker, whose late write is rejected', async () => {
     expect(await run('steal', String(await threeFreePorts()))).toEqual([
       "the worker's signal aborts: ERR_LOCK_STOLEN",
       'the console holds the lock: true',
@@ -66,7 +66,7 @@ describe('the examples', () => {
     ]);
   });
 
-  test('downgrade lets readers in, and no writer', async () => {
+  test('downgrade admits readers, but no writer', async () => {
     expect(await run('downgrade', String(await threeFreePorts()))).toEqual([
       'a reader finds index 1',
       'a reader finds index 1',
@@ -77,7 +77,7 @@ describe('the examples', () => {
     ]);
   });
 
-  test('leader is seen by all, and followed by another', async () => {
+  test('leader shows the same leader to all peers, and then its successor', async () => {
     expect(await run('leader', String(await threeFreePorts()))).toEqual([
       'all see the same leader: true',
       'number of leaders: 1',
@@ -96,14 +96,14 @@ describe('the examples', () => {
     ]);
   });
 
-  test('cron finishes a failed run by one more attempt', async () => {
+  test('cron completes a failed run with a retry', async () => {
     expect(await run('cron', String(await threeFreePorts()))).toEqual([
       'job-failed: Error: The mail server is busy',
       expect.stringMatching(/^attempt 2 sends the report for \d{4}$/),
     ]);
   });
 
-  test('fenced-store refuses the late write', async () => {
+  test('fenced-store rejects the late write', async () => {
     expect(await run('fenced-store')).toEqual([
       'first.signal aborts: ERR_LOCK_LOST',
       'second has the greater token: true',
@@ -115,7 +115,7 @@ describe('the examples', () => {
     ]);
   });
 
-  test('simulate finds the bug, says how to repeat it, and passes the mended service', async () => {
+  test('simulate finds the bug, shows how to replay it, and passes the fixed service', async () => {
     const lines = await run('simulate');
     expect(lines).toHaveLength(6);
     const [was, fails = '', takes = '', repeat = '', mended, passes] = lines;
@@ -129,7 +129,7 @@ describe('the examples', () => {
     expect(repeat).toMatch(/^ {2}to reproduce it: runSim\({ …, replay: 'sim1-[0-9a-z-]+' }, …\)$/);
   });
 
-  test('from-redis makes right what is wrong there', async () => {
+  test('from-redis fixes the bugs in the Redis lock functions', async () => {
     expect(await run('from-redis')).toEqual([
       'ann gets it: true',
       'bob gets it too: false',
@@ -142,7 +142,7 @@ describe('the examples', () => {
   });
 });
 
-/** Runs an example to its end; what it printed, line by line. Rejects unless it exits with 0. */
+/** Runs an example and returns its output lines. Rejects unless it exits with 0. */
 async function run(name: string, ...args: readonly string[]): Promise<readonly string[]> {
   const file = `dist/examples/${name}.js`;
   const { stdout, stderr } = await promisify(execFile)(process.execPath, [file, ...args], {
@@ -153,7 +153,7 @@ async function run(name: string, ...args: readonly string[]): Promise<readonly s
   return stdout.trimEnd().split('\n');
 }
 
-/** The first of three neighbouring ports that are free at this moment. */
+/** Returns the first of three consecutive ports that are currently free. */
 async function threeFreePorts(): Promise<number> {
   for (let first = 20_000 + (process.pid % 10_000); ; first += 3) {
     const servers = await Promise.all([0, 1, 2].map((index) => listening(first + index)));
@@ -162,7 +162,7 @@ async function threeFreePorts(): Promise<number> {
   }
 }
 
-/** A server on the port; `null` when that is taken. */
+/** Starts a server on the port, or returns `null` if the port is in use. */
 function listening(port: number): Promise<Server | null> {
   const server = createServer();
   return new Promise((resolve) => {

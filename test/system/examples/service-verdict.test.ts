@@ -1,4 +1,4 @@
-/** The check of examples/service finds each kind of mistake in the database. */
+/** The check in examples/service detects each kind of inconsistency in the database. */
 
 import { expect, test } from 'vitest';
 import { type Book, findTroubles, type Run } from '../../../examples/service/verdict.ts';
@@ -23,7 +23,7 @@ const good: Book = {
   reports: [{ name: 'report@100000' }, { name: 'report@101000' }],
 };
 
-test('a run without mistakes passes', () => {
+test('a run without inconsistencies passes', () => {
   expect(findTroubles(good, run)).toEqual([]);
 });
 
@@ -39,7 +39,7 @@ const mistakes: readonly [what: string, change: Partial<Book>, troubles: readonl
     ['p2 was confirmed, but not done'],
   ],
   [
-    'a refused request has paid',
+    'a refused request makes a payment',
     { payments: [first, { ...second, request: 'r0' }] },
     ['p2 was done by the refused r0'],
   ],
@@ -54,7 +54,7 @@ const mistakes: readonly [what: string, change: Partial<Book>, troubles: readonl
     ['i shows 4 cents, but its payments are 7 cents'],
   ],
   [
-    'a job runs twice, and another time not at all',
+    'one occurrence of a job runs twice, and another does not run',
     { reports: [{ name: 'report@100000' }, { name: 'report@100000' }] },
     ['report@100000 was written more than once', 'report@101000 was not written'],
   ],
@@ -70,6 +70,6 @@ const mistakes: readonly [what: string, change: Partial<Book>, troubles: readonl
   ],
 ];
 
-test.each(mistakes)('it is found if %s', (_what, change, troubles) => {
+test.each(mistakes)('the check fails if %s', (_what, change, troubles) => {
   expect(findTroubles({ ...good, ...change }, run)).toEqual(troubles);
 });

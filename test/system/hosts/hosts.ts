@@ -1,4 +1,4 @@
-/** The hosts, and how each one starts the application. docs/install.md lists them. */
+/** The host environments, and how each one starts the application. docs/install.md lists them. */
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Checks what two instances of project/service.mjs do in one host. */
+/** Checks the behavior of two instances of project/service.mjs in one host environment. */
 
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';

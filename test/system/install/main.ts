@@ -1,8 +1,8 @@
 /**
- * `npm run test:install -- [NODE…]`: installs the package as users do, in a temporary folder, and
- * uses it there, with the given Nodes or the running one. It takes what is committed, needs Git and
- * the npm registry, and ends at the first command that fails. versions.ts tries other package
- * managers, and other versions of the optional peers.
+ * `npm run test:install -- [NODE…]`: installs the package in a temporary directory as a user would,
+ * and uses it there with the given Node binaries or the current one. It tests the last commit,
+ * needs Git and the npm registry, and stops at the first command that fails. versions.ts tries
+ * other package managers, and other versions of the optional peer dependencies.
  */
 
 import { cpSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** A folder outside of the project, in which a check runs commands as a user does. */
+/** A directory outside the project, in which a check runs commands as a user would. */
 
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

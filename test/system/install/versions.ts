@@ -1,9 +1,10 @@
 /**
- * `npm run test:versions -- NODE`: installs the package with each package manager, and uses
- * it beside the oldest and the newest version of each optional peer. NODE is the path of Node 24,
- * which all of them support. Takes what is committed, and needs Git and the npm registry.
+ * `npm run test:versions -- NODE`: installs the package with each package manager, and uses it with
+ * the oldest and newest version of each optional peer dependency. NODE is the path of Node 24,
+ * which all of them support. It tests the last commit, and needs Git and the npm registry.
  *
- * `latest` is not pinned, because new users get it: a release that breaks them must fail here.
+ * `latest` is not pinned, because that is what new users get. A release that breaks their installs
+ * must fail here.
  */
 
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,6 @@
-/** The application around one peer. Each public method is an order that the parent can give. */
+/**
+ * The application that embeds one peer. Each public method is a command that the parent can send.
+ */
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,4 @@
-/** One call of a caller: the steps that all kinds of call are made of. */
+/** One call by a caller. Provides the steps from which all kinds of calls are built. */
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';

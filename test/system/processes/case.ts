@@ -1,4 +1,4 @@
-/** What `npm run test:faults` lists, selects and runs. */
+/** The type of the test cases that `npm run test:faults` lists, selects and runs. */
 
 export interface Case {
   readonly name: string;

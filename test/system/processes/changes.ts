@@ -1,4 +1,4 @@
-/** Real processes change their voters again and again, while all kinds of call go on. */
+/** Real processes change their voters repeatedly, while all kinds of calls are running. */
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';

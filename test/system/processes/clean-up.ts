@@ -1,4 +1,4 @@
-/** Cleans up after a check, also if a signal such as Ctrl+C ends the process. */
+/** Cleans up after a check, even if a signal such as Ctrl+C terminates the process. */
 
 import { constants } from 'node:os';
 

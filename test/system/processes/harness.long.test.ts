@@ -12,13 +12,13 @@ test.each([
   ['--only nothing', 'matches no name'],
   ['--fast', "Unknown option '--fast'"],
   ['60', '"60" is not a Node program'],
-])('npm run test:faults refuses %s', (flags, message) => {
+])('npm run test:faults rejects %s', (flags, message) => {
   const args = ['dist/test/system/processes/main.js', ...flags.split(' ')];
   const result = spawnSync(process.execPath, args, { encoding: 'utf8' });
   expect(result).toMatchObject({ status: 2, stderr: expect.stringContaining(message) });
 });
 
-test.each(['recipes', 'upgrade'])('%s refuses a word that selects no check', (program) => {
+test.each(['recipes', 'upgrade'])('%s rejects an --only value with no match', (program) => {
   const args = [`dist/test/system/${program}/main.js`, '--only=doctor', '--only=a typo'];
   const result = spawnSync(process.execPath, args, { encoding: 'utf8' });
   const stderr = expect.stringContaining('--only "a typo" matches no name');
@@ -43,7 +43,7 @@ test('a loss with a healthy quorum fails the run, unless a restarted voter was a
   expect(() => record.judgeLosses(mesh)).toThrow(/healthy:\na lost "late" .* SIGSTOP of c/);
 });
 
-test('a lock that is never released counts until its last look, and unknown is no pass', () => {
+test('an unreleased lock counts until it was last seen held, and an unknown verdict fails', () => {
   const record = new RunRecord();
   const of = (hold: string, at: number) => ({
     client: hold,

@@ -1,8 +1,9 @@
 /**
- * Records the life of one granted lock.
+ * Records the lifetime of one granted lock.
  *
- * Each operation is one moment at which the lock was certainly held. A moment leaves `checkHistory`
- * less freedom than the span of the call would, so the check is stricter, and its search is short.
+ * Each operation is recorded as a single instant at which the lock was certainly held. An instant
+ * allows `checkHistory` fewer orderings than the call's whole duration would, so the check is
+ * stricter and its search is short.
  */
 
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-/** One process of a mesh. An uncaught error ends the process, and that fails the run. */
+/** One process in a mesh. An uncaught error terminates the process, which fails the run. */
 
 import type * as Lockmesh from '../../../src/peer/index.ts';
 import type { Runtime } from '../../../src/peer/runtime/runtime.ts';

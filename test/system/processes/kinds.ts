@@ -1,4 +1,4 @@
-/** The kinds of call. The upgrade test runs them on the peers of the releases, too. */
+/** The kinds of calls. The upgrade test also runs them on peers of earlier releases. */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

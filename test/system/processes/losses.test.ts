@@ -1,4 +1,4 @@
-/** A loss counts if the holder and a quorum of voters were healthy before it. */
+/** A lost lock is a failure if the holder and a quorum of voters were healthy before the loss. */
 
 import { expect, test } from 'vitest';
 import { describeLoss, excuseOf, heldThrough, type Timeline } from './losses.ts';
@@ -18,7 +18,7 @@ const absence = (voter: string, from: number, to: number, peer = 'a') => ({
 });
 const factsOf = (some: Partial<Timeline>) => ({ ...quiet, losses: [], ...some });
 
-/** The voter c has failed. So the verdict depends on a and b. */
+/** Voter c has failed, so the verdict depends on a and b. */
 const withoutC = ({ faults = [], ...more }: Partial<Timeline>) => {
   return factsOf({ faults: [fault('c'), ...faults], ...more });
 };
@@ -28,14 +28,14 @@ test.each<[string, Partial<Timeline>, ReturnType<typeof excuseOf>]>([
   ['a fault of the holder', { faults: [fault('a')] }, 'faults'],
   ['a fault of a second voter', { faults: [fault('b')] }, 'faults'],
   ['a fault of a member', { faults: [fault('m')] }, 'nothing'],
-  ['silence towards the second voter', { faults: [fault('a>b')] }, 'faults'],
-  ['silence from the second voter', { faults: [fault('b>a')] }, 'faults'],
-  ['silence between other peers', { faults: [fault('b>c'), fault('m>b')] }, 'nothing'],
+  ['blocked traffic to the second voter', { faults: [fault('a>b')] }, 'faults'],
+  ['blocked traffic from the second voter', { faults: [fault('b>a')] }, 'faults'],
+  ['blocked traffic between other peers', { faults: [fault('b>c'), fault('m>b')] }, 'nothing'],
   ['a fault that ended 1.2 leases before', { faults: [fault('b', 0, 8_800)] }, 'faults'],
   ['a fault that ended 1.3 leases before', { faults: [fault('b', 0, 8_700)] }, 'nothing'],
   ['a fault after the loss', { faults: [fault('b', 10_001)] }, 'nothing'],
   [
-    'a restarted voter that did not vote for long enough',
+    'a restarted voter that resumed voting only recently',
     { faults: [fault('b', 5_000, 6_000)], absences: [absence('b', 5_001, 9_000)] },
     'faults',
   ],
@@ -45,7 +45,7 @@ test.each<[string, Partial<Timeline>, ReturnType<typeof excuseOf>]>([
     'nothing',
   ],
   [
-    'a voter that only another peer misses',
+    'a voter that only another peer saw as absent',
     { faults: [fault('b', 5_000, 6_000)], absences: [absence('b', 5_001, 9_000, 'm')] },
     'nothing',
   ],
@@ -71,7 +71,7 @@ test.each<[string, Partial<Timeline>, ReturnType<typeof excuseOf>]>([
     { stalls: [9_000, 9_200, 9_400, 9_600, 9_800].map((to) => stall('a', 150, to)) },
     'nothing',
   ],
-])('with one of three voters down, a loss is judged after %s', (_, more, excuse) => {
+])('with one of three voters down, a loss gets the right verdict given %s', (_, more, excuse) => {
   expect(excuseOf(loss, withoutC(more))).toBe(excuse);
 });
 
@@ -98,7 +98,7 @@ test('the description names the lock, the holder and the recent faults', () => {
   );
 });
 
-test('a lock is held through a fault if it outlasts the fault, and a lease from its start', () => {
+test('a lock is held through a fault if held until it ends, and for a lease from its start', () => {
   const faults = [
     fault('a', 50, 60),
     fault('b', 200, 300),

@@ -1,4 +1,4 @@
-/** Judges the locks that were lost by their lease: was a quorum healthy? Times are of `now()`. */
+/** Checks whether a quorum was healthy when a lock's lease expired. Times come from `now()`. */
 
 /** `to` is `Infinity` while the span lasts. */
 export interface Span {

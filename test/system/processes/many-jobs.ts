@@ -1,4 +1,7 @@
-/** Three instances call 5,000 jobs at once, for several fires. Each job must run once each time. */
+/**
+ * Three instances call 5,000 jobs concurrently, for several occurrences. Each job must run once per
+ * occurrence.
+ */
 
 import assert from 'node:assert/strict';
 import type { Mesh, MeshCase } from './mesh.ts';

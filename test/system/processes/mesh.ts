@@ -1,4 +1,4 @@
-/** A mesh of real processes, seen from their parent. */
+/** The parent's handle on a mesh of real processes. */
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';

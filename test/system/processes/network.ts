@@ -1,4 +1,4 @@
-/** TCP proxies on the loopback, through which the processes reach each other. */
+/** TCP proxies on loopback, through which the processes reach each other. */
 
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';

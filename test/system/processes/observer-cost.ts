@@ -1,4 +1,4 @@
-/** Measures what an observer costs three voters that hold 10,000 locks. */
+/** Measures the overhead of an observer on three voters that hold 10,000 locks. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createObserver } from '../../../src/tools/observer/index.ts';

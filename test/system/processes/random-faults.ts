@@ -1,4 +1,4 @@
-/** Dozens of callers in each process, under faults that a seed draws: one fault a second. */
+/** Dozens of callers in each process, under one random fault per second, chosen by a seed. */
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,4 @@
-/** What the processes of a run have done, and the verdict on it. */
+/** Records what the processes in a run have done, and decides whether the run passes. */
 
 import assert from 'node:assert/strict';
 import Database from 'libsql';

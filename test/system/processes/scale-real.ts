@@ -1,4 +1,4 @@
-/** Meshes of real processes that are large in one way, with faults on the way. */
+/** Meshes of real processes that are each large in one dimension, with faults during the run. */
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,7 @@
-/** Simulated meshes that are large in one way. The simulator checks exclusion and tokens itself. */
+/**
+ * Simulated meshes that are each large in one dimension. The simulator itself checks mutual
+ * exclusion and tokens.
+ */
 
 import assert from 'node:assert/strict';
 import type { Lock } from '../../../src/peer/api/lock.ts';

@@ -1,4 +1,4 @@
-/** Compose reads the file for fixed voters, which then run through updates as local processes. */
+/** Compose parses the file for fixed voters, which then run and are updated as local processes. */
 
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';

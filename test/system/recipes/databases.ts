@@ -1,4 +1,4 @@
-/** A real PostgreSQL or MariaDB for one check. It has a temporary folder, and no port. */
+/** A real PostgreSQL or MariaDB server for one check. It uses a temporary directory and no port. */
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';

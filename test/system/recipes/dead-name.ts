@@ -1,4 +1,4 @@
-/** Runs in a network of its own: `lockmesh doctor` beside a name server that knows no name. */
+/** Runs `lockmesh doctor` in an isolated network, with a name server that resolves no names. */
 
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';

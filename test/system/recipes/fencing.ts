@@ -1,4 +1,4 @@
-/** The manual's advice for databases runs from its text, on real servers. */
+/** Runs the manual's database snippets on real servers. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** The servers of docs/frameworks.md run from the text of that page, with the real frameworks. */
+/** Runs the server snippets in docs/frameworks.md with the real frameworks. */
 
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';

@@ -1,4 +1,4 @@
-/** The manifests for Kubernetes fit its schema, and their pods become ready as local processes. */
+/** The Kubernetes manifests match the schema, and their pods become ready as local processes. */
 
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';

@@ -1,6 +1,6 @@
 /**
- * Runs in a network of its own, with a name server that answers for `app.test` only: with an IPv4
- * and an IPv6 address of this machine.
+ * Runs in an isolated network, with a name server that resolves only `app.test`, to an IPv4 and an
+ * IPv6 address of this machine.
  */
 
 import assert from 'node:assert/strict';

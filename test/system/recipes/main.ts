@@ -1,9 +1,9 @@
 /**
- * `npm run test:recipes`: the recipes of the manual, with the real programs and libraries.
+ * `npm run test:recipes`: runs the manual's recipes with the real programs and libraries.
  *
  * The cases install npm packages from the registry. They need these programs in PATH: chromium,
  * nginx, prometheus, promtool, systemd-analyze, docker-compose (2 or newer), dnsmasq, initdb,
- * postgres, mariadb-install-db and mariadbd. `SCREENSHOTS=FOLDER` saves pictures of the page.
+ * postgres, mariadb-install-db and mariadbd. `SCREENSHOTS=DIRECTORY` saves dashboard screenshots.
  */
 
 import { asRoot, readFlags, runCases } from '../../support/run-cases.ts';

@@ -1,4 +1,4 @@
-/** Runs a program of this folder in a network of its own. */
+/** Runs a program from this directory in an isolated network. */
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

@@ -1,6 +1,6 @@
 /**
- * The recipe for NestJS runs under PM2, with the manual's sample for `catchUp` and its fences in
- * PostgreSQL. Each fault meets a run in the middle, and every due time must still complete.
+ * Runs the NestJS recipe under PM2, with the manual's `catchUp` sample and its fencing statements
+ * in PostgreSQL. Each fault interrupts a run, and every scheduled run must still complete.
  */
 
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-/** The recipe for NestJS runs from the text of docs/frameworks.md, in both module formats. */
+/** Runs the NestJS recipe from docs/frameworks.md, in both module formats. */
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** The recipe for Next.js runs from the text of docs/frameworks.md, in dev and as a build. */
+/** Runs the Next.js recipe from docs/frameworks.md, in dev mode and as a build. */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

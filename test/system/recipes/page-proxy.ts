@@ -1,4 +1,4 @@
-/** The page behind nginx on the same machine, where every request comes from loopback. */
+/** The dashboard behind nginx on the same machine, where every request comes from loopback. */
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

@@ -1,4 +1,4 @@
-/** An operator uses the page of real peers in Chromium. */
+/** Uses the dashboard of real peers in Chromium, as an operator would. */
 
 import assert from 'node:assert/strict';
 import type { Lock, Peer } from 'lockmesh';

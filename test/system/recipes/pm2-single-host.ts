@@ -1,4 +1,4 @@
-/** The recipe for PM2 with a folder, under load. The history checker judges all grants. */
+/** Runs the PM2 recipe in single-host mode, under load. The history checker verifies all grants. */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

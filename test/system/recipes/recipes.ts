@@ -1,4 +1,4 @@
-/** A folder with the files of examples/deploy, in which tools and the example's server run. */
+/** A directory with the files from examples/deploy, in which tools and the example server run. */
 
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';

@@ -1,4 +1,4 @@
-/** Runs the containers of a recipe with `discover` as processes, in a network of their own. */
+/** Runs the containers of a `discover` recipe as processes, in an isolated network. */
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

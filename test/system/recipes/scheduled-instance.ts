@@ -1,7 +1,7 @@
 /**
- * One instance of a service, which runs the compiled snippets of docs/schedulers.md and
- * docs/jobs.md in its working folder. It gives them `peer` and `work`, and notes what they do in a
- * shared file.
+ * One instance of a service. It runs the compiled snippets from docs/schedulers.md and docs/jobs.md
+ * in its working directory, provides them with `peer` and `work`, and logs what they do to a shared
+ * file.
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks';

@@ -1,4 +1,4 @@
-/** What the instances of the check of schedulers note, and the verdict on these notes. */
+/** The events that instances log in the scheduler test, and the checks on that log. */
 
 import assert from 'node:assert/strict';
 

@@ -1,6 +1,6 @@
 /**
- * The snippets for schedulers run from the text of the manual, with the real schedulers and a
- * faster schedule. Three processes with `discover` are all replaced. Then a winner is killed.
+ * Runs the manual's scheduler snippets with the real schedulers, on a faster schedule. Three
+ * processes with `discover` are all replaced, and then the winner of a run is killed.
  */
 
 import assert from 'node:assert/strict';

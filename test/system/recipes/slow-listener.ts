@@ -1,4 +1,4 @@
-/** A listener that accepts no connection while it is busy, and lets few wait. */
+/** A listener that accepts no connections while it is busy, and has a small backlog. */
 
 import { createServer } from 'node:http';
 import { portOf } from '../../support/sockets.ts';

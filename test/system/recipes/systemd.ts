@@ -1,4 +1,4 @@
-/** systemd reads the units of examples/deploy. */
+/** Verifies the units in examples/deploy with systemd. */
 
 import assert from 'node:assert/strict';
 import { Recipes } from './recipes.ts';

@@ -1,6 +1,7 @@
 /**
- * Foundings in a folder that today's peers share with those of a release. They may cost a lease and
- * the locks. `Rivals` checks exclusion, tokens, and that no lock is lost before its deadline.
+ * Bootstraps in a discovery directory that current peers share with peers of a release. They may
+ * take a lease period and lose locks. `Rivals` checks mutual exclusion, tokens, and that no lock is
+ * lost before its deadline.
  */
 
 import assert from 'node:assert/strict';

@@ -1,6 +1,6 @@
 /**
- * `npm run test:compat`: the examples and the public tests of each release run against today's
- * package. `--file TEXT` runs only the release's files that have the text in their paths.
+ * `npm run test:compat`: runs each release's examples and public tests against the current package.
+ * `--file TEXT` runs only the release's files whose paths contain TEXT.
  */
 
 import assert from 'node:assert/strict';

@@ -1,7 +1,7 @@
 /**
- * The tests of releases that may fail with today's package. Any other failure is a break: mend the
- * package. docs/upgrading.md has the upgrade step for each difference. A reworded message belongs
- * in wording.txt instead.
+ * The released tests that may fail with the current package. Any other failure is a breaking
+ * change, and must be fixed in the package. docs/upgrading.md has the upgrade step for each
+ * difference. A reworded message belongs in wording.txt instead.
  */
 
 import { runSim } from 'lockmesh/sim';

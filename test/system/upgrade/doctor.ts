@@ -1,4 +1,4 @@
-/** `lockmesh doctor` in a mesh with a voter of a release that cannot report. */
+/** Runs `lockmesh doctor` on a mesh in which one voter runs a release that sends no reports. */
 
 import assert from 'node:assert/strict';
 import { DoctorMesh } from '../../support/doctor/doctor-mesh.ts';

@@ -1,4 +1,7 @@
-/** Small fleets, in which the only vote moves between a release and today, or either founds. */
+/**
+ * Small fleets in which the only vote moves between a release and the current code, or in which
+ * either version bootstraps the mesh.
+ */
 
 import assert from 'node:assert/strict';
 import { pathToFileURL } from 'node:url';

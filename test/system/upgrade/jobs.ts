@@ -1,6 +1,6 @@
 /**
- * Scheduled jobs run through a rolling upgrade, and no fire runs twice (rule 15.8). The member is
- * upgraded last, so an old member also runs beside three new voters.
+ * Scheduled jobs run through a rolling upgrade, and no occurrence runs twice (rule 15.8). The
+ * member is upgraded last, so an old member also runs alongside three new voters.
  */
 
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-/** Kills in a folder that today's peers share with those of a release. */
+/** Kills processes in a discovery directory that current peers share with peers of a release. */
 
 import assert from 'node:assert/strict';
 import { type Holder, Machine, settled } from '../../support/machine/machine.ts';

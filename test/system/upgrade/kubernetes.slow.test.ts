@@ -1,4 +1,4 @@
-/** An upgrade and its rollback beside a mock API, which calls `syncBuiltinESMExports`. */
+/** An upgrade and its rollback with a mock Kubernetes API, which calls `syncBuiltinESMExports`. */
 
 import { rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -12,7 +12,7 @@ import { build, releases } from '../../support/released.ts';
 const hosts = ['127.0.0.2', '127.0.0.3', '127.0.0.4', '127.0.0.5'];
 
 test.each(releases.filter(({ canAskKubernetes }) => canAskKubernetes))(
-  'pods of $commit and of today stay one mesh, and keep their locks',
+  'pods that run $commit and the current code remain one mesh, and keep their locks',
   { timeout: 240_000 },
   async (release) => {
     const { entry, folder } = await build(release);

@@ -1,6 +1,6 @@
 /**
- * A `createPeer` whose `discover` is a function, which a parent cannot pass to a process. The query
- * of this module's URL names the `library`, and the file with the `list` of addresses.
+ * A `createPeer` whose `discover` is a function, which a parent cannot pass to a child process. The
+ * query string of this module's URL names the `library`, and the file with the address `list`.
  */
 
 import { readFileSync } from 'node:fs';

@@ -1,12 +1,13 @@
 /**
- * `npm run test:upgrade`. For each release, today's peers replace its peers one by one, while
- * all of them work. Then voters are rolled back, until the mesh has all versions. Then all are
- * killed and start again. A second mesh runs scheduled jobs through the same upgrade. The programs
- * of each release must also work with today's code. Last, options change in rolling updates.
- * A release with `discover` makes round trips instead, and its small fleets need root and dnsmasq.
- * promises.ts runs each release's own tests.
+ * `npm run test:upgrade`. For each release, current peers replace its peers one by one, under load.
+ * Voters are then rolled back until the mesh contains all versions, and all peers are killed and
+ * restarted. A separate mesh runs scheduled jobs through the same upgrade. Each release's programs
+ * must also work with the current code. Finally, options are changed in rolling updates.
  *
- * With `--rollouts`, only the options change, in all variants.
+ * A release with `discover` is upgraded and rolled back instead (round-trip.ts), and its small
+ * fleets need root and dnsmasq. compat.ts runs each release's own tests.
+ *
+ * With `--rollouts`, only the option changes run, in all variants.
  */
 
 import assert from 'node:assert/strict';

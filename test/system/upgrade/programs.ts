@@ -1,7 +1,7 @@
 /**
- * Whether programs written for a release work with today's code: its examples and each of its
- * exports compile against today's types, its examples run and print what its own tests expect, and
- * the scripts that its README names exist.
+ * Checks that programs written for a release work with the current code. The release's examples and
+ * each of its exports must compile against the current types. Its examples must run and print what
+ * its own tests expect, and the scripts that its README names must exist.
  */
 
 import {

@@ -1,4 +1,4 @@
-/** Finds the tests of a release that use its package as any program can: by its entries alone. */
+/** Finds the tests of a release that use its package only through the public entry points. */
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Runs the examples and the public tests of a release against today's package. */
+/** Runs a release's examples and public tests against the current package. */
 
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** What an observer sees of a mesh that has peers of several versions. */
+/** Checks what an observer reports for a mesh with peers of several versions. */
 
 import assert from 'node:assert/strict';
 import { createObserver } from '../../../src/tools/observer/index.ts';

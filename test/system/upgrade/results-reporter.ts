@@ -1,4 +1,4 @@
-/** Writes `results.json`. The JSON reporter of vitest leaves out diffs and unhandled errors. */
+/** Writes `results.json`, because vitest's JSON reporter omits diffs and unhandled errors. */
 
 import { writeFileSync } from 'node:fs';
 import { relative } from 'node:path';

@@ -1,6 +1,7 @@
 /**
- * Fixed voters change their options by restarts alone (section 16), while all peers work. Each mesh
- * starts as a release, is upgraded, goes through the stages, and is rolled back.
+ * Changes the options of fixed voters only by restarting them (section 16), while all peers are
+ * under load. Each mesh starts on a release, is upgraded, goes through the `stages`, and is rolled
+ * back.
  */
 
 import assert from 'node:assert/strict';

@@ -1,6 +1,7 @@
 /**
- * A rolling upgrade and its rollback, for a release that has `discover` and records of jobs. The
- * processes stay one mesh, lose no lock, and remember each fire, although all are replaced twice.
+ * A rolling upgrade and its rollback, for a release that supports `discover` and job records.
+ * Although every process is replaced twice, the peers must remain one mesh, lose no lock, and
+ * remember each occurrence.
  */
 
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-/** A peer of a release and a peer of today share a semaphore. */
+/** A peer of a release and a current peer share a semaphore. */
 
 import assert from 'node:assert/strict';
 import type { Mesh } from '../processes/mesh.ts';

@@ -1,7 +1,7 @@
 /**
- * Where the releases contradict each other: a later release has changed a behaviour, and its own
- * tests require the change. No package can pass both tests, so the later release wins. A change
- * since the last release never belongs here.
+ * Released tests that a later release contradicts: it changed a behavior, and its own tests require
+ * the change. No package can pass both tests, so the later release wins. A change made since the
+ * last release never belongs here.
  */
 
 import type { Difference } from './differences.ts';

@@ -1,4 +1,4 @@
-/** The map of wording changes the expected text of a released test, and nothing else. */
+/** The wording map changes the expected text of a released test, and nothing else. */
 
 import { expect, test } from 'vitest';
 import { parseWording, reword, rewordSource } from './wording.ts';

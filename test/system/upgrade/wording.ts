@@ -1,5 +1,5 @@
 /**
- * Maps the wording that released tests expect to today's wording. Reworded prose is an accepted
+ * Maps the wording that released tests expect to the current wording. Reworded prose is an accepted
  * difference, but the rest of each assertion must still hold.
  */
 

@@ -1,4 +1,7 @@
-/** Each unfit folder is refused with its cure. Mocks stand for the disks that Wine lacks. */
+/**
+ * Each unsuitable directory is rejected with a suggested fix. Mocks simulate the disks that Wine
+ * does not provide.
+ */
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';

@@ -1,4 +1,6 @@
-/** Only the end of a process frees its locks (rules 13.13 and 13.16). No lease expires. */
+/**
+ * Only a process's exit frees its locks (rules 13.13 and 13.16). No lease expires in these cases.
+ */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

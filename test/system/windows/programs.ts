@@ -1,4 +1,4 @@
-/** What a user runs: README's program, node:cluster, the commands and the demo. */
+/** Runs what a user would run: README's program, node:cluster, the CLI and the demo. */
 
 import assert from 'node:assert/strict';
 import { exec, spawn } from 'node:child_process';

@@ -1,4 +1,4 @@
-/** Every survivor carries its locks (rule 13.17). */
+/** Every survivor carries its locks over to the new mesh (rule 13.17). */
 
 import assert from 'node:assert/strict';
 import { describeCost, killHolders } from '../../support/machine/killed-holders.ts';

@@ -1,6 +1,4 @@
-/**
- * A service that hands on what may be undefined.
- */
+/** A service that passes possibly undefined values as options. */
 
 import { createPeer, type Lock, LockTimeoutError, type Peer } from 'lockmesh';
 import type { SimOptions } from 'lockmesh/sim';

@@ -1,4 +1,4 @@
-/** The suite `discovery`: what happens to the instances of a service. Each case has a fleet. */
+/** The `discovery` suite: events that affect a service's instances. Each case has its own fleet. */
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,4 @@
-/** The real control plane of Kubernetes, with CoreDNS, on the hub of a site. It has no kubelet. */
+/** Runs the real Kubernetes control plane and CoreDNS on a site's hub, without a kubelet. */
 
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';

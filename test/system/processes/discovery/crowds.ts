@@ -1,4 +1,4 @@
-/** The suite `crowd`: many instances start at once, and are then idle. No time fails a case. */
+/** The `crowd` suite: many instances start concurrently, then idle. Durations never fail a case. */
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

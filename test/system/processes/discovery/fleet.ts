@@ -1,4 +1,4 @@
-/** Identical instances, each on a host of its own, which a DNS name lists as a platform would. */
+/** Identical instances, each on its own host, listed under a DNS name as on a real platform. */
 
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';

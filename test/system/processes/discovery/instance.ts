@@ -1,4 +1,4 @@
-/** One instance of a fleet. An uncaught error ends the process, and that fails the run. */
+/** One instance in a fleet. An uncaught error terminates the process, which fails the run. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

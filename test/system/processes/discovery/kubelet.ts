@@ -1,4 +1,4 @@
-/** Does the work of the kubelets: runs each pod as a process on its own host, and reports on it. */
+/** Emulates the kubelets: runs each pod as a process on its own host, and reports its status. */
 
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';

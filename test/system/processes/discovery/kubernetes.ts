@@ -1,4 +1,4 @@
-/** The suite `kubernetes`: the Deployments of examples/deploy, with default options. */
+/** The `kubernetes` suite: runs the Deployments in examples/deploy with default options. */
 
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';

@@ -1,4 +1,4 @@
-/** Reads the files of the probes, waits for what they show, and judges each step. */
+/** Reads the probes' log files, waits for events in them, and checks each step. */
 
 import assert from 'node:assert/strict';
 import { closeSync, existsSync, mkdirSync, openSync, readdirSync, readFileSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** Wrong settings that only a real network shows. Each gets its message, and founds no mesh. */
+/**
+ * Misconfigurations that show up only on a real network. Each must produce the right message, and
+ * must not bootstrap a mesh.
+ */
 
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';

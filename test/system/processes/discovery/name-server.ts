@@ -1,4 +1,4 @@
-/** The DNS of a site: one dnsmasq has the records, and a second one caches its answers. */
+/** A site's DNS: one dnsmasq serves the records, and a second one caches them. */
 
 import type { ChildProcess } from 'node:child_process';
 import { renameSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** The suite `ordinary-day`: events that must neither end a mesh, nor keep it from forming. */
+/** The `ordinary-day` suite: events that must neither destroy a mesh nor keep it from forming. */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

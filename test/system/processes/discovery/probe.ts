@@ -1,6 +1,6 @@
 /**
- * Callers within one instance, which append what they see to a file. A file outlives a killed
- * process, and needs no channel to the parent, which PM2 would not give.
+ * Callers inside one instance, which append their observations to a file. A file outlives a killed
+ * process, and needs no IPC channel to the parent, which PM2 would not provide.
  */
 
 import { openSync, readdirSync, writeSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * Set-ups in which instances do not see the same list. In each, a lock has at most one holder, or
- * the default logger warns. `doctor` repeats the words of the peer.
+ * Setups in which instances see different address lists. In each, either a lock has at most one
+ * holder, or the default logger warns. `doctor` must report the same message as the peer.
  */
 
 import assert from 'node:assert/strict';

@@ -1,7 +1,7 @@
 /**
- * A network of its own: hosts on one bridge, each in a network namespace. It has no route to the
- * machine. The namespaces have no names, so the kernel removes them with their last process, and
- * each process dies with its parent. So both end even after SIGKILL.
+ * An isolated network: hosts on one bridge, each in a network namespace, with no route to the
+ * machine. The namespaces are unnamed, so the kernel removes them when their last process exits,
+ * and each process dies with its parent. Both are therefore cleaned up even after SIGKILL.
  */
 
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-/** Kills each subset of four holders in a folder, each time in a new mesh. */
+/** Kills each subset of four holders in single-host mode, each time in a new mesh. */
 
 import assert from 'node:assert/strict';
 import {

@@ -1,4 +1,6 @@
-/** An instance that takes one lock, and keeps it. It tells its parent each event as a text. */
+/**
+ * An instance that acquires one lock and keeps it. It sends each event to its parent as a string.
+ */
 
 import { open } from 'node:fs';
 import { createPeer, type PeerOptions } from 'lockmesh';

@@ -1,4 +1,6 @@
-/** The work of one instance of the soak. It keeps nothing, so only the peer can fill the heap. */
+/**
+ * The workload of one soak test instance. It retains nothing, so only the peer can fill the heap.
+ */
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,4 @@
-/** The rules of the soak tell a small leak from noise. */
+/** The soak test's checks distinguish a small leak from noise. */
 
 import { expect, test } from 'vitest';
 import { leakedIds, recentCount, type Sample, trendsOf } from './flatness.ts';
@@ -7,7 +7,7 @@ const heap = 'heap without code, KiB';
 const names = 2_000_000;
 const departures = 300;
 
-/** The figures that grow in 30 minutes, if the whole run leaks these amounts. */
+/** Returns the figures that grow in a 30-minute run that leaks these total amounts. */
 function grown(leaks: Partial<Sample>, length = 360): string[] {
   const samples = Array.from({ length }, (_, at): Sample => {
     const warmUp = 3_000 * Math.min(1, at / 50);
@@ -28,7 +28,7 @@ function grown(leaks: Partial<Sample>, length = 360): string[] {
   return trendsOf(samples, 1_800).flatMap(({ figure, isFlat }) => (isFlat ? [] : [figure]));
 }
 
-test('a warm-up, peaks and a cache that empties itself are no leak', () => {
+test('a warm-up, peaks and a cache that empties itself are not leaks', () => {
   expect(grown({})).toEqual([]);
 });
 
@@ -48,7 +48,7 @@ test('too few samples prove nothing', () => {
   expect(grown({}, 5)).toContain(heap);
 });
 
-test('the id of every fifth departure in the heap is a leak, and the latest ids are not', () => {
+test('retaining the ID of every fifth departed peer is a leak, but the latest IDs are not', () => {
   const departed = Array.from({ length: departures }, (_, at) => `host-${1_000 + at}`);
   const recent = departed.slice(-recentCount);
   expect(leakedIds(JSON.stringify(recent), departed)).toEqual([]);

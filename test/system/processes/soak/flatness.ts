@@ -1,4 +1,4 @@
-/** Decides whether a process has leaked, by its samples and by what its heap remembers. */
+/** Decides whether a process leaks, based on its samples and on the IDs in its heap snapshot. */
 
 /** How much each figure may grow from the first window to the last. */
 const warmGrowthMax = {

@@ -1,4 +1,4 @@
-/** One process of the soak. An uncaught error ends the process, and that fails the run. */
+/** One soak test process. An uncaught error terminates the process, which fails the run. */
 
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** The suite `soak`: two instances stay, others come and go, and nothing may grow. */
+/** The `soak` suite: two instances stay up while others come and go, and nothing may leak. */
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** The snippets and the advice of docs/comparison.md hold across three instances. */
+/** Checks the snippets and recommendations in docs/comparison.md across three instances. */
 
 import assert from 'node:assert/strict';
 import { until } from '../../../support/until.ts';

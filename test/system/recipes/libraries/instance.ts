@@ -1,6 +1,7 @@
 /**
- * One instance of a service. It gives the compiled snippets of its working folder a global `peer`.
- * A request for `/MODULE/NAME` calls that export of the module, with the arguments in its body.
+ * One instance of a service. It provides a global `peer` to the compiled snippets in its working
+ * directory. A request for `/MODULE/NAME` calls that export, with the arguments in the request
+ * body.
  */
 
 import { createServer } from 'node:http';

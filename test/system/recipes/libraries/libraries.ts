@@ -1,6 +1,6 @@
 /**
- * The recipes for other libraries run from the text of the manual and of the examples, with the
- * real packages. The checks share one install. They mostly wait, so they run in three lanes.
+ * Runs the recipes for other libraries, taken from the manual and the examples, with the real
+ * packages. The checks share one install. They mostly wait, so they run in three concurrent lanes.
  */
 
 import { symlinkSync } from 'node:fs';

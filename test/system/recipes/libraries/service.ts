@@ -1,4 +1,4 @@
-/** Three processes that share a `discover` folder, and run the snippets of a page on request. */
+/** Three processes that share a `discover` directory, and run a page's snippets on request. */
 
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';

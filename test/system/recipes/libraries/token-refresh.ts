@@ -1,4 +1,4 @@
-/** The snippet for `runOnce` refreshes a token, at a server whose refresh tokens work only once. */
+/** The `runOnce` snippet refreshes a token at a server whose refresh tokens work only once. */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-/** The store for verrou passes verrou's own driver tests, and has the limits that it states. */
+/** The verrou store passes verrou's own driver tests, and has the documented limits. */
 
 import assert from 'node:assert/strict';
 import { until } from '../../../support/until.ts';
