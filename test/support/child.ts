@@ -1,4 +1,4 @@
-/** A process that takes orders, seen from its parent. parent.ts is the other side. */
+/** The parent's handle on a child process that executes its commands. The child uses parent.ts. */
 
 import { type ChildProcess, type ForkOptions, fork } from 'node:child_process';
 import type { Done, Order } from './parent.ts';

@@ -1,4 +1,4 @@
-/** Runs a check of the page in Debian's Chromium. `SCREENSHOTS` names a folder for pictures. */
+/** Runs a dashboard check in Debian's Chromium. `SCREENSHOTS` names a directory for screenshots. */
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

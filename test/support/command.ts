@@ -1,4 +1,4 @@
-/** Runs the built command as a child process, in a pipe or on a real terminal. */
+/** Runs the built CLI as a child process, with pipes or on a real terminal. */
 
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { resolve } from 'node:path';

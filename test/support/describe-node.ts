@@ -1,4 +1,4 @@
-/** Describes a node: the entries of its voter in order, and the rounds of its coordinator. */
+/** Describes a node: its voter's entries in order, and its coordinator's rounds. */
 
 import type { VoterReply } from '../../src/protocol/coordinator/round.ts';
 import { noStamp } from '../../src/protocol/model/clock.ts';

@@ -1,4 +1,4 @@
-/** Waits for real sockets or processes, in a test of vitest. */
+/** Waits for real sockets or processes in a vitest test. */
 
 import { vi } from 'vitest';
 

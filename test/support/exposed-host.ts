@@ -1,2 +1,2 @@
-/** A dial to this host stays on loopback, but a peer cannot know that. So it seals the link. */
+/** A connection to this host stays on loopback, but a peer cannot tell, so it encrypts the link. */
 export const exposedHost = '0.0.0.0';

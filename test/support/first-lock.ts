@@ -1,4 +1,4 @@
-/** The first steps of README.md, as its own text, and what they must print. */
+/** Extracts the quick start from README.md, and checks its output. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

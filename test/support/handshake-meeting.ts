@@ -1,6 +1,4 @@
-/**
- * Two sides of a handshake, a that dials and b that listens, without anything between them.
- */
+/** Runs both sides of a handshake without a transport. Peer a dials, and peer b listens. */
 
 import {
   DialerHandshake,

@@ -1,6 +1,6 @@
 /**
- * The simulator's network, driven by a unit test: nothing arrives until the test delivers it.
- * The kernel's time only orders the messages. The clocks of the peers do not see it.
+ * The simulator's network, driven by a unit test: nothing arrives until the test delivers it. The
+ * kernel's time only orders the messages, and does not affect the peers' clocks.
  */
 
 import type { Transport } from '../../src/peer/runtime/transport.ts';

@@ -1,4 +1,4 @@
-/** Lets a test propose a change in the words of the options of `createPeer`. */
+/** Lets a test propose a configuration change, expressed as `createPeer` options. */
 
 import assert from 'node:assert/strict';
 import type { PeerOptions } from '../../src/peer/api/options.ts';

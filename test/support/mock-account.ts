@@ -1,4 +1,4 @@
-/** Lets a process read its service account from a folder of the test. */
+/** Makes a process read its service account from a test directory. */
 
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';

@@ -1,4 +1,4 @@
-/** A Kubernetes API on loopback, with the files and variables of a pod. Needs openssl. */
+/** A mock Kubernetes API on loopback, with a pod's files and environment. Needs openssl. */
 
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-/** Complete options of a core for tests that care about few of them. */
+/** Complete core options, for tests that care about only a few of them. */
 
 import {
   defaultLimits,

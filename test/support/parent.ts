@@ -1,4 +1,4 @@
-/** The parent, seen from a process of child.ts. An uncaught error ends that process. */
+/** The child's side of child.ts. An uncaught error terminates the child process. */
 
 export interface Order {
   /** `null` if the parent needs no answer. */

@@ -1,6 +1,4 @@
-/**
- * The folder of the project, for code that runs both from its source and from `dist`.
- */
+/** Finds the project's root directory, for code that runs both from source and from `dist`. */
 
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,6 +1,7 @@
 /**
- * Real peers, in a folder or on loopback, for one test. Of `src`, this file imports only an entry:
- * `npm run test:compat` leaves out the tests of a release that reach an inner file.
+ * Starts real peers for one test, in single-host mode or on loopback. This file imports only an
+ * entry point from `src`, because `npm run test:compat` skips a release's tests if they import an
+ * internal file.
  */
 
 import { createServer, type Socket } from 'node:net';

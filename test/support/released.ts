@@ -1,6 +1,6 @@
 /**
- * The releases, whose peers and programs must work with today's code. Each is built in a temporary
- * folder, from the git history, with the dependencies of its own lock file.
+ * The releases whose peers and programs must work with the current code. Each is built from the Git
+ * history in a temporary directory, with the dependencies in its own lock file.
  */
 
 import { execFile } from 'node:child_process';

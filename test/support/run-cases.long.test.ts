@@ -1,4 +1,4 @@
-/** All programs with cases take the same flags. */
+/** All test programs with named cases accept the same flags. */
 
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
@@ -21,7 +21,7 @@ test.each([
   [0, 'ok: () => {}, net: asRoot(fail)', /^ok +ok.*\nskip +net \(needs root\)/],
   [1, 'bad: fail, ok: () => {}', /^FAIL +bad.*\nok +ok/s],
   [2, 'net: asRoot(fail)', /^skip/],
-])("a plain user's run ends with %i for the cases { %s }", (status, cases, printed) => {
+])("a non-root user's run exits with %i for the cases { %s }", (status, cases, printed) => {
   const program = `import { fail } from 'node:assert';
     import { asRoot, runCases } from './dist/test/support/run-cases.js';
     process.getuid = () => 1_000;

@@ -1,4 +1,4 @@
-/** The flags and the main loop of a program that has named cases. */
+/** The command-line flags and main loop for a test program with named cases. */
 
 import { spawnSync } from 'node:child_process';
 import { type ParseArgsConfig, parseArgs } from 'node:util';

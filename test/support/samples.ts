@@ -1,4 +1,4 @@
-/** Complete values of the protocol, for tests that care about few of their fields. */
+/** Complete protocol values, for tests that care about only a few of their fields. */
 
 import type { Round } from '../../src/protocol/coordinator/round.ts';
 import {

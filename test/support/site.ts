@@ -1,4 +1,7 @@
-/** Real peers and HTTP servers on loopback. Only the package has the page, so the peers are its. */
+/**
+ * Real peers and HTTP servers on loopback. The peers come from the built package, because only it
+ * contains the dashboard.
+ */
 
 import { once } from 'node:events';
 import { createServer, type RequestListener, type Server } from 'node:http';

@@ -1,6 +1,4 @@
-/**
- * A plan to begin with, in tests.
- */
+/** A minimal simulation plan for tests to build on. */
 
 import {
   type Operation,

@@ -1,6 +1,4 @@
-/**
- * Real listeners and raw sockets for the tests of the WebSocket transport.
- */
+/** Real listeners and raw sockets for the WebSocket transport tests. */
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';

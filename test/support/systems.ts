@@ -1,4 +1,4 @@
-/** For the tests that cannot run on every system. */
+/** Helpers for tests that cannot run on every operating system. */
 
 import type { TestContext } from 'vitest';
 

@@ -1,4 +1,4 @@
-/** A folder that is removed when its test ends. */
+/** A temporary directory that is removed when its test finishes. */
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

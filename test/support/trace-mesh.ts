@@ -1,6 +1,6 @@
 /**
- * The mesh of a trace: cores, the queues between them, and one true time. What the cores do is
- * printed, by src/sim/trace/describe.ts; what moves them is trace.ts's.
+ * The mesh in which a trace runs: its cores, the queues between them, and the true time. trace.ts
+ * drives the cores, and src/sim/trace/describe.ts prints what they do.
  */
 
 import {

@@ -1,6 +1,4 @@
-/**
- * What any `Transport` must do: the memory pair and WebSockets run these same tests.
- */
+/** The tests that every `Transport` must pass. They run on the in-memory pair and on WebSockets. */
 
 import { setImmediate } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';

@@ -1,4 +1,4 @@
-/** What tests wait for, and what they collect meanwhile. */
+/** Helpers for waiting on promises and signals, and for collecting warnings. */
 
 import type { PeerWarning } from '../../src/peer/api/events.ts';
 import type { Peer } from '../../src/peer/api/peer.ts';

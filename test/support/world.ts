@@ -1,6 +1,6 @@
 /**
- * A small world for peers: one clock, one simulated network, and nothing that happens by itself.
- * The test says when time passes.
+ * A small test environment for peers, with one manual clock and one simulated network. Nothing
+ * happens automatically: the test advances the time.
  */
 
 import type { PeerOptions } from '../../src/peer/api/options.ts';

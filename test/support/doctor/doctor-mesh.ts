@@ -1,4 +1,4 @@
-/** A mesh of real processes on loopback, and the built command that examines it. */
+/** A mesh of real processes on loopback, and the built CLI that examines it. */
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,4 +1,4 @@
-/** A process with one peer of the built package. The test gives it a fault. */
+/** A process that runs one peer from the built package. The test injects a fault into it. */
 
 import { createRequire } from 'node:module';
 import type * as lockmesh from '../../../src/peer/index.ts';

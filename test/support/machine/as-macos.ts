@@ -1,6 +1,7 @@
 /**
- * Makes this process on Linux meet the kernel of macOS, as far as a folder needs it: a full backlog
- * refuses, `open` can lock a file, and there is no /proc. The locks are real ones, by flock(1).
+ * Emulates the macOS kernel in this Linux process, as far as single-host mode depends on it: a full
+ * backlog refuses connections, `open` can lock a file, and there is no /proc. The file locks are
+ * real, and use flock(1).
  */
 
 import { spawnSync } from 'node:child_process';

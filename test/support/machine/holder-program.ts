@@ -1,4 +1,4 @@
-/** A process or thread that holds locks in a folder, and can end in many ways. */
+/** A process or thread that holds locks in single-host mode, and can exit in many ways. */
 
 import { spawn } from 'node:child_process';
 import { subscribe } from 'node:diagnostics_channel';

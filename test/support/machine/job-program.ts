@@ -1,4 +1,4 @@
-/** A process of job-service.ts. Its parent sets the wall clock, and decides each outcome. */
+/** A child process of job-service.ts. The parent sets its wall clock, and decides each outcome. */
 
 import type { PeerOptions, ScheduleOptions } from '../../../src/peer/index.ts';
 import { report, takeOrders } from '../parent.ts';

@@ -1,4 +1,4 @@
-/** Some of four holders in a folder are killed. Every survivor keeps its lock (rule 13.17). */
+/** Kills some of four holders in single-host mode. Every survivor keeps its lock (rule 13.17). */
 
 import assert from 'node:assert/strict';
 import type { Machine } from './machine.ts';

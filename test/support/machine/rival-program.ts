@@ -1,4 +1,4 @@
-/** A process in a folder that reports its mesh and its locks all the time. */
+/** A process in single-host mode that continuously reports its mesh and its locks. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';

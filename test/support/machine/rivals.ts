@@ -1,4 +1,4 @@
-/** Real processes that compete for locks in a folder, and the judge of all their grants. */
+/** Real processes that compete for locks in single-host mode, and a check of all their grants. */
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Holders whose work may go on, so their locks must stay (rule 13.16). The name of each case is
- * also the check of a planted bug.
+ * Cases in which a holder's work may still be running, so its locks must not be freed (rule 13.16).
+ * Each case name is also the check name of a mutant.
  */
 
 import assert from 'node:assert/strict';

@@ -1,8 +1,8 @@
 /**
- * Checks cached locks (rules 8.1 to 8.6). A cached lock goes to a claim for the same names, with
- * the next token, which a quorum has voted for. It is not reused once it is known to be contended.
- * If it has no holder then, it is released in the same turn. The round of a batch goes from claim
- * to claim on the same terms (rule 5.9).
+ * Checks cached locks (rules 8.1 to 8.6). A cached lock is granted to a claim for the same names,
+ * with the next token, which a quorum has voted for. It is not reused once it is known to be
+ * contended. If it has no holder at that point, it is released in the same turn. A batch's round
+ * passes from claim to claim under the same conditions (rule 5.9).
  */
 
 import type { ClaimId, RoundNumber } from '../../../src/protocol/model/ids.ts';

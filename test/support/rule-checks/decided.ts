@@ -1,7 +1,7 @@
 /**
- * The claims that a step grants, and the votes for them. In one step, a vote may arrive, decide a
- * claim, and be recalled. So votes are counted before each change and at the end. The best count is
- * used.
+ * Finds the claims that a step grants, and the votes for them. Within one step, a vote may arrive,
+ * decide a claim, and be recalled. Votes are therefore counted before each change and at the end of
+ * the step, and the best count is used.
  */
 
 import { type PeerId, type RoundId, roundId, type Stamp } from '../../../src/protocol/model/ids.ts';

@@ -1,6 +1,7 @@
 /**
- * Adds the renewals of rule 13.21 to the votes that each core has received. It works out which
- * locks are orphans, and ignores the core's own flag. The check `takeover` confirms each exit.
+ * Adds the renewals of rule 13.21 to the votes that each core has received. This file determines
+ * which locks are orphans, and ignores the core's own flag. The `takeover` check confirms each
+ * exit.
  */
 
 import type { ClaimId, PeerId } from '../../../src/protocol/model/ids.ts';

@@ -1,8 +1,8 @@
 /**
- * A claim is held only while N − q + 1 of its votes count, and within its `maxHold`. A vote counts
- * from the newest stamp that was echoed in its session (rules 6.4 to 6.6). The peer's own vote may
- * have no limit. After a change of state, a kept deadline may stand in for the votes (rule 12.5).
- * exited-voters.ts adds the renewals of rule 13.21.
+ * A claim is held only while N − q + 1 of its votes count, and within its `maxHold`. A vote's lease
+ * runs from the newest timestamp that was echoed in its session (rules 6.4 to 6.6). The peer's own
+ * vote may have no time limit. After a state change, a kept deadline may replace the votes (rule
+ * 12.5). exited-voters.ts adds the renewals of rule 13.21.
  */
 
 import { Checker } from '../../../src/sim/checks/checker.ts';

@@ -1,7 +1,8 @@
 /**
- * The messages of a claim are bounded: twelve for each other voter, without contention or faults.
- * Each other claim on its names and each new link may change or recall its votes, and may cause
- * further recalls. So the bound grows with the square of their number. A livelock exceeds it.
+ * Bounds the number of messages per claim: twelve for each other voter, without contention or
+ * faults. Every other claim on the same names and every new link may change or recall the claim's
+ * votes, and may cause further recalls. The bound therefore grows quadratically with the number of
+ * such claims and links. A livelock exceeds it.
  */
 
 import type { Message } from '../../../src/protocol/model/message.ts';

@@ -1,6 +1,6 @@
 /**
- * A voter answers a query with its current entries. The caller receives all answers, once, and does
- * not wait for voters that cannot answer (rule 10.5).
+ * A voter responds to a query with its current entries. The caller receives all responses exactly
+ * once, and does not wait for voters that cannot respond (rule 10.5).
  */
 
 import { type LookNumber, type PeerId, roundId } from '../../../src/protocol/model/ids.ts';

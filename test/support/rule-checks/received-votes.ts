@@ -1,7 +1,7 @@
 /**
- * A simple model of the votes that a coordinator may count (protocol.md, sections 5 and 6), built
- * from its messages. Its own vote needs no message, so the model lacks it. A correct coordinator
- * never counts more than this model.
+ * A simple model of the votes that a coordinator may count (sections 5 and 6), built from its
+ * messages. The model omits the coordinator's own vote, which needs no message. A correct
+ * coordinator never counts more than this model does.
  */
 
 import { Table } from '../../../src/protocol/collections/table.ts';

@@ -1,6 +1,6 @@
 /**
- * The three ways in which a restarted core knows that its old votes no longer count (rules 7.3,
- * 16.11, 16.12).
+ * The three conditions under which a restarted core can be sure that its old votes no longer count
+ * (rules 7.3, 16.11, 16.12).
  */
 
 import type { PeerId } from '../../../src/protocol/model/ids.ts';

@@ -1,8 +1,8 @@
 /**
  * A restarted voter casts no vote until a lease has passed or, in a mesh without members, all other
- * voters have sent SETTLED (protocol.md, section 7, rule 16.11). With members, the other voters may
- * report that its votes are dropped (rule 16.12). Its floors are then at least its hybrid clock,
- * which covers the tokens that it forgot (rule 7.5).
+ * voters have sent SETTLED (section 7, rule 16.11). With members, the other voters may instead
+ * report that its votes have been dropped (rule 16.12). After recovery, its floors are at least its
+ * hybrid clock, which covers the tokens that it forgot (rule 7.5).
  */
 
 import type { PeerId } from '../../../src/protocol/model/ids.ts';

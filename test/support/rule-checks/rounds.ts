@@ -1,7 +1,8 @@
 /**
- * A grant needs a quorum of effective votes for its token. They are fresh, came on the current
- * links, and were not yielded (rules 5.2, 5.4, 5.10). No round is both granted and aborted. No
- * COMMIT waits in the outbox for a round that is released right after its grant (rule 5.5).
+ * A grant needs a quorum of effective votes for its token. These votes must be fresh, must have
+ * arrived on the current links, and must not have been yielded (rules 5.2, 5.4, 5.10). No round is
+ * both granted and aborted. No COMMIT waits in the outbox for a round that is released right after
+ * its grant (rule 5.5).
  */
 
 import { Table } from '../../../src/protocol/collections/table.ts';

@@ -1,6 +1,6 @@
 /**
- * `runSim` and `checkTrace`, with the checks of single rules of the protocol. The package checks
- * only guarantees. Each check here finds mistakes in a rule before they break a guarantee.
+ * `runSim` and `checkTrace`, with the checks for individual protocol rules enabled. The package
+ * checks only the guarantees. A rule check catches a bug before it breaks a guarantee.
  */
 
 import { moreChecks, type StartChecks } from '../../../src/sim/checks/checkers.ts';

@@ -1,4 +1,6 @@
-/** What the state file of one core has. A step counts only once it is saved (rule 16.9). */
+/**
+ * Tracks the contents of one core's state file. A step counts only once it is saved (rule 16.9).
+ */
 
 import type { AgreementState } from '../../../../src/protocol/model/configuration.ts';
 import type { State } from '../../../../src/protocol/model/message.ts';

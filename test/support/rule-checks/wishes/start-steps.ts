@@ -1,6 +1,6 @@
 /**
- * The start of one core with fixed ids: which peers must answer first (rule 16.5), when it founds a
- * mesh (16.6, 16.7), and how it makes up for forgotten promises (16.8).
+ * Checks the startup of one core with fixed IDs: which peers must respond first (rule 16.5), when
+ * it bootstraps a mesh (16.6, 16.7), and how it compensates for forgotten promises (16.8).
  */
 
 import {

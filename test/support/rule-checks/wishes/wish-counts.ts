@@ -1,4 +1,4 @@
-/** Counts the wishes that one core knows (rules 16.1, 16.3, 16.5, 16.10). */
+/** Counts the desired configurations that are known to one core (rules 16.1, 16.3, 16.5, 16.10). */
 
 import { isSameOptions, type MeshOptions } from '../../../../src/protocol/model/configuration.ts';
 import type { PeerId } from '../../../../src/protocol/model/ids.ts';

@@ -1,9 +1,9 @@
 /**
- * Peers with fixed ids keep the rules of protocol.md, section 16. This file checks the steps of a
+ * Checks that peers with fixed IDs follow section 16. This file covers the steps of a configuration
  * change: moves (16.2), proposals (16.3, 16.10), acceptances (16.4) and the report of rule 16.12.
  *
- * A peer's own step shows only in a later STATE. So a condition must have held at some moment since
- * the peer last sent everything.
+ * A peer's own step becomes visible only in a later STATE message. A condition must therefore have
+ * held at some moment since the peer last sent all its pending messages.
  */
 
 import type { MeshOptions } from '../../../../src/protocol/model/configuration.ts';
