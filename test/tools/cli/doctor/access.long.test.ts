@@ -122,7 +122,7 @@ test('a command names the flags for a rejected certificate, even if one URL is d
   await expect(withObserver(flags, async () => {})).rejects.toMatchObject({
     code: 'refused',
     message: expect.stringMatching(/client certificate\.$/),
-    mend: expect.stringContaining('--tls-cert-file'),
+    fix: expect.stringContaining('--tls-cert-file'),
   });
 });
 
@@ -135,12 +135,12 @@ test.each([
     'remove LOCKMESH_SECRET',
   ],
   [secret, `${secret}!`, 'a uses a different secret.', 'Set LOCKMESH_SECRET'],
-])('a command reports which side has no secret: %s, %s', async (ofPeer, own, what, mend) => {
+])('a command reports which side has no secret: %s, %s', async (ofPeer, own, what, fix) => {
   const { url } = await start({ secret: ofPeer });
   const flags = { url, timeout, ...(own && { secret: own }) };
   await expect(withObserver(flags, async () => {})).rejects.toMatchObject({
     message: `Cannot query ${url}: ${what}`,
-    mend: expect.stringContaining(mend),
+    fix: expect.stringContaining(fix),
   });
 });
 
