@@ -297,6 +297,10 @@ export class Bootstrap {
 
   #tryToOpen(announcement: Announcement, survey: Survey): Progress {
     const { contacts, gathered, now } = survey;
+    // An older list may omit voters that are still renewing an unlisted holder's lock, so the wait
+    // of one lease needs a list from after the announcement (rule 13.7).
+    const isListOld = survey.listSerial <= this.#sinceSerial;
+    if (isListOld && this.#options.platform.hasUnlistedPeers) return { step: 'list' };
     const haveResigned = contacts.every((it) => this.hasResigned(it, gathered));
     if (haveResigned) announcement.resignedAt ??= now;
     // An address that is first listed during the wait of one lease must respond too.

@@ -24,6 +24,31 @@ test.each([
   expect(await failureOf(`${story}/1`)).toBe(null);
 });
 
+test('a bootstrap waits out a lock renewed by voters that its stale list omitted', async () => {
+  const discovery = { source: 'kubernetes', lag: 0 } as const;
+  await runSim({ nodes: 1, discovery, peer: { discoveryDelay: 1_000 } }, async (sim) => {
+    const { deployment } = sim;
+    const first = sim.node(0);
+    await sim.until(() => first.peer.health().ready);
+    const holder = deployment.add({ boot: 0, lag: 300_000 });
+    const holding = holder.run(({ peer }) => peer.acquire('x'));
+    // These two are listed, and become voters, just after a lookup of the first voter.
+    await sim.sleep(17_640);
+    const voters = [0, 1].map(() => deployment.add({ boot: 0, lag: 12_362 }));
+    await sim.until(() => deployment.voters.length === 3, { timeout: 60_000 });
+    await sim.sleep(5);
+    deployment.isolate([first.id], { from: [holder.id] });
+    deployment.isolate([first.id], { from: voters.map(({ id }) => id), for: 6_450 });
+    for (const { id } of [holder, ...voters]) sim.link(first.id, id).break();
+    const next = first.run(({ peer }) => peer.acquire('x'));
+    deployment.failAnswers({ for: 1_500 });
+    await sim.sleep(6_420);
+    for (const voter of voters) voter.crash({ network: 'reset' });
+    await next;
+    expect((await holding).held).toBe(false);
+  });
+});
+
 test('a pod that is listed late does not bootstrap while a hidden pod has a mesh', async () => {
   await runSim({ nodes: 1, discovery: { source: 'kubernetes' } }, async (sim) => {
     const { deployment } = sim;
