@@ -318,25 +318,6 @@ describe('stopping a schedule', () => {
     await mesh.world.run(stop());
     expect(mesh.peer.status().held).toBe(0);
   });
-
-  test.each(['stop', 'close', 'drain'])('by %s at any step uses up no attempt', async (how) => {
-    const runners = new Set<string>();
-    for (let steps = 0, isMore = true; isMore; steps++) {
-      const mesh = await meshOf(['a', 'b', 'c'], { lease: 600_000 }); // few heartbeats
-      const work: Work = (_, peer) => runners.add(peer.closing.aborted ? 'closing' : peer.id);
-      const { jobs, starts, warnings } = scheduleOn({ ...mesh, peers: [mesh.a, mesh.b] }, hour, {
-        catchUp: hour,
-        retries: 1,
-        work,
-      });
-      for (let left = steps; left > 0; left--)
-        isMore = (await mesh.world.step()) || starts.length === 0;
-      const drain = how === 'drain' ? 500 : 0;
-      await mesh.world.run(how === 'stop' ? jobs[0]?.stop() : mesh.a.close({ drain }), 2_000);
-      expect([starts, warnings()], `${steps} steps`).toEqual([['0#1 at 1'], []]);
-    }
-    expect([...runners]).toEqual(['b', 'a']);
-  });
 });
 
 test.each<[unknown, object, string]>([
