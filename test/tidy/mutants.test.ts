@@ -4,8 +4,8 @@
 
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { applyEdit } from '../search/mutation/edit.ts';
-import { type Bug, bugs, parseBug } from '../search/mutation/mutants.ts';
-import { plant } from '../search/mutation/mutate.ts';
+import { type Mutant, mutants, parseMutant } from '../search/mutation/mutants.ts';
+import { mutate } from '../search/mutation/mutate.ts';
 import { type Run, search } from '../search/mutation/search.ts';
 import { Thread } from '../search/mutation/thread.ts';
 import { textOf } from '../support/sources.ts';
@@ -13,19 +13,19 @@ import { inSections, rulesOf, specification } from './rules.ts';
 
 describe('the mutants', () => {
   test('have unique names', () => {
-    expect(new Set(bugs.map(({ name }) => name)).size).toBe(bugs.length);
+    expect(new Set(mutants.map(({ name }) => name)).size).toBe(mutants.length);
   });
 
   test('cite rules that exist, and every row of section 11', () => {
     const rules = rulesOf(specification);
     const known = [...rules, ...(specification.match(/(?<=^# )\d+/gm) ?? [])];
-    const cited = bugs.flatMap((bug) => bug.rules);
+    const cited = mutants.flatMap((mutant) => mutant.rules);
     expect(cited.filter((rule) => !known.includes(rule))).toEqual([]);
     expect(inSections(rules, 11).filter((row) => !cited.includes(row))).toEqual([]);
   });
 
-  test.each(bugs)('$name applies to the sources', (bug) => {
-    for (const [file, text] of plant(bug)) expect(text).not.toBe(textOf(file));
+  test.each(mutants)('$name applies to the sources', (mutant) => {
+    for (const [file, text] of mutate(mutant)) expect(text).not.toBe(textOf(file));
   });
 });
 
@@ -53,18 +53,21 @@ describe('an edit', () => {
 
 describe('applying a mutant', () => {
   const file = 'src/protocol/model/assert.ts';
-  const bugWith = (code: string): Bug =>
-    parseBug(`sample: check crash, rules 1\nA bug.\n@ ${file}\n- if (!condition)\n+ ${code}`);
+  const mutantWith = (code: string): Mutant =>
+    parseMutant(`sample: check crash, rules 1\nA bug.\n@ ${file}\n- if (!condition)\n+ ${code}`);
 
   test('changes only the thread that has the mutant', async () => {
-    const [planted, sound] = [new Thread(file, plant(bugWith('if (condition)'))), new Thread(file)];
-    onTestFinished(() => sound.close());
-    await expect(planted.call('assert', [true, 'it'])).rejects.toThrow('Broken invariant');
-    await expect(sound.call('assert', [true, 'it'])).resolves.toBeUndefined();
+    const [mutated, unmutated] = [
+      new Thread(file, mutate(mutantWith('if (condition)'))),
+      new Thread(file),
+    ];
+    onTestFinished(() => unmutated.close());
+    await expect(mutated.call('assert', [true, 'it'])).rejects.toThrow('Broken invariant');
+    await expect(unmutated.call('assert', [true, 'it'])).resolves.toBeUndefined();
   });
 
   test('times out a run that never returns', async () => {
-    const thread = new Thread(file, plant(bugWith('while (condition);')), 500);
+    const thread = new Thread(file, mutate(mutantWith('while (condition);')), 500);
     await expect(thread.call('assert', [true, 'it'])).rejects.toThrow('did not end');
   });
 });
@@ -76,9 +79,12 @@ describe('the search for a killing seed', () => {
   }
 
   test('continues until the declared check fails', async () => {
-    const withBug: Run = (seed) => fails(seed === 'a/1' ? 'tokens' : 'crash')(seed);
-    const finding = await search('crash', ['a/1', 'a/2', 'a/3'], { withBug, withoutBug: passes });
-    expect(finding).toMatchObject({ seed: 'a/2', others: [{ seed: 'a/1', check: 'tokens' }] });
+    const withMutant: Run = (seed) => fails(seed === 'a/1' ? 'tokens' : 'crash')(seed);
+    const result = await search('crash', ['a/1', 'a/2', 'a/3'], {
+      withMutant,
+      withoutMutant: passes,
+    });
+    expect(result).toMatchObject({ seed: 'a/2', others: [{ seed: 'a/1', check: 'tokens' }] });
   });
 
   test.each<[string, string, Run, Run]>([
@@ -88,8 +94,11 @@ describe('the search for a killing seed', () => {
     ['crash', 'stale code', fails('crash', 'TypeError: x'), passes],
     ['crash', 'stale code', fails('crash', 'Closed this peer: x is not defined'), passes],
     ['crash', 'no verdict', () => Promise.reject(new Error('did not end')), passes],
-  ])('for %s gives up after 20 failures of %s', async (check, other, withBug, withoutBug) => {
-    const { seed, others } = await search(check, Array(30).fill('a/1'), { withBug, withoutBug });
+  ])('for %s gives up after 20 failures of %s', async (check, other, withMutant, withoutMutant) => {
+    const { seed, others } = await search(check, Array(30).fill('a/1'), {
+      withMutant,
+      withoutMutant,
+    });
     expect(seed).toBeNull();
     expect(others.map((failure) => failure.check)).toEqual(Array(20).fill(other));
   });

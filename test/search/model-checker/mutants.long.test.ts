@@ -4,21 +4,21 @@
  */
 
 import { expect, onTestFinished, test } from 'vitest';
-import { bugNamed, bugs } from '../mutation/mutants.ts';
-import { plant } from '../mutation/mutate.ts';
+import { mutantNamed, mutants } from '../mutation/mutants.ts';
+import { mutate } from '../mutation/mutate.ts';
 import { Thread } from '../mutation/thread.ts';
-import { mutants } from './mutants.ts';
+import { mutants as scopedMutants } from './mutants.ts';
 import { search } from './search.ts';
 import type { Result } from './traverse.ts';
 
 test('each mutant that the model checker must kill has a scope', () => {
-  const planted = bugs.filter(({ check }) => check === 'explorer').map(({ name }) => name);
-  expect(mutants.map(({ scope }) => scope.name)).toEqual(planted);
+  const names = mutants.filter(({ check }) => check === 'model-checker').map(({ name }) => name);
+  expect(scopedMutants.map(({ scope }) => scope.name)).toEqual(names);
 });
 
-test.each(mutants)('$scope.name fails only with its mutant', async ({ scope, failure }) => {
+test.each(scopedMutants)('$scope.name fails only with its mutant', async ({ scope, failure }) => {
   expect(search(scope)).toMatchObject({ failure: null, path: [] });
-  const thread = new Thread('test/search/model-checker/search.ts', plant(bugNamed(scope.name)));
+  const thread = new Thread('test/search/model-checker/search.ts', mutate(mutantNamed(scope.name)));
   onTestFinished(() => thread.close());
   const result = await thread.call<Result>('search', [scope]);
   expect(result.failure).toContain(failure);

@@ -1,8 +1,8 @@
 /** The search reports violations, and its optimizations lose no outcomes. */
 
 import { expect, onTestFinished, test } from 'vitest';
-import { bugNamed } from '../mutation/mutants.ts';
-import { plant } from '../mutation/mutate.ts';
+import { mutantNamed } from '../mutation/mutants.ts';
+import { mutate } from '../mutation/mutate.ts';
 import { Thread } from '../mutation/thread.ts';
 import { Cores } from './cores.ts';
 import type { Mesh } from './mesh.ts';
@@ -19,8 +19,8 @@ test.each([
   ['revoked-once', 'steal-one-voter', 'is waiting for ever'],
   ['stolen-without-its-holder', 'steal', 'are both valid'],
   ['shared-below-the-writer', 'downgrade-later', 'a token that is not greater'],
-])('kills the mutant %s in scope %s', async (bug, name, failure) => {
-  const thread = new Thread('test/search/model-checker/search.ts', plant(bugNamed(bug)));
+])('kills the mutant %s in scope %s', async (mutant, name, failure) => {
+  const thread = new Thread('test/search/model-checker/search.ts', mutate(mutantNamed(mutant)));
   onTestFinished(() => thread.close());
   const searched = releaseScopes.find((each) => each.name === name);
   const result = await thread.call<Result>('search', [searched]);

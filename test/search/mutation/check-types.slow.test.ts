@@ -2,19 +2,22 @@
 
 import { expect, test } from 'vitest';
 import { checkTypes } from './check-types.ts';
-import { bugs, parseBug } from './mutants.ts';
-import { plant } from './mutate.ts';
-import { ofDiscovery, ofProtocol } from './trace-mutants.ts';
+import { mutants, parseMutant } from './mutants.ts';
+import { mutate } from './mutate.ts';
+import { discoveryTraceMutants, protocolTraceMutants } from './trace-mutants.ts';
 
-test.each([...bugs, ...ofProtocol, ...ofDiscovery])('$name has no type error', (bug) => {
-  expect(() => checkTypes(plant(bug))).not.toThrow();
-});
+test.each([...mutants, ...protocolTraceMutants, ...discoveryTraceMutants])(
+  '$name has no type error',
+  (mutant) => {
+    expect(() => checkTypes(mutate(mutant))).not.toThrow();
+  },
+);
 
 test('a bug with a type error is refused', () => {
-  const bug = parseBug(`sample: check crash, rules 1
+  const mutant = parseMutant(`sample: check crash, rules 1
 A bug.
 @ src/protocol/model/assert.ts
 - if (!condition)
 + if (gone)`);
-  expect(() => checkTypes(plant(bug))).toThrow("Cannot find name 'gone'");
+  expect(() => checkTypes(mutate(mutant))).toThrow("Cannot find name 'gone'");
 });

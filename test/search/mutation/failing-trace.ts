@@ -14,9 +14,9 @@ const players = {
 
 /** The first trace that throws, or prints something else than its file has. */
 export function failureOf(): Failure | null {
-  for (const [folder, play] of Object.entries(players)) {
-    for (const name of readdirSync(join(projectRoot(), folder))) {
-      const text = readFileSync(join(projectRoot(), folder, name), 'utf8');
+  for (const [directory, play] of Object.entries(players)) {
+    for (const name of readdirSync(join(projectRoot(), directory))) {
+      const text = readFileSync(join(projectRoot(), directory, name), 'utf8');
       try {
         if (play(text) !== text) return { check: 'traces', message: name };
       } catch (error) {

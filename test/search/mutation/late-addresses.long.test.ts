@@ -4,16 +4,16 @@
  */
 
 import { expect, onTestFinished, test } from 'vitest';
-import { parseBug } from './mutants.ts';
-import { plant } from './mutate.ts';
+import { parseMutant } from './mutants.ts';
+import { mutate } from './mutate.ts';
 import { Thread } from './thread.ts';
 
 /** The check of the mutant is a function of `test/support/late-addresses.ts`. */
-function runWith(mutant: string): Promise<unknown> {
-  const bug = parseBug(mutant);
-  const thread = new Thread('test/support/late-addresses.ts', plant(bug));
+function runWith(definition: string): Promise<unknown> {
+  const mutant = parseMutant(definition);
+  const thread = new Thread('test/support/late-addresses.ts', mutate(mutant));
   onTestFinished(() => thread.close());
-  return thread.call(bug.check, []);
+  return thread.call(mutant.check, []);
 }
 
 test('a mutant that ignores a late holder announces a lease that is too short', async () => {

@@ -8,10 +8,10 @@ import { projectRoot } from '../../support/project-root.ts';
 import { printAndExit, select, selectionFlags } from '../../support/run-cases.ts';
 import { ofDiscovery, ofFixedVoters, runsOf } from '../campaign/stories.ts';
 import { allSeries } from '../sweep/sweep.ts';
-import { type Bug, bugNamed, bugs, onWindows } from './mutants.ts';
-import { plant } from './mutate.ts';
+import { type Mutant, mutantNamed, mutants, onWindows } from './mutants.ts';
+import { mutate } from './mutate.ts';
 import { playCase, withBuild } from './real-processes.ts';
-import { type Finding, type Run, search } from './search.ts';
+import { type Run, type SearchResult, search } from './search.ts';
 import { Thread } from './thread.ts';
 
 const usage = `Usage: npm run test:mutation -- [--list] [--only TEXT]… [--workers N] [NAME…]
@@ -37,71 +37,77 @@ const campaign = 'test/search/mutation/failing-run.ts';
 const traces = 'test/search/mutation/failing-trace.ts';
 const seedsFile = join(projectRoot(), 'test/search/mutation/seeds.json');
 const searchedCount = flags.search ? countOf('seeds') : 0;
-const chosen = select(names.length > 0 ? names.map(bugNamed) : bugs.filter(isPlayedHere), flags);
+const chosen = select(names.length > 0 ? names.map(mutantNamed) : mutants.filter(runsHere), flags);
 const queue = chosen.values();
-const found: Bug[] = [];
+const killed: Mutant[] = [];
 /** Many bugs share a seed, which runs without a bug only once. */
-const soundRuns = new Map<string, ReturnType<Run>>();
+const unmutatedRuns = new Map<string, ReturnType<Run>>();
 /** The traces have no chance in them. This seed stands for playing them all. */
 const allTraces = 'traces';
 
 await Promise.all(Array.from({ length: countOf('workers') }, work));
 printTable();
-process.exitCode = found.length === chosen.length ? 0 : 1;
+process.exitCode = killed.length === chosen.length ? 0 : 1;
 
 async function work(): Promise<void> {
-  const sound = { campaign: new Thread(campaign), traces: new Thread(traces) };
-  const withoutBug: Run = (seed) => {
+  const unmutated = { campaign: new Thread(campaign), traces: new Thread(traces) };
+  const withoutMutant: Run = (seed) => {
     const run =
-      soundRuns.get(seed) ?? runIn(seed === allTraces ? sound.traces : sound.campaign)(seed);
-    soundRuns.set(seed, run);
+      unmutatedRuns.get(seed) ??
+      runIn(seed === allTraces ? unmutated.traces : unmutated.campaign)(seed);
+    unmutatedRuns.set(seed, run);
     return run;
   };
-  for (const bug of queue) {
-    const result = await tryBug(bug, withoutBug).catch((error) => `BROKEN: ${error.message}`);
-    console.log(`${bug.name.padEnd(34)} ${bug.check.padEnd(14)} ${result}`);
+  for (const mutant of queue) {
+    const result = await tryMutant(mutant, withoutMutant).catch(
+      (error) => `BROKEN: ${error.message}`,
+    );
+    console.log(`${mutant.name.padEnd(34)} ${mutant.check.padEnd(14)} ${result}`);
   }
-  await Promise.all([sound.campaign.close(), sound.traces.close()]);
+  await Promise.all([unmutated.campaign.close(), unmutated.traces.close()]);
 }
 
-async function tryBug(bug: Bug, withoutBug: Run): Promise<string> {
-  const changes = plant(bug);
+async function tryMutant(mutant: Mutant, withoutMutant: Run): Promise<string> {
+  const changes = mutate(mutant);
   // The compiler is slow, so it checks only a new bug. check-types.slow.test.ts checks them all.
   if (flags.search) (await import('./check-types.ts')).checkTypes(changes);
-  if (bug.check in unprovenEnds) {
-    const withBug: Run = (name) => withBuild(changes, (build) => playCase(name, build));
-    const finding = await search(bug.check, [bug.check], { withBug, withoutBug: playCase });
-    if (finding.seed === null) return describe(finding);
-    found.push(bug);
+  if (mutant.check in unprovenEnds) {
+    const withMutant: Run = (name) => withBuild(changes, (build) => playCase(name, build));
+    const result = await search(mutant.check, [mutant.check], {
+      withMutant,
+      withoutMutant: playCase,
+    });
+    if (result.seed === null) return describe(result);
+    killed.push(mutant);
     return 'with real processes';
   }
-  const isForTraces = bug.check === 'traces';
-  const seeds = new Set(isForTraces ? [allTraces] : seedsOf(bug));
+  const isForTraces = mutant.check === 'traces';
+  const seeds = new Set(isForTraces ? [allTraces] : seedsOf(mutant));
   if (seeds.size === 0) return 'NO SEED: run with --search';
   const thread = new Thread(isForTraces ? traces : campaign, changes);
-  const finding = await search(bug.check, seeds, { withBug: runIn(thread), withoutBug });
+  const result = await search(mutant.check, seeds, { withMutant: runIn(thread), withoutMutant });
   await thread.close();
-  if (finding.seed !== null) {
-    found.push(bug);
-    if (flags.search && !isForTraces) record(bug, finding.seed);
+  if (result.seed !== null) {
+    killed.push(mutant);
+    if (flags.search && !isForTraces) record(mutant, result.seed);
   }
-  return describe(finding);
+  return describe(result);
 }
 
-function seedsOf(bug: Bug): readonly string[] {
-  const recorded = readSeeds()[bug.name];
-  const isOfDiscovery =
-    bug.rules.some((rule) => rule.startsWith('13') || rule === '14.7') ||
+function seedsOf(mutant: Mutant): readonly string[] {
+  const recorded = readSeeds()[mutant.name];
+  const needsDiscovery =
+    mutant.rules.some((rule) => rule.startsWith('13') || rule === '14.7') ||
     runsOf(ofFixedVoters, flags.story).length === 0;
-  const runs = runsOf(isOfDiscovery ? ofDiscovery : ofFixedVoters, flags.story, searchedCount);
-  const series = flags.search && isOfDiscovery ? allSeries : [];
+  const runs = runsOf(needsDiscovery ? ofDiscovery : ofFixedVoters, flags.story, searchedCount);
+  const series = flags.search && needsDiscovery ? allSeries : [];
   const searched = [...runs, ...series.filter((name) => name.includes(flags.story))];
   return recorded === undefined ? searched : [recorded, ...searched];
 }
 
 /** test/search/model-checker/mutants.long.test.ts and test/system/windows run the other bugs. */
-function isPlayedHere({ check }: Bug): boolean {
-  return check !== 'explorer' && !check.startsWith(onWindows);
+function runsHere({ check }: Mutant): boolean {
+  return check !== 'model-checker' && !check.startsWith(onWindows);
 }
 
 function runIn(thread: Thread): Run {
@@ -112,12 +118,15 @@ function readSeeds(): Record<string, string> {
   return JSON.parse(readFileSync(seedsFile, 'utf8'));
 }
 
-function record(bug: Bug, seed: string): void {
-  const known = bugs.map(({ name }) => name).sort();
-  writeFileSync(seedsFile, `${JSON.stringify({ ...readSeeds(), [bug.name]: seed }, known, 2)}\n`);
+function record(mutant: Mutant, seed: string): void {
+  const known = mutants.map(({ name }) => name).sort();
+  writeFileSync(
+    seedsFile,
+    `${JSON.stringify({ ...readSeeds(), [mutant.name]: seed }, known, 2)}\n`,
+  );
 }
 
-function describe({ seed, message, others }: Finding): string {
+function describe({ seed, message, others }: SearchResult): string {
   if (seed === allTraces) return `trace ${message}`;
   const lines = [seed === null ? 'NOT FOUND' : `seed ${seed}`];
   for (const other of others) {
@@ -131,13 +140,13 @@ function describe({ seed, message, others }: Finding): string {
 
 function printTable(): void {
   console.log('\n| check | bugs | names |\n| --- | --- | --- |');
-  for (const check of new Set(found.map((bug) => bug.check).sort())) {
-    const own = found.filter((bug) => bug.check === check).map(({ name }) => name);
+  for (const check of new Set(killed.map((mutant) => mutant.check).sort())) {
+    const own = killed.filter((mutant) => mutant.check === check).map(({ name }) => name);
     console.log(`| ${check} | ${own.length} | ${own.sort().join(', ')} |`);
   }
-  console.log(`\nFound ${found.length} of ${chosen.length} planted bugs.`);
-  const missed = chosen.filter((bug) => !found.includes(bug)).map(({ name }) => name);
-  if (missed.length > 0) console.log(`Not found: ${missed.join(' ')}`);
+  console.log(`\nFound ${killed.length} of ${chosen.length} planted bugs.`);
+  const survivors = chosen.filter((mutant) => !killed.includes(mutant)).map(({ name }) => name);
+  if (survivors.length > 0) console.log(`Not found: ${survivors.join(' ')}`);
 }
 
 function countOf(flag: 'seeds' | 'workers'): number {

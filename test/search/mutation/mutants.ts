@@ -15,9 +15,9 @@ import { join } from 'node:path';
 import { projectRoot } from '../../support/project-root.ts';
 import type { Edit } from './edit.ts';
 
-export interface Bug {
+export interface Mutant {
   readonly name: string;
-  /** What finds the bug: a check of the campaign, `traces`, `explorer`, or an unproven end. */
+  /** What finds the bug: a check of the campaign, `traces`, `model-checker`, or an unproven end. */
   readonly check: string;
   /** The rules or sections of protocol.md that the bug breaks. */
   readonly rules: readonly string[];
@@ -28,19 +28,19 @@ export interface Bug {
 /** Begins a check that is a case of test/system/windows. */
 export const onWindows = 'on Windows, ';
 
-const folder = join(projectRoot(), 'test/search/mutation/mutants');
+const directory = join(projectRoot(), 'test/search/mutation/mutants');
 
-export const bugs: readonly Bug[] = readdirSync(folder)
-  .flatMap((file) => readFileSync(join(folder, file), 'utf8').trim().split(/\n\n+/))
-  .map(parseBug);
+export const mutants: readonly Mutant[] = readdirSync(directory)
+  .flatMap((file) => readFileSync(join(directory, file), 'utf8').trim().split(/\n\n+/))
+  .map(parseMutant);
 
-export function bugNamed(name: string): Bug {
-  const bug = bugs.find((each) => each.name === name);
-  if (bug === undefined) throw new Error(`No planted bug is named ${name}`);
-  return bug;
+export function mutantNamed(name: string): Mutant {
+  const mutant = mutants.find((each) => each.name === name);
+  if (mutant === undefined) throw new Error(`No planted bug is named ${name}`);
+  return mutant;
 }
 
-export function parseBug(text: string): Bug {
+export function parseMutant(text: string): Mutant {
   const shape = /^([a-z-]+): check (.+), rules (.+)\n(.+)((?:\n@ .+(?:\n- .+)+(?:\n\+ .+)*)+)$/;
   const [, name, check, rules, description, edits] = shape.exec(text) ?? [];
   if (!name || !check || !rules || !description || !edits) {

@@ -19,7 +19,7 @@ export async function withBuild<Result>(
 ): Promise<Result> {
   const cwd = projectRoot();
   // Within the project, Node finds the dependencies.
-  const dir = mkdtempSync(join(cwd, 'dist/planted-'));
+  const dir = mkdtempSync(join(cwd, 'dist/mutant-'));
   try {
     const guard = await build({
       cwd,
@@ -34,7 +34,7 @@ export async function withBuild<Result>(
       platform: 'node',
       external: ['commander', 'pino', 'ws'],
       plugins: [
-        { name: 'plant', load: (id) => changes.get(relative(cwd, id).replaceAll(sep, '/')) },
+        { name: 'mutate', load: (id) => changes.get(relative(cwd, id).replaceAll(sep, '/')) },
       ],
       logLevel: 'silent',
       transform: {

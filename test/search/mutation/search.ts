@@ -10,7 +10,7 @@ export interface Failure {
 /** A seed is named with its story, as in `cold-3/17`. */
 export type Run = (seed: string) => Promise<Failure | null>;
 
-export interface Finding {
+export interface SearchResult {
   /** The seed that finds the bug, if one does. */
   readonly seed: string | null;
   /** What the declared check said at that seed. */
@@ -28,16 +28,16 @@ export const stale: RegExp =
 export async function search(
   check: string,
   seeds: Iterable<string>,
-  runs: { readonly withBug: Run; readonly withoutBug: Run },
-): Promise<Finding> {
+  runs: { readonly withMutant: Run; readonly withoutMutant: Run },
+): Promise<SearchResult> {
   const others = [];
   for (const seed of seeds) {
-    const failure = await runs.withBug(seed).catch(noVerdict);
+    const failure = await runs.withMutant(seed).catch(noVerdict);
     if (failure === null) continue;
     if (stale.test(failure.message)) others.push({ ...failure, seed, check: 'stale code' });
     else if (failure.check !== check) others.push({ ...failure, seed });
     else {
-      const anyway = await runs.withoutBug(seed).catch(noVerdict);
+      const anyway = await runs.withoutMutant(seed).catch(noVerdict);
       if (anyway === null) return { seed, message: failure.message, others };
       others.push({ ...anyway, seed, check: `${anyway.check} without the bug` });
     }

@@ -1,7 +1,7 @@
 /**
  * A worker thread that runs one module of the project, with a planted bug or without.
  *
- *     new Thread('test/search/campaign/failure-of.ts', plant(bugNamed('once-around')));
+ *     new Thread('test/search/campaign/failure-of.ts', mutate(mutantNamed('once-around')));
  *     const failure = await thread.call('failureOf', ['random calls/431']);
  *     await thread.close();
  */

@@ -4,15 +4,15 @@
  * no IPv6, hosts file or mounts.
  */
 
-import { type Bug, parseBug } from './mutants.ts';
+import { type Mutant, parseMutant } from './mutants.ts';
 
 /** The check of each bug is the name of its trace. `wrong` is what the bug prints instead. */
-type TraceBug = Bug & { readonly wrong: RegExp };
+type TraceMutant = Mutant & { readonly wrong: RegExp };
 
-export const ofProtocol: readonly TraceBug[] = [
+export const protocolTraceMutants: readonly TraceMutant[] = [
   {
     wrong: /^run 10\n----\n\(nothing\)/m,
-    ...parseBug(`change-awaits-an-ended-target: check ended-target-is-abandoned, rules 13.16
+    ...parseMutant(`change-awaits-an-ended-target: check ended-target-is-abandoned, rules 13.16
 A change to an ended process blocks all grants for a third of a lease.
 @ src/protocol/node.ts
 - this.#changes.onPeerEnded(input.peer);
@@ -20,7 +20,7 @@ A change to an ended process blocks all grants for a third of a lease.
   },
   {
     wrong: /^a has recovered[\s\S]*^a has recovered/m,
-    ...parseBug(`lease-skipped-beside-an-old-peer: check old-peer-keeps-the-lease, rules 16.12
+    ...parseMutant(`lease-skipped-beside-an-old-peer: check old-peer-keeps-the-lease, rules 16.12
 A restarted voter skips the lease although a peer of version 2 is linked to it.
 @ src/protocol/change/start.ts
 - .version2Peers().length > 0
@@ -28,7 +28,7 @@ A restarted voter skips the lease although a peer of version 2 is linked to it.
   },
   {
     wrong: /^a adopts[\s\S]*^run 10000$/m,
-    ...parseBug(`later-founding-wins-at-once: check later-founding-waits-for-the-lease, rules 16.12
+    ...parseMutant(`later-founding-wins-at-once: check later-founding-waits-for-the-lease, rules 16.12
 A voter moves to a later founding although another voter has just skipped the lease.
 @ src/protocol/change/fixed-ids.ts
 - this.#staysInMeshUntil = context.at.now + voter.leaseMs;
@@ -36,7 +36,7 @@ A voter moves to a later founding although another voter has just skipped the le
   },
   {
     wrong: /^d does not hold[\s\S]*^d does not hold/m,
-    ...parseBug(`assumes-a-quorum-for-each-steal: check steal-waits-long-for-a-quorum, rules 8.8
+    ...parseMutant(`assumes-a-quorum-for-each-steal: check steal-waits-long-for-a-quorum, rules 8.8
 A voter revokes a lock after half a lease, although the stealing peer would report its quorum.
 @ src/protocol/voter/voter.ts
 - this.sessions.isVersion2(entry)
@@ -44,7 +44,7 @@ A voter revokes a lock after half a lease, although the stealing peer would repo
   },
   {
     wrong: /^run 1100\n----\n\(nothing\)/m,
-    ...parseBug(`minority-of-votes-is-kept: check minority-of-votes-is-given-back, rules 13.15
+    ...parseMutant(`minority-of-votes-is-kept: check minority-of-votes-is-given-back, rules 13.15
 A round that reaches too few voters keeps their votes, so two such rounds block a free lock.
 @ src/protocol/coordinator/coordinator.ts
 - aheadAt(reply) === 0
@@ -52,14 +52,14 @@ A round that reaches too few voters keeps their votes, so two such rounds block 
   },
   {
     wrong: /^d → a prepare round=\d+ x/m,
-    ...parseBug(`repeats-without-a-quorum: check repeated-claim-awaits-a-quorum, rules 13.15
+    ...parseMutant(`repeats-without-a-quorum: check repeated-claim-awaits-a-quorum, rules 13.15
 A peer without a quorum asks for votes again and again, and each attempt delays other peers.
 @ src/protocol/coordinator/coordinator.ts
 - if (stalls) this.claims.stalled.add(claim.request);`),
   },
   {
     wrong: /^a does not hold/m,
-    ...parseBug(`holder-misses-a-lost-vote: check holder-gets-a-lost-vote, rules 3.5
+    ...parseMutant(`holder-misses-a-lost-vote: check holder-gets-a-lost-vote, rules 3.5
 A vote that was lost with its link is not repeated if the round has been granted since.
 @ src/protocol/voter/voter.ts
 - if (entry !== undefined && !isCommitted(entry)) entry.answer = 'nothing';
@@ -67,10 +67,10 @@ A vote that was lost with its link is not repeated if the round has been granted
   },
 ];
 
-export const ofDiscovery: readonly TraceBug[] = [
+export const discoveryTraceMutants: readonly TraceMutant[] = [
   {
     wrong: /b founds/,
-    ...parseBug(`extra-addresses-are-not-asked: check extra-addresses, rules 13.3
+    ...parseMutant(`extra-addresses-are-not-asked: check extra-addresses, rules 13.3
 One IPv4 record hides all IPv6 records, so a new instance founds a second mesh.
 @ src/protocol/discovery/discovery.ts
 - this.contacts.setExtra([...(answer.extra ?? []), ...stopped]);
@@ -78,7 +78,7 @@ One IPv4 record hides all IPv6 records, so a new instance founds a second mesh.
   },
   {
     wrong: /b founds/,
-    ...parseBug(`founder-ignores-an-obstacle: check obstacle, rules 13.4
+    ...parseMutant(`founder-ignores-an-obstacle: check obstacle, rules 13.4
 A peer founds a mesh although other instances see another list.
 @ src/protocol/discovery/look-ups.ts
 - this.blocker === null && this.listSerial > 0
@@ -86,7 +86,7 @@ A peer founds a mesh although other instances see another list.
   },
   {
     wrong: /^hide a\nrun 1000\n----\n\(nothing\)/m,
-    ...parseBug(`hidden-voter-stays: check hidden-peer, rules 13.13
+    ...parseMutant(`hidden-voter-stays: check hidden-peer, rules 13.13
 A voter that cannot restore its socket file goes on granting.
 @ src/protocol/discovery/discovery.ts
 - if (own.isHidden) this.#applyOutputs
@@ -94,7 +94,7 @@ A voter that cannot restore its socket file goes on granting.
   },
   {
     wrong: /a joins[\s\S]*^show a/m,
-    ...parseBug(`hidden-peer-joins: check hidden-peer, rules 13.13
+    ...parseMutant(`hidden-peer-joins: check hidden-peer, rules 13.13
 A peer without a socket file joins a mesh, and can hold locks that no founder waits for.
 @ src/protocol/discovery/discovery.ts
 - || this.#own.isHidden) return;
@@ -102,7 +102,7 @@ A peer without a socket file joins a mesh, and can hold locks that no founder wa
   },
   {
     wrong: /b opens/,
-    ...parseBug(`deleted-file-is-clear: check restored-file, rules 13.6
+    ...parseMutant(`deleted-file-is-clear: check restored-file, rules 13.6
 A founder takes a deleted socket file for an ended peer, also after the file is back.
 @ src/protocol/discovery/bootstrap.ts
 - if (!this.#options.platform.clearsAddresses) return;
@@ -110,7 +110,7 @@ A founder takes a deleted socket file for an ended peer, also after the file is 
   },
   {
     wrong: /b founds/,
-    ...parseBug(`twins-found: check own-address, rules 13.2
+    ...parseMutant(`twins-found: check own-address, rules 13.2
 Each of two instances that advertise one address founds a mesh.
 @ src/protocol/discovery/discovery.ts
 - [...contacts, ...this.#advertised]
@@ -118,7 +118,7 @@ Each of two instances that advertise one address founds a mesh.
   },
   {
     wrong: /none; address: null/,
-    ...parseBug(`member-never-learns-its-address: check own-address, rules 13.2
+    ...parseMutant(`member-never-learns-its-address: check own-address, rules 13.2
 A member looks up no more, so it never offers its listed address.
 @ src/protocol/discovery/discovery.ts
 - !this.lacksPods && !seeksAddress
@@ -126,7 +126,7 @@ A member looks up no more, so it never offers its listed address.
   },
   {
     wrong: /look-ups: 31 32 33 34/,
-    ...parseBug(`failing-source-gets-no-rest: check blind-founder, rules 13.3
+    ...parseMutant(`failing-source-gets-no-rest: check blind-founder, rules 13.3
 A peer asks a failing source every second, and so keeps it throttled.
 @ src/protocol/discovery/look-ups.ts
 - ? 0 : listGapMsMax / 2;
@@ -134,7 +134,7 @@ A peer asks a failing source every second, and so keeps it throttled.
   },
   {
     wrong: /c founds mesh 2, clock 7\n(?!.*records)/,
-    ...parseBug(`founder-forgets-a-survivor: check survivors-without-a-port, rules 13.7
+    ...parseMutant(`founder-forgets-a-survivor: check survivors-without-a-port, rules 13.7
 A founder does not wait for the records of a peer, so a fire can run again.
 @ src/protocol/discovery/bootstrap.ts
 - if (clock !== noStamp) this.#survivors.add(id, address);
@@ -142,7 +142,7 @@ A founder does not wait for the records of a peer, so a fire can run again.
   },
   {
     wrong: /^33.00 s: c founds/m,
-    ...parseBug(`older-peer-never-had-a-quorum: check survivors-without-a-port, rules 13.5
+    ...parseMutant(`older-peer-never-had-a-quorum: check survivors-without-a-port, rules 13.5
 A founder trusts an older peer, which does not report its last quorum.
 @ src/protocol/discovery/discovery.ts
 - ? guess : lastQuorum
@@ -150,7 +150,7 @@ A founder trusts an older peer, which does not report its last quorum.
   },
   {
     wrong: /d founds/,
-    ...parseBug(`dead-advertise-founds: check own-address, rules 13.2
+    ...parseMutant(`dead-advertise-founds: check own-address, rules 13.2
 A peer founds although its advertised address refuses, so no other instance can find its mesh.
 @ src/protocol/discovery/discovery.ts
 - own?.result?.kind !== 'refuses'
@@ -158,7 +158,7 @@ A peer founds although its advertised address refuses, so no other instance can 
   },
   {
     wrong: /b loses its lock/,
-    ...parseBug(`holder-resigns-to-found: check survivors-keep-their-locks, rules 13.17
+    ...parseMutant(`holder-resigns-to-found: check survivors-keep-their-locks, rules 13.17
 A founder resigns when it announces itself, and so loses a valid lock.
 @ src/protocol/discovery/discovery.ts
 - this.#membership.leave(this.#own);
@@ -166,7 +166,7 @@ A founder resigns when it announces itself, and so loses a valid lock.
   },
   {
     wrong: /^(?![\s\S]*a→t)/,
-    ...parseBug(`extra-dials-wait-in-line: check lists-of-many-pods, rules 13.4
+    ...parseMutant(`extra-dials-wait-in-line: check lists-of-many-pods, rules 13.4
 A founder dials the pods without the port a few at a time, and waits 5 s for each.
 @ src/protocol/discovery/pacing.ts
 - dueAmong(view, extra, isBootstrapper)
@@ -174,7 +174,7 @@ A founder dials the pods without the port a few at a time, and waits 5 s for eac
   },
   {
     wrong: / 5.1 10.1; address: b/,
-    ...parseBug(`followers-strain-the-api: check lists-of-many-pods, rules 13.18
+    ...parseMutant(`followers-strain-the-api: check lists-of-many-pods, rules 13.18
 Each pod without a quorum fetches all pods every 5 s.
 @ src/protocol/discovery/platform.ts
 - followersLookUp: false, votesUnlisted
@@ -182,7 +182,7 @@ Each pod without a quorum fetches all pods every 5 s.
   },
   {
     wrong: /^(?![\s\S]*none; address: null)/,
-    ...parseBug(`workers-strain-the-api: check lists-of-many-pods, rules 13.18
+    ...parseMutant(`workers-strain-the-api: check lists-of-many-pods, rules 13.18
 Each pod without the port fetches all pods for its whole life.
 @ src/protocol/discovery/discovery.ts
 - addresses.length > 0 && !this.answer.lacksPort
@@ -190,7 +190,7 @@ Each pod without the port fetches all pods for its whole life.
   },
   {
     wrong: /look-ups: 26 27 28/,
-    ...parseBug(`voters-strain-the-api: check kubernetes, rules 13.18
+    ...parseMutant(`voters-strain-the-api: check kubernetes, rules 13.18
 Each voter lists the pods every second.
 @ src/protocol/discovery/platform.ts
 - awaitsList ? pollMs : slowPollMs
@@ -198,7 +198,7 @@ Each voter lists the pods every second.
   },
   {
     wrong: /b founds/,
-    ...parseBug(`foreign-peer-is-vacant: check move-to-kubernetes, rules 13.3
+    ...parseMutant(`foreign-peer-is-vacant: check move-to-kubernetes, rules 13.3
 A pod founds a second mesh beside an old pod that declares no port, and refuses its source.
 @ src/protocol/discovery/discovery.ts
 - if (showsOtherOptions(result))
@@ -206,7 +206,7 @@ A pod founds a second mesh beside an old pod that declares no port, and refuses 
   },
   {
     wrong: /address: c/,
-    ...parseBug(`shared-list-gives-a-vote: check move-to-kubernetes, rules 13.18
+    ...parseMutant(`shared-list-gives-a-vote: check move-to-kubernetes, rules 13.18
 A pod that the API has not listed takes its address from the list of another peer.
 @ src/protocol/discovery/discovery.ts
 - this.contacts.list.includes(address)
@@ -214,7 +214,7 @@ A pod that the API has not listed takes its address from the list of another pee
   },
   {
     wrong: /^unknown\nunknown/m,
-    ...parseBug(`last-voter-awaits-a-deleted-pod: check kubernetes, rules 13.18
+    ...parseMutant(`last-voter-awaits-a-deleted-pod: check kubernetes, rules 13.18
 The last voter waits for the address of a deleted pod, which delays a Recreate by 5 s.
 @ src/protocol/discovery/discovery.ts
 - it.listedAt === Infinity
@@ -222,7 +222,7 @@ The last voter waits for the address of a deleted pod, which delays a Recreate b
   },
   {
     wrong: /c loses its lock/,
-    ...parseBug(`survivor-joins-without-its-locks: check survivors-keep-their-locks, rules 13.17
+    ...parseMutant(`survivor-joins-without-its-locks: check survivors-keep-their-locks, rules 13.17
 A holder joins the announced mesh like any other, and so loses a valid lock.
 @ src/protocol/discovery/membership.ts
 - { type: 'follow', mesh, clock }
@@ -230,7 +230,7 @@ A holder joins the announced mesh like any other, and so loses a valid lock.
   },
   {
     wrong: /b opens[\s\S]*^nolinks c no/m,
-    ...parseBug(`unlinked-holder-counts-as-gathered: check founder-awaits-the-locks, rules 13.17
+    ...parseMutant(`unlinked-holder-counts-as-gathered: check founder-awaits-the-locks, rules 13.17
 A founder opens before a holder has sent its locks, and can grant them again.
 @ src/protocol/discovery/bootstrap.ts
 - (!holdsLocks || gathered.includes(id))
@@ -238,7 +238,7 @@ A founder opens before a holder has sent its locks, and can grant them again.
   },
   {
     wrong: /b opens mesh 2/,
-    ...parseBug(`early-answer-is-trusted: check late-report-leads-back, rules 13.17
+    ...parseMutant(`early-answer-is-trusted: check late-report-leads-back, rules 13.17
 A founder opens although a peer has returned to the old mesh, and has a lock there.
 @ src/protocol/discovery/bootstrap.ts
 - if (contacts.some((it) => this.#lacksLastAnswer(it))) return asking;
@@ -246,7 +246,7 @@ A founder opens although a peer has returned to the old mesh, and has a lock the
   },
   {
     wrong: /d joins mesh 2[\s\S]*d joins mesh 2/,
-    ...parseBug(`holder-returns-to-a-left-mesh: check rival-announcements, rules 13.17
+    ...parseMutant(`holder-returns-to-a-left-mesh: check rival-announcements, rules 13.17
 A holder carries its lock into a mesh whose founder counts the SETTLED of its earlier core.
 @ src/protocol/discovery/membership.ts
 - if (!this.#left.has(origin)) return
@@ -254,7 +254,7 @@ A holder carries its lock into a mesh whose founder counts the SETTLED of its ea
   },
   {
     wrong: /b joins mesh 2/,
-    ...parseBug(`founder-joins-a-rival: check rival-announcements, rules 13.17
+    ...parseMutant(`founder-joins-a-rival: check rival-announcements, rules 13.17
 An announced founder joins the mesh of a rival, and goes on to open it.
 @ src/protocol/discovery/discovery.ts
 - if (!this.#bootstrap.isAnnounced) this.#applyOutputs(
@@ -262,7 +262,7 @@ An announced founder joins the mesh of a rival, and goes on to open it.
   },
   {
     wrong: /^run 200\n----\n\(nothing\)/m,
-    ...parseBug(`unlinked-survivor-is-asked-slowly: check survivor-ends-unlinked, rules 14.7
+    ...parseMutant(`unlinked-survivor-is-asked-slowly: check survivor-ends-unlinked, rules 14.7
 Jobs wait for the records of an ended peer, until the founder's next ordinary question.
 @ src/protocol/discovery/pacing.ts
 - survivors.isAt(contact.address)

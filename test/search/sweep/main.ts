@@ -2,7 +2,7 @@
 
 import { parseArgs } from 'node:util';
 import { printAndExit, select, selectionFlags } from '../../support/run-cases.ts';
-import { bugNamed } from '../mutation/mutants.ts';
+import { mutantNamed } from '../mutation/mutants.ts';
 import { findKiller, safetyMutants } from './mutants.ts';
 import { play } from './play.ts';
 import { allSeries, faultPairs, singleFaults } from './sweep.ts';
@@ -71,10 +71,10 @@ async function replay(run: string): Promise<void> {
 
 /** A miss is no error, because `npm run test:mutation` has a different killer for that mutant. */
 async function tryMutants(): Promise<void> {
-  for (const bug of names.length > 0 ? names.map(bugNamed) : safetyMutants) {
-    const killer = await findKiller(bug, selected);
+  for (const mutant of names.length > 0 ? names.map(mutantNamed) : safetyMutants) {
+    const killer = await findKiller(mutant, selected);
     const result = killer ? `killed (${killer.check}) by ${killer.run}` : 'missed';
-    console.log(`${bug.name.padEnd(34)} ${result}`);
+    console.log(`${mutant.name.padEnd(34)} ${result}`);
   }
 }
 

@@ -4,8 +4,8 @@
  */
 
 import assert from 'node:assert/strict';
-import { bugs, onWindows } from '../../search/mutation/mutants.ts';
-import { plant } from '../../search/mutation/mutate.ts';
+import { mutants, onWindows } from '../../search/mutation/mutants.ts';
+import { mutate } from '../../search/mutation/mutate.ts';
 import { withBuild } from '../../search/mutation/real-processes.ts';
 import { type Cases, readFlags, runCases } from '../../support/run-cases.ts';
 import { cases } from './cases.ts';
@@ -17,10 +17,10 @@ const all: Cases = {};
 for (const name of Object.keys(cases)) {
   all[name] = async () => void process.stdout.write(node(player, name));
 }
-for (const bug of bugs.filter(({ check }) => check.startsWith(onWindows))) {
-  const name = bug.check.slice(onWindows.length);
-  all[`the planted bug ${bug.name} is found`] = () =>
-    withBuild(plant(bug), async (build) => {
+for (const mutant of mutants.filter(({ check }) => check.startsWith(onWindows))) {
+  const name = mutant.check.slice(onWindows.length);
+  all[`the planted bug ${mutant.name} is found`] = () =>
+    withBuild(mutate(mutant), async (build) => {
       assert.throws(() => node(player, name, build), new RegExp(secondMesh));
     });
 }

@@ -1,17 +1,17 @@
 /** The bootstrap mutants, each with a scope in which the model checker kills it. */
 
-import { type Bug, bugNamed, parseBug } from '../../mutation/mutants.ts';
+import { type Mutant, mutantNamed, parseMutant } from '../../mutation/mutants.ts';
 import type { BootstrapScope } from './scope.ts';
 import { bootstrapScopes } from './scopes.ts';
 
-export interface Mutant {
+export interface BootstrapMutant {
   readonly name: string;
   /** Absent if the scope itself mutates the modelled driver. */
-  readonly bug?: Bug;
+  readonly mutant?: Mutant;
   readonly scopes: readonly BootstrapScope[];
 }
 
-const plantedByScope = {
+const namesByScope = {
   holders: ['opens-before-settled', 'founder-ignores-other-holders'],
   'late-report': [
     'opens-without-last-answers',
@@ -36,31 +36,31 @@ const plantedByScope = {
 };
 
 /** The model does not run the real driver, so this makes the same mistake in `Discovery`. */
-const joinCarriesLocks = parseBug(`join-becomes-follow: check explorer, rules 13.17
+const joinCarriesLocks = parseMutant(`join-becomes-follow: check model-checker, rules 13.17
 A peer carries its locks into every mesh that it joins.
 @ src/protocol/discovery/membership.ts
 - return [join];
 + return [{ ...join, type: 'follow' }];`);
 
-const lateExitIsIgnored = parseBug(`late-exit-is-ignored: check explorer, rules 13.17
+const lateExitIsIgnored = parseMutant(`late-exit-is-ignored: check model-checker, rules 13.17
 A new peer passes a vote on and exits during the last lookup, which is not repeated.
 @ src/protocol/discovery/bootstrap.ts
 - if (hasExited) this.#repeatLastList();
 + void hasExited;`);
 
-const lateVoteIsIgnored = parseBug(`late-vote-is-ignored: check explorer, rules 13.17
+const lateVoteIsIgnored = parseMutant(`late-vote-is-ignored: check model-checker, rules 13.17
 A peer that is new in the last list passes a vote on afterwards, and the lookup is not repeated.
 @ src/protocol/discovery/bootstrap.ts
 - if (mayHaveVoted && this.#isAdded(contact)) this.#repeatLastList();
 + void mayHaveVoted;`);
 
-export const mutants: readonly Mutant[] = [
-  ...Object.entries(plantedByScope).flatMap(([scope, names]) =>
-    names.map((name) => ({ name, bug: bugNamed(name), scopes: [scopeNamed(scope)] })),
+export const bootstrapMutants: readonly BootstrapMutant[] = [
+  ...Object.entries(namesByScope).flatMap(([scope, names]) =>
+    names.map((name) => ({ name, mutant: mutantNamed(name), scopes: [scopeNamed(scope)] })),
   ),
-  { name: joinCarriesLocks.name, bug: joinCarriesLocks, scopes: [scopeNamed('late-report')] },
-  { name: lateExitIsIgnored.name, bug: lateExitIsIgnored, scopes: [scopeNamed('late-exit')] },
-  { name: lateVoteIsIgnored.name, bug: lateVoteIsIgnored, scopes: [scopeNamed('late-voter')] },
+  { name: joinCarriesLocks.name, mutant: joinCarriesLocks, scopes: [scopeNamed('late-report')] },
+  { name: lateExitIsIgnored.name, mutant: lateExitIsIgnored, scopes: [scopeNamed('late-exit')] },
+  { name: lateVoteIsIgnored.name, mutant: lateVoteIsIgnored, scopes: [scopeNamed('late-voter')] },
   {
     name: 'model-repeats-origin',
     scopes: [{ ...scopeNamed('twice'), repeatsOrigin: true }],

@@ -5,10 +5,10 @@
 
 import { parseArgs } from 'node:util';
 import { printAndExit, select, selectionFlags } from '../../../support/run-cases.ts';
-import { bugNamed } from '../../mutation/mutants.ts';
-import { plant } from '../../mutation/mutate.ts';
+import { mutantNamed } from '../../mutation/mutants.ts';
+import { mutate } from '../../mutation/mutate.ts';
 import { loadDiscovery } from './discoveries.ts';
-import { type Mutant, mutants } from './mutants.ts';
+import { type BootstrapMutant, bootstrapMutants } from './mutants.ts';
 import { bootstrapScopes } from './scopes.ts';
 import { searchBootstrap } from './search.ts';
 
@@ -25,13 +25,13 @@ const { positionals, values } = parseArgs({
 if (values.help) printAndExit(['Flags: [--list] [--only TEXT]… [--path] [BUG… [--scope TEXT]…]']);
 
 const scopes = select(bootstrapScopes, { only: values.scope ?? [''] });
-const named = positionals.map((name) => ({ name, bug: bugNamed(name), scopes }));
-for (const mutant of select<Mutant>(named.length > 0 ? named : mutants, values)) {
-  console.log(`${mutant.name.padEnd(32)} ${await verdictOf(mutant)}`);
+const named = positionals.map((name) => ({ name, mutant: mutantNamed(name), scopes }));
+for (const each of select<BootstrapMutant>(named.length > 0 ? named : bootstrapMutants, values)) {
+  console.log(`${each.name.padEnd(32)} ${await verdictOf(each)}`);
 }
 
-async function verdictOf({ bug, scopes }: Mutant): Promise<string> {
-  const code = await loadDiscovery(bug && plant(bug));
+async function verdictOf({ mutant, scopes }: BootstrapMutant): Promise<string> {
+  const code = await loadDiscovery(mutant && mutate(mutant));
   const lines = ['SURVIVED'];
   for (const scope of scopes) {
     try {

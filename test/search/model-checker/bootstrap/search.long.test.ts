@@ -1,8 +1,8 @@
 /** The bootstrap model still matches `Discovery`. `npm run test:model` runs the full searches. */
 
 import { expect, test } from 'vitest';
-import { bugNamed } from '../../mutation/mutants.ts';
-import { plant } from '../../mutation/mutate.ts';
+import { mutantNamed } from '../../mutation/mutants.ts';
+import { mutate } from '../../mutation/mutate.ts';
 import { findPossible } from '../traverse.ts';
 import { actionsOf } from './actions.ts';
 import { Discoveries, loadDiscovery } from './discoveries.ts';
@@ -23,7 +23,7 @@ const small: BootstrapScope = {
 
 test('a search fails only with a mutant, and prints the path', async () => {
   expect(searchBootstrap(small, code, 10_000).failure).toBeNull();
-  const mutated = await loadDiscovery(plant(bugNamed('opens-before-settled')));
+  const mutated = await loadDiscovery(mutate(mutantNamed('opens-before-settled')));
   const { failure, path } = searchBootstrap(small, mutated, 10_000);
   expect(failure).toBe('a opens without the lock of b');
   expect(path.at(-1)).toContain('[a: open]');
