@@ -41,8 +41,8 @@ describe('an edit', () => {
   });
 
   test.each([
-    ['add(sum, true); add(sum, true);', '2 places in a.ts fit exactly'],
-    ['add(a, true); add(b, true);', '2 places in a.ts fit with a rename'],
+    ['add(sum, true); add(sum, true);', '2 places in a.ts match exactly'],
+    ['add(a, true); add(b, true);', '2 places in a.ts match with a rename'],
     ['put(total, true);', '0 places'],
     ['add(sum, false);', '0 places'],
     ['// add(sum, true);', '0 places'],
@@ -54,7 +54,7 @@ describe('an edit', () => {
 describe('applying a mutant', () => {
   const file = 'src/protocol/model/assert.ts';
   const mutantWith = (code: string): Mutant =>
-    parseMutant(`sample: check crash, rules 1\nA bug.\n@ ${file}\n- if (!condition)\n+ ${code}`);
+    parseMutant(`sample: check crash, rules 1\nA mutant.\n@ ${file}\n- if (!condition)\n+ ${code}`);
 
   test('changes only the thread that has the mutant', async () => {
     const [mutated, unmutated] = [
@@ -68,7 +68,7 @@ describe('applying a mutant', () => {
 
   test('times out a run that never returns', async () => {
     const thread = new Thread(file, mutate(mutantWith('while (condition);')), 500);
-    await expect(thread.call('assert', [true, 'it'])).rejects.toThrow('did not end');
+    await expect(thread.call('assert', [true, 'it'])).rejects.toThrow('timed out');
   });
 });
 
@@ -90,10 +90,10 @@ describe('the search for a killing seed', () => {
   test.each<[string, string, Run, Run]>([
     ['leases', 'tokens', fails('tokens'), passes],
     ['leases', 'crash', fails('crash'), passes],
-    ['leases', 'rest without the bug', fails('leases'), fails('rest')],
+    ['leases', 'rest without the mutant', fails('leases'), fails('rest')],
     ['crash', 'stale code', fails('crash', 'TypeError: x'), passes],
     ['crash', 'stale code', fails('crash', 'Closed this peer: x is not defined'), passes],
-    ['crash', 'no verdict', () => Promise.reject(new Error('did not end')), passes],
+    ['crash', 'no verdict', () => Promise.reject(new Error('timed out')), passes],
   ])('for %s gives up after 20 failures of %s', async (check, other, withMutant, withoutMutant) => {
     const { seed, others } = await search(check, Array(30).fill('a/1'), {
       withMutant,

@@ -1,4 +1,4 @@
-/** Each planted bug is a mistake that the compiler would let through. */
+/** Every mutant is a mistake that the compiler would accept. */
 
 import { expect, test } from 'vitest';
 import { checkTypes } from './check-types.ts';
@@ -13,9 +13,9 @@ test.each([...mutants, ...protocolTraceMutants, ...discoveryTraceMutants])(
   },
 );
 
-test('a bug with a type error is refused', () => {
+test('rejects a mutant with a type error', () => {
   const mutant = parseMutant(`sample: check crash, rules 1
-A bug.
+A mutant.
 @ src/protocol/model/assert.ts
 - if (!condition)
 + if (gone)`);

@@ -1,4 +1,4 @@
-/** The type check of a planted bug. A bug that the compiler would refuse shows nothing. */
+/** Type-checks a mutant. A mutant that the compiler would reject says nothing about the tests. */
 
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -16,10 +16,10 @@ const options: ts.CompilerOptions = {
   noUnusedParameters: false,
 };
 
-/** What the language service sees in place of the files on disk, by absolute path. */
+/** Mutated sources by absolute path. The language service reads them instead of the files. */
 let overlay = new Map<string, string>();
 
-/** One service for all bugs parses each unchanged file once. */
+/** All mutants share this service, so each unchanged file is parsed only once. */
 const service = ts.createLanguageService({
   fileExists: ts.sys.fileExists,
   readFile: ts.sys.readFile,
@@ -41,6 +41,6 @@ export function checkTypes(changes: Changes): void {
       service.getSyntacticDiagnostics(path)[0] ?? service.getSemanticDiagnostics(path)[0];
     if (error === undefined) continue;
     const why = ts.flattenDiagnosticMessageText(error.messageText, ' ');
-    throw new Error(`${file} does not compile with the bug: ${why}`);
+    throw new Error(`${file} does not compile with the mutant: ${why}`);
   }
 }

@@ -1,21 +1,21 @@
 /**
- * Replaces one place in a source. The place is found by its tokens, so white space, comments and
- * commas do not matter. If no place fits exactly, one identifier may have another name.
+ * Replaces one code fragment in a source file. Matching compares tokens, and ignores whitespace,
+ * comments and commas. If there is no exact match, one identifier may have a different name.
  */
 
 export interface Edit {
-  /** From the root of the project. */
+  /** The path, relative to the project root. */
   readonly file: string;
   readonly find: string;
   readonly replace: string;
 }
 
-/** A comment, a string, a word, or any other character. */
+/** Matches a comment, a string, a word, or any other character. */
 const token = /\/\/.*|\/\*[\s\S]*?\*\/|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|#?[\w$]+|\S/g;
 const ignored = /^(\/\/|\/\*|,)/;
 const identifier = /^(?!(break|continue|false|if|null|return|this|true|undefined|while)$)[#a-z_$]/i;
 
-/** @throws unless exactly one place fits */
+/** @throws unless there is exactly one match */
 export function applyEdit(source: string, { file, find, replace }: Edit): string {
   const tokens = tokensOf(source);
   const wanted = tokensOf(find);
@@ -30,7 +30,7 @@ export function applyEdit(source: string, { file, find, replace }: Edit): string
   const [place] = best;
   if (place === undefined || best.length > 1) {
     const how = exact.length > 0 ? 'exactly' : 'with a rename';
-    throw new Error(`${best.length} places in ${file} fit ${how}, and one must: ${find}`);
+    throw new Error(`${best.length} places in ${file} match ${how}, but one is required: ${find}`);
   }
   const renamed = replace.replace(token, (word) => place.renames.get(word) ?? word);
   const rest = source.slice(place.end);
@@ -42,7 +42,10 @@ function tokensOf(code: string): RegExpExecArray[] {
   return [...code.matchAll(token)].filter(([word]) => !ignored.test(word));
 }
 
-/** The new name by the old name, if one differs. `null` if the tokens differ in more than that. */
+/**
+ * Maps the old name of the renamed identifier, if there is one, to its new name. Returns `null` if
+ * the tokens differ in any other way.
+ */
 function renamesBetween(
   wanted: readonly RegExpExecArray[],
   found: readonly RegExpExecArray[],

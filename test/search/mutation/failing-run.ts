@@ -1,4 +1,4 @@
-/** Plays an entry of seeds.json: a run of the campaign, or a series of the bootstrap sweep. */
+/** Runs an entry of seeds.json, which is a campaign run or a series of the fault sweep. */
 
 import { failureOf as failureOfRun } from '../campaign/failure-of.ts';
 import { allSeries, failureOf as failureOfSeries } from '../sweep/sweep.ts';

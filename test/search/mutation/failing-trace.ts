@@ -1,4 +1,4 @@
-/** Plays the traces of the protocol and of discovery, for a bug with `check traces`. */
+/** Runs the protocol and discovery traces, for a mutant with `check traces`. */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ const players = {
   'test/protocol/discovery/traces': playDiscovery,
 };
 
-/** The first trace that throws, or prints something else than its file has. */
+/** Reports the first trace that throws, or whose output differs from its file. */
 export function failureOf(): Failure | null {
   for (const [directory, play] of Object.entries(players)) {
     for (const name of readdirSync(join(projectRoot(), directory))) {

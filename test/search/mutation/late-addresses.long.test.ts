@@ -1,6 +1,6 @@
 /**
- * A mutant that needs an order of inputs that the trace player cannot produce, and unequal leases,
- * which the model checker lacks (rule 13.17).
+ * Kills a mutant of rule 13.17. The mutant needs an input order that the trace player cannot
+ * produce, and unequal leases, which the model checker does not support.
  */
 
 import { expect, onTestFinished, test } from 'vitest';
@@ -8,7 +8,7 @@ import { parseMutant } from './mutants.ts';
 import { mutate } from './mutate.ts';
 import { Thread } from './thread.ts';
 
-/** The check of the mutant is a function of `test/support/late-addresses.ts`. */
+/** The mutant's check names a function in `test/support/late-addresses.ts`. */
 function runWith(definition: string): Promise<unknown> {
   const mutant = parseMutant(definition);
   const thread = new Thread('test/support/late-addresses.ts', mutate(mutant));

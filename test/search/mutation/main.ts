@@ -40,9 +40,9 @@ const searchedCount = flags.search ? countOf('seeds') : 0;
 const chosen = select(names.length > 0 ? names.map(mutantNamed) : mutants.filter(runsHere), flags);
 const queue = chosen.values();
 const killed: Mutant[] = [];
-/** Many bugs share a seed, which runs without a bug only once. */
+/** Caches each seed's run on the unmutated code, because many mutants share a seed. */
 const unmutatedRuns = new Map<string, ReturnType<Run>>();
-/** The traces have no chance in them. This seed stands for playing them all. */
+/** A placeholder seed that runs all traces, which use no randomness. */
 const allTraces = 'traces';
 
 await Promise.all(Array.from({ length: countOf('workers') }, work));
@@ -69,7 +69,7 @@ async function work(): Promise<void> {
 
 async function tryMutant(mutant: Mutant, withoutMutant: Run): Promise<string> {
   const changes = mutate(mutant);
-  // The compiler is slow, so it checks only a new bug. check-types.slow.test.ts checks them all.
+  // Type checking is slow, so only --search does it. check-types.slow.test.ts checks every mutant.
   if (flags.search) (await import('./check-types.ts')).checkTypes(changes);
   if (mutant.check in unprovenEnds) {
     const withMutant: Run = (name) => withBuild(changes, (build) => playCase(name, build));
@@ -105,7 +105,7 @@ function seedsOf(mutant: Mutant): readonly string[] {
   return recorded === undefined ? searched : [recorded, ...searched];
 }
 
-/** test/search/model-checker/mutants.long.test.ts and test/system/windows run the other bugs. */
+/** test/search/model-checker/mutants.long.test.ts and test/system/windows run the other mutants. */
 function runsHere({ check }: Mutant): boolean {
   return check !== 'model-checker' && !check.startsWith(onWindows);
 }
@@ -128,7 +128,7 @@ function record(mutant: Mutant, seed: string): void {
 
 function describe({ seed, message, others }: SearchResult): string {
   if (seed === allTraces) return `trace ${message}`;
-  const lines = [seed === null ? 'NOT FOUND' : `seed ${seed}`];
+  const lines = [seed === null ? 'SURVIVED' : `seed ${seed}`];
   for (const other of others) {
     const alike = others.filter(({ check }) => check === other.check);
     if (other !== alike[0]) continue;
@@ -139,17 +139,17 @@ function describe({ seed, message, others }: SearchResult): string {
 }
 
 function printTable(): void {
-  console.log('\n| check | bugs | names |\n| --- | --- | --- |');
+  console.log('\n| check | mutants | names |\n| --- | --- | --- |');
   for (const check of new Set(killed.map((mutant) => mutant.check).sort())) {
     const own = killed.filter((mutant) => mutant.check === check).map(({ name }) => name);
     console.log(`| ${check} | ${own.length} | ${own.sort().join(', ')} |`);
   }
-  console.log(`\nFound ${killed.length} of ${chosen.length} planted bugs.`);
+  console.log(`\nKilled ${killed.length} of ${chosen.length} mutants.`);
   const survivors = chosen.filter((mutant) => !killed.includes(mutant)).map(({ name }) => name);
-  if (survivors.length > 0) console.log(`Not found: ${survivors.join(' ')}`);
+  if (survivors.length > 0) console.log(`Not killed: ${survivors.join(' ')}`);
 }
 
 function countOf(flag: 'seeds' | 'workers'): number {
   if (/^[1-9]\d*$/.test(flags[flag])) return Number(flags[flag]);
-  throw new Error(`--${flag} must be a whole number from 1, received ${flags[flag]}`);
+  throw new Error(`--${flag} must be a positive integer, received ${flags[flag]}`);
 }

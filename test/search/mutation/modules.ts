@@ -9,7 +9,7 @@ import { build } from 'rolldown';
 import { projectRoot } from '../../support/project-root.ts';
 import type { Changes } from './mutate.ts';
 
-/** The code of each module, by its absolute path without an extension. */
+/** The code of each module, keyed by its absolute path without the extension. */
 export type Modules = ReadonlyMap<string, string>;
 
 const unchanged = new Map<string, Promise<Modules>>();

@@ -1,11 +1,11 @@
 /**
- * Reads the planted bugs from `planted/*.txt`. Each paragraph there is one bug:
+ * Reads the mutants from `mutants/*.txt`. Each paragraph defines one mutant:
  *
- *     name-of-the-bug: check leases, rules 6.4 6.5
- *     One sentence that says what the mistake is.
+ *     mutant-name: check leases, rules 6.4 6.5
+ *     One sentence that describes the mistake.
  *     @ src/protocol/coordinator/vote-leases.ts
- *     - the code to find, which may be a part of a line
- *     + the code to put in its place, if any
+ *     - the code to find, which may be part of a line
+ *     + the replacement, if any
  *
  * Each further `@` line begins another edit.
  */
@@ -17,15 +17,18 @@ import type { Edit } from './edit.ts';
 
 export interface Mutant {
   readonly name: string;
-  /** What finds the bug: a check of the campaign, `traces`, `model-checker`, or an unproven end. */
+  /**
+   * The check that must kill the mutant: a campaign check, `traces`, `model-checker`, a case in
+   * `unprovenEnds`, or a Windows case (see `onWindows`).
+   */
   readonly check: string;
-  /** The rules or sections of protocol.md that the bug breaks. */
+  /** The rules or sections of the specification that the mutant breaks. */
   readonly rules: readonly string[];
   readonly description: string;
   readonly edits: readonly Edit[];
 }
 
-/** Begins a check that is a case of test/system/windows. */
+/** The prefix of a check that names a case in test/system/windows. */
 export const onWindows = 'on Windows, ';
 
 const directory = join(projectRoot(), 'test/search/mutation/mutants');
@@ -36,7 +39,7 @@ export const mutants: readonly Mutant[] = readdirSync(directory)
 
 export function mutantNamed(name: string): Mutant {
   const mutant = mutants.find((each) => each.name === name);
-  if (mutant === undefined) throw new Error(`No planted bug is named ${name}`);
+  if (mutant === undefined) throw new Error(`No mutant is named ${name}`);
   return mutant;
 }
 
@@ -45,7 +48,7 @@ export function parseMutant(text: string): Mutant {
   const [, name, check, rules, description, edits] = shape.exec(text) ?? [];
   if (!name || !check || !rules || !description || !edits) {
     throw new Error(
-      `Cannot read this bug. See test/search/mutation/mutants.ts for the format.\n${text}`,
+      `Cannot parse this mutant. See test/search/mutation/mutants.ts for the format.\n${text}`,
     );
   }
   const [, ...parts] = edits.split('\n@ ');

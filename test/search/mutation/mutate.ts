@@ -1,4 +1,4 @@
-/** Applies the edits of a bug. Nothing is written to disk. */
+/** Applies a mutant's edits in memory. Nothing is written to disk. */
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,10 +6,10 @@ import { projectRoot } from '../../support/project-root.ts';
 import { applyEdit } from './edit.ts';
 import type { Mutant } from './mutants.ts';
 
-/** The TypeScript of each changed file, by its path from the root of the project. */
+/** The source of each changed file, keyed by its path relative to the project root. */
 export type Changes = ReadonlyMap<string, string>;
 
-/** @throws if an edit does not fit */
+/** @throws unless each edit has exactly one match */
 export function mutate({ edits }: Mutant): Changes {
   const sources = new Map<string, string>();
   for (const edit of edits) {

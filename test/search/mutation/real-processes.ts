@@ -1,4 +1,4 @@
-/** Plays a case of unproven-ends.ts, for a bug that only the kernel can show. */
+/** Runs a case from unproven-ends.ts, for a mutant that only real processes can kill. */
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
@@ -12,13 +12,13 @@ export async function playCase(check: string, build?: string): Promise<Failure |
   return (await keepsLock(check, build)) ? null : { check, message: 'The lock was granted again' };
 }
 
-/** @param use receives a folder with the changed library and command */
+/** @param use receives a directory that contains the mutated library and CLI */
 export async function withBuild<Result>(
   changes: Changes,
   use: (build: string) => Promise<Result>,
 ): Promise<Result> {
   const cwd = projectRoot();
-  // Within the project, Node finds the dependencies.
+  // Build inside the project, so that Node can resolve the dependencies.
   const dir = mkdtempSync(join(cwd, 'dist/mutant-'));
   try {
     const guard = await build({

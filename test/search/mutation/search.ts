@@ -1,27 +1,28 @@
-/**
- * Looks for a seed that fails the declared check with a bug, and passes without the bug.
- */
+/** Searches for a seed that fails the declared check with a mutant, and passes without it. */
 
 export interface Failure {
   readonly check: string;
   readonly message: string;
 }
 
-/** A seed is named with its story, as in `cold-3/17`. */
+/** Runs one seed. A seed's name includes its story, as in `cold-3/17`. */
 export type Run = (seed: string) => Promise<Failure | null>;
 
 export interface SearchResult {
-  /** The seed that finds the bug, if one does. */
+  /** The seed that kills the mutant, or `null` if the search found none. */
   readonly seed: string | null;
-  /** What the declared check said at that seed. */
+  /** The declared check's failure message for that seed. */
   readonly message?: string;
-  /** The failures on the way that do not count. */
+  /** The failures during the search that do not count as a kill. */
   readonly others: readonly (Failure & { readonly seed: string })[];
 }
 
 const othersMax = 20;
 
-/** The errors of code that no longer fits its surroundings. A wrapped error has lost its name. */
+/**
+ * Matches the errors from a mutant that no longer fits the surrounding code. It also matches their
+ * messages, because a wrapped error loses its name.
+ */
 export const stale: RegExp =
   /TypeError|ReferenceError|is not (a function|defined|iterable)|Cannot \w+ properties/;
 
@@ -39,7 +40,7 @@ export async function search(
     else {
       const anyway = await runs.withoutMutant(seed).catch(noVerdict);
       if (anyway === null) return { seed, message: failure.message, others };
-      others.push({ ...anyway, seed, check: `${anyway.check} without the bug` });
+      others.push({ ...anyway, seed, check: `${anyway.check} without the mutant` });
     }
     if (others.length === othersMax) break;
   }

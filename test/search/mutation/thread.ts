@@ -1,5 +1,5 @@
 /**
- * A worker thread that runs one module of the project, with a planted bug or without.
+ * A worker thread that runs one of the project's modules, with or without a mutant.
  *
  *     new Thread('test/search/campaign/failure-of.ts', mutate(mutantNamed('once-around')));
  *     const failure = await thread.call('failureOf', ['random calls/431']);
@@ -13,7 +13,7 @@ import { projectRoot } from '../../support/project-root.ts';
 import { compileModules } from './modules.ts';
 import type { Changes } from './mutate.ts';
 
-/** The code of the worker. It loads the compiled modules, and answers each call. */
+/** The worker's code, which loads the compiled modules and responds to each call. */
 const program = `
   const { parentPort, workerData: { modules, entry } } = require('node:worker_threads');
   const { dirname, join } = require('node:path');
@@ -47,8 +47,8 @@ export class Thread {
   }
 
   /**
-   * Calls the function `name` that the module exports. Make one call at a time. If a call throws
-   * or takes too long, it rejects, and the next call gets a new worker.
+   * Calls the function `name` that the module exports. Make one call at a time. If the function
+   * throws or times out, the promise rejects, and the next call starts a new worker.
    */
   async call<Result>(name: string, args: readonly unknown[]): Promise<Result> {
     this.#worker ??= new Worker(program, {
@@ -65,7 +65,7 @@ export class Thread {
       return result;
     } catch (error) {
       await this.close();
-      throw signal.aborted ? new Error(`${name} did not end in ${this.#callMsMax} ms`) : error;
+      throw signal.aborted ? new Error(`${name} timed out after ${this.#callMsMax} ms`) : error;
     }
   }
 

@@ -1,19 +1,19 @@
 /**
- * Planted bugs whose harm only one trace shows. The campaign has no peer of version 2, and no story
- * for a founding from clocks that were far ahead. The explorer has no fixed ids. The simulator has
- * no IPv6, hosts file or mounts.
+ * Mutants that are each killed by one specific trace. The campaign has no version 2 peers, and no
+ * story for a bootstrap with clocks that were far ahead. The model checker does not model fixed
+ * IDs. The simulator does not model IPv6, the hosts file or mounts.
  */
 
 import { type Mutant, parseMutant } from './mutants.ts';
 
-/** The check of each bug is the name of its trace. `wrong` is what the bug prints instead. */
+/** `check` names the trace. `wrong` matches the trace's output only when the mutant is applied. */
 type TraceMutant = Mutant & { readonly wrong: RegExp };
 
 export const protocolTraceMutants: readonly TraceMutant[] = [
   {
     wrong: /^run 10\n----\n\(nothing\)/m,
     ...parseMutant(`change-awaits-an-ended-target: check ended-target-is-abandoned, rules 13.16
-A change to an ended process blocks all grants for a third of a lease.
+A configuration change whose target has exited blocks all grants for a third of a lease.
 @ src/protocol/node.ts
 - this.#changes.onPeerEnded(input.peer);
 + void input.peer;`),
@@ -21,7 +21,7 @@ A change to an ended process blocks all grants for a third of a lease.
   {
     wrong: /^a has recovered[\s\S]*^a has recovered/m,
     ...parseMutant(`lease-skipped-beside-an-old-peer: check old-peer-keeps-the-lease, rules 16.12
-A restarted voter skips the lease although a peer of version 2 is linked to it.
+A restarted voter skips its lease wait although it is linked to a version 2 peer.
 @ src/protocol/change/start.ts
 - .version2Peers().length > 0
 + .version2Peers().length < 0`),
@@ -29,7 +29,7 @@ A restarted voter skips the lease although a peer of version 2 is linked to it.
   {
     wrong: /^a adopts[\s\S]*^run 10000$/m,
     ...parseMutant(`later-founding-wins-at-once: check later-founding-waits-for-the-lease, rules 16.12
-A voter moves to a later founding although another voter has just skipped the lease.
+A voter moves to a later bootstrap's mesh although a different voter just skipped its lease wait.
 @ src/protocol/change/fixed-ids.ts
 - this.#staysInMeshUntil = context.at.now + voter.leaseMs;
 + this.#staysInMeshUntil = context.at.now;`),
@@ -53,14 +53,14 @@ A round that reaches too few voters keeps their votes, so two such rounds block 
   {
     wrong: /^d → a prepare round=\d+ x/m,
     ...parseMutant(`repeats-without-a-quorum: check repeated-claim-awaits-a-quorum, rules 13.15
-A peer without a quorum asks for votes again and again, and each attempt delays other peers.
+A peer without a quorum requests votes repeatedly, and each attempt delays other peers.
 @ src/protocol/coordinator/coordinator.ts
 - if (stalls) this.claims.stalled.add(claim.request);`),
   },
   {
     wrong: /^a does not hold/m,
     ...parseMutant(`holder-misses-a-lost-vote: check holder-gets-a-lost-vote, rules 3.5
-A vote that was lost with its link is not repeated if the round has been granted since.
+A vote that was lost with its link is not resent if the round has since been granted.
 @ src/protocol/voter/voter.ts
 - if (entry !== undefined && !isCommitted(entry)) entry.answer = 'nothing';
 + if (entry?.answer === 'queued') entry.answer = 'nothing';`),
@@ -71,7 +71,7 @@ export const discoveryTraceMutants: readonly TraceMutant[] = [
   {
     wrong: /b founds/,
     ...parseMutant(`extra-addresses-are-not-asked: check extra-addresses, rules 13.3
-One IPv4 record hides all IPv6 records, so a new instance founds a second mesh.
+One IPv4 record hides all IPv6 records, so a new instance bootstraps and causes split brain.
 @ src/protocol/discovery/discovery.ts
 - this.contacts.setExtra([...(answer.extra ?? []), ...stopped]);
 + this.contacts.setExtra([]);`),
@@ -79,7 +79,7 @@ One IPv4 record hides all IPv6 records, so a new instance founds a second mesh.
   {
     wrong: /b founds/,
     ...parseMutant(`founder-ignores-an-obstacle: check obstacle, rules 13.4
-A peer founds a mesh although other instances see another list.
+A peer bootstraps although other instances see a different address list.
 @ src/protocol/discovery/look-ups.ts
 - this.blocker === null && this.listSerial > 0
 + this.listSerial > 0`),
@@ -87,7 +87,7 @@ A peer founds a mesh although other instances see another list.
   {
     wrong: /^hide a\nrun 1000\n----\n\(nothing\)/m,
     ...parseMutant(`hidden-voter-stays: check hidden-peer, rules 13.13
-A voter that cannot restore its socket file goes on granting.
+A voter that cannot restore its socket file continues to grant locks.
 @ src/protocol/discovery/discovery.ts
 - if (own.isHidden) this.#applyOutputs
 + if (own.isHidden && !own.hasQuorum) this.#applyOutputs`),
@@ -95,7 +95,7 @@ A voter that cannot restore its socket file goes on granting.
   {
     wrong: /a joins[\s\S]*^show a/m,
     ...parseMutant(`hidden-peer-joins: check hidden-peer, rules 13.13
-A peer without a socket file joins a mesh, and can hold locks that no founder waits for.
+A peer without a socket file joins a mesh, and can hold locks that no bootstrapping peer waits for.
 @ src/protocol/discovery/discovery.ts
 - || this.#own.isHidden) return;
 + ) return;`),
@@ -103,7 +103,7 @@ A peer without a socket file joins a mesh, and can hold locks that no founder wa
   {
     wrong: /b opens/,
     ...parseMutant(`deleted-file-is-clear: check restored-file, rules 13.6
-A founder takes a deleted socket file for an ended peer, also after the file is back.
+A bootstrapping peer mistakes a deleted socket file for an exit, even after the file is restored.
 @ src/protocol/discovery/bootstrap.ts
 - if (!this.#options.platform.clearsAddresses) return;
 + if (!this.#options.platform.clearsAddresses && result.kind === 'answers') return;`),
@@ -111,7 +111,7 @@ A founder takes a deleted socket file for an ended peer, also after the file is 
   {
     wrong: /b founds/,
     ...parseMutant(`twins-found: check own-address, rules 13.2
-Each of two instances that advertise one address founds a mesh.
+Two instances that advertise the same address each bootstrap a mesh.
 @ src/protocol/discovery/discovery.ts
 - [...contacts, ...this.#advertised]
 + contacts`),
@@ -119,7 +119,7 @@ Each of two instances that advertise one address founds a mesh.
   {
     wrong: /none; address: null/,
     ...parseMutant(`member-never-learns-its-address: check own-address, rules 13.2
-A member looks up no more, so it never offers its listed address.
+A member stops its lookups, so it never offers its listed address.
 @ src/protocol/discovery/discovery.ts
 - !this.lacksPods && !seeksAddress
 + !this.lacksPods`),
@@ -127,7 +127,7 @@ A member looks up no more, so it never offers its listed address.
   {
     wrong: /look-ups: 31 32 33 34/,
     ...parseMutant(`failing-source-gets-no-rest: check blind-founder, rules 13.3
-A peer asks a failing source every second, and so keeps it throttled.
+A peer queries a failing discovery source every second, which keeps the source throttled.
 @ src/protocol/discovery/look-ups.ts
 - ? 0 : listGapMsMax / 2;
 + ? 0 : 1;`),
@@ -135,7 +135,7 @@ A peer asks a failing source every second, and so keeps it throttled.
   {
     wrong: /c founds mesh 2, clock 7\n(?!.*records)/,
     ...parseMutant(`founder-forgets-a-survivor: check survivors-without-a-port, rules 13.7
-A founder does not wait for the records of a peer, so a fire can run again.
+A bootstrapping peer does not wait for a surviving peer's records, so an occurrence can run again.
 @ src/protocol/discovery/bootstrap.ts
 - if (clock !== noStamp) this.#survivors.add(id, address);
 + void id;`),
@@ -143,7 +143,7 @@ A founder does not wait for the records of a peer, so a fire can run again.
   {
     wrong: /^33.00 s: c founds/m,
     ...parseMutant(`older-peer-never-had-a-quorum: check survivors-without-a-port, rules 13.5
-A founder trusts an older peer, which does not report its last quorum.
+A bootstrapping peer assumes that a peer that omits lastQuorum (an older release) had no quorum.
 @ src/protocol/discovery/discovery.ts
 - ? guess : lastQuorum
 + ? null : lastQuorum`),
@@ -151,7 +151,7 @@ A founder trusts an older peer, which does not report its last quorum.
   {
     wrong: /d founds/,
     ...parseMutant(`dead-advertise-founds: check own-address, rules 13.2
-A peer founds although its advertised address refuses, so no other instance can find its mesh.
+A peer bootstraps although its advertised address refuses connections, so no peer can find its mesh.
 @ src/protocol/discovery/discovery.ts
 - own?.result?.kind !== 'refuses'
 + own?.result?.kind !== 'silent'`),
@@ -159,7 +159,7 @@ A peer founds although its advertised address refuses, so no other instance can 
   {
     wrong: /b loses its lock/,
     ...parseMutant(`holder-resigns-to-found: check survivors-keep-their-locks, rules 13.17
-A founder resigns when it announces itself, and so loses a valid lock.
+A bootstrapping peer resigns when it announces the bootstrap, and loses a valid lock.
 @ src/protocol/discovery/discovery.ts
 - this.#membership.leave(this.#own);
 + this.#applyOutputs(this.#membership.resign(this.#own, 'bootstrap'));`),
@@ -167,7 +167,7 @@ A founder resigns when it announces itself, and so loses a valid lock.
   {
     wrong: /^(?![\s\S]*a→t)/,
     ...parseMutant(`extra-dials-wait-in-line: check lists-of-many-pods, rules 13.4
-A founder dials the pods without the port a few at a time, and waits 5 s for each.
+A bootstrapping peer dials the pods without the port a few at a time, and waits 5 s for each.
 @ src/protocol/discovery/pacing.ts
 - dueAmong(view, extra, isBootstrapper)
 + dueAmong(view, extra, isBootstrapper && extra.length < 2)`),
@@ -183,7 +183,7 @@ Each pod without a quorum fetches all pods every 5 s.
   {
     wrong: /^(?![\s\S]*none; address: null)/,
     ...parseMutant(`workers-strain-the-api: check lists-of-many-pods, rules 13.18
-Each pod without the port fetches all pods for its whole life.
+Each pod without the port keeps fetching all pods for as long as it runs.
 @ src/protocol/discovery/discovery.ts
 - addresses.length > 0 && !this.answer.lacksPort
 + addresses.length > 0`),
@@ -199,7 +199,7 @@ Each voter lists the pods every second.
   {
     wrong: /b founds/,
     ...parseMutant(`foreign-peer-is-vacant: check move-to-kubernetes, rules 13.3
-A pod founds a second mesh beside an old pod that declares no port, and refuses its source.
+A pod causes split brain by ignoring an old pod that has no declared port and rejects new peers.
 @ src/protocol/discovery/discovery.ts
 - if (showsOtherOptions(result))
 + if (false)`),
@@ -207,7 +207,7 @@ A pod founds a second mesh beside an old pod that declares no port, and refuses 
   {
     wrong: /address: c/,
     ...parseMutant(`shared-list-gives-a-vote: check move-to-kubernetes, rules 13.18
-A pod that the API has not listed takes its address from the list of another peer.
+A pod that the API has not listed takes its address from a different peer's list.
 @ src/protocol/discovery/discovery.ts
 - this.contacts.list.includes(address)
 + this.contacts.lists(address, now)`),
@@ -215,7 +215,7 @@ A pod that the API has not listed takes its address from the list of another pee
   {
     wrong: /^unknown\nunknown/m,
     ...parseMutant(`last-voter-awaits-a-deleted-pod: check kubernetes, rules 13.18
-The last voter waits for the address of a deleted pod, which delays a Recreate by 5 s.
+The last voter waits for a deleted pod's address, which delays a Recreate deployment by 5 s.
 @ src/protocol/discovery/discovery.ts
 - it.listedAt === Infinity
 + true`),
@@ -223,7 +223,7 @@ The last voter waits for the address of a deleted pod, which delays a Recreate b
   {
     wrong: /c loses its lock/,
     ...parseMutant(`survivor-joins-without-its-locks: check survivors-keep-their-locks, rules 13.17
-A holder joins the announced mesh like any other, and so loses a valid lock.
+A holder joins the announced mesh without carrying over its locks, and loses a valid lock.
 @ src/protocol/discovery/membership.ts
 - { type: 'follow', mesh, clock }
 + { type: 'join', mesh, clock }`),
@@ -231,7 +231,7 @@ A holder joins the announced mesh like any other, and so loses a valid lock.
   {
     wrong: /b opens[\s\S]*^nolinks c no/m,
     ...parseMutant(`unlinked-holder-counts-as-gathered: check founder-awaits-the-locks, rules 13.17
-A founder opens before a holder has sent its locks, and can grant them again.
+A bootstrapping peer opens its mesh before a holder has sent its locks, and can grant them again.
 @ src/protocol/discovery/bootstrap.ts
 - (!holdsLocks || gathered.includes(id))
 + true`),
@@ -239,7 +239,7 @@ A founder opens before a holder has sent its locks, and can grant them again.
   {
     wrong: /b opens mesh 2/,
     ...parseMutant(`early-answer-is-trusted: check late-report-leads-back, rules 13.17
-A founder opens although a peer has returned to the old mesh, and has a lock there.
+A bootstrapping peer opens its mesh although a peer has rejoined the old one and holds a lock there.
 @ src/protocol/discovery/bootstrap.ts
 - if (contacts.some((it) => this.#lacksLastAnswer(it))) return asking;
 + void contacts;`),
@@ -247,7 +247,7 @@ A founder opens although a peer has returned to the old mesh, and has a lock the
   {
     wrong: /d joins mesh 2[\s\S]*d joins mesh 2/,
     ...parseMutant(`holder-returns-to-a-left-mesh: check rival-announcements, rules 13.17
-A holder carries its lock into a mesh whose founder counts the SETTLED of its earlier core.
+A holder carries over its lock to a mesh that it left, where its earlier core's SETTLED is counted.
 @ src/protocol/discovery/membership.ts
 - if (!this.#left.has(origin)) return
 + return`),
@@ -255,7 +255,7 @@ A holder carries its lock into a mesh whose founder counts the SETTLED of its ea
   {
     wrong: /b joins mesh 2/,
     ...parseMutant(`founder-joins-a-rival: check rival-announcements, rules 13.17
-An announced founder joins the mesh of a rival, and goes on to open it.
+A peer that has announced a bootstrap joins a rival's mesh, and then opens that mesh.
 @ src/protocol/discovery/discovery.ts
 - if (!this.#bootstrap.isAnnounced) this.#applyOutputs(
 + this.#applyOutputs(`),
@@ -263,7 +263,7 @@ An announced founder joins the mesh of a rival, and goes on to open it.
   {
     wrong: /^run 200\n----\n\(nothing\)/m,
     ...parseMutant(`unlinked-survivor-is-asked-slowly: check survivor-ends-unlinked, rules 14.7
-Jobs wait for the records of an ended peer, until the founder's next ordinary question.
+Jobs wait for an exited peer's records until the bootstrapping peer's next regular query.
 @ src/protocol/discovery/pacing.ts
 - survivors.isAt(contact.address)
 + survivors.isAt('')`),

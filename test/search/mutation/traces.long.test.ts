@@ -1,4 +1,4 @@
-/** With its bug, a trace shows the harm that its rule prevents. */
+/** Each trace kills its mutant by showing the failure that the broken rule prevents. */
 
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { textOf } from '../../support/sources.ts';
@@ -10,7 +10,7 @@ describe.each([
   ['test/protocol/traces', 'test/support/trace.ts', protocolTraceMutants],
   ['test/protocol/discovery/traces', 'test/support/discovery-trace.ts', discoveryTraceMutants],
 ])('in %s', (directory, player, mutants) => {
-  test.each(mutants)('the trace $check finds $name', async ({ wrong, ...mutant }) => {
+  test.each(mutants)('the trace $check kills $name', async ({ wrong, ...mutant }) => {
     const trace = textOf(`${directory}/${mutant.check}.txt`);
     const thread = new Thread(player, mutate(mutant));
     onTestFinished(() => thread.close());

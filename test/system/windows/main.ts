@@ -19,7 +19,7 @@ for (const name of Object.keys(cases)) {
 }
 for (const mutant of mutants.filter(({ check }) => check.startsWith(onWindows))) {
   const name = mutant.check.slice(onWindows.length);
-  all[`the planted bug ${mutant.name} is found`] = () =>
+  all[`the mutant ${mutant.name} is killed`] = () =>
     withBuild(mutate(mutant), async (build) => {
       assert.throws(() => node(player, name, build), new RegExp(secondMesh));
     });
