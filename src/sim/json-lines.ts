@@ -55,8 +55,8 @@ function shorten(text: string): string {
 }
 
 /**
- * Whether a line has too many brackets to parse. A parsed bracket takes fifty times its size in
- * memory, and no valid line has that many.
+ * Whether a long line has at least one opening bracket per 12 characters. Such a line is never
+ * valid. It is not parsed, because a parsed bracket takes fifty times its size in memory.
  */
 function hasTooManyBrackets(text: string): boolean {
   if (text.length < 100_000) return false;

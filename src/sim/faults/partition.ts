@@ -33,7 +33,10 @@ export function cutsOf(shape: Shape, order: readonly number[]): readonly Cut[] {
   }
 }
 
-/** Returns the cuts for each stage of `swizzle`. Each stage begins before the earlier ones end. */
+/**
+ * Returns the cuts for each stage of `swizzle`. Each stage isolates one more host, while the hosts
+ * of the earlier stages stay isolated.
+ */
 export function stagesOf(order: readonly number[]): readonly (readonly Cut[])[] {
   return order.map((each) =>
     between(
@@ -51,7 +54,10 @@ function oneWay(left: readonly number[], right: readonly number[]): readonly Cut
   return left.flatMap((from) => right.map((to): Cut => [from, to]));
 }
 
-/** Returns the cuts that leave each host just enough neighbors on both sides for a majority. */
+/**
+ * Returns the cuts that arrange the hosts in a ring. Each host can reach only its nearest neighbors
+ * on both sides, just enough to form a majority with them.
+ */
 function ring(order: readonly number[]): readonly Cut[] {
   const count = order.length;
   const reach = Math.ceil((count >> 1) / 2);

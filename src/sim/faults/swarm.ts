@@ -190,7 +190,8 @@ export function drawFaultSteps(
   for (let tries = 0; faults.length === 0 && tries < triesMax; tries += 1) {
     faults = draw(uniform, `swarm/rest/${tries}`, Menu.of(allowed));
   }
-  // Peers refuse a duplicate id only while they are linked to the first process (section 1).
+  // Peers refuse a duplicate id only while they are linked to the process that already uses that id
+  // (section 1).
   const allowsDuplicate =
     mesh.isWarm && faults.every(({ act }) => nonPartitioningKinds.has(act.do));
   return allowsDuplicate ? faults : faults.filter(({ act }) => act.do !== 'duplicate');

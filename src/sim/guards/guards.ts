@@ -31,7 +31,7 @@ interface Patch {
 export interface Clock {
   /** Name of the node that reads this clock. Undefined for the scenario's own clock. */
   readonly name?: string;
-  /** The initial value of `wall() - monotonic()`. As in Node, later jumps do not change it. */
+  /** The initial value of `wall() - monotonic()`. As in Node, wall clock jumps do not change it. */
   readonly timeOrigin: number;
   wall(): number;
   monotonic(): number;
@@ -140,8 +140,8 @@ function patch(object: object, property: string, guard: Callable): Patch {
 }
 
 /**
- * Guards `process.nextTick` with an accessor that survives assignments, because Vitest swaps that
- * function for each of its reports.
+ * Guards `process.nextTick` with an accessor that survives assignments. Vitest reassigns
+ * `process.nextTick` whenever it sends a report, which would otherwise remove the guard.
  */
 function patchNextTick(): Patch {
   const made = patch(process, 'nextTick', catching(process.nextTick));
@@ -281,7 +281,8 @@ function guardWith(original: Callable, handler: ProxyHandler<Callable>): Callabl
   const guard = new Proxy(original, handler);
   guards.set(original, guard);
   originals.set(guard, original);
-  // A fake may restore a guard after the guards were removed. Do not wrap that guard again.
+  // A test's fake can put a guard back after the guards were removed. Map each guard to itself, so
+  // that the next installation does not wrap it again.
   guards.set(guard, guard);
   return guard;
 }

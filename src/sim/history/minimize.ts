@@ -65,7 +65,8 @@ export class Minimizer {
   #tryDrop(isDropped: (move: Move) => boolean): boolean {
     if (this.#budget.left < 0) return false;
     const rest = this.moves.filter((move) => !isDropped(move));
-    // A search takes time even if it creates no configurations.
+    // Charge the budget for each move, because a search takes time even if it creates no
+    // configurations.
     this.#budget.left -= rest.length;
     if (this.#budget.left < 0) return false;
     const result = new Search(this.#rules, this.#budget).run(rest);

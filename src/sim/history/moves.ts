@@ -160,12 +160,13 @@ function withoutUnusedGrants(moves: readonly Move[], { isStrict }: LockRules): r
 }
 
 /**
- * Renumbers the holds, and returns their count. Clients may reuse a hold id, so a grant begins a
- * new hold if exactly one grant and one end have returned before it.
+ * Renumbers the holds, and returns their count. Clients can reuse a hold id, so a grant begins a
+ * new hold if the previous hold with that id is over: it has exactly one grant and one end, and all
+ * its moves returned before the new grant was called.
  *
- * The end may also return at the very moment of the new call, with two exceptions: in strict mode,
- * where a denied request could need both holds as its reason, and if a `look` or downgrade at that
- * moment could belong to either hold.
+ * An end that returns at the very moment of that call also counts as earlier, with two exceptions:
+ * in strict mode, where a denied request could need both holds as its reason, and if a `look` or
+ * downgrade at that moment could belong to either hold.
  */
 function splitHolds(moves: readonly Move[], { isStrict }: LockRules): number {
   let count = 0;
@@ -198,8 +199,8 @@ function splitHolds(moves: readonly Move[], { isStrict }: LockRules): number {
 
 /**
  * Copies the names and modes of each grant to the other moves of its hold, because a release frees
- * what was granted, whichever mode it specifies. If a hold has several grants, those moves count as
- * exclusive.
+ * what was granted, whichever mode the release specifies. If a hold has several grants, its other
+ * moves count as exclusive instead.
  */
 function copyGrantModes(moves: readonly Move[]): void {
   const grants = new Map<number, Move | null>();

@@ -85,7 +85,7 @@ function problemOf(value: unknown): string | null {
   if (permits !== undefined && !(Number.isSafeInteger(permits) && Number(permits) >= 1)) {
     return mustBe('permits', 'an integer of at least 1', permits);
   }
-  // JSON.parse rounds greater numbers, so two different tokens could become equal.
+  // JSON.parse rounds integers above 2^53, so two different tokens could become equal.
   if (token !== undefined && !Number.isSafeInteger(token)) {
     return mustBe('token', 'an integer no greater than 2^53 - 1', token);
   }

@@ -140,7 +140,7 @@ class RecordedPeer extends CheckedEmitter implements Peer {
     const slots = Array.from({ length: permits }, (_, slot) => [`${name}#${slot}`]);
     const begin = (isTry: boolean) => {
       const { granted, failed } = this.#begin(isTry, slots);
-      // At run time, a permit is a lock.
+      // The cast is safe, because every permit object also implements `Lock`.
       const recorded = (permit: Permit): Permit =>
         Object.assign(granted(permit as Permit & Lock), { slot: permit.slot });
       return { recorded, failed, refused: () => granted(null) as null };

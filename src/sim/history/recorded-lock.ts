@@ -32,7 +32,7 @@ export class RecordedLock implements Lock, RecordedHold {
     this.#fields = of;
     this.#recorder = recorder;
     const before = recorder.now();
-    // The lock may be lost before its holder receives it.
+    // The lock may already have been lost by the time that its holder receives it.
     this.#heldAt = lock.held ? before : calledAt;
     bindMethods<Lock>(this, ['release']);
     if (lock.signal.aborted) this.#recordLoss();
@@ -106,7 +106,8 @@ export class RecordedLock implements Lock, RecordedHold {
 
   async release(): Promise<void> {
     if (this.#isOver) return await this.#lock.release();
-    // Record the call first: the lock must be held at that time, even if the process pauses here.
+    // Record the call before checking `held`. If the check passes, the lock was held at the
+    // recorded call time, even if the process pauses between the two statements.
     const called = this.#recorder.call({ ...this.#fields, op: 'release' });
     // The lease may have expired even though the signal has not aborted yet.
     if (!this.#lock.held) {

@@ -37,7 +37,12 @@ export interface HistoryCall {
   cancel(): void;
 }
 
-/** A held lock that the recorder can inspect. @internal */
+/**
+ * A held lock. The recorder can make it record whether it is still held (`look`), or that its
+ * process has exited (`die`).
+ *
+ * @internal
+ */
 export interface RecordedHold {
   readonly client: string;
   readonly names: readonly string[];
@@ -139,7 +144,12 @@ export class HistoryRecorder {
     return `${client}.${this.#holdCount}`;
   }
 
-  /** Registers a held lock, and inspects the other locks on the same names. @internal */
+  /**
+   * Registers a held lock. First records a `look` operation for each registered lock that shares a
+   * name with it, to capture whether that lock is still held.
+   *
+   * @internal
+   */
   begin(hold: RecordedHold): void {
     for (const other of [...this.#holds]) {
       if (other.names.some((name) => hold.names.includes(name))) other.look();

@@ -24,8 +24,8 @@ interface Interval {
 }
 
 /**
- * Returns the moves that need a search: none if there is a legal order, a few if they conflict, and
- * `moves` itself if a single pass cannot decide.
+ * Returns the moves that still need a search: an empty list if a legal order exists, only the moves
+ * involved if the pass finds a conflict, and `moves` itself if a single pass cannot decide.
  */
 export function sweep(moves: readonly Move[], rules: LockRules): readonly Move[] {
   if (!rules.excludes) return sweepTokens(moves);
@@ -113,7 +113,9 @@ function sweepTokens(grants: readonly Move[]): readonly Move[] {
   const previous = new Highest<Move>();
   const delays = new Highest<Move>();
   for (const [position, grant] of byToken.entries()) {
-    // The latest call that this grant must wait for. It also delays the grants that follow.
+    // This grant cannot take effect before its own call, or before the conflicting grants with
+    // smaller tokens. `delay` tracks the latest such call, which also delays the grants that
+    // follow.
     let delay = { item: grant, rank: grant.call };
     for (const want of grant.wants) {
       const before = previous.rivalOf(want)?.item;

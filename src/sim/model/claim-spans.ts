@@ -125,7 +125,10 @@ export function waitOf({ askedAt, grantedAt, endedAt }: ClaimSpan): Span {
   return { from: askedAt, to: Math.min(grantedAt, endedAt) };
 }
 
-/** Returns the interval in which `held` blocked `resources`, which is empty without a conflict. */
+/**
+ * Returns the interval in which the claim `held` blocked a request for `resources`. The interval is
+ * empty if the two do not conflict.
+ */
 export function blockingSpanOf(resources: readonly Resource[], held: ClaimSpan): Span {
   const { grantedAt: from, sharedAt, endedAt } = held;
   if (conflicts(resources, sharedOnly(held.resources))) return { from, to: endedAt };

@@ -85,7 +85,10 @@ interface CoreBeginning {
   readonly origin: number | null;
 }
 
-/** Maximum gain of the wall clock that the lease clock may miss, in ms (see lease-clock.ts). */
+/**
+ * How far the wall clock can gain on the monotonic clock without the lease clock noticing, in ms
+ * (see lease-clock.ts).
+ */
 const unnoticedMs = 20;
 
 export class CoreView {
@@ -94,8 +97,8 @@ export class CoreView {
   readonly process: Host['process'];
   readonly start: CoreStart;
   /**
-   * The current mesh state. With fixed voters, the stamp of the core's own bootstrap is unknown
-   * until the core sends it in STATE.
+   * The current mesh state. With fixed voters, the model learns the stamp of the core's own
+   * bootstrap only when the core sends that stamp in STATE.
    */
   mesh: MeshFacts;
   /** The earlier mesh states, each with the step and the time at which it was replaced. */
@@ -106,13 +109,16 @@ export class CoreView {
   }[] = [];
   isVoter: boolean;
   /**
-   * Whether a configuration change has added or removed this voter. An added voter with a new id
-   * needs no recovery (rule 12.14).
+   * Whether a configuration change has added this core to the voters, or removed it. An added voter
+   * with a new id needs no recovery (rule 12.14).
    */
   hasChangedRole = false;
   /** The latest step after which all of the core's outboxes were empty. */
   sentAllIn = 0;
-  /** Like `sentAllIn`, but the core also had a link, so its STATE reflected all earlier steps. */
+  /**
+   * The latest step after which the core's outboxes were empty and it had at least one link. The
+   * STATE that it had sent by then reflects all earlier steps.
+   */
   reportedAllIn = 0;
   /** Whether an earlier core ran on the same host. */
   readonly isRestarted: boolean;
@@ -124,7 +130,10 @@ export class CoreView {
   readonly held: Set<Claim> = new Set();
   /** The sampler that selects which held claims are checked after each step. */
   readonly sampler: ValiditySampler<Claim>;
-  /** The last released claim of each round that may be cached, until RELEASE is sent (rule 8.2). */
+  /**
+   * The rounds that may be cached (rule 8.2), each with its last released claim. A round is removed
+   * when the core sends its RELEASE.
+   */
   readonly lingering: Map<RoundNumber, Claim> = new Map();
   readonly entries: EntriesKept;
   /** The other voters that have sent SETTLED to this incarnation. */
@@ -256,7 +265,10 @@ export class CoreView {
     if (claim !== undefined) claim.preparedIn = Math.min(claim.preparedIn, this.steps);
   }
 
-  /** Ends each cached round that a LIVE to one of its voters omits, even if the LIVE is lost. */
+  /**
+   * Handles a LIVE that the core sends. A cached round has ended if a LIVE to one of the round's
+   * voters omits it, whether or not that LIVE arrives.
+   */
   #onLiveSent(voter: PeerId, { first, last, rounds }: Live): void {
     for (const [number, { asked }] of [...this.lingering]) {
       if (number < first || number > last || rounds.includes(number)) continue;

@@ -197,7 +197,7 @@ export class EntriesKept {
     if (entry !== undefined) entry.isConfirmed = true;
   }
 
-  /** Handles a REFUSE that the voter sends. The voter keeps the entry only if it voted for it. */
+  /** Handles a REFUSE that the voter sends. The voter drops an entry that has no vote. */
   refuse(session: KeptSession, { round }: Refuse): void {
     const entry = session.entries.get(round);
     if (entry?.generation !== unvoted) return;
@@ -215,7 +215,10 @@ export class EntriesKept {
     return this.#byName.get(name) ?? none;
   }
 
-  /** Records a vote. Returns false if the coordinator yielded it before the voter sent it. */
+  /**
+   * Records a vote and returns `true`, unless the coordinator had already yielded that generation
+   * when the voter sent the vote.
+   */
   vote(entry: KeptEntry, { generation: given, after }: Vote): boolean {
     if (given <= entry.yielded) return false;
     entry.generation = given;

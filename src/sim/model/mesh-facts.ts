@@ -16,7 +16,7 @@ interface OwnFacts {
   readonly limits: Limits;
 }
 
-/** The version and the options of a mesh (rules 12.1 to 12.3). */
+/** A mesh's epoch, ballot, configuration and target (rules 12.1 to 12.3). */
 export interface KnownState {
   readonly epoch: number;
   readonly ballot: number;
@@ -139,7 +139,10 @@ export function isOtherMesh(one: KnownState, other: KnownState): boolean {
   return !isSameOptions(one.configuration, other.configuration);
 }
 
-/** Whether a peer may count votes in a state (rule 16.10). */
+/**
+ * Whether the mesh state allows `peer` to count votes toward its own locks. With fixed voters, the
+ * configuration and the target must each allow members or list `peer` as a voter (rule 16.10).
+ */
 export function admits({ configuration, target, foundedAt }: KnownState, peer: PeerId): boolean {
   const takes = ({ members, voters }: MeshOptions): boolean => members || voters.includes(peer);
   return foundedAt === undefined || (takes(configuration) && takes(target ?? configuration));

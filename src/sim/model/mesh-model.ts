@@ -111,7 +111,8 @@ export class MeshModel extends ModelEvents implements WorldListener {
     const { discovery, fixedIds, kept } = start.options;
     const first = firstFactsOf(host.options);
     const at = {
-      // Rules 12.16, 16.2 and 16.9.
+      // Begin with the state that the core inherits or loads, if any (rules 12.16 and 16.9).
+      // Without one, a mesh with fixed voters has no bootstrap stamp yet (rule 16.2).
       mesh: factsOf(first, kept?.state ?? { ...first, foundedAt: fixedIds && 0 }),
       start,
       time,
@@ -387,8 +388,9 @@ export function hasSentAll(input: Input): boolean {
 }
 
 /**
- * Whether a received state may be older than the one that the core has bootstrapped. Until the core
- * sends its bootstrap stamp, only its outputs show which state is newer (rule 16.2).
+ * Whether a received state may be older than the state that the core has bootstrapped itself. The
+ * model does not know the stamp of that bootstrap until the core sends it. Until then, the received
+ * state counts as newer only if the outputs show that the core adopted it (rule 16.2).
  */
 function mayBeOlder(state: State, core: CoreView, outputs: readonly Output[]): boolean {
   if (core.mesh.foundedAt !== 0 || !core.hasRecovered || isAlike(state, core.mesh)) return false;

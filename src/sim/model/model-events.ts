@@ -41,8 +41,9 @@ export abstract class ModelEvents {
   readonly adopting: Listeners<[core: CoreView, state: KnownState]> = [];
   readonly adopted: Listeners<[core: CoreView]> = [];
   /**
-   * A core that is not voting, or is in joint consensus, has reached a point at which it may act on
-   * new information. Emitted several times per step.
+   * A core that is not voting, or is in joint consensus, may now act on new information. Emitted
+   * several times per step: before and after the input, after each SETTLED, and after each
+   * `configuration` or `unlink` output.
    */
   readonly considering: Listeners<[core: CoreView]> = [];
   /** The data of a `save` output is durable (rule 16.9). */

@@ -40,8 +40,8 @@ function keep({ entries, time: { now } }: CoreView, session: KeptSession, messag
 }
 
 /**
- * Whether `output` closes the link to `peer` without reading the frame. With the reason `members`,
- * the core reads the frame first.
+ * Whether `output` closes the link to `peer` and discards the frame that has just arrived on it. An
+ * unlink with the reason `members` does not count, because the core processes the frame first.
  */
 export function isUnlinkOf(output: Output, peer: string): boolean {
   return output.type === 'unlink' && output.peer === peer && output.reason !== 'members';

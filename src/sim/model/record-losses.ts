@@ -20,8 +20,8 @@ export interface SafeRecord extends RecordVersion {
 }
 
 /**
- * A period in which the set of failed voters can only grow. It ends when a voter becomes complete,
- * or when the mesh state changes.
+ * A period in which the set of failed voters can only grow. It ends when the mesh state changes, or
+ * when a voter becomes complete, which means that it has finished fetching its records.
  */
 interface Period {
   readonly origin: number | null;
@@ -40,8 +40,8 @@ export class RecordLosses {
   /** The newest state of each mesh, by origin. */
   readonly #meshes = new Map<number | null, MeshFacts>();
   /**
-   * The records that the bootstrapping peer and its linked peers had when it became complete, by
-   * origin.
+   * For each mesh, by origin: the records that the bootstrapping peer and its linked peers had at
+   * the moment when the bootstrapping peer became complete.
    */
   readonly #bootstraps = new Map<number | null, { had: Versions[]; since: number }>();
   readonly #had = new WeakMap<CoreView['process'], Versions>();

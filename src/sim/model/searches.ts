@@ -66,7 +66,8 @@ export class Searches {
     const isFirst = passed === path.length;
     const isAtOrigin = type === 'chase' && partsOf(of.origin).peer === core.core.peer;
     if (isFirst) search.first.push({ message, by: core.core.peer, at: now });
-    // After the probe returns, the origin's peer may query its own voter, which needs no message.
+    // Also record the entries when the probe returns to its origin, because the second lap can
+    // reach the origin's own voter without a message.
     if (core.isVoter && (!isFirst || isAtOrigin)) {
       search.kept.set(core.core.peer, undecidedAt(core));
     }
@@ -92,7 +93,8 @@ export function undecidedAt({ entries }: CoreView): readonly KeptEntry[] {
 
 /** Returns an upper bound for the end of a search's first lap, based on the messages seen. */
 export function firstLapEndOf({ first }: Search, cycle: readonly Hop[]): number {
-  // A probe also branches to voters and claims outside of this cycle, where it may arrive later.
+  // Count only the messages along this cycle. A probe also branches to other voters and claims, and
+  // those messages can arrive after the lap has ended.
   const onWay = first.filter(({ by, message: { path, round, type } }) => {
     const next = cycle[path.length];
     const isNext = type === 'probe' ? by === next?.voter : by === next?.peer && round === next.via;

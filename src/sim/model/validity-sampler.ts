@@ -70,8 +70,8 @@ export class ValiditySampler<Claim extends SampledClaim> {
     const { held, leaseMs, mesh } = this.#core;
     const granted = this.#granted;
     if (granted.length > 0) this.#granted = [];
-    // This set is not a copy, so it will include claims that the next step grants, although they
-    // have not been checked yet.
+    // `held` is returned without a copy, so `before` will include claims that the next step grants,
+    // although they have not been checked yet.
     if (held.size <= sampleSize) return held;
     if (leaseMs >= this.#allDueMs) {
       this.#allDueMs = leaseMs + mesh.leaseMs / 4;

@@ -49,7 +49,10 @@ async function firstDifference(block: number, rerun: Rerun): Promise<Difference>
   return { event: block * checkpointTasks, first: same, second: same };
 }
 
-/** Repeats the run, and describes two checkpoint intervals of tasks after the first `from`. */
+/**
+ * Repeats the run, and returns one line per task. Skips the first `from` tasks, and covers the next
+ * two checkpoint intervals.
+ */
 async function tasksFrom(from: number, rerun: Rerun): Promise<readonly string[]> {
   const lines: string[] = [];
   const until = from + 2 * checkpointTasks;

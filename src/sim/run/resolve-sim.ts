@@ -67,7 +67,10 @@ export const outside = 'outside';
  */
 export const proposes: unique symbol = Symbol('proposes');
 
-/** An internal option that lets peers send early frames (early-frames.ts), as without TLS. */
+/**
+ * An internal option that simulates links without TLS, on which peers can send early frames (see
+ * early-frames.ts).
+ */
 export const withoutTls: unique symbol = Symbol('withoutTls');
 
 const act = 'simulate';
@@ -180,7 +183,8 @@ function nodesOf({ nodes = 3, peer = {} }: SimOptions): readonly ResolvedNode[] 
   return all.map((node) => {
     const { id, spare, votes = !spare, disk = false, clock = {} } = node;
     const own = peerOptionsOf(act, typeof peer === 'function' ? peer({ id }) : peer);
-    // A lone voter does not listen, because it would then wait for other peers (rule 16.6).
+    // A lone voter is not given `listen`, because a listening voter waits for other peers to dial
+    // it (rule 16.6).
     const isDialed = (votes && all.length > 1) || proposes in node;
     const listen = isDialed ? { listen: { port: 7400 } } : {};
     const logger = own.logger ?? false;

@@ -146,7 +146,10 @@ export class RunState {
     return { lease, quorum, replicas, voters };
   }
 
-  /** Schedules `run` in virtual time, on no machine, so pauses and crashes do not affect it. */
+  /**
+   * Schedules `run` in virtual time. The callback belongs to no simulated machine, so pauses and
+   * crashes do not affect it.
+   */
   later(delayMs: number, run: () => void): { cancel(): void } {
     const { kernel } = this.world;
     const act = (): void => {
@@ -194,7 +197,10 @@ export class RunState {
     this.faults.healAll();
   }
 
-  /** Ends the faults on these hosts and on the links between them. Others last until `heal`. */
+  /**
+   * Ends the faults on these hosts and on the links between them. All other active faults last
+   * until `heal`.
+   */
   healOnly(hosts: readonly Host[]): void {
     this.faultSchedule.stop();
     this.faults.freeze();

@@ -34,7 +34,8 @@ function drawForNodes(sim: ResolvedSim, swarm: Swarm, seed: number): readonly Fa
 /**
  * Retargets a fault step at the current instances, or returns `null` if there are none. A swarm is
  * generated for the initial instances, so each step picks new random hosts once instances have been
- * added or removed. The choice does not depend on other steps, because shrinking removes some.
+ * added or removed. Each step picks independently, so that its hosts stay the same when shrinking
+ * removes other steps.
  */
 export function placeStep(
   step: FaultStep,

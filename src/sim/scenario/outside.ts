@@ -5,8 +5,9 @@ import type { RunState } from '../run/run-state.ts';
 import type { Process } from '../world/process.ts';
 
 /**
- * Runs `act` on no machine after one network delay, and returns its result after a second delay.
- * The process receives the result only if it is still alive, and not while its machine is paused.
+ * Runs `act` outside any simulated machine after one network delay, and returns its result after a
+ * second delay. The process receives the result only if it is still alive, and not while its
+ * machine is paused.
  */
 export function callOutside<Result>(
   runState: RunState,

@@ -78,10 +78,15 @@ export class SimNode {
   /** One-time listeners for the next process start and the next process exit. */
   readonly #onStart: ((peer: Peer) => void)[] = [];
   readonly #onDeath: (() => void)[] = [];
-  /** Functions that end this node's crash and stop faults. Ending the last one restarts it. */
+  /**
+   * Functions that end this node's crash and stop faults. The node restarts once all have ended.
+   */
   readonly #restartFns: (() => void)[] = [];
   readonly #resumeFns: (() => void)[] = [];
-  /** The scenario's `members` option. A restart defaults to `true` if the peer is not a voter. */
+  /**
+   * The `members` option that the scenario last set for this node. If a restart omits the option,
+   * it uses this value, or `true` if the peer is not a voter.
+   */
   #members: boolean;
 
   /** @internal */

@@ -100,7 +100,8 @@ export function createSimProcess(
     random: () => randomStream.next() / 0x1_0000_0000,
     request: (act) => callOutside(runState, process, functionOf('call', act, 'the request')),
     sleep: (ms, options = {}) => {
-      // Allow unknown keys if there is a `signal`, so that callers can pass a lock or a process.
+      // Allow unknown keys if there is a `signal`, so that callers can pass a lock or a
+      // `SimProcess` as the options.
       if (!('signal' in Object(options))) knownOptions('sleep', options, ['signal']);
       return sleepOn(runState, process, { ms, ...options });
     },

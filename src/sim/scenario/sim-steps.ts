@@ -138,7 +138,8 @@ export class SimSteps {
       const parcels = this.#waiting(way).filter(isOfHandshake);
       return parcels.map((parcel) => ({ way, parcel }));
     });
-    // Prefer the connection that `from` dialed, because the accepting side finishes first.
+    // Prefer the connection that `from` dialed, because `node` accepts that one, and the accepting
+    // side finishes the handshake first.
     const [, from] = ends;
     const next = found.find(({ parcel }) => parcel.wire.dialer === from) ?? found[0];
     if (next === undefined) return false;

@@ -16,7 +16,8 @@ export function describeConfiguration(configuration: Configuration, hasFixedIds 
   const { members, voters, quorum, replicas, leaseMs } = configuration;
   const groups = replicas < voters.length ? ` replicas=${replicas}` : '';
   const votes = quorum > Math.floor(replicas / 2) + 1 ? ` quorum=${quorum}` : '';
-  // Show `members` only with fixed voters, because only they turn it on and off (rule 16.10).
+  // Show `members` only with fixed voters, because only such a mesh turns that option on and off
+  // (rule 16.10).
   const open = hasFixedIds && members ? ' members' : '';
   return `[${voters.join(',')}${groups}${votes} lease=${leaseMs}${open}]`;
 }
@@ -59,8 +60,8 @@ export function describeState(state: State): string {
 }
 
 /**
- * Returns the labels for fixed voters (protocol section 16). A voter normally has none once its
- * desired configuration is in force and its state is saved.
+ * Returns the labels that apply only with fixed voters (protocol section 16). Normally, no label
+ * applies once the voter has saved its state and its desired configuration is in force.
  */
 function fixedVoterLabels({ configuration, fixed, foundedAt }: State): readonly (string | false)[] {
   if (fixed === undefined) return [];
