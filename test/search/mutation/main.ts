@@ -14,8 +14,16 @@ import { playCase, withBuild } from './real-processes.ts';
 import { type Run, type SearchResult, search } from './search.ts';
 import { Thread } from './thread.ts';
 
-const usage = `Usage: npm run test:mutation -- [--list] [--only TEXT]… [--workers N] [NAME…]
-       npm run test:mutation -- --search [--seeds N] [--story TEXT] NAME…`;
+const usage = `Usage: npm run test:mutation -- [--list] [--only TEXT]… [--kind KIND]
+                                [--workers N] [NAME…]
+       npm run test:mutation -- --search [--seeds N] [--story TEXT] NAME…
+
+Without --kind, both kinds of mutants run:
+  simulated  mutants that need only the simulator or the traces
+  processes  mutants that need real processes`;
+
+const kinds = ['simulated', 'processes'] as const;
+type Kind = (typeof kinds)[number];
 
 process.once('uncaughtException', ({ message }) => {
   console.error(`${message}\n${usage}`);
@@ -26,6 +34,7 @@ const { values: flags, positionals: names } = parseArgs({
   allowPositionals: true,
   options: {
     ...selectionFlags,
+    kind: { type: 'string' },
     search: { type: 'boolean', default: false },
     seeds: { type: 'string', default: '1000' },
     story: { type: 'string', default: '' },
@@ -37,7 +46,7 @@ const campaign = 'test/search/mutation/failing-run.ts';
 const traces = 'test/search/mutation/failing-trace.ts';
 const seedsFile = join(projectRoot(), 'test/search/mutation/seeds.json');
 const searchedCount = flags.search ? countOf('seeds') : 0;
-const chosen = select(names.length > 0 ? names.map(mutantNamed) : mutants.filter(runsHere), flags);
+const chosen = select(candidates(), flags);
 const queue = chosen.values();
 const killed: Mutant[] = [];
 /** Caches each seed's run on the unmutated code, because many mutants share a seed. */
@@ -48,6 +57,20 @@ const allTraces = 'traces';
 await Promise.all(Array.from({ length: countOf('workers') }, work));
 printTable();
 process.exitCode = killed.length === chosen.length ? 0 : 1;
+
+/** Returns the named mutants, or else all that this program runs. `--kind` restricts both. */
+function candidates(): readonly Mutant[] {
+  const { kind } = flags;
+  if (kind !== undefined && !kinds.some((each) => each === kind)) {
+    throw new Error(`--kind must be ${kinds.join(' or ')}, received "${kind}"`);
+  }
+  const hasKind = (mutant: Mutant): boolean => kind === undefined || kindOf(mutant) === kind;
+  if (names.length === 0) return mutants.filter((each) => kindOf(each) !== null && hasKind(each));
+  const named = names.map(mutantNamed);
+  const excluded = named.find((each) => !hasKind(each));
+  if (excluded !== undefined) throw new Error(`--kind ${kind} excludes ${excluded.name}`);
+  return named;
+}
 
 async function work(): Promise<void> {
   const unmutated = { campaign: new Thread(campaign), traces: new Thread(traces) };
@@ -71,7 +94,7 @@ async function tryMutant(mutant: Mutant, withoutMutant: Run): Promise<string> {
   const changes = mutate(mutant);
   // Type checking is slow, so only --search does it. check-types.slow.test.ts checks every mutant.
   if (flags.search) (await import('./check-types.ts')).checkTypes(changes);
-  if (mutant.check in unprovenEnds) {
+  if (kindOf(mutant) === 'processes') {
     const withMutant: Run = (name) => withBuild(changes, (build) => playCase(name, build));
     const result = await search(mutant.check, [mutant.check], {
       withMutant,
@@ -105,9 +128,13 @@ function seedsOf(mutant: Mutant): readonly string[] {
   return recorded === undefined ? searched : [recorded, ...searched];
 }
 
-/** test/search/model-checker/mutants.long.test.ts and test/system/windows run the other mutants. */
-function runsHere({ check }: Mutant): boolean {
-  return check !== 'model-checker' && !check.startsWith(onWindows);
+/**
+ * Returns `null` for the mutants that test/search/model-checker/mutants.long.test.ts or
+ * test/system/windows runs.
+ */
+function kindOf({ check }: Mutant): Kind | null {
+  if (check === 'model-checker' || check.startsWith(onWindows)) return null;
+  return check in unprovenEnds ? 'processes' : 'simulated';
 }
 
 function runIn(thread: Thread): Run {
