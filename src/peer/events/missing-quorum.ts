@@ -52,7 +52,10 @@ function isMissing({ votesInMs, why }: Candidate): boolean {
   return why !== null && votesInMs === null;
 }
 
-/** Explains the wait. No voter knows all members, so none can tell when their locks are gone. */
+/**
+ * Explains the wait. A voter does not know all members, so it cannot tell when all their earlier
+ * locks are gone.
+ */
 const becauseOfMembers =
   'Until then, non-voting members may still hold locks granted before the voters started. ' +
   'To shorten this wait, reduce the "lease" option. If all of your peers are voters, you can ' +

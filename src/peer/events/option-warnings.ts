@@ -83,7 +83,10 @@ const secretFormatWarning: PeerWarning = {
     'have all restarted.',
 };
 
-/** Needed because a peer without `id` and `voters` does not wait for other voters (rule 16.6). */
+/**
+ * Warns about a voter with the default id. If it restarts without `id` and `voters`, it starts its
+ * own mesh without waiting for the other voters (rule 16.6).
+ */
 const defaultIdWarning: PeerWarning = {
   type: 'mesh-options',
   message:

@@ -5,7 +5,10 @@
 
 import { PeerClosedError } from '../api/errors.ts';
 
-/** Returns whether the application closed the peer. After a failure, the error has a `cause`. */
+/**
+ * Returns whether the application closed the peer. If a fatal error closed it instead, the
+ * `PeerClosedError` has a `cause`.
+ */
 export function isClosedByProgram(error: unknown): boolean {
   return error instanceof PeerClosedError && error.cause === undefined;
 }

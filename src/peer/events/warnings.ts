@@ -92,7 +92,7 @@ export function noQuorumWarning({ why, voters, quorum, isFirst }: MissingVoters)
   const others = voters.filter(({ self }) => !self);
   const isVoter = others.length < voters.length;
   const isAlone = others.length > 0 && others.every(isNotStarted);
-  // A voter already gets this fix from `givesWayWarning`.
+  // Only a member needs `howToChange` here. A voter already gets it from `givesWayWarning`.
   const hasDifferentOptions = !isVoter && others.some(({ fault }) => fault === 'mesh');
   const fix = hasDifferentOptions
     ? howToChange

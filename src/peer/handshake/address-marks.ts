@@ -22,8 +22,9 @@ export function markAddresses(
 }
 
 /**
- * Returns whether two peers have different addresses for all the other voters. This can also happen
- * within one mesh, if each peer has its own network, or a rolling restart changes the addresses.
+ * Returns whether two peers disagree on the address of every other voter that both know. This
+ * suggests two different services, but can also happen within one mesh, if each peer has its own
+ * network or a rolling restart changes the addresses.
  */
 export function hasOtherAddresses(
   voters: readonly PeerId[],

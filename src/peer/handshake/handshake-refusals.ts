@@ -1,6 +1,6 @@
 /**
  * Builds and interprets the refusals that end a handshake. Until the other side is authenticated,
- * it is sent only a refusal code, and only the code of its own refusal is trusted.
+ * this side sends it only a refusal code, and trusts only the code in a refusal from it.
  */
 
 import type { Incarnation, PeerId } from '../../protocol/model/ids.ts';
@@ -52,7 +52,7 @@ export function refuseUnauthenticated(
   detail: string,
   peer: PeerId | null,
 ): Refused {
-  // Only the versions are safe to reveal, because every greeting contains them anyway.
+  // Send the detail only for a version mismatch: every greeting reveals the versions anyway.
   const send = encodeRefusal({ code, detail: code === 'version' ? detail : '', newest: null });
   const objection = { code, detail, newest: null };
   return { state: 'refused', peer, objection, send, byUs: true, authenticated: false };
@@ -91,7 +91,7 @@ export function causeOf(
     return missingSecretCause(objection.facts.withoutSecret, peer);
   const theirs =
     options && peer ? findMeshDifference(ours, { id: peer, mesh: options.mesh }) : null;
-  // Among received objections, only `mesh` has structured fields. Others are parsed from `detail`.
+  // A received `mesh` objection has structured fields. For other codes, parse facts from `detail`.
   const facts = byUs ? objection.facts : (theirs?.facts ?? readFacts(detail, peer));
   const fault = code === 'crossing' ? 'connecting' : code === 'malformed' ? 'other-service' : code;
   return { ...facts, code: fault, detail };

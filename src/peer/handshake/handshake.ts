@@ -78,8 +78,8 @@ export interface HandshakeOptions extends QueryClientOptions {
   /** Hash of the first configuration, as in `ProveBody`. */
   readonly origin?: number;
   /**
-   * Set with fixed voters, where the options are a desired configuration. `voters` lists every
-   * known or desired voter (rule 16.13).
+   * Present only with fixed voters, where a peer's options are its desired configuration. `voters`
+   * lists every known or desired voter (rule 16.13).
    */
   readonly fixedIds?: { readonly wantsToVote: boolean; readonly voters: readonly PeerId[] };
   /** Marks of the addresses at which this peer dials the voters (address-marks.ts). */

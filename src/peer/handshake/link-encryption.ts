@@ -22,8 +22,8 @@ export type Greetings = readonly [Uint8Array, Uint8Array];
 
 /**
  * Decides whether to encrypt a connection. Both sides encrypt if either is exposed (neither TLS nor
- * loopback), because the other may be behind a local proxy. The handshake proofs cover the
- * greetings, so a third party cannot disable encryption.
+ * loopback), because a side that sees a loopback connection may be behind a local proxy. The
+ * handshake proofs cover the greetings, so a third party cannot disable encryption.
  *
  * @param secrets the secrets that the other side has proved it knows
  * @returns `null` if the connection stays unencrypted

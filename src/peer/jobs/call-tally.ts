@@ -1,7 +1,7 @@
 /**
  * Matches one peer's singleton calls to a job's recorded runs, when the call or the run has no due
- * time. Each call matches one recent run by a different peer, and is skipped. A call that matches
- * no run is a new occurrence (rule 15.4).
+ * time. A call that matches a recent run by a different peer is skipped, and uses up that run. A
+ * call that matches no run is a new occurrence (rule 15.4).
  *
  *     runs in the record     1   2   3   4
  *     calls of this peer     ✓   ✓   ↑ the next call matches run 3, unless that run is too old
@@ -26,7 +26,10 @@ export interface TalliedCall {
 /** Shortest interval between two occurrences of a cron expression. */
 const secondMs = 1_000;
 
-/** Maximum assumed delay of the winner's scheduler. A later run is a different occurrence. */
+/**
+ * Maximum assumed delay of the winner's scheduler. A run that is delayed by more counts as a
+ * different occurrence.
+ */
 const lateMsMax = 10_000;
 
 export class CallTally {
@@ -38,7 +41,7 @@ export class CallTally {
   #origin = 0;
   /** The number of the latest run that a call has matched. */
   #matched = 0;
-  /** Minimum number of runs that were left unmatched after each call since `#lagSince`. */
+  /** The lag: the smallest number of unmatched runs that any call has left since `#lagSince`. */
   #lag = 0;
   #lagSince = 0;
 
@@ -54,7 +57,8 @@ export class CallTally {
     const isFirstCall = this.#origin !== record.origin;
     const at = record.runs.findIndex((run, index) => {
       const isUnmatched = isFirstCall || numberAt(record, index) > this.#matched;
-      // The run counts as recent for a waiting call, so this call may swap runs with that one.
+      // An old unmatched run is still recent for a call that has been waiting. This call may match
+      // that run, and leave its own run for the waiting call.
       const isOpen = isUnmatched && (this.waitingCalls > 0 || isRecent(run, call));
       if (due === null) return isOpen;
       if (mayHave(record, run[1])) return isOpen && mayBeLocalClockReadings(run, due, call.wall);
@@ -113,7 +117,9 @@ function isRecent(run: RecentRun, call: TalliedCall): boolean {
   return call.recordAgeMs + run[0] < limitMs || (byClocksMs < limitMs && byClocksMs > -lateMsMax);
 }
 
-/** Returns the run's time, or `-Infinity` after a day, because it expires like a due time. */
+/**
+ * Returns the run's time, or `-Infinity` after a day, because times are remembered only that long.
+ */
 function timeOf([ageMs, time]: RecentRun, { recordAgeMs }: TalliedCall): number {
   return recordAgeMs + ageMs < dayMs ? time : -Infinity;
 }
@@ -135,8 +141,9 @@ function pausedSince([ageMs]: RecentRun, call: TalliedCall): number {
 }
 
 /**
- * Returns the number of the latest run that this peer's scheduler will not call for again. It may
- * still call for later runs, if the winner's clock is ahead or if it is catching up after a pause.
+ * Returns the number of the latest run that this peer's scheduler will not call for again. Calls
+ * for later runs may still come, if the winner's clock is ahead or the scheduler is catching up
+ * after a pause.
  */
 function lastPastRunIn(record: JobRecord, call: TalliedCall): number {
   const isPast = (run: RecentRun): boolean =>

@@ -12,7 +12,10 @@ export interface CronExpression {
 
 const act = 'schedule';
 
-/** Excludes dates and year fields. croner accepts them, but such a schedule would end. */
+/**
+ * Excludes dates and a seventh field (the year). croner accepts both, but such a schedule would
+ * end.
+ */
 const cronShape = /^(@\w+|[^\s:]+(\s+[^\s:]+){4,5})$/;
 
 /** A number after `#` or `/` is a count, not a weekday. */
@@ -21,7 +24,7 @@ const weekdayNumber = /(?<![#/\d])\d+/g;
 const weekdays = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'];
 
 /**
- * Detects the dialect. croner checks the values of the fields later.
+ * Detects the dialect, and returns the pattern for croner, which checks the field values later.
  *
  * @throws `TypeError` if `when` has no supported form
  */
@@ -45,7 +48,10 @@ export function expressionOf(when: unknown): CronExpression {
   return isAws(fields) ? fromAws(fields) : { pattern, sunday: 0 };
 }
 
-/** Detects AWS by its required `?` day or weekday. In other dialects, these are hour and month. */
+/**
+ * Returns whether this is an AWS expression, which must have `?` as its day or weekday. In other
+ * six-field dialects, those two positions contain the hour and the month.
+ */
 function isAws(fields: readonly string[]): boolean {
   return fields.length === 6 && (fields[2] === '?' || fields[4] === '?');
 }
@@ -96,7 +102,7 @@ export function ambiguityOf(when: unknown): string | null {
 }
 
 function withNames(field: string, sunday: CronExpression['sunday']): string {
-  // In SUN-SUN and SUN/2, croner would read the name as 0 instead of 7.
+  // Rewrite 0-7 and 7/2 first. They would become SUN-SUN and SUN/2, where croner reads SUN as 0.
   const equivalent = field.replaceAll('0-7', '0-6').replace(/(?<!-)7\/\d+/g, '7');
   return equivalent.replace(weekdayNumber, (number) => {
     return weekdays[(Number(number) - sunday) % 7]?.slice(0, 3).toUpperCase() ?? number;

@@ -1,8 +1,8 @@
 /**
  * Tracks the due times for which a job has already run (rule 15.3). Evenly spaced times form a
- * series, so a regular job needs only a few bytes for any number of occurrences. Every call reads
- * the job's record, so it contains only the latest series. Older series move to pages, which are
- * separate records that expire.
+ * series, so a regular job needs only a few bytes for any number of occurrences. The job's record
+ * contains only the latest series, because every call reads it. Older series move to pages, which
+ * are separate records that expire.
  *
  *     the job's record ──its older series───▶ a page ──over a day later──▶ forgotten
  *                                               └──no room──▶ only their range is known
@@ -18,13 +18,19 @@ export type Series = readonly [first: number, last: number, step: number];
 /** Why times were lost: there was no space, or a 0.1.0 peer, which has no pages, dropped them. */
 export type Loss = 'no-room' | 'too-old';
 
-/** Times that were moved out of the job's record. They expire `leftMs` after its last write. */
+/**
+ * Times that were moved out of the job's record. They expire `leftMs` after that record's last
+ * write.
+ */
 export type Range = readonly [leftMs: number, first: number, last: number, page: number | Loss];
 
 export interface DueTimes {
   readonly series: readonly Series[];
   readonly ranges: readonly Range[];
-  /** Latest past time that may have left `series`. A 0.1.0 peer skips all times up to it. */
+  /**
+   * Latest past time that may have been removed from `series`. A 0.1.0 peer skips all times up to
+   * it.
+   */
   readonly horizon: number;
 }
 
@@ -41,7 +47,10 @@ export const noDueTimes: DueTimes = { series: [], ranges: [], horizon: 0 };
 /** Number of past series, and of future series, that stay in the record, as in 0.1.0. */
 const retainedSeriesMax = 32;
 
-/** Number of series at which paging starts. Full voters still accept such a record (rule 14.9). */
+/**
+ * Number of series at which paging starts. Even a voter with no space left lets a record grow to
+ * this size (rule 14.9).
+ */
 const seriesMax = 2 * retainedSeriesMax;
 
 export const pagesMax = 16;
@@ -106,7 +115,8 @@ export async function withRoom(
   const future = times.series.filter(([first]) => first > wall).slice(0, -retainedSeriesMax);
   if (oldest.length + future.length === 0) return times;
   const [leftMs, page] = await store([...oldest, ...future], times.ranges, pages);
-  // Losing a future range would stop the job. Keep the future series, and reject new future times.
+  // A call fails if its time is in a `no-room` range, so such a range in the future would stop the
+  // job. Keep the future series instead, and reject new future times.
   if (page === 'no-room' && future.length > 0 && time > wall) return null;
   const moved = page === 'no-room' ? oldest : [...oldest, ...future];
   if (moved.length === 0) return times;
@@ -165,12 +175,18 @@ export function hasTime(series: readonly Series[], time: number): boolean {
   });
 }
 
-/** Ignores a horizon that is far in the future, which would stop the job after a clock is fixed. */
+/**
+ * Returns the horizon, or 0 if it is far in the future. Such a horizon would stop the job once a
+ * wrong clock has been corrected.
+ */
 function horizonAt(horizon: number, wall: number): number {
   return horizon > wall + aheadMsMax ? 0 : horizon;
 }
 
-/** A series as stored in a page. To save digits, `gap` is relative to the previous one's start. */
+/**
+ * A series as stored in a page. To save digits, `gap` is its first time minus the first time of the
+ * previous series.
+ */
 type Packed = number | [gap: number, steps: number, step: number];
 
 function packed(series: readonly Series[]): string {

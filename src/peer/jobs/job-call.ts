@@ -75,7 +75,10 @@ export abstract class JobCall implements JobOccurrence {
   protected abstract nameOfRecord(): string;
   /** Returns whether the record contains this call's run, from an earlier, failed attempt. */
   abstract hasOwnRun(stored: StoredRecord | null): boolean;
-  /** Matches this call to a run of its occurrence. It reads no pages, so it may miss a run. */
+  /**
+   * Matches this call to a run of its occurrence, and returns whether there was one. It reads no
+   * pages, so it may miss a run.
+   */
   abstract matchIn(stored: StoredRecord): boolean;
   /**
    * Decides whether the occurrence has already run. If an earlier attempt of this call recorded the
@@ -157,7 +160,10 @@ class ScheduledCall extends JobCall {
     return contentOf(olderBy(readJobRecord(stored), stored?.ageMs ?? 0), this.job.rememberMs);
   }
 
-  /** Marks this call's own run as matched, or this peer's next call would be skipped for it. */
+  /**
+   * Marks this call's own run as matched. Otherwise, this peer's next call would match that run and
+   * be skipped.
+   */
   override onWritten(): void {
     const record = this.#written;
     if (record !== null)
@@ -226,7 +232,10 @@ class TextCall extends JobCall {
   }
 }
 
-/** `nameLength` identifies the job, and `null` matches any job. `keepMs` starts at the write. */
+/**
+ * `nameLength` identifies the job, and `null` matches any job. `keepMs` is measured from the
+ * record's last write.
+ */
 type TextRun = readonly [nameLength: number | null, token: number, keepMs: number];
 
 /** @param ms time since the record was written, which is subtracted from each `keepMs` */

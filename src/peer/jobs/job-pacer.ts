@@ -6,7 +6,10 @@
 import { Table } from '../../protocol/collections/table.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 
-/** Later stages go first, so that a job spends little of its `maxHold` in a queue. */
+/**
+ * The stages in priority order, which is the reverse of the order in which a job passes them. A job
+ * that holds its lock thus spends little of its `maxHold` in a queue.
+ */
 const stages = ['work', 'read', 'claim'] as const;
 
 type Stage = (typeof stages)[number];
@@ -35,7 +38,10 @@ export class JobPacer {
     });
   }
 
-  /** Schedules a turn's slots. Microtasks run between slots, so the time limit includes them. */
+  /**
+   * Schedules a turn's slots, each of which admits one stage. Microtasks run between slots, so they
+   * count toward `turnMsMax`.
+   */
   #scheduleTurn(): void {
     if (this.#isScheduled) return;
     const waiting = this.#queues.reduce((sum, { size }) => sum + size, 0);

@@ -41,8 +41,8 @@ const gapsMax = 8;
 const noRecord: JobRecord = { origin: 0, count: 0, runs: [], unlisted: 0, ...noDueTimes };
 
 /**
- * Parses a record. It drops the due times of a long-expired one, because otherwise the voters' free
- * space would decide whether a repeated occurrence runs.
+ * Parses a record, and drops its due times if it expired long ago. Voters keep such a record only
+ * while they have space. Whether a repeated occurrence runs must not depend on that space.
  */
 export function readJobRecord(stored: StoredRecord | null): JobRecord {
   if (stored === null) return noRecord;

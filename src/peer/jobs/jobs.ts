@@ -173,7 +173,10 @@ export class Jobs {
     }
   }
 
-  /** @returns what the call must wait for, because a tally needs its peer's calls in order */
+  /**
+   * @returns what the call must wait for, if anything: the previous call for the same record,
+   * because a `CallTally` needs the calls in order, or else the delay for a burst.
+   */
   #queue({ occurrence, recordName, start }: JobCall): Promise<unknown> | undefined {
     if (this.context.life.state !== 'open') return this.#latest.get(recordName);
     // String IDs often arrive as a steady stream, so they form no burst. Calls also must not wait

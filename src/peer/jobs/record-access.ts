@@ -129,7 +129,10 @@ export class RecordAccess {
     return { at, wall: runtime.wall(), known, isSure: records.isSure(name), hasOldPeer };
   }
 
-  /** Returns a record's age when the call began. It is negative for a later write (rule 14.8). */
+  /**
+   * Returns a record's age when the call began. The age is negative if the record was written after
+   * that (rule 14.8).
+   */
   ageAt({ at, known, wall }: CallStart, record: StoredRecord): number {
     const { mesh, runtime } = this.#context;
     // The monotonic clock may stop while a machine is suspended.
@@ -196,7 +199,7 @@ export class RecordAccess {
     });
   }
 
-  /** Resends pending requests to a new core, which inherits only their locks (rule 13.17). */
+  /** Resends pending requests to a new core, which inherits locks but not requests (rule 13.17). */
   onRestarted(): void {
     const { driver } = this.#context.core;
     for (const { call } of [...this.#waiting.values()])

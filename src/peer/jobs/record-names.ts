@@ -14,7 +14,10 @@ import { nameBytesMax } from '../../protocol/model/resources.ts';
  */
 export type RecordKind = 'job' | 'fire' | 'last' | 'run' | 'running' | 'once';
 
-/** Length of a truncated name, in UTF-16 units. At 3 bytes each, the prefix and hash still fit. */
+/**
+ * Length of a truncated name, in UTF-16 units. Even at 3 bytes per unit, it leaves room for the
+ * prefix and the hash.
+ */
 const shortenedMax = 300;
 
 export function prefixOf(kind: RecordKind | 'times'): string {

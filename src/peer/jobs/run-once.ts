@@ -59,7 +59,10 @@ interface Follower {
   reject(error: unknown): void;
 }
 
-/** A check with the voters that this peer's copy of a result is the latest, and its time. */
+/**
+ * A query that asks the voters whether this peer's copy of a result is the latest, with the time at
+ * which it began.
+ */
 interface FreshnessCheck extends Pick<CallStart, 'at' | 'wall'> {
   readonly name: string;
   wait: Promise<void> | null;
@@ -73,7 +76,10 @@ const checkAfterMs = 500;
  */
 const waitAfterMs = 750;
 
-/** The wait for a peek. It is split into steps, so that a blocked event loop uses up only one. */
+/**
+ * The wait for the response to a peek. It is split into steps, so that a blocked event loop uses up
+ * one step rather than the whole wait.
+ */
 const answerWait = { steps: 5, stepMs: 50 };
 
 /** Fractions of the result quota at which a peer warns, and below which it rearms the warning. */
@@ -136,8 +142,8 @@ export class RunOnce {
 
   /**
    * Makes the calls for one name share a claim: one call leads, and the others wait for its
-   * outcome. If they cannot use it, only the first of them wakes and leads, so a failure has a
-   * constant cost.
+   * outcome. If they cannot use it, only the first waiting call wakes and leads, so the cost of a
+   * failure does not grow with the queue.
    */
   async #join(call: Call): Promise<Result> {
     const { name, signal } = call;
@@ -213,7 +219,7 @@ export class RunOnce {
     call.signal?.throwIfAborted();
     call.lock = lock;
     const value = await calls.scope.run(lock, call.work);
-    // Add 1 µs, so that a waiter that called at this same clock reading counts as earlier.
+    // Add 1 µs, so that a call made at this same clock reading counts as earlier than `endedAt`.
     const endedAt = runtime.monotonic() + 0.001;
     const result: Result = { value, share: () => value, endedAt, keepMs: call.keepMs };
     // Keep this result as history if the replaced one would outlive it. A peer's copy could

@@ -13,10 +13,16 @@ import type { LastRun } from './last-run.ts';
 import { formatSavedRun, latestSavedRun, type SavedRun } from './saved-run-format.ts';
 import { unsavedWarning } from './schedule-warnings.ts';
 
-/** Length at which a file is rotated. With one more attempt, it fills about one disk block. */
+/**
+ * Length at which a file is rotated. After one more attempt is appended, such a file fills about
+ * one disk block.
+ */
 const fileLengthMax = 3_200;
 
-/** Maximum number of queued flushes, each as costly as a run. The rest are left to the OS. */
+/**
+ * Maximum number of queued flushes, because a flush costs as much as a run. The operating system
+ * flushes any further appends.
+ */
 const unflushedMax = 100;
 
 /** How long a job must be overdue to count as removed. */
@@ -154,7 +160,10 @@ export class SavedRuns {
     this.#isFlushing = false;
   }
 
-  /** Deletes the files of removed jobs. Each new job checks two others, so files cannot pile up. */
+  /**
+   * Deletes the files of removed jobs. Each new job triggers a check of two existing jobs, so files
+   * cannot pile up.
+   */
   async #sweep(): Promise<void> {
     const { runtime } = this.#context;
     if (this.#unswept.length === 0 && runtime.monotonic() > this.#listedAt + dayMs) {

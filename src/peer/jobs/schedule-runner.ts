@@ -173,7 +173,10 @@ export class ScheduleRunner {
     }
   }
 
-  /** Adds the missing outcome to an attempt: `failed`, unless this instance or the file has it. */
+  /**
+   * Adds the missing outcome to an attempt. It is `failed`, unless this instance remembers the real
+   * outcome or the job's file contains it.
+   */
   #withEnd(stepContext: StepContext, run: Attempt, ageMs: number): LastRun {
     const known = [this.#unrecorded, this.#record.saved].find((each) => {
       return each?.end && isSameAttempt(each, run);

@@ -39,8 +39,9 @@ export class Call {
   /** Whether a semaphore's queue made this call, rather than the application. */
   isOfLine = false;
   /**
-   * When the call was made, on the monotonic clock. It starts as `Infinity` so that the waiting
-   * time is 0 if submitting the first claim replaces the core, which can happen after a pause.
+   * When the call was made, on the monotonic clock. It is `Infinity` until the first claim has been
+   * submitted. After a pause, submitting that claim can replace the core, and the call then counts
+   * as having waited 0 ms.
    */
   askedAt: number = Number.POSITIVE_INFINITY;
   /** The same time on the wall clock, in milliseconds; `null` while the call has no claim. */

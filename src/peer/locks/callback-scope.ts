@@ -116,7 +116,8 @@ export class CallbackScope {
     const { isAny, patience, resources, semaphore } = request;
     // A non-blocking claim cannot deadlock.
     if (patience === 'try') return { ...request, outer };
-    // A call for any of several names declares no locks, unless the caller holds all those names.
+    // A call for any of several names reports the caller's locks to the core (`holding`) only if
+    // the caller holds all those names.
     if (isAny && semaphore !== undefined && outer.length < semaphore.permits) {
       return { ...request, outer };
     }

@@ -347,7 +347,7 @@ export class Calls implements CoreCallHandler {
     const { now } = core.driver.time;
     this.grants.onRestarted();
     // Copy the list first. A carried-over lock may be lost in any step, and its listener may then
-    // submit a claim to the new core.
+    // submit a new claim, which must not be submitted again below.
     const claims = [...this.waiting];
     for (const input of inheritedInputs) core.driver.tell(input);
     for (const [id, call] of claims) {
@@ -380,7 +380,10 @@ function withCallSite(resolve: (outcome: Outcome) => void): (outcome: Outcome) =
   };
 }
 
-/** Publishes `tracing:lockmesh:acquire:start` and related events. Free without a subscriber. */
+/**
+ * Publishes `tracing:lockmesh:acquire:start` and related events. It costs nothing without a
+ * subscriber.
+ */
 const acquiring = tracingChannel<AcquireTrace, AcquireTrace>('lockmesh:acquire');
 
 /** Returns whether any of the tracing channels has a subscriber. */

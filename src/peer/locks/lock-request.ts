@@ -44,9 +44,12 @@ export interface ClaimRequest {
   readonly isAny?: boolean;
   /** The semaphore, if the request is for a permit. */
   readonly semaphore?: SemaphoreShape | undefined;
-  /** Whether the call has already made a claim. A draining peer still serves such a call. */
+  /** Whether the call began before this claim. A draining peer still serves such a call. */
   readonly hasWaited?: boolean;
-  /** Whether this is an election claim. It may wait indefinitely, so metrics exclude its wait. */
+  /**
+   * Whether an election or a schedule made this claim. It may wait indefinitely, so metrics exclude
+   * its wait.
+   */
   readonly isCampaign?: true;
   /** The name to show in the lock and its errors. Set only for jobs and `runOnce`. */
   readonly shownAs?: string;

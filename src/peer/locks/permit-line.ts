@@ -59,7 +59,7 @@ export class PermitLine implements CallHandler {
 
   waitReportOf(call: Call): WaitReport {
     const report = this.#asker.waitReportOf(this.#asking().next().value ?? call);
-    // With no round ahead, the cause is a missing quorum, so earlier calls are not counted.
+    // With no round ahead, the call is waiting for a quorum, not for the earlier calls in the line.
     if (report.ahead === 0) return report;
     return { ...report, ahead: report.ahead + this.calls.countAheadOf(call) };
   }
@@ -233,10 +233,11 @@ class PermitCalls {
   }
 
   /**
-   * Returns whether the next claim on `slot` should use the oldest call's terms. That call's claim
-   * may be stuck on a long-held slot, so it also requests the first slot that bypasses it, and
-   * every slot that bypasses it twice. If it requested every slot that bypasses it once, many
-   * grants would have no call with matching terms.
+   * Returns whether the next claim on `slot` should use the oldest call's terms. The claim with
+   * those terms may be stuck on a long-held slot, while other slots' grants bypass the call. The
+   * line therefore also uses those terms for the first slot that bypassed the call, and for any
+   * slot that bypassed it twice. Doing so after every bypass would leave many grants without a
+   * matching call.
    */
   #isOwedToOldest(slot: number): boolean {
     const count = this.#bypasses.get(slot) ?? 0;
@@ -252,7 +253,8 @@ class PermitCalls {
   }
 
   #oldestWith({ lingerMs, maxHoldMs }: ClaimRequest): Call | undefined {
-    // If the call that supplied the terms is gone, a call in `#unasked` may have the same terms.
+    // Also search up to `aheadMax` calls in `#unasked`. If the call that supplied the
+    // terms is gone, one of them may have the same terms.
     let left = this.#all.size - this.#unasked.size + aheadMax;
     for (const call of this.#all.values()) {
       if (call.request.maxHoldMs === maxHoldMs && call.request.lingerMs === lingerMs) return call;

@@ -43,8 +43,8 @@ export class Queries {
     for (const [name, { id, callers, next }] of this.#open) {
       if (id !== reply.look) continue;
       this.#open.delete(name);
-      // An empty list would mean a complete result. Without a mesh, there are no voters to list, so
-      // the peer lists itself.
+      // Without a mesh, there are no voters to list in `unanswered`. The peer lists itself, because
+      // an empty list would mean that the result is complete.
       const { mesh, options } = this.#context;
       const unanswered = mesh.bootstrapOrigin === 0 ? [options.id] : reply.unanswered;
       callers.resolve({ ...reply, unanswered });

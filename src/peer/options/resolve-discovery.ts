@@ -40,7 +40,10 @@ export interface ResolvedDiscovery {
   readonly advertise?: string | undefined;
   /** Whether this peer belongs to `lockmesh run`, rather than to an instance of the service. */
   readonly isCommand?: boolean;
-  /** The mesh options that this peer requests. It accepts the others as they are (rule 13.14). */
+  /**
+   * The mesh options that this peer requests. For any option omitted here, it accepts the mesh's
+   * current value (rule 13.14).
+   */
   readonly desiredOptions: Partial<DesiredOptions>;
 }
 
@@ -55,7 +58,8 @@ const singleHostDelayMs = 250;
 
 /** The platform and the default `discoveryDelay` for each kind of discovery source. */
 const kinds: Readonly<Record<Source['kind'], { platform: Platform; defaultMs: number }>> = {
-  // CoreDNS and NodeLocal DNS may also cache for 30 s, so the lease is the only safety margin.
+  // CoreDNS and NodeLocal DNS may cache a result for this entire delay of 30 s. The lease is then
+  // the only safety margin.
   name: { platform: network, defaultMs: 30_000 },
   function: { platform: network, defaultMs: 30_000 },
   // The delay is short because no cache can hide a pod, and a peer votes only once it is listed.

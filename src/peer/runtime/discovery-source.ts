@@ -6,7 +6,9 @@ import type { LookUpResult } from '../../protocol/discovery/own-state.ts';
 import type { Pod } from '../../protocol/discovery/pods.ts';
 
 export interface SourceAnswer extends LookUpResult {
-  /** A warning that other instances may not find this peer, with a fix. It may be a false alarm. */
+  /**
+   * A warning that other instances might not find this peer, with a fix. It can be a false alarm.
+   */
   readonly warning?: string | undefined;
   /** The listed pods, for use in messages. Set only in Kubernetes. */
   readonly pods?: readonly Pod[] | undefined;
@@ -37,7 +39,7 @@ export interface DiscoverySource {
   readonly namespace?: string;
   /** Whether this peer's file is missing and cannot be restored. */
   readonly isHidden?: boolean;
-  /** Whether `showsEndOf` can be true for this peer only after its process has exited. */
+  /** Whether other peers can rely on `showsEndOf` as proof that this peer's process has exited. */
   readonly showsOwnEnd?: boolean;
   /**
    * Resolves to whether the socket file refuses connections and its owner has left no work running.

@@ -1,7 +1,7 @@
 /**
  * Derives structured causes from error messages. No other file does this, and this file parses only
- * external text: errors from Node and ws, close reasons from other peers, and reports from older
- * peers.
+ * external text: errors from Node and ws, close reasons from other peers, and reports from peers of
+ * earlier releases.
  */
 
 import type { Cause, FaultCode, FaultFacts } from './cause.ts';
@@ -28,8 +28,8 @@ export function readCause(text: string, there: string | null = null): Cause {
 /**
  * Extracts the details from a reason, as worded by any lockmesh release.
  *
- * @param there the other peer's id, or `null` if it is unknown. The peer that is named first is
- * then assumed, because a refusal names its sender first.
+ * @param there the other peer's id. If it is `null` (unknown), the first peer that `reason` names
+ * counts as the other peer, because a refusal names its sender first.
  */
 export function readFacts(reason: string, there: string | null): FaultFacts {
   // Truncate the input, because these patterns take more than linear time.
@@ -60,7 +60,7 @@ export function readFacts(reason: string, there: string | null): FaultFacts {
   };
 }
 
-/** Extracts the cause from the state file error that an older peer reports. */
+/** Extracts the cause from the state file error that a peer of an earlier release reports. */
 export function readWriteError(fault: string, path: string): string {
   return (
     fault
