@@ -17,8 +17,9 @@ export interface HeldByCaller {
 interface Scope {
   readonly owner: object;
   /**
-   * The lock, or `null` once the callback has settled. Unawaited work retains this scope, which
-   * must not retain the lock, because the lock in turn retains the scope in which it was requested.
+   * The lock, or `null` once the callback has settled. Clearing it prevents a memory leak:
+   * unawaited work retains this scope, and the lock would retain the scope in which it was
+   * requested.
    */
   lock: HeldByCaller | null;
   outer: Scope | undefined;

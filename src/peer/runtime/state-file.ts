@@ -142,7 +142,10 @@ async function resolveSymlinks(path: string, stepsMax = 256): Promise<string> {
   );
 }
 
-/** Removes temporary files left by a crash. A process that is still writing one will retry. */
+/**
+ * Removes temporary files left by a crash. If a different process is still writing one, its save
+ * fails and is retried.
+ */
 async function removeHalfWritten(path: string): Promise<void> {
   const start = `${basename(path)}.`;
   for (const name of await readdir(dirname(path))) {

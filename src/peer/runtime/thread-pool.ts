@@ -6,7 +6,10 @@ import { nodeTimers } from './node-timers.ts';
 /** Time within which a free thread completes the probe. */
 const answerMs = 500;
 
-/** The probe's password and salt. With 1,000 iterations, it meets OpenSSL's FIPS mode minimums. */
+/**
+ * The probe's password and salt. Its length and the 1,000 iterations meet the minimums of OpenSSL's
+ * FIPS mode.
+ */
 const filler = 'a small task for the pool';
 
 let isFull = false;

@@ -72,7 +72,7 @@ export interface ConnectionHandlers {
   onOpen(): void;
   /** The bytes are valid only during the call. */
   onMessage(bytes: Uint8Array): void;
-  /** Called when the backlog is empty again after reaching 64 KiB, and possibly after less. */
+  /** Called when a backlog of 64 KiB or more has been sent. Optional for a smaller backlog. */
   onDrain?(): void;
   /**
    * Called once, as the last event, when the connection has closed or failed to open.

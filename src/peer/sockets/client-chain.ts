@@ -48,8 +48,9 @@ export function faultOfClient(
 }
 
 /**
- * Returns whether the server trusts no other CA, in which case its own verification is enough. It
- * accepts more chains than Node exposes, for example if the client sends them in a different order.
+ * Returns whether `caCertificates` covers every CA that the server trusts, in which case the
+ * server's own verification is enough. That verification can succeed where `chainOf` finds no
+ * complete chain, for example if the client sends its certificates out of order.
  */
 function trustsOnly(caCertificates: readonly X509Certificate[], socket: TLSSocket): boolean {
   const { ca, pfx } = Reflect.get(socket, 'server') ?? {};

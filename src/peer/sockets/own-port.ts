@@ -259,9 +259,9 @@ class PendingSockets {
 }
 
 /**
- * Returns the client's address, because with TLS the request arrives on a different socket object
- * than the accepted one. A socket file's client has neither TLS nor an address, so its key is the
- * socket itself.
+ * Returns a pending socket's map key. The key is the client's address, because with TLS the request
+ * arrives on a different socket object than the accepted one. A socket file's client has neither
+ * TLS nor an address, so its key is the socket itself.
  */
 function keyOf(socket: Socket): string | Socket {
   return socket.remoteAddress === undefined ? socket : remoteOf(socket);

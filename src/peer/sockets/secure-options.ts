@@ -28,8 +28,9 @@ export function checkTls(tls: TlsOptions): void {
 /**
  * Checks that `tls` can replace the current certificates.
  *
- * @param portTls the certificates of the peer's own port, if it has one. Whether a port requires
- * client certificates is fixed at startup, and without its `ca` it would trust public CAs
+ * @param portTls the certificates of the peer's own port, if it has one. `tls` must then neither
+ * add nor remove `ca`: the port decides at startup whether to require client certificates, and
+ * would trust public CAs if `ca` were removed
  * @throws {ConfigError} if `tls` is not a valid replacement
  */
 export function checkRenewal(tls: TlsOptions, portTls: TlsOptions | undefined): void {

@@ -87,8 +87,8 @@ const attemptMs = 1_500;
 
 /**
  * Maximum size of a message that an idle socket sends without a callback, which would take an extra
- * tick. One such message cannot fill a link, because `fullBytes` and the minimum `backlogBytesMax`
- * are both 64 KiB.
+ * tick. Without the callback there is no `onDrain`, but one such message cannot make a link count
+ * as full, because `fullBytes` and the minimum `backlogBytesMax` are both 64 KiB.
  */
 const smallBytes = 32 * 1_024;
 
@@ -184,7 +184,7 @@ export class WebSocketTransport implements Transport {
     if (!isTls) return connect(options);
     const servername = this.#options.servername ?? (isIP(host) ? '' : host);
     const secure = this.#tls && secureOptions(this.#tls);
-    // The application may set NODE_TLS_REJECT_UNAUTHORIZED=0 for a different service.
+    // Verify even if the application sets NODE_TLS_REJECT_UNAUTHORIZED=0 for a different service.
     const verification = secure?.ca !== undefined && { rejectUnauthorized: true };
     return connectTls({ ...options, ...secure, ...verification, servername });
   }
@@ -245,7 +245,10 @@ class WebSocketConnection implements Connection {
     this.#dialing = dialing;
   }
 
-  /** Takes over an upgraded socket. An inbound connection has no handlers at this point. */
+  /**
+   * Takes over an upgraded socket. An inbound connection has no handlers yet, so only a dialed
+   * connection reports `onOpen`.
+   */
   open(socket: WebSocket): void {
     this.#dialing = undefined;
     this.#socket = socket;
@@ -281,7 +284,7 @@ class WebSocketConnection implements Connection {
     this.#isBehind = this.#socket.bufferedAmount > 0;
   }
 
-  /** The callback for all sends, which saves an allocation. A failed send closes the socket. */
+  /** The send callback, shared to save an allocation per send. A failed send closes the socket. */
   readonly #onSent = (): void => {
     if (!this.#isBehind || this.#closing || this.backlog > 0) return;
     this.#isBehind = false;
@@ -319,7 +322,7 @@ class WebSocketConnection implements Connection {
       const cause = this.#cause;
       handlers.onClose(cause?.detail ?? reason, this.#misused, cause);
     } catch {
-      // The connection is already gone, and the handler that threw could report its own error.
+      // Ignore the error. The connection is already closed, and the handler can log its own errors.
     }
   }
 

@@ -52,8 +52,9 @@ const ws = load();
 
 /**
  * Returns whether ws can mask frames. A bundler may replace its optional dependency bufferutil with
- * an empty module. ws then throws on any longer frame, unless the mask is all zeros. Setting
- * WS_NO_BUFFER_UTIL would also affect the application's ws, and is too late if that loaded first.
+ * an empty module. ws then throws when it masks a payload of 48 bytes or more, or unmasks one of 32
+ * bytes or more, unless the mask is all zeros. Setting WS_NO_BUFFER_UTIL would also affect the
+ * application's ws, and has no effect once ws has been loaded.
  */
 function tryMask(): boolean {
   const generateMask = (mask: Buffer): Buffer => mask.fill(1);

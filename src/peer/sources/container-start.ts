@@ -1,4 +1,4 @@
-/** Reads the start time of this process's container, on the node's wall clock (rule 13.19). */
+/** Reads the start time of this process's container, on the host's wall clock (rule 13.19). */
 
 import { readProc } from './system-files.ts';
 
@@ -8,7 +8,8 @@ const tickMs = 10;
 /**
  * Returns the start time of PID 1, which starts with the container and may be npm or a shell.
  *
- * @returns an earlier time if containers share a PID namespace, or -Infinity if /proc has no value
+ * @returns a time before this container's start if containers share a PID namespace, or -Infinity
+ * if /proc has no value
  */
 export function containerStart(wall: number): number {
   // The start time is field 22. Skip the program name in parentheses, which may contain spaces.

@@ -15,8 +15,8 @@ const pathBytesMax = 100;
 
 /**
  * Network file systems, by the type that Linux reports. A socket file from a different machine
- * refuses connections, so each machine would bootstrap its own mesh. FUSE may be local, but its
- * type does not reveal that.
+ * refuses connections, so each machine would bootstrap its own mesh. FUSE is included because Linux
+ * reports the same type for local and remote FUSE file systems.
  */
 const networkFileSystems: ReadonlyMap<number, string> = new Map([
   [0x6969, 'NFS'],
@@ -73,8 +73,8 @@ export function checkNotDeleted(directory: string): void {
 }
 
 /**
- * Creates `path` and its parents. Node's recursive `mkdirSync` never returns under /proc, where
- * creating a directory always fails with ENOENT.
+ * Creates `path` and its parents. Avoids Node's recursive `mkdirSync`, which never returns under
+ * /proc, where creating a directory always fails with ENOENT.
  */
 export function makeDirectory(path: string, directory: string): void {
   const exists = (): boolean =>

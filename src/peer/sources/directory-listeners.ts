@@ -14,9 +14,9 @@ const stemLength = 8;
 const descriptorsMax = 20_000;
 
 /**
- * Returns the temporary name that a socket file is bound to. Peers of all releases expect ten
- * digits. The last two distinguish a peer's new listener from its old one, so that a bootstrapping
- * peer does not mistake both for a peer that is just starting.
+ * Returns the temporary name that a socket file is bound to. Peers of all releases expect ten hex
+ * digits. The last two differ between a peer's old and new listener. A bootstrapping peer ignores a
+ * listener whose temporary file still exists, and would otherwise ignore both.
  */
 export function temporaryNameOf(name: string, serial: number): string {
   return `${name.slice(0, stemLength)}${(serial % 256).toString(16).padStart(2, '0')}.temp`;

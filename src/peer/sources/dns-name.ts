@@ -77,7 +77,8 @@ export async function listName({ name, port }: DnsName): Promise<SourceAnswer> {
   const v4 = all.filter((address) => !address.startsWith('['));
   const v6 = all.filter((address) => address.startsWith('['));
   const blocker = faultOfHostsFile(name, answer);
-  // IPv6 addresses are extra: dual-stack instances would count twice, and IPv6 may be blocked.
+  // If there are IPv4 addresses, put the IPv6 addresses in `extra`. In `list`, dual-stack instances
+  // would count twice, and IPv6 may be blocked.
   return v4.length > 0 ? { list: v4, extra: v6, blocker } : { list: v6, blocker };
 }
 

@@ -61,7 +61,7 @@ export class LivenessFiles implements ExitProof {
     if (this.#ignoresLocks) return 'unknown';
     const code = tryLock(livenessPathOf(socket));
     if (code === null) return 'ended';
-    // After any other error, such as EMFILE, the owner may still be running.
+    // After any error other than ENOENT, such as EMFILE, the owner may still be running.
     return code === 'ENOENT' ? 'unknown' : 'runs';
   }
 
@@ -82,7 +82,8 @@ export class LivenessFiles implements ExitProof {
       renameSync(temporary, path);
       [this.#file, unused] = [unused, this.#file];
     } catch (error) {
-      // After any other error, the next call tries again.
+      // These two codes mean that locks are unsupported. After any other error, the next call
+      // retries.
       this.#ignoresLocks = codeOf(error) === 'ENOTSUP' || codeOf(error) === 'EINVAL';
     } finally {
       remove(temporary);
@@ -98,8 +99,8 @@ export class LivenessFiles implements ExitProof {
   }
 
   /**
-   * Finds peers by their liveness files. A peer of an older release deletes a paused peer's socket
-   * file, and the paused peer cannot restore it.
+   * Finds peers by their liveness files, because a peer of an older release may have deleted a
+   * paused peer's socket file, which the paused peer cannot restore.
    */
   findUnlisted(directory: string, listed: readonly string[]): readonly string[] {
     return readdirSync(directory).flatMap((entry) => {

@@ -103,7 +103,8 @@ async function read(query: PodQuery, response: IncomingMessage) {
     }
     if (bytes <= responseBytesMax) body = JSON.parse(Buffer.concat(chunks).toString());
   } catch {
-    // The body is truncated or is not JSON. The error would quote it, and pods may contain secrets.
+    // The body is truncated or is not JSON. Discard the error, because it would quote the body, and
+    // pod specs may contain secrets.
   }
   if (bytes <= responseBytesMax) return { status: response.statusCode, body };
   const what = `sent more than ${responseBytesMax / 1e6} MB`;

@@ -49,7 +49,8 @@ export async function listPods(
   }
   const self = named ?? all.find(isHere) ?? all.find(mayBeThisPod);
   const blocker = whyUnlisted(self, selector, query.port);
-  // An unlisted member may just be a Job. If no voter is listed either, the source is wrong.
+  // An unlisted member may just be a Job. But if this peer has a quorum and the list is empty, the
+  // voters are unlisted too, so the discovery source is misconfigured.
   const isWrong = hasQuorum && blocker && list.length === 0;
   const warning = facts.replacesAllVoters
     ? 'This peer will not become ready, because this rolling update would leave ' +
@@ -70,8 +71,9 @@ function whyTooSlow(ms: number): string | undefined {
 }
 
 /**
- * Returns the first pod at this address, unless a pod elsewhere could be this one. A peer stops its
- * lookups if its pod omits the port, so it must not pick the wrong pod.
+ * Returns the first pod with this peer's address, or `undefined` if a pod without that address
+ * could be this peer's own pod. A peer must not pick the wrong pod, because it stops its lookups if
+ * its pod omits the port.
  */
 function onlyPod(here: readonly HostedPod[], all: readonly HostedPod[]): Pod | undefined {
   return all.some((pod) => mayBeThisPod(pod) && !here.includes(pod)) ? undefined : here[0];

@@ -18,8 +18,8 @@ export interface MachineIp {
   /** Name of the network interface. */
   readonly name: string;
   /**
-   * Whether many machines may have this address. It is false for loopback, which a mesh on one
-   * machine needs.
+   * Whether many machines may have this address. False for a loopback address, so that a mesh on
+   * one machine can use it.
    */
   readonly isCommon: boolean;
 }
@@ -86,7 +86,7 @@ export class OwnAddresses {
     const listed = answer.list.filter((address) => this.#own.includes(address));
     const fault = listed.length > 0 ? whyShared(listed) : this.#whyMissing(answer);
     const blocker = answer.blocker ?? (fault && `${source} ${fault}`);
-    // A peer that listens on more than loopback presumably expects peers on other machines.
+    // A peer that listens on a wildcard address presumably expects peers on other machines.
     const isLocal = this.#interfaces.size > 0 && listed.every((it) => isLoopback(ipOf(it)));
     const warning = isLocal && listed[0] && !blocker ? describeLocal(listed[0]) : undefined;
     return { ...answer, list, blocker, warning };

@@ -86,8 +86,8 @@ export class PipeDirectory implements DiscoverySource, SocketFiles {
   }
 
   /**
-   * Opens the pipe before the liveness file and closes it afterward, so that a locked file's pipe
-   * always belongs to the file's owner.
+   * Opens the pipe before locking the liveness file, and closes the pipe after unlocking the file,
+   * so that a locked file's pipe always belongs to the file's owner.
    *
    * @throws {ConfigError} if the directory is unusable
    */

@@ -122,11 +122,12 @@ function stateOf(
   statuses: readonly Validated<typeof isStatus>[],
 ): ContainerState {
   const { lastState, ready, state } = statuses.find((status) => status.name === name) ?? {};
-  // A container may be running if it has no status, or if the kubelet has only lost track of it.
+  // Count a container as running if it has no status, or if the kubelet has only lost track of it.
   const end = state?.terminated ?? lastState?.terminated;
   if (end?.reason === 'ContainerStatusUnknown') return 'running';
   if (state?.waiting || state?.terminated) return 'stopped';
-  // A sidecar's later start must not make an old restart look recent.
+  // `Pod.startedAt` is the latest start of any container. If a sidecar started after this
+  // container, returning `restarted` would make an old restart look recent.
   const startedAt = timeOf(state?.running?.startedAt) ?? 0;
   if (startsOf(statuses).some((other) => other > startedAt)) return 'running';
   // Without a readiness probe, `ready` is true from the start and proves nothing.

@@ -64,8 +64,8 @@ export function privateDirectoryWarning(directory: string): string | undefined {
 }
 
 /**
- * Returns what the path is private to, or `null` if it may be shared or other instances are
- * unlikely.
+ * Returns what the path is private to. Returns `null` if the path may be shared, or if the process
+ * is unlikely to have replicas, as in a test or a development container.
  */
 export function privateScopeOf(
   path: string,

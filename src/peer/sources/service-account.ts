@@ -34,7 +34,8 @@ export class KubernetesError extends Error {
 /** @throws {ConfigError} outside a pod, or in a pod without service account files */
 export function findServiceAccount(): ServiceAccount {
   const host = process.env.KUBERNETES_SERVICE_HOST;
-  // Prefer KUBERNETES_SERVICE_PORT: other clients read only that one, so manifests override it.
+  // Prefer KUBERNETES_SERVICE_PORT. Other Kubernetes clients read only that environment variable,
+  // so it is the one that a manifest sets to change the port.
   const portName = process.env.KUBERNETES_SERVICE_PORT ? 'PORT' : 'PORT_HTTPS';
   const digits = process.env[`KUBERNETES_SERVICE_${portName}`];
   const port = Number(digits);

@@ -3,8 +3,8 @@
  * (rule 13.13). A peer's address is the name of its file. All file operations are synchronous: they
  * are fast on a local disk, and a busy thread pool must not delay restoring a deleted file.
  *
- * Every stat call uses `bigint: true`. After a socket is examined without it, Node's module loader
- * stops following symbolic links (nodejs/node#51142).
+ * Every stat call uses `bigint: true`. After a stat call on a socket without that option, Node's
+ * module loader stops following symbolic links (nodejs/node#51142).
  */
 
 import {
@@ -54,7 +54,10 @@ const checkMs = 100;
 /** Age at which a temporary file is deleted. A running peer renames it within milliseconds. */
 const temporaryMsMax = 60_000;
 
-/** Attempts to create the socket file. One can fail while a script is deleting the directory. */
+/**
+ * Maximum number of attempts to create the socket file. An attempt can fail while a script is
+ * deleting the directory.
+ */
 const triesMax = 3;
 
 const fileMode = 0o600;
@@ -161,9 +164,10 @@ export class SocketDirectory implements DiscoverySource, SocketFiles {
     if (before.length > 0 && !existsSync(this.#path)) return { list: [], blocker };
     const files = this.#sockets(/./);
     const list = files.filter((name) => socketName.test(name));
-    // An exited peer's file counts here too, but a bootstrapping peer dials it and lists again.
+    // An exited peer's file in `list` can mask a listener without a file. However, a bootstrapping
+    // peer dials that file, and its next list omits it.
     if (before.length <= list.length) return { list };
-    // A peer that is just starting or closing is not hidden.
+    // Ignore listeners that have just opened or closed, or whose temporary file still exists.
     const lasting = listenersUnder(this.#path).filter(
       (it) => before.includes(it) && !files.includes(it),
     );
@@ -218,7 +222,7 @@ export class SocketDirectory implements DiscoverySource, SocketFiles {
       // A file gets its final name only after `listen`, so a refusal means that its listener
       // closed.
       if (error.code !== 'ECONNREFUSED' || this.#hasRefused(name)) return;
-      // If the owner is merely busy, it will restore its file.
+      // Delete a file that cannot prove an exit. If its owner is merely busy, it restores the file.
       if (owner === 'unknown') removeSocket(path);
       else this.#refusing.set(name, { identity, since: monotonicNow() });
     });
@@ -303,7 +307,8 @@ class OwnFile {
     try {
       return lstatSync(this.#path, { bigint: true }).ino === this.#placed?.inode;
     } catch (error) {
-      // After dropping root privileges, the process cannot see its file, but the next instance can.
+      // After dropping root privileges, the process cannot see its file. Count the file as present,
+      // because the next instance can still see it.
       return this.isPlaced && codeOf(error) === 'EACCES' && !this.isOwner;
     }
   }
@@ -321,12 +326,16 @@ class OwnFile {
     }
   }
 
-  /** Makes the peer resign before closing its listener, which is what blocks a rival bootstrap. */
+  /**
+   * Makes the peer resign, and only then closes its listener, because the open listener is what
+   * keeps other peers from bootstrapping.
+   */
   async #giveUp(): Promise<void> {
     const placed = this.#placed;
     if (placed === null) return;
     this.#placed = null;
-    // `keep` may be called during a step of the peer, so this call must come after an `await`.
+    // `onHidden` must not run during a step of the peer. `keep` may be called in such a step, but
+    // `#restore` reaches this line only after an `await`.
     this.onHidden();
     this.markBusy();
     this.#proof.release?.(this.#path);

@@ -24,7 +24,7 @@ export class ChangeWatch {
   readonly #context: SharedContext;
   readonly #listener: ChangeListener;
   #reported: MeshState;
-  /** The last state that this peer ran with, not counting its desired configuration at startup. */
+  /** With fixed voters, the most recent bootstrapped state. `null` until the peer has one. */
   #known: MeshState | null = null;
   #longWait: Timer | undefined;
   /** Grace period after a new epoch, since a change does not wait for peers to dial new voters. */
@@ -55,7 +55,8 @@ export class ChangeWatch {
     const news = describeEpochChange(this.#known, state);
     if (state.foundedAt) this.#known = state;
     const isNewEpoch = !isSameEpoch(state, before);
-    // A new ballot may repeat a target, and a replaced core may repeat a step (rule 12.16).
+    // Do not report a change twice. A replaced core may return to an earlier state (rule 12.16),
+    // and a new ballot may have the same target as the previous ballot.
     if (isNewEpoch && compareStates(state, before) < 0) return;
     if (!isNewEpoch && isSameConfiguration(state.target, before.target)) return;
     this.#reported = state;

@@ -30,7 +30,7 @@ export function groupsWithout(
   const found: PeerId[][] = [];
   const chosen: number[] = [];
   const choose = (from: number, voting: number): void => {
-    // Each group that begins with these voters has a quorum.
+    // Once the chosen voters include a voting quorum, every group that contains them has one too.
     if (found.length === max || voting >= quorum) return;
     if (chosen.length === replicas) {
       found.push(voters.filter((_, index) => chosen.includes(index)));

@@ -105,8 +105,8 @@ export class Readiness {
   }
 
   /**
-   * Called when the voters may have changed. A member need not vote, even if it was just a voter in
-   * recovery.
+   * Called when the voters may have changed. If this peer is not a voter, readiness does not wait
+   * for its own vote, even if it was in recovery when it was removed.
    */
   onVoters(): void {
     const { mesh, options } = this.#context;

@@ -16,7 +16,10 @@ import { differencesFromDesired, type RolloutSources, rolloutOf } from './rollou
 
 const pollIntervalMs = 1_000;
 
-/** Restarting one voter can block a peer briefly, and a slow rolling update takes minutes. */
+/**
+ * Delays before a warning. They must outlast a normal wait: restarting one voter can block a peer
+ * briefly, and a slow rolling update takes minutes.
+ */
 const warnAfterMs = { blocking: 30_000, other: 600_000 } as const;
 
 export class RolloutWatch {
@@ -58,7 +61,8 @@ export class RolloutWatch {
       this.#wasInForce ||= !differs;
       for (const voter of this.#voters) this.#removed.add(voter);
       for (const voter of configuration.voters) this.#removed.delete(voter);
-      // Without members, no removed voter is left. An ID that returns may be a newly added voter.
+      // With `members: false`, all removed voters have left. Forget their IDs, because a peer that
+      // returns with one of them may be a newly added voter.
       if (!configuration.members) this.#removed.clear();
       this.#voters = configuration.voters;
     }

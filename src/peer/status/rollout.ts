@@ -88,8 +88,8 @@ function findBlock(
 }
 
 /**
- * Returns what a starting peer is waiting for, anticipating conflicting desired configurations. The
- * core compares them only after the recovery lease, but waiting does not resolve a conflict.
+ * Returns what a starting peer is waiting for. Reports conflicting desired configurations early:
+ * the core compares them only after the recovery lease, but waiting does not resolve a conflict.
  */
 function expectedStartWait({ state, view }: RolloutSources): StartWait | null {
   const { start, wish, wishes } = view;

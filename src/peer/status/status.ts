@@ -123,8 +123,9 @@ export function viewVoters(sources: ViewSources): readonly VoterView[] {
     const link = linkTo(id, links);
     const status = describeVoter(id, link, sources);
     const leftMs = status.state === 'recovering' ? recoveryLeftMs(link, sources) : null;
-    // A voter whose recovery lease has passed is waiting for other voters (rule 16.5). It is not
-    // overdue while too few are reachable, because those are the ones to check.
+    // A voter whose recovery lease has passed is waiting for other voters (rule 16.5). While fewer
+    // than a quorum are reachable, it does not count as overdue, so that the warning tells the
+    // operator to check the unreachable voters instead.
     const isOverdue = leftMs !== null && leftMs < -recoverySlackMs && isQuorumLinked;
     const votesInMs = leftMs === null || isOverdue ? null : Math.max(0, leftMs);
     const fault = link?.state === 'down' ? link.cause?.code : undefined;
@@ -157,7 +158,8 @@ function recoveryLeftMs(
   link: LinkStatus | undefined,
   { driver, durable, nowMs, mesh, rollout }: ViewSources,
 ): number | null {
-  // Other recovering voters are probably waiting for the same reason (rules 7.7, 16.6 and 16.7).
+  // If the mesh options block this peer, they probably block the other recovering voters too
+  // (rules 7.7, 16.6 and 16.7).
   if (driver.givesWay || rollout?.blocking) return null;
   const view = driver.node.wishView;
   if (link === undefined) {
@@ -185,7 +187,10 @@ export function publicState(state: CoreVoterState): VoterState {
   return state === 'unlinked' ? 'unreachable' : state;
 }
 
-/** Returns a voter's state, allowing for an unwritable state file, which the core cannot see. */
+/**
+ * Returns a voter's state. This peer counts as `recovering` instead of `voting` while it cannot
+ * write its state file, a fault that the core cannot see.
+ */
 function stateOf(voter: PeerId, { driver, durable, options }: ViewSources): VoterState {
   const state = publicState(driver.voterState(voter));
   return voter === options.id && durable.fault !== null && state === 'voting'
