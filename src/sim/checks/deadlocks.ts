@@ -133,7 +133,10 @@ export class Deadlocks extends Checker {
     return [...others, ...own.map(intermediateOf)];
   }
 
-  /** Finds a claim by its round. If `holder` is given, its caller must hold that claim. */
+  /**
+   * Finds a claim by its round. If `holder` is given, finds only a claim that `holder`'s caller has
+   * declared as held.
+   */
   #find({ peer, incarnation }: Hop, number: RoundNumber, holder?: Claim): ClaimSpan | undefined {
     for (const span of this.#spans.all) {
       const { core, asked, before, number: own } = span.claim;

@@ -20,7 +20,11 @@ import { describeClaim } from './wording.ts';
 /** Shortest lease that is checked. Below it, the margins in rule 6.4 leave too little time. */
 const leaseMsMin = 1_000;
 
-/** Durations in lease periods. `echoAgeMax` includes the heartbeat interval (rule 6.2). */
+/**
+ * Durations in lease periods: how long a core or link must have been healthy, the maximum age of
+ * the latest echo including the heartbeat interval (rule 6.2), and the maximum time for a state
+ * file write.
+ */
 const healthyFor = 1.25;
 const echoAgeMax = 1 / 4;
 const writeMax = 1 / 12;

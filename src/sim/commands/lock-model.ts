@@ -71,7 +71,9 @@ export class LockModel {
     return outcomes;
   }
 
-  /** Returns the possible outcomes of `tryAcquireAny`. `free` has the attempts that may succeed. */
+  /**
+   * Returns the possible outcomes of `tryAcquireAny`. `free` lists the attempts that may succeed.
+   */
   allowedOfAny(
     attempts: readonly Attempt[],
     nowMs: number,
@@ -175,9 +177,9 @@ export class LockModel {
   }
 
   /**
-   * Returns the possible holders. A holder whose `uncertainUntilMs` has passed is dropped, unless
-   * it is not an orphan and has a quorum. In that case, it stays until `confirm` or `lose` resolves
-   * the uncertainty.
+   * Returns the possible holders. Once its `uncertainUntilMs` has passed, a holder is dropped if it
+   * is an orphan or has no quorum. Otherwise, it stays until `confirm` or `lose` resolves the
+   * uncertainty.
    */
   #possibleHolders(nowMs: number): readonly Holder[] {
     this.#holders = this.#holders.filter(({ node, uncertainUntilMs, isOrphan }) => {

@@ -65,7 +65,10 @@ function drawVoters(random: Stream): number {
   ] as const);
 }
 
-/** Draws the quorum and `replicas`. With four or more voters, each name often uses a subset. */
+/**
+ * Draws the quorum and `replicas`. With four or more voters, about half of the meshes use only a
+ * subset of the voters for each lock name.
+ */
 function drawQuorumAndReplicas(
   random: Stream,
   groups: Stream,

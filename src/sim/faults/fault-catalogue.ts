@@ -5,7 +5,7 @@ import { driftPpmMax } from '../world/machine-clock.ts';
 import type { Fault, FaultKind, Shape } from './fault.ts';
 import type { FaultSampler, Target } from './fault-sampler.ts';
 
-/** One way to draw a fault. A kind has several variants if they have different effects. */
+/** One way to draw a fault. A fault kind has one variant for each distinct effect. */
 export interface FaultVariant {
   readonly kind: FaultKind;
   /** Returns `null` if the fault does not apply to the mesh. */
