@@ -30,7 +30,10 @@ export interface Sender {
   readonly incarnation: Incarnation;
 }
 
-/** Sends only to the given incarnation, because others reuse its round numbers (rule 4.9). */
+/**
+ * Sends only to the given incarnation, because the peer's other incarnations use the same round
+ * numbers (rule 4.9).
+ */
 export type Post = (to: Sender, message: VoterMessage) => void;
 
 /** A peer at the other end of a new link. */
@@ -63,7 +66,10 @@ export interface SessionsSnapshot {
 export class Sessions {
   #leaseMs = 0;
   #staleMs = 0;
-  /** Each peer's sessions, one per incarnation. Older ones remain until they expire (rule 4.9). */
+  /**
+   * Each peer's sessions, one per incarnation. The session of an older incarnation remains until it
+   * expires (rule 4.9).
+   */
   readonly #sessions = new Map<PeerId, Session[]>();
   /** The result of the last lookup, cached because a sender's messages arrive together. */
   #found: Session | undefined;
@@ -125,7 +131,8 @@ export class Sessions {
 
   /**
    * Returns the time by which the sender's votes are stale, unless the voter echoes a later frame
-   * (rule 4.11). Returns `never` for a version 2 peer, which also grants with stale votes.
+   * (rule 4.11). Returns `never` for a version 2 peer, because such a peer grants locks even with
+   * stale votes.
    */
   staleAt(sender: Sender): TimeMs {
     const { expiresAt, leaseMs } = this.#sessionOf(sender);

@@ -114,8 +114,8 @@ export class Voter {
   }
 
   /**
-   * Applies new options. In joint consensus, these have the longer lease, because a holder may
-   * still rely on it (rule 12.8).
+   * Applies new options. In joint consensus, `options` contains the longer of the old and new
+   * leases, because a holder may still rely on that lease (rule 12.8).
    */
   setOptions(options: CoreOptions): void {
     this.#options = options;
@@ -267,8 +267,9 @@ export class Voter {
   }
 
   /**
-   * Reports the leaders that LIVE omits as unknown, rather than ended. Call this before `onLive` if
-   * a round may be omitted only because this voter has left its groups (rule 12.6).
+   * For each leader whose round LIVE omits, reports that no leader is known, rather than that the
+   * term has ended. Call this before `onLive` if LIVE might omit a live round because this voter
+   * has left that round's groups (rule 12.6).
    */
   forgetLeaders(from: Sender, { first, last, rounds }: Live): void {
     for (const entry of this.sessions.entriesBetween(from, first, last)) {
@@ -335,7 +336,7 @@ export class Voter {
     // A refusal does not apply to a held lock, so a new reply must replace it.
     if (!isGrant || wasSent(entry, notice.refuse)) entry.answer = 'nothing';
     entry.token = greater(entry.token, message.token);
-    // Only a YIELD clears INQUIRE.
+    // Mark every notice as unsent, except INQUIRE. Only a YIELD clears that flag.
     entry.notices &= notice.inquire;
     if (message.committed && isDowngrade(entry, message)) this.#downgrade(entry, now);
     const { wantsContended, isStealRecorded } = decodeLingers(message);
@@ -376,7 +377,7 @@ export class Voter {
       this.#answers.watchHolder(entry, now);
       this.#expireBy(timeMs(this.#answers.passing.nextAt()));
     }
-    // A REVOKE for the undecided round does not end the held lock, so another is needed.
+    // A REVOKE that was sent before the grant does not end the held lock, so allow a new REVOKE.
     entry.notices &= ~notice.revoke;
     this.#notices.notifyHolder(entry, now);
     this.#answers.refuseBehind(entry, now);
@@ -436,9 +437,9 @@ export class Voter {
   }
 
   /**
-   * Returns whether `entry` fits (rule 4.1). Evicts the last entry of a full queue if it is
-   * unranked and has lower priority, so that all voters keep the same rounds and these can reach a
-   * quorum.
+   * Returns whether `entry` fits (rule 4.1). Evicts the last entry of a full queue if that entry is
+   * unranked and has lower priority than `entry`. All voters then keep the same rounds, so those
+   * rounds can reach a quorum.
    */
   #makeRoom(entry: Entry, now: TimeMs): boolean {
     const { entriesMax, waitersMax } = this.#options.limits;

@@ -20,10 +20,16 @@ import {
 const seenMax = 1_000;
 const foundMax = 256;
 
-/** Remembers visited places so that a search takes linear time. Invalid once an entry moves. */
+/**
+ * Remembers the queue places that it has visited, so that a search takes linear time. Do not reuse
+ * an instance after an entry has moved.
+ */
 export class WaitGraph {
   readonly #seen = new Set<Entry>();
-  /** The last visited place of each queue: among all places, and among the exclusive ones. */
+  /**
+   * The last visited place in each queue. `#last` tracks the search through all places, and
+   * `#lastExclusive` tracks the search through exclusive places only.
+   */
   readonly #last = new Map<EntryQueue, Place<Entry>>();
   readonly #lastExclusive = new Map<EntryQueue, Place<Entry>>();
 
@@ -34,8 +40,8 @@ export class WaitGraph {
   waitsForHolder(entry: Entry): boolean {
     const { place } = entry;
     if (place === null || queueOf(place).multiResourceCount > 0) return this.#findsHolder(entry);
-    // Without this cached result, each non-blocking writer would scan all readers that are not yet
-    // known to hold the lock.
+    // `isUnheld` caches a search that found no holder. Without it, each non-blocking writer would
+    // scan all readers that are not yet known to hold the lock.
     if (queueOf(place).isUnheld) return false;
     if (this.#findsHolder(entry)) return true;
     queueOf(place).isUnheld = place.isExclusive && !isRanked(entry);

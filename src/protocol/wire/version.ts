@@ -9,7 +9,7 @@
  * - 2: cached locks (rules 8.1 to 8.6), elections (rule 8.7), stealing and REVOKE (rule 8.8),
  *   downgrades (rule 8.9), PROBE and CHASE (rules 9.1 to 9.4), voter groups and WATCH
  *   (rules 10.1 to 10.4), LOOK and VIEW (rule 10.5).
- * - 3: a grant requires fresh votes (rule 5.10), so a holder may pass a round whose vote is stale
+ * - 3: a grant requires fresh votes (rule 5.10), so a holder may bypass a round whose vote is stale
  *   (rule 4.11). Exposed links are encrypted. STATE carries configuration changes (protocol
  *   section 12). Voters store records (protocol section 14).
  */
