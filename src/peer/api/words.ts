@@ -28,13 +28,19 @@ export function describeValue(value: unknown): string {
   return truncate(String(value), 60);
 }
 
-/** Checks the fields, because under Jest, errors created by Node fail `instanceof Error`. */
+/**
+ * Returns whether `value` has the fields of an error. Under Jest, errors created by Node fail
+ * `instanceof Error`.
+ */
 export function isError(value: unknown): value is Error {
   if (typeof value !== 'object' || value === null) return false;
   return 'name' in value && 'message' in value && typeof value.message === 'string';
 }
 
-/** Checks the class name, because jsdom and happy-dom define their own `DOMException` class. */
+/**
+ * Identifies a `DOMException` by its class name, because jsdom and happy-dom define their own
+ * `DOMException` class.
+ */
 export function isDomException(value: unknown): value is DOMException {
   return isError(value) && value.constructor?.name === 'DOMException';
 }

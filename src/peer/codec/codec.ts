@@ -104,7 +104,10 @@ function headOf(byte: number): Head {
 class Validator {
   at: number;
   readonly #bytes: Buffer;
-  /** Number of unread items at all depths. Each needs a byte, so more than `left` is an error. */
+  /**
+   * Number of unread items at all depths. Each item takes at least one byte, so the input is
+   * truncated if this number exceeds the number of remaining bytes.
+   */
   #pending = 1;
 
   constructor(bytes: Uint8Array, at: number) {

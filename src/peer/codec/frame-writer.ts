@@ -109,7 +109,10 @@ export class FrameWriter implements FieldSink {
     }
   }
 
-  /** Returns a slab with room for `bytes` more, moving the current frame to a new one if needed. */
+  /**
+   * Returns a slab with at least `bytes` free bytes. If the current slab has too little room, moves
+   * the unfinished frame to a new slab.
+   */
   #reserve(bytes: number): Buffer {
     if (this.#at + bytes <= this.#slab.length) return this.#slab;
     const written = this.#slab.subarray(this.#from, this.#at);

@@ -2,9 +2,10 @@
  * Decides whether to link to an authenticated peer. Each side runs this check before it sends its
  * last handshake message.
  *
- * If two processes use the same id, the second is refused while the first is still sending. After
- * its machine crashes, a voter appears alive for `idleLeaseFraction` of a lease. That is less than
- * half a lease, after which the refusals would make its replacement close.
+ * If two processes use the same id, the second is refused while the first is still sending. If the
+ * first process's machine crashes, that process appears alive for `idleLeaseFraction` of a lease.
+ * This must be less than half a lease, because a replacement process closes its peer once it has
+ * been refused for that long.
  *
  * A voter of a different service may dial a reused address. If both services have the same mesh
  * name and secret, the only sign is an *address mismatch*: the peers have different addresses for
@@ -69,7 +70,8 @@ export function findObjection(applicant: Applicant, admission: Admission): Objec
   }
   if (conflict !== null) return conflict;
   const { state } = remote;
-  // The dial by the smaller id wins, but only once it is open, because it may never connect.
+  // If both peers dial, the peer with the smaller id keeps its own dial and refuses the inbound
+  // connection. It does so only once its own dial is open, because that dial may never connect.
   if (state.state === 'dialing' && state.opened && dialedBy === 'them' && peer.id > us) {
     return crossing;
   }
@@ -173,7 +175,7 @@ export class VersionGate {
     this.#mesh = mesh;
   }
 
-  /** @param compared options that the handshake compared. The mesh may have changed since then */
+  /** @param compared the options that the handshake compared, which may no longer be in force */
   admits(compared: MeshOptions | undefined, nowMs: number): boolean {
     const { options, state } = this.#mesh;
     if (state.target !== null || nowMs < this.#closedUntilMs) return false;

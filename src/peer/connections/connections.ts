@@ -73,7 +73,10 @@ export interface ConnectionsEvents {
    * with the same id may have a quorum.
    */
   onDuplicate(detail: string): void;
-  /** A peer has seen a newer incarnation of this peer, so our wall clock was set back. */
+  /**
+   * A peer has seen a newer incarnation of this peer, which indicates that our wall clock has been
+   * set back.
+   */
   onStale(newest: Incarnation): void;
   /** A link that was full accepts messages again. */
   onDrained(): void;
@@ -149,7 +152,9 @@ export class Connections {
     return this.#full;
   }
 
-  /** Whether a write to a voter is pending. TLS completes a write only in the next turn. */
+  /**
+   * Whether a write to a voter is pending. TLS completes a write only in the next event loop turn.
+   */
   get hasBacklog(): boolean {
     for (const { state } of this.#remotes.voters()) {
       if (state.state === 'up' && state.connection.backlog > 0) return true;
@@ -207,7 +212,10 @@ export class Connections {
     if (address !== undefined) this.#reportMalformed(peer, address, detail);
   }
 
-  /** Applies the mesh's new voter list. The driver then calls `wake` when their dials are due. */
+  /**
+   * Applies the mesh's new voter list. The driver then calls `wake` when a dial to a new voter is
+   * due.
+   */
   onMeshChanged(): void {
     if (this.#isClosed) return;
     this.#remotes.followMesh();
@@ -409,7 +417,8 @@ export class Connections {
   #handshakeOptions(connection: Connection, dialedBy: Applicant['dialedBy']): HandshakeOptions {
     const { id, incarnation, mesh, secrets } = this.#options;
     const { first, bootstrapOrigin, hasFixedIds, options, state } = mesh;
-    // Address hashes distinguish two services that use the same ids. Unique ids do not need them.
+    // Hashes of the voter addresses (marks) distinguish two services that use the same ids. The
+    // hashes are not needed if ids are unique.
     const hasMarks = hasFixedIds || isFirstState(state);
     const wantsToVote = first.mesh.voters.includes(id);
     return {
@@ -439,8 +448,8 @@ export class Connections {
     }
     const remote = this.#remotes.find(applicant.peer.id);
     if (applicant.dialedBy === 'us') remote?.answered(applicant.peer);
-    // While waiting for the old process, refuse inbound connections. They prove only that it has
-    // closed its HTTP server, not that it has exited.
+    // While waiting for the old process, refuse inbound connections. Such a connection proves only
+    // that the old process has closed its HTTP server, not that it has exited.
     else if (this.#options.succession?.isWaiting(this.#runtime.monotonic())) return crossing;
     return findObjection(applicant, {
       us: this.#options.id,

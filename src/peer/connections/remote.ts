@@ -70,8 +70,8 @@ export interface Dialing {
 }
 
 /**
- * Minimum lifetime of a healthy link. A shorter link counts as a failure, so that redials back off
- * if a peer keeps disconnecting immediately.
+ * Minimum lifetime of a healthy link. A link that closes sooner counts as a failure, so that
+ * redials back off if a peer keeps disconnecting immediately.
  */
 const stableLinkMs = 1_000;
 
@@ -103,7 +103,10 @@ export class Remote {
   #refusals = 0;
   #lastError: string | null = null;
   #cause: Cause | null = null;
-  /** When the peer began refusing us only as a duplicate, or `null` if it is not doing so. */
+  /**
+   * When the remote peer began its unbroken run of `duplicate` refusals of this process, or `null`
+   * if there is no such run.
+   */
   #duplicateSinceMs: number | null = null;
 
   constructor(peer: PeerId, us: RemoteOptions, runtime: Pick<Runtime, 'monotonic' | 'random'>) {
@@ -280,8 +283,8 @@ export class Remote {
 
   #delayMs(setback: RedialReason | 'crossing'): number {
     const { leaseMs } = this.#us.mesh.options;
-    // Both peers lose the link together. Only the smaller id redials immediately, so that their
-    // dials do not cross.
+    // Both peers lose the link together. Only the peer with the smaller id redials immediately, so
+    // that their dials do not cross.
     if (this.#failures === 0 && setback === 'lost' && this.#us.id < this.peer) return 0;
     const random = this.#runtime.random();
     if (setback === 'crossing') {

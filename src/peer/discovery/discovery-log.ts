@@ -11,12 +11,15 @@ import { describeSource, type Source } from '../options/resolve-discovery.ts';
 import { RateLimit } from '../runtime/rate-limit.ts';
 import { isMismatch, portFix, unresponsivePodFix, zoneFix } from './explanations.ts';
 
-/** Minimum duration of a problem before a warning. Shorter ones are normal as instances restart. */
+/**
+ * Minimum duration of a problem before a warning. Brief problems are normal while instances
+ * restart.
+ */
 const faultMsMin = 1_500;
 
 /**
- * Minimum time that a pod must be unresponsive before a warning. A shorter time is normal while it
- * shuts down, or starts behind a proxy.
+ * Minimum time that a pod must be unresponsive before a warning. A pod is often briefly
+ * unresponsive while it shuts down, or while it starts behind a proxy.
  */
 const podMsMin = 60_000;
 
@@ -33,7 +36,10 @@ export class DiscoveryLog {
   readonly #source: Source;
   readonly #limit = new RateLimit(60_000);
   #wait: { readonly code: Wait['code']; readonly sinceMs: number } | null = null;
-  /** Causes already logged for the current wait. Each is logged, because each has its own fix. */
+  /**
+   * Causes already logged for the current wait. Every distinct cause is logged once, because each
+   * has its own fix.
+   */
   readonly #loggedCauses = new Set<string | undefined>();
   /** Due time of the `one-zone` warning. Infinity once sent, `null` while the voters are spread. */
   #oneZoneDueMs: number | null = null;

@@ -17,7 +17,10 @@ export interface DiscoveryView extends Omit<WaitContext, 'list' | 'unanswered'> 
   readonly peers: ReadonlyMap<string | null | undefined, string>;
 }
 
-/** Age at which a query result is outdated. A peer that still polls an address queries sooner. */
+/**
+ * Age at which a query result is outdated. A peer that is still polling an address queries it again
+ * before the result reaches this age.
+ */
 const outdatedMs = 10_000;
 
 export function describeDiscovery(discovery: Discovery, view: DiscoveryView): DiscoveryStatus {
@@ -67,7 +70,8 @@ function describeAddress(contact: Contact, wait: Wait | null, view: DiscoveryVie
   if (known !== undefined) return { address, result: 'answers', detail: known };
   const isOutdated = view.nowMs - contact.askedAt > outdatedMs;
   const own = isOutdated ? null : result;
-  // A following peer queries only the bootstrapping peer, which reports the blocking address.
+  // If this peer follows the bootstrapping peer, it queries only that peer, and learns the blocking
+  // address from that peer's report.
   const reported = wait?.code === 'silent-address' && wait.address === address ? wait : null;
   const unresponsive = own?.kind === 'silent' ? own : reported;
   if (unresponsive === null) return { address, result: own?.kind ?? 'unasked', detail: null };

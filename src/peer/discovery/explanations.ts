@@ -28,7 +28,8 @@ export function describeWait(wait: Wait, context: WaitContext): string {
   const { addresses, hasQuorum } = context;
   const source = describeSource(context.source);
   const start = hasQuorum ? 'Cannot find new instances' : 'Cannot form a mesh';
-  // A following peer repeats the bootstrapping peer's wait, which may name the follower's address.
+  // A peer that follows the bootstrapping peer reports that peer's wait as its own, so the wait may
+  // name this peer's own address.
   const named = (it: string): string => (addresses.includes(it) ? `${it} (this peer)` : it);
   switch (wait.code) {
     case 'asking':

@@ -50,7 +50,7 @@ const retryMs = 100;
 /** Time allowed for the voters to abandon a target once one of its peers has provably exited. */
 const abandonMs = 100;
 
-/** Time allowed for a peer's next lookup once discovery has listed that peer. */
+/** Time allowed, after `discoveryDelay`, for a peer's next lookup to return its own address. */
 const listingMs = 1_000;
 
 /**
@@ -183,7 +183,8 @@ export class Roster {
     const electorate = isVoter && target === null ? this.#electorate(own, links) : null;
     this.#settledEpoch = electorate && isSettled(electorate) ? epoch : 0;
     if (electorate && this.#proposal === null && this.#retryAt <= now) this.#choose(electorate);
-    // Voters count a peer only after its first note, so this also delays `ready()` (rule 13.18).
+    // Delay the first note, for a limited time, until discovery lists this peer. Voters count a
+    // peer only after that note, so `ready()` is delayed too (rule 13.18).
     if (!this.#awaitsListing(own)) this.#sendNotes(this.#withDeletion(own));
   }
 
@@ -218,8 +219,8 @@ export class Roster {
     const key = `${mesh.state.origin} ${mesh.state.epoch}`;
     if (key !== this.#epoch.key) this.#epoch = { key, atMs: now };
     const { configuration, epoch, target } = mesh.state;
-    // No need to wait for peers to link: a bootstrapping peer knows all members, and a discovery
-    // directory lists them all.
+    // A closing voter that got its vote recently waits for peers to link. It skips that wait if it
+    // knows all members: it has bootstrapped the mesh, or a discovery directory lists them.
     const knowsAll = epoch === 1 || !this.#context.settings.platform.hasUnlistedPeers;
     const sinceMs = knowsAll ? -Infinity : Math.min(this.#votesSinceMs, now);
     this.#votesSinceMs = configuration.voters.includes(options.id) ? sinceMs : Infinity;
@@ -229,9 +230,9 @@ export class Roster {
     const isLost = ({ quorum, voters }: MeshOptions): boolean =>
       voters.filter((id) => !isRefusing(links.get(id))).length < quorum;
     this.hasLostVoters = isLost(configuration);
-    // In single-host mode, a bootstrap carries locks over, so the wait can be shorter. The voters
-    // still get time to abandon the target (rule 13.16), because carried locks are lost if the
-    // quorum returns during a bootstrap (rule 13.3).
+    // In single-host mode, a bootstrap carries locks over, so this peer may count as stuck in less
+    // than a lease. The voters still get time to abandon the target (rule 13.16), because carried
+    // locks are lost if the quorum returns during a bootstrap (rule 13.3).
     const { delayMs, platform } = this.#context.settings;
     const isTargetLost = platform.carriesLocks && target !== null && isLost(target);
     const waitMs = Math.min(mesh.options.leaseMs, isTargetLost ? delayMs + abandonMs : Infinity);
@@ -275,7 +276,8 @@ export class Roster {
       // blocks grants (rule 13.12).
       const mayVote = voters.includes(peer) || this.#proposal?.voters.includes(peer);
       const dismisses = linked.note?.phase === 'leaving' && !mayVote;
-      // This voter has counted a peer only once it has received that peer's note (rule 13.11).
+      // Report a settled mesh to a peer only after receiving its note. Until then, this voter has
+      // not counted that peer (rule 13.11).
       const settledEpoch = linked.note === null ? 0 : this.#settledEpoch;
       const fields = `${common} ${dismisses} ${settledEpoch}`;
       if (fields === linked.sent) continue;
@@ -316,16 +318,16 @@ export class Roster {
       const hasMoved = this.#urlOf(id) !== configuration.addresses[at];
       const voter = { id, hasMoved, isUnreachable: this.#failures.has(id) };
       if (id === own.id) return { ...voter, link: 'up', note: this.#withDeletion(own) };
-      // Rely on the voter to report its own deletion. Otherwise, a voter with an older pod list
-      // would give the vote back to it.
+      // Rely on the voter to report its own deletion. Otherwise, a peer with an outdated pod list
+      // would give the vote back to the Terminating pod.
       const note = this.#voterNotes.get(id) ?? null;
       return { ...voter, link: this.#linkOf(links.get(id), note !== null, now), note };
     });
     const mayGrow = now >= this.#growsAtMs;
     const members = [...this.#linked].flatMap(([id, { note, startedAtMs }]) => {
       if (note === null || configuration.voters.includes(id)) return [];
-      // In every mode, killing two `lockmesh run` commands must not destroy a service's mesh
-      // (rule 13.10).
+      // A `lockmesh run` process is proven only after a lease, even in single-host mode, so that
+      // killing two such commands does not destroy a service's mesh (rule 13.10).
       const leases = note.isCommand ? 1 : this.#context.settings.platform.probationLeases;
       const isProven = mayGrow && now - startedAtMs >= leases * configuration.leaseMs;
       return {
@@ -377,7 +379,8 @@ export class Roster {
     let absent: readonly string[] = [];
     try {
       const { voters } = (await this.#proposals.propose({ ...choice, addresses })).configuration;
-      // A change to a single voter was abandoned, so that voter may be unresponsive (rule 13.10).
+      // If a change from several voters to one was abandoned, the chosen voter may be unresponsive
+      // (rule 13.10).
       if (choice.voters.length === 1 && voters.length > 1) absent = choice.voters;
     } catch (error) {
       log.write('info', messageOf(error));

@@ -45,7 +45,7 @@ export class Takeovers {
     this.#exited = this.#exited.filter((other) => other !== id);
   }
 
-  /** Takes the last peer note that was received on the link. */
+  /** Starts checking whether an unlinked peer has exited, given its last peer note. */
   onLinkDown({ address, id, takeoverMs }: Note): void {
     if (address === null || takeoverMs === undefined) return;
     const suspect = { id, address, takeoverMs };

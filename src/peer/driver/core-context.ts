@@ -45,7 +45,10 @@ export interface CoreContext extends SharedContext {
   onTurnEnding(): void;
   /** Called before the core is replaced. Only a single-host bootstrap keeps locks (rule 13.17). */
   onRestarting(keepsLocks: boolean): void;
-  /** Called once a new core, without claims, is running. It must be given these inputs first. */
+  /**
+   * Called once a new core, without claims, is running. The core must receive `inheritedInputs`
+   * before any other input.
+   */
   onRestarted(inheritedInputs: readonly Input[]): void;
   /** Called when the peer cannot continue. */
   onFatal(error: LockmeshError): void;

@@ -36,7 +36,10 @@ const turnMs = 60_000;
 export interface Move {
   /** Minimum initial value of the new core's hybrid clock. */
   readonly clock: Stamp;
-  /** Whether to carry held locks over. Only if the bootstrapping peer gathers them (rule 13.17). */
+  /**
+   * Whether to carry held locks over. Set only if the new mesh's bootstrapping peer waits for
+   * carried-over locks (rule 13.17).
+   */
   readonly keepsLocks?: boolean;
   /** Peers that may have records for the bootstrapping peer to copy. */
   readonly survivors?: readonly PeerId[];
@@ -98,7 +101,8 @@ export class DriverSupervisor {
       ...(keepsLocks && (isBootstrapper ? { gathers: true } : { follows: true })),
     };
     this.#restart(this.driver.incarnation, null, { kept, entry, keepsLocks });
-    // A bootstrapping peer must report its quorum before it responds to a rival (rule 13.4).
+    // Run the new core's first step immediately, so that a bootstrapping peer already reports its
+    // quorum when it responds to a rival (rule 13.4).
     this.driver.tell({ type: 'wake' });
   }
 
@@ -117,7 +121,8 @@ export class DriverSupervisor {
     if (options.discovery !== null) return undefined;
     // This process owns the port, so a process with the same ID cannot be its predecessor.
     if (listen !== null && !('server' in listen)) return undefined;
-    // This voter can grant locks without a link, so a duplicate must close before recovery ends.
+    // This voter can grant locks without a link. If it is a duplicate, it must close before its
+    // recovery ends, so it cannot wait for the other process.
     if (mesh.quorum === 1 && mesh.voters.includes(id)) return undefined;
     const message =
       `Another process is using the id ${id}. Waiting up to ${oldProcessMsMax / 1_000} s for ` +
@@ -148,8 +153,8 @@ export class DriverSupervisor {
   }
 
   /**
-   * Replaces the core with one that starts at the wall clock, because a core's hybrid clock never
-   * goes back (rule 7.6).
+   * Resets the hybrid clock to the wall clock time. This requires a new core, because a core's
+   * hybrid clock never goes back (rule 7.6).
    */
   #onClockAhead(aheadMs: number): void {
     const { durable, runtime } = this.#context;

@@ -145,7 +145,10 @@ export class Driver implements WatchedCore {
     );
   }
 
-  /** Whether this voter stays in recovery because another has different mesh options (rule 7.7). */
+  /**
+   * Whether this voter stays in recovery because another voter has different mesh options
+   * (rule 7.7).
+   */
   get givesWay(): boolean {
     return this.#node.precedence === 'gives-way';
   }
@@ -159,8 +162,8 @@ export class Driver implements WatchedCore {
     this.tell({ type: 'wake' });
     const { options, port } = this.#context;
     // Open the port before dialing: the previous process may still hold it, and a dial would
-    // displace that process's links. With discovery, IDs are unique, and the port opens when it
-    // can.
+    // displace that process's links. With discovery, IDs are unique, and discovery opens the port
+    // once it is free.
     if (options.listen !== null && options.discovery === null) await port.open();
     this.#links.start();
     this.#openTurn();
@@ -169,8 +172,8 @@ export class Driver implements WatchedCore {
   /**
    * Passes one input to the core, and executes its outputs.
    *
-   * @param maySend whether a frame may be sent during this call. Pass `false` if a signal has yet
-   * to be aborted
+   * @param maySend whether a frame may be sent during this call. Pass `false` if the caller must
+   * abort a signal before any frame is sent
    */
   tell(input: Input, maySend = true): void {
     if (!this.#tryToEnter()) return;
@@ -192,7 +195,10 @@ export class Driver implements WatchedCore {
     return this.#pendingReleases.sent;
   }
 
-  /** Resolves once the latest grants have been announced; `null` if they have been (rule 5.11). */
+  /**
+   * Resolves once the latest grants have been announced; `null` if no announcement is pending
+   * (rule 5.11).
+   */
   get announced(): Promise<void> | null {
     return this.#announced;
   }
@@ -370,7 +376,8 @@ export class Driver implements WatchedCore {
 
   #perform(output: Output): void {
     if (this.#hasEnded) return;
-    // The previous process is still voting, and owns the state file.
+    // Drop saves and voter state changes if this core has had to wait for the previous process.
+    // That process may still be voting, and owns the state file.
     const isOfVoter =
       output.type === 'persist' || output.type === 'save' || output.type === 'voter';
     if (isOfVoter && this.#start.succession?.hasWaited) return;
@@ -544,8 +551,8 @@ function nodeOptionsOf(
     limits,
     durableMark,
     resultPrefix,
-    // A bootstrapping peer has no other voter to recover from, and has already merged the clocks of
-    // all discovery reports.
+    // Omit `setBackFrom` when discovery moves this peer to a mesh. A bootstrapping peer has no
+    // other voter to recover from, and has already merged the clocks of all discovery reports.
     ...(setBackFrom !== undefined && entry === undefined && { setBackFrom }),
     ...(hasFixedIds && { fixedIds: fixedIdsOf(options) }),
     ...(kept !== undefined && { kept }),
@@ -554,7 +561,8 @@ function nodeOptionsOf(
 }
 
 function fixedIdsOf({ addresses, id, listen, mesh, ownUrl }: ResolvedOptions): FixedIdsOptions {
-  // Only other peers dial a voter's own URL, and they cannot use one that means "this machine".
+  // Other peers dial this voter's own URL, so a URL that means "this machine" is usable only if all
+  // other voters have such URLs too.
   const isOwnUsable = !meansThisMachine(ownUrl) || [...addresses.values()].every(meansThisMachine);
   const urls = mesh.voters.map((voter) => addresses.get(voter) ?? (isOwnUsable ? ownUrl : ''));
   // A peer without `id` and `voters` listens only for observers, not other voters (rule 16.6).

@@ -89,8 +89,8 @@ export class DurableState {
   }
 
   /**
-   * Initial mark for the next core: the saved mark, unless the clock was set back. `null` without
-   * storage.
+   * Initial mark for the next core: the saved mark, or `noStamp` if the hybrid clock was set back.
+   * `null` without storage.
    */
   get mark(): Stamp | null {
     if (this.#storage === null) return null;
@@ -103,8 +103,9 @@ export class DurableState {
   }
 
   /**
-   * Makes the next core in this process start at the wall clock (rule 7.6). The saved mark is kept
-   * until the recovered voter saves a new one, so a crash before then loses nothing.
+   * Makes the next core in this process ignore the saved mark, and start its hybrid clock from the
+   * wall clock time (rule 7.6). The file keeps the old mark until the recovered voter saves a new
+   * mark, so a crash before then loses nothing.
    */
   setBack(from: Stamp): void {
     this.#setBackFrom = greater(greater(from, this.#mark), this.#setBackFrom ?? noStamp);
@@ -120,7 +121,7 @@ export class DurableState {
     return this.#enqueue(() => this.#write({ incarnation: next }));
   }
 
-  /** Saves a greater mark. */
+  /** Saves a new high-water mark, which must be greater than the current mark. */
   raise(mark: Stamp): Promise<void> {
     return this.#enqueue(() => this.#write({ mark }));
   }
@@ -162,7 +163,10 @@ export class DurableState {
     }
   }
 
-  /** Runs one save at a time, because each writes all values and could restore an older one. */
+  /**
+   * Runs one save at a time. Each save writes all values, so overlapping saves could overwrite a
+   * new value with an outdated value.
+   */
   #enqueue(change: () => Promise<void>): Promise<void> {
     const done = this.#last.then(change);
     this.#last = done.catch(() => {});
@@ -252,7 +256,8 @@ function contentOf(value: unknown, owner: string): Content {
 }
 
 function keptOf({ kept, keptChecksum }: Record<string, unknown>): AgreementState | undefined {
-  // Both fields must be missing, so that one corrupt field name cannot pass as an earlier release.
+  // Treat the file as written by an earlier release only if both fields are missing. If only one is
+  // missing, the file is corrupt.
   if (kept === undefined && keptChecksum === undefined) return undefined;
   if (typeof kept === 'string' && keptChecksum === hashOf(kept))
     return JSON.parse(kept) ?? undefined;

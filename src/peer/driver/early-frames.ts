@@ -27,7 +27,8 @@ export class EarlyFrames {
     // With a backlog, the frame would be queued although the core counts it as sent (rule 5.7).
     if (type === 'acquire' && counts.acquire === burstSize) return !links.hasBacklog;
     const isFirst = counts.acquire + counts.release + counts.frame === 1;
-    // With TLS, a second frame would wait for the next turn, and an exit would lose its releases.
+    // Do not send early over TLS: the turn's second frame would wait for the next turn, and the
+    // releases in that frame would be lost if the process exited.
     return isFirst && this.#hadOneCall && links.writesAtOnce;
   }
 

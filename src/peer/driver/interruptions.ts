@@ -16,7 +16,7 @@ export interface Interruption {
   readonly ms: number;
 }
 
-/** Pause length from which the journal records a pause, even if no lease expires. */
+/** The journal records a detected pause of at least this length, even if no lease expires. */
 const stallMs = 1_000;
 
 export class Interruptions {
@@ -55,8 +55,8 @@ export class Interruptions {
   }
 
   /**
-   * Returns the latest interruption if it can explain a lease that expires now. It cannot once more
-   * than half a lease has passed, because a voter has renewed the lease in the meantime.
+   * Returns the latest interruption if it ended at most half a lease ago. An earlier interruption
+   * cannot explain a lease that expires now, because a voter has renewed the lease since then.
    */
   recent(): Interruption | null {
     const latest = this.#latest;

@@ -5,7 +5,10 @@ import type { Runtime } from '../runtime/runtime.ts';
 /** The releases of one event loop turn, which are sent at its end. */
 interface ReleaseBatch {
   readonly resolve: () => void;
-  /** Whether older messages were queued. They may take long, so `sent` then waits only one turn. */
+  /**
+   * Whether messages from earlier turns were still queued when the batch began. Sending them may
+   * take many turns, so `sent` then resolves without waiting for the queue to empty.
+   */
   readonly isBehind: boolean;
 }
 

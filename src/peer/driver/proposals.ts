@@ -25,7 +25,10 @@ interface Call {
   reject(error: unknown): void;
 }
 
-/** A failed configuration change. It may still complete only after `timeout` or `restarted`. */
+/**
+ * A failed configuration change. If `reason` is `timeout` or `restarted`, the change may still
+ * complete later.
+ */
 export class ChangeError extends Error {
   override readonly name = 'ChangeError';
   readonly reason: Reason;

@@ -55,7 +55,7 @@ export class Campaign {
     context.duplicates.add(claim.resources[0]?.name ?? '', kind, this.#stop.signal);
   }
 
-  /** Whether this campaign currently holds the lock. Each read checks the clock. */
+  /** Whether this campaign currently holds the lock. Each read checks the lock's deadline. */
   get leads(): boolean {
     return this.#term?.lock.held ?? false;
   }
@@ -146,8 +146,8 @@ export class Campaign {
       term.onSettled();
       terms.delete(term);
       if (terms.size === 0) working.delete(lock.name);
-      // Keep the outcome even if the lease has expired. Otherwise, work that always blocks the
-      // event loop for a lease would be repeated forever.
+      // Report an expired lock as lost, but keep the work's outcome. Without that outcome, work
+      // that always blocks the event loop for a lease would be repeated forever.
       lock.grant.endIfExpired();
       await lock.release();
     }

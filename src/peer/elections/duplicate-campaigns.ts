@@ -7,7 +7,10 @@ import { describeNames } from '../api/words.ts';
 import type { Warner } from '../events/warnings.ts';
 import type { CampaignKind } from './term.ts';
 
-/** Maximum number of names to warn about. With more names, the duplicates are intentional. */
+/**
+ * Maximum number of names to warn about. An application that duplicates more names than this
+ * presumably does so on purpose.
+ */
 const warningsMax = 100;
 
 export class DuplicateCampaigns {

@@ -28,7 +28,10 @@ export class MeshElection extends CheckedEmitter implements Election {
   #current: Leader | null = null;
   /** Leader changes that have not been emitted yet. */
   #changes: (Leader | null)[] = [];
-  /** Whether to queue changes, so that the first listeners can be added or running ones finish. */
+  /**
+   * Whether leader changes are queued instead of emitted: until the application has had a chance to
+   * add listeners, and while a listener is running.
+   */
   #isDeferring = true;
   #campaign: Campaign | null = null;
   /** The latest run. Never rejects. */

@@ -58,8 +58,8 @@ export class Term {
   }
 
   /**
-   * Aborts the work's signal. Call this again when the peer closes, so that no timer keeps the
-   * process alive.
+   * Aborts the work's signal. Call this again when the peer closes. That call cancels the warning
+   * timer, which would keep the process alive.
    */
   abort(reason: unknown): void {
     if (!this.#isWorking) return;

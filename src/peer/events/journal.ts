@@ -78,7 +78,10 @@ const pausesMax = 64;
 
 /** Recent periods in which this process was paused, or its machine was suspended. */
 export class Pauses {
-  /** Maximum timer interval of a peer with links, because only a late timer reveals a pause. */
+  /**
+   * Maximum delay of the driver's timer whenever it is set. Only a late timer reveals a pause, so
+   * this delay determines the shortest pause that is sure to be detected.
+   */
   checkEveryMs: number = Number.POSITIVE_INFINITY;
   /** Recent pauses, oldest first. `endedAt` is on the monotonic clock. */
   readonly #recent: { readonly endedAt: number; readonly ms: number }[] = [];
@@ -87,7 +90,7 @@ export class Pauses {
     if (this.#recent.push({ endedAt, ms }) > pausesMax) this.#recent.shift();
   }
 
-  /** Returns the time that lies `ms` of running time before `at`, not counting pauses. */
+  /** Returns the time `ms` before `at`, counting only the time in which the process was running. */
   before(at: number, ms: number): number {
     const earlier = this.#recent.filter(({ endedAt }) => endedAt <= at);
     return earlier.reduceRight((from, it) => (it.endedAt > from ? from - it.ms : from), at - ms);

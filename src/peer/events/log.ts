@@ -39,7 +39,10 @@ const defaultLogger: Logger = {
   error: (fields, message) => writeToStderr('error', fields, message),
 };
 
-/** Created on the first warning or error, because pino takes as long to load as everything else. */
+/**
+ * Created on the first warning or error, because loading pino takes as long as loading the rest of
+ * lockmesh.
+ */
 let shared: Logger | undefined;
 
 function writeToStderr(level: 'warn' | 'error', fields: object, message: string): void {
@@ -64,7 +67,10 @@ function loadPino(): typeof Pino {
   return typeof require === 'function' ? require('pino') : createRequire(import.meta.url)('pino');
 }
 
-/** Defined in every module under Jest, which fails a run if a module loads after the last test. */
+/**
+ * Defined only under Jest. There, pino is loaded up front, because Jest fails a run if a module
+ * loads after the last test.
+ */
 declare const jest: unknown;
 const preloaded = typeof jest === 'undefined' ? undefined : loadPino();
 
