@@ -37,7 +37,7 @@ export interface Reports {
   isLinked(peer: PeerId): boolean;
   /**
    * Returns the listening time at which a voter's last new echo arrived (rule 5.7). Returns
-   * -Infinity if the voter is not voting, and otherwise Infinity for this peer.
+   * -Infinity for a voter that is not voting, and Infinity for this peer while it is voting.
    */
   heardAt(voter: PeerId): number;
   /** Returns the peers that have entries at this voter and have not acknowledged the proposal. */
@@ -71,7 +71,7 @@ export interface BallotRules {
   floorOf(kept: AgreementState): number;
   /** Returns a number that the next ballot must exceed, or 0. May advance the clock (rule 16.8). */
   takeBallotLowerBound(context: NodeContext): number;
-  /** Returns the fields in which the next epoch records its deciding ballot (rule 16.2). */
+  /** Returns the `MeshState` fields that record which ballot decided the next epoch (rule 16.2). */
   stampOf(ballot: number): Pick<MeshState, 'decidedAt'>;
 }
 
@@ -91,7 +91,10 @@ export class Agreement implements AgreementState {
   isBound: boolean;
   /** Whether this voter has accepted the proposal in `state`. */
   hasAccepted = false;
-  /** The target to propose with this voter's open ballot, if Paxos leaves it the choice. */
+  /**
+   * The target to propose with this voter's open ballot, unless Paxos requires it to repeat an
+   * earlier target.
+   */
   nextTarget: Configuration | null = null;
   readonly #context: NodeContext;
   readonly #reports: Reports;
@@ -149,13 +152,14 @@ export class Agreement implements AgreementState {
     const now = this.#rules.takeBallotLowerBound(this.#context);
     const last = Math.max(this.promised, lastChangeOf(this.state), this.#floor, above, now);
     this.#promise(last - (last % votersMax) + votersMax + this.#position);
-    // A ballot far ahead comes from a wrong clock, so do not merge it into this clock (rule 2.1).
+    // Merge the ballot into the hybrid clock only if it is not far ahead, which would indicate a
+    // wrong clock at some peer (rule 2.1).
     if (now > 0 && this.promised - now < ballotLeadMax) clock.merge(stamp(this.promised));
   }
 
   /**
-   * Assumes that the previous process promised every ballot up to the current clock value. Without
-   * a saved state, also assumes that it accepted the target (rule 16.8).
+   * Assumes that the previous process promised every ballot up to the current hybrid clock value.
+   * Without a saved state, also assumes that it accepted the target (rule 16.8).
    */
   onRecovered(wasSaved: boolean): void {
     this.#floor = Math.max(this.promised, this.#context.clock.last);
@@ -205,8 +209,8 @@ export class Agreement implements AgreementState {
   }
 
   /**
-   * Skips the timeout if the target lacks enough voters after one has exited, because such a target
-   * blocks all grants (rule 13.16).
+   * Skips the timeout for a stuck change if a peer's exit leaves the target with too few voters,
+   * because such a target blocks all grants (rule 13.16).
    */
   onPeerEnded(peer: PeerId): void {
     if (!this.state.target?.voters.includes(peer) || this.promised > this.state.ballot) return;
@@ -235,7 +239,8 @@ export class Agreement implements AgreementState {
     const { target } = this.#context.voters;
     if (this.hasAccepted || target === null || this.promised > this.state.ballot) return;
     if (!this.#isSupported(target)) return;
-    // A lock that relies on old votes has an entry in every quorum, so it delays the decision here.
+    // A lock that relies on old votes has an entry in every quorum, so waiting for the peers with
+    // entries delays the decision until that lock has the new votes or has ended.
     if (this.#reports.unacknowledged().length > 0) return;
     // After the decision, records are no longer read from the old voters (rule 14.6).
     if (!this.#reports.hasHandedOff()) return;
@@ -276,7 +281,8 @@ export class Agreement implements AgreementState {
     const { inForce } = this.#context.voters;
     if (!this.#isOpen || !inForce.hasQuorum((voter) => this.#promiseOf(voter) !== null))
       return null;
-    // A voter that has not promised may be bound. A target that may be decided must be repeated.
+    // Count a voter that has not promised as possibly bound. If such voters and the bound voters
+    // form a quorum, the target may already be decided, and must be repeated.
     const mayBeDecided = inForce.hasQuorum((voter) => this.#promiseOf(voter) !== 'unbound');
     const isMissing = (voter: PeerId): boolean =>
       this.#promiseOf(voter) === null && this.#context.stateOf(voter) === 'voting';
@@ -344,8 +350,8 @@ export class Agreement implements AgreementState {
   }
 
   /**
-   * Returns the latest listening time since which a quorum of the target has responded. With fixed
-   * ids, an unbound voter requires all target voters instead (rule 16.4).
+   * Returns the latest listening time at or after which a quorum of the target has responded. With
+   * fixed ids, an unbound voter requires responses from all target voters instead (rule 16.4).
    */
   #targetHeardAt(): number {
     const { target } = this.#context.voters;
@@ -368,8 +374,8 @@ export class Agreement implements AgreementState {
   }
 
   /**
-   * Timeout for a stuck change. It must be short, because holders can count on only three quarters
-   * of a lease.
+   * Timeout for a stuck change. It must be short, because a holder may have only three quarters of
+   * its lease left when the change starts.
    */
   get #stuckTimeoutMs(): number {
     return this.#context.options.leaseMs / 3;

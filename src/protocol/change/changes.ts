@@ -201,8 +201,8 @@ export class Changes {
       if (state === null) return this.#parts.links.close(link.peer, 'mesh');
       this.#adopt(state);
     }
-    // The sender needs this peer's newer stamp, because a promise counts only within one bootstrap.
-    // `#publish` sends nothing if only the stamp has changed.
+    // The sender needs this peer's newer bootstrap stamp, because a promise counts only within one
+    // bootstrap. Send it here, because `#publish` sends nothing if only the stamp has changed.
     if (order < 0 && report.promised > 0 && this.#isTwin(report)) this.#send(link);
     if (isSameEpoch(report, this.state)) this.#beforeDecision = null;
     if (report.hasAcknowledged && this.agrees(link)) {
@@ -229,8 +229,8 @@ export class Changes {
       const next = agreement.review();
       if (next === null) break;
       const { state, promised, isBound } = agreement;
-      // A new core would not have merged the accepting voters' clocks, so keep the previous state,
-      // from which it can decide again (rule 12.16).
+      // A replacement core would not have merged the accepting voters' hybrid clocks, so keep the
+      // previous state, from which that core can decide again (rule 12.16).
       if (next.epoch > state.epoch) this.#beforeDecision ??= { state, promised, isBound };
       this.#adopt(next);
       this.#parts.receiveOwn();
@@ -261,13 +261,15 @@ export class Changes {
   /** Runs the steps of an adoption that still need the old voters and the old lease. */
   #leaveState(before: MeshState, state: MeshState): void {
     const { coordinator, context, receiveOwn } = this.#parts;
-    // These messages belong to this peer's own session, which the new state may end (rule 12.14).
+    // First deliver the pending messages between this peer's voter and coordinator. They belong to
+    // this peer's own session, which the new state may end (rule 12.14).
     receiveOwn();
     const { origin: _, ...fields } = state;
     context.emit({ type: 'configuration', ...fields });
     if (!isSameBootstrap(state, before)) {
       this.#beforeDecision = null;
-      // The two meshes are independent, so the other may have granted the same locks (rule 16.2).
+      // The two meshes are independent, so the new mesh may have granted the same locks
+      // (rule 16.2).
       if (!isSameOptions(state.configuration, before.configuration)) coordinator.loseAll();
     }
     // The new voters have not voted yet, so a held lock must keep its old deadline (rule 12.5).
@@ -315,7 +317,8 @@ export class Changes {
     if (this.#isUntouched) return;
     const { state, promised, isBound, hasAccepted } = this.#agreement;
     const { wish: _, ...flags } = this.ids.report.fixed ?? {};
-    // Omit the bootstrap stamp of a first state, because other peers treat twins alike (rule 16.2).
+    // Omit the bootstrap stamp of a first state, because other peers treat twin states as equal
+    // (rule 16.2).
     const mesh = [state.origin, isFirstState(state) || state.foundedAt, state.epoch, state.ballot];
     const own = [promised, isBound, hasAccepted, this.#isAcknowledged];
     const fields = [...mesh, ...own, ...Object.values(flags)].join();

@@ -93,7 +93,8 @@ export class DesiredConfigurations {
     // Added and removed voters need `members` to hold locks during a rolling update (rule 16.10).
     const members = base.members || staysOpen || this.outsidersOf(base).some(isWelcome);
     const target = this.withAddresses({ ...base, members }, present);
-    // A member with the old list must find a voter that has moved (rule 16.3).
+    // A new address alone is a change, because a member with the old address list must be able to
+    // find a voter that has moved (rule 16.3).
     const hasMoved = members && target.addresses.join(' ') !== present.addresses.join(' ');
     return hasMoved || !isSameOptions(target, present) ? target : null;
   }
@@ -133,7 +134,7 @@ export class DesiredConfigurations {
     return peers.length === 0 ? null : { reason: 'absent', peers };
   }
 
-  /** Returns the *outsiders*: the linked peers, including this peer, that are not these voters. */
+  /** Returns the *outsiders*: this peer and the linked peers, except the configuration's voters. */
   outsidersOf({ voters }: Configuration): PeerId[] {
     return this.#linked().filter((peer) => !voters.includes(peer));
   }

@@ -68,14 +68,14 @@ const backoffLeasesMax = 8;
 
 export class FixedIds {
   static readonly ballotRules: BallotRules = {
-    // Each voter of the target can then inform a voter that restarts (rule 16.4).
+    // Each target voter then knows the proposal, and can inform a voter that restarts (rule 16.4).
     needsWholeTarget: true,
     mayAskToDropVotes: true,
     // The previous process may already have proposed with the saved ballot (rule 16.8).
     floorOf: ({ promised }) => promised,
-    // The clock has passed the ballots that this voter has forgotten (rule 16.8).
+    // The hybrid clock has passed the ballots that this voter has forgotten (rule 16.8).
     takeBallotLowerBound: ({ at, clock }) => clock.tick(at.wall),
-    // Between two bootstraps, the one with the later change wins (rule 16.2).
+    // If two meshes come from different bootstraps, the one with the later change wins (rule 16.2).
     stampOf: (decidedAt) => ({ decidedAt }),
   };
 
@@ -111,7 +111,10 @@ export class FixedIds {
     return this.#start.data.isInformed;
   }
 
-  /** Whether this peer is in recovery as a current or desired voter, which others wait for. */
+  /**
+   * Whether this peer is in recovery and is a current or desired voter. Other peers wait for such a
+   * recovery.
+   */
   get isStarting(): boolean {
     const { context, roles } = this.#parts;
     return (
@@ -199,7 +202,8 @@ export class FixedIds {
    */
   #mayMoveTo({ configuration, target }: MeshState): boolean {
     const { agreement, context, reports } = this.#parts;
-    // A peer from a later bootstrap ignores this mesh's ballots, so it drops no votes (rule 16.12).
+    // A peer from a later bootstrap ignores this mesh's ballots, so it would not drop a restarted
+    // voter's forgotten votes (rule 16.12).
     if (context.at.now < this.#staysInMeshUntil && context.stateOf(context.options.id) === 'voting')
       return false;
     const votesHere = (voter: PeerId): boolean =>
@@ -236,8 +240,8 @@ export class FixedIds {
   }
 
   /**
-   * Reviews the recovery if this peer is a current or desired voter. No peer waits for a member's
-   * recovery, so that is reviewed only on `wake` (rule 16.5).
+   * Reviews the recovery if this peer is a current or desired voter. A member's recovery is
+   * reviewed only on `wake`, because no peer waits for it (rule 16.5).
    */
   reviewRecovery(): void {
     if (this.isStarting) this.reviewStart();
@@ -284,7 +288,7 @@ export class FixedIds {
 
   /**
    * Checks whether to delay the proposal. If the target voters want different configurations, a
-   * rolling update is about to restart the next one (rule 16.3).
+   * rolling update is about to restart one of them (rule 16.3).
    */
   #expectsRestart({ voters }: Configuration): boolean {
     const { at, options } = this.#parts.context;
@@ -325,7 +329,7 @@ export class FixedIds {
     );
   }
 
-  /** Whether to write the state file. A peer that was never a voter need not (rule 16.9). */
+  /** Whether to write the state file. A peer that was never a voter skips it (rule 16.9). */
   get #needsStateFile(): boolean {
     const { context, roles } = this.#parts;
     if (context.options.durableMark === null || !this.isInformed) return false;
@@ -406,8 +410,8 @@ class SavedState {
   }
 
   /**
-   * Checks whether the write can be deferred. A mesh that has never changed needs no separate
-   * write, because the token high-water mark is written before any vote.
+   * Checks whether the write can be deferred. The state of a mesh that has never changed is written
+   * along with the token high-water mark, which is saved before any vote.
    */
   #canDeferWrite({ state, promised }: AgreementState): boolean {
     const origin = this.data.asked?.state.origin ?? state.origin;

@@ -30,7 +30,8 @@ export function voterOptions(own: CoreOptions, state: MeshState): CoreOptions {
   const { configuration, target } = state;
   return {
     ...coordinatorOptions(own, state),
-    // All voters must give a round the same priority, whatever their state is (rule 12.4).
+    // All voters must give a stealing round the same priority, even if they are in different states
+    // (rule 12.4).
     allowSteal: configuration.allowSteal || !isFirstState(state),
     leaseMs: Math.max(configuration.leaseMs, target?.leaseMs ?? 0),
   };

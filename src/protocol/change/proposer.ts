@@ -73,7 +73,8 @@ export class Proposer {
     if (call === null) return;
     const agreement = this.#agreement;
     if (this.#hasEnded(call)) {
-      // A removed voter may stop once it has the result, so a quorum must know the epoch first.
+      // A removed voter may shut down as soon as it has the result, so wait until a quorum knows
+      // the epoch.
       if (this.#context.voters.inForce.hasQuorum(this.#knowsEpoch)) this.#finish(null);
     } else if (call.ballot === 0 && agreement.state.target === null && !this.#blockerOf(call)) {
       agreement.nextTarget = call.target;
@@ -106,7 +107,7 @@ export class Proposer {
 
   /**
    * Returns the reason why the change cannot start yet, or `null`. Joint consensus grants no lock
-   * without the target, so a change must not start unless it can finish.
+   * without a quorum of the target, so a change must not start unless it can finish.
    */
   #blockerOf({ target }: ProposalSnapshot): ProposalFailure | null {
     const { options, stateOf, voters } = this.#context;

@@ -135,8 +135,9 @@ export class Start {
   #unresponsiveVoters(recovery: Recovery): PeerId[] | null {
     const { own } = this.#desiredConfigs;
     const { configuration } = this.#agreement.state;
-    // A saved state is enough only if it has the desired configuration. Otherwise, other voters may
-    // have bootstrapped that configuration since the state was saved (rule 16.9).
+    // A saved state replaces the start quorum only if it contains the desired configuration.
+    // Otherwise, other voters may have bootstrapped that configuration since the state was saved
+    // (rule 16.9).
     const isDesired = isSameOptions({ ...configuration, members: own.members }, own);
     if (this.data.isInformed && isDesired) return null;
     return this.#missingFromStartQuorum(own, (peer) => this.#isHeard(peer, recovery));
@@ -171,9 +172,9 @@ export class Start {
   }
 
   /**
-   * Checks whether a peer counts toward the start quorum. After half a lease, no report from this
-   * peer's previous process counts for a change, so a later frame reveals every change that relied
-   * on that process (rules 16.4 and 16.5).
+   * Checks whether a peer counts toward the start quorum. Half a lease after this peer's start, no
+   * report from its previous process counts toward a change. A frame sent after that time therefore
+   * reveals every change that relied on that process (rules 16.4 and 16.5).
    */
   #isHeard(peer: PeerId, recovery: Recovery): boolean {
     const link = this.#linkTo(peer);
@@ -244,8 +245,9 @@ export class Start {
   }
 
   /**
-   * Creates the first state of a new mesh from the desired configuration. Its stamp exceeds every
-   * known change, so that a peer from an older mesh cannot replace it (rule 16.2).
+   * Creates the first state of a new mesh from the desired configuration. Its bootstrap stamp
+   * exceeds the stamp of every known change, so that a peer from an older mesh cannot replace this
+   * state (rule 16.2).
    */
   #bootstrapState(): MeshState {
     const { at, clock } = this.#parts.context;
@@ -258,18 +260,22 @@ export class Start {
 
   /**
    * Checks whether this voter may open a ballot to skip its lease wait. Any proposal makes the
-   * coordinators drop its forgotten votes (rule 16.12).
+   * coordinators drop the votes that this voter has forgotten (rule 16.12).
    */
   #mayAskToDropVotes(): boolean {
     const { options, voters } = this.#parts.context;
     const { state } = this.#agreement;
     if (!state.configuration.members || state.target !== null) return false;
-    // A version 2 peer may have linked before this process learned of an earlier proposal.
+    // A version 2 peer cannot acknowledge, and may have linked before this process learned of an
+    // earlier proposal.
     if (this.#parts.links.version2Peers().length > 0) return false;
     return voters.has(options.id) && voters.inForce.hasQuorum((it) => !!this.#reportOf(it));
   }
 
-  /** Opens a ballot above all reported promises, so it is new regardless of clocks (rule 16.12). */
+  /**
+   * Opens a ballot above all reported promises, so that the ballot is new even if the clocks are
+   * wrong (rule 16.12).
+   */
   #askToDropVotes(): void {
     const { all } = this.#parts.context.voters;
     this.#agreement.open(Math.max(...all.map((voter) => this.#reportOf(voter)?.promised ?? 0)));
@@ -300,7 +306,10 @@ export class Start {
   readonly #isLinked = (peer: PeerId): boolean =>
     peer === this.#parts.context.options.id || this.#linkTo(peer) !== undefined;
 
-  /** Checks whether another peer is voting, even if this peer may not count votes (rule 16.10). */
+  /**
+   * Checks whether another peer is voting, even if this peer is not allowed to count its votes
+   * (rule 16.10).
+   */
   readonly #isVoting = (peer: PeerId): boolean => {
     const link = this.#linkTo(peer);
     return link !== undefined && link.session !== 0 && !link.recovering;

@@ -57,7 +57,10 @@ export class Deadlines<Item> {
     heap[index] = added;
   }
 
-  /** Discards non-pending items anywhere in the heap, at an amortized constant cost per call. */
+  /**
+   * Occasionally discards non-pending items from the whole heap. The amortized cost per call is
+   * constant.
+   */
   #sweep(): void {
     if (this.#heap.length < sweepMin || --this.#callsUntilSweep > 0) return;
     const pending = this.#heap.filter(({ item }) => this.#isPending(item));

@@ -1,10 +1,10 @@
 /**
  * An insertion-ordered hash map for keys that are constantly added and deleted.
  *
- * A `Map` is slower for this workload: an acquire and release takes 23 µs instead of 13 µs. When V8
- * replaces a `Map`'s backing store, the old store points to the new one. Once an old store reaches
- * the old generation, it keeps all later stores alive, so each minor garbage collection copies
- * megabytes of dead rounds.
+ * A `Map` is slower for this workload: acquiring and releasing a lock takes 23 µs instead of 13 µs.
+ * When V8 replaces a `Map`'s backing store, the replaced store points to its successor. Once a
+ * replaced store reaches V8's old generation, it keeps all later stores alive, so each minor
+ * garbage collection copies megabytes of dead rounds.
  *
  *     buckets[hash & mask] ─▶ slot ─chained─▶ slot         first ⇄ slot ⇄ slot ⇄ last
  *

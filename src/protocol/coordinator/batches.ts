@@ -16,7 +16,10 @@ const hotMs = 10;
 /** How long a batch stays open. The grant order across peers can be off by twice this time. */
 const batchMs = 5;
 
-/** Minimum timeout of a batched claim. With less, it might fail before voters report the holder. */
+/**
+ * Minimum timeout of a batched claim. With a shorter timeout, the claim might fail before the
+ * voters report the holder.
+ */
 const timeoutMsMin = 1_000;
 
 /** Maximum number of hot locks that a peer tracks. It opens no batch on other locks. */
@@ -27,7 +30,7 @@ export type BatchesSnapshot = readonly (readonly [name: string, hotForMs: number
 export class Batches {
   readonly #context: NodeContext;
   readonly #voterStates: VoterStates;
-  /** Time until which each lock is hot, keyed by the name of the claim's `place`, oldest first. */
+  /** Time until which each lock is hot, oldest entry first. The key is the claim's `place.name`. */
   readonly #hotUntil = new Table<string, TimeMs>();
 
   constructor(context: NodeContext, voterStates: VoterStates) {
@@ -59,7 +62,8 @@ export class Batches {
   }
 
   #allows(claim: Claim): boolean {
-    // If a single vote decides, unused tokens would move the hybrid clock ahead of the wall clock.
+    // If a single vote decides, a token must stay near the wall clock, and a batch's unused tokens
+    // would move the hybrid clock ahead of it.
     return !this.#context.voters.decidesAlone && this.#voterStates.isComplete && isPlain(claim);
   }
 
@@ -72,7 +76,7 @@ export class Batches {
   }
 }
 
-/** Checks whether voters need to know nothing about the claim except its names. */
+/** Checks whether a claim is *plain*: the voters need no details about it other than its names. */
 function isPlain({ holding, lingerMs, request, resources }: Claim): boolean {
   const { alternatives, maxHoldMs, patience, timeoutMs, value } = request;
   if (patience !== 'wait' || value !== null || maxHoldMs !== Infinity) return false;

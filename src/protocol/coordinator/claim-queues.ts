@@ -15,7 +15,10 @@ const none: readonly Claim[] = [];
 
 export class ClaimQueues {
   readonly #queues = new Table<string, Queue<Claim>>();
-  /** The readers already reported as blocking a writer. They are ahead of all other readers. */
+  /**
+   * The readers that `takeHoldersAgainst` has already returned as blocking a writer. They are ahead
+   * of all other readers in their queue.
+   */
   readonly #contended = new WeakSet<Place<Claim>>();
   #lastOrder = 0;
 
@@ -43,7 +46,8 @@ export class ClaimQueues {
     claim.resources = sharedOnly(claim.resources);
     for (let place = claim.place; place !== null; place = place.sibling) {
       if (place.isExclusive) queueOf(place).share(place);
-      // The next writer must be able to contend this claim again (rule 8.6).
+      // Unmark this claim and the readers behind it, so that the next writer contends them again
+      // (rule 8.6).
       let other: Place<Claim> | null = place;
       while (other !== null && this.#contended.delete(other)) other = other.next;
     }

@@ -61,7 +61,7 @@ export interface Claim extends ClaimData {
   follows: Line | null;
 }
 
-/** State shared by the followers of one round, which are last in their queues, behind `head`. */
+/** State shared by the followers of one round. They are last in their queues, behind `head`. */
 export interface Line {
   /** The claim that owns the round. */
   head: Claim;

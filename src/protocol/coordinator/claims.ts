@@ -116,7 +116,10 @@ export class Claims {
     return claim;
   }
 
-  /** Returns the next deadline in monotonic time, which leads listening time by `busyLagMs`. */
+  /**
+   * Returns the next deadline in monotonic time. Monotonic time is `busyLagMs` ahead of listening
+   * time.
+   */
   nextDueAt(busyLagMs: number): number {
     const waitsUntil = Math.min(this.#timeouts.nextAt(), this.#tryTimeouts.nextAt() + busyLagMs);
     const beginsAt = this.#batched.nextAt();
@@ -214,10 +217,12 @@ export class Claims {
    */
   admit(claim: Claim, usedSpan = 0): void {
     if (this.stalled.blocks(claim.request)) return this.stalled.add(claim.request);
-    // Only claims with the patience `wait` survive a bootstrap, so only they may begin early. Once
-    // any other claim is parked, later claims must not overtake it (rule 13.17).
+    // Only claims with the patience `wait` survive a bootstrap, so only they may begin before the
+    // new mesh opens. Once a claim of a different kind is parked, later claims must not overtake it
+    // (rule 13.17).
     this.#voterStates.claimsEarly &&= claim.request.patience === 'wait';
-    // A round would get too few votes, yet block the peers that can reach a quorum (rule 5.1).
+    // Without a quorum, a round would get too few votes for a grant, and those votes would block
+    // the peers that can reach a quorum (rule 5.1).
     if (!this.#voterStates.claimsEarly && !this.#voterStates.wasSeenFor(claim.resources)) return;
     this.#queues.add(claim);
     // If the caller holds other locks, the claim needs its own round, or no voter could detect a
@@ -317,7 +322,8 @@ export class Claims {
     claim.state = 'held';
     this.#queues.rank(claim);
     this.#batches.onGranted(claim);
-    // At its first grant, a batch keeps only its last tokens, one per waiting claim (rule 5.9).
+    // At its first grant, a batch's round keeps one token per claim in the batch, taken from the
+    // end of its range (rule 5.9).
     if (round.given === 0 && claim.lingerMs === 0) round.span = batchSize(claim, round.span);
     round.given += 1;
     this.#context.emit({
@@ -365,7 +371,10 @@ export class Claims {
     this.grant(next);
   }
 
-  /** Ends a claim and its round. Its first follower begins a round for the others (rule 8.5). */
+  /**
+   * Ends a claim and its round. Its first follower begins a new round, which the remaining
+   * followers follow (rule 8.5).
+   */
   end(claim: Claim, usedSpan = 0): void {
     const { round } = claim;
     const next = followerOf(claim);
@@ -458,7 +467,8 @@ export class Claims {
     this.#queues.share(claim);
     claim.lingerMs = 0;
     round.asksForWaiters = claim.contended === 'watched';
-    // Remote waiters may be readers. The voters report those that still conflict.
+    // Count only local waiters, because the remote waiters may be readers. The voters report those
+    // that still conflict.
     round.isContended = next !== undefined || hasConflictingWaiter(claim);
     this.#rounds.downgrade(round);
     if (next !== undefined) this.#begin(next);

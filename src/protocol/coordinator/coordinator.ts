@@ -151,8 +151,8 @@ export class Coordinator {
   /** Grants the claims that have a quorum of votes. The node calls this after each event. */
   decideChanged(): void {
     const { changed } = this.rounds;
-    // A grant can append to `changed`. The length check avoids an empty loop, which is slow until
-    // V8 has optimized it.
+    // A grant can append to `changed`. The length check skips the loop for an empty array, because
+    // even an empty loop is slow until V8 has optimized it.
     if (changed.length > 0) for (const round of changed) this.#decide(round);
     // `pop` keeps the array's capacity. Setting the length does not.
     while (changed.length > 0) changed.pop();
@@ -164,7 +164,8 @@ export class Coordinator {
    * their quorums share a voter, whose second vote waits for the first round to end (rule 5.2).
    */
   #decide(round: Round): void {
-    // After an echo or the end of another round, the kept deadline may be unnecessary (rule 12.6).
+    // After an echo or the end of another round, this round's votes may make its kept deadline
+    // unnecessary (rule 12.6).
     if (this.rounds.leases.isKeeping && isCommitted(round)) this.rounds.scheduleLossIfValid(round);
     if (round.phase.state !== 'undecided') return;
     const result = tally(round, this.#isFresh);
@@ -201,9 +202,10 @@ export class Coordinator {
   #onRevoke(claim: Claim, token: Stamp): void {
     const round = roundOf(claim);
     if (!isCommitted(round)) return this.rounds.yieldAll(round);
-    // The stealing claim was granted before this one, or will raise its token.
+    // Ignore a token that is not greater: the stealing claim either was granted before this claim,
+    // or will raise its token.
     if (token <= round.token) return;
-    // The stealing claim began before the mesh disallowed stealing (rule 12.4).
+    // Ignore a stealing claim that began before the mesh disallowed stealing (rule 12.4).
     if (!this.#context.options.allowSteal) return;
     // Local waiters yield first, or each would be granted briefly and then lose the lock too.
     for (const other of behindFromLast(claim)) {
@@ -223,7 +225,8 @@ export class Coordinator {
 
   /** Handles another peer's RELEASE or ABORT, which allows a one-message handoff (rule 5.2). */
   onEnded({ peer, incarnation }: Omit<LinkUp, 'type'>, message: Release | Abort): void {
-    // A round that begins later does not need this message, because it will get a newer vote.
+    // With no claims, skip the message. A round that begins later does not need it, because that
+    // round will get a newer vote.
     if (this.claims.size === 0) return;
     const token = message.type === 'release' ? message.token : null;
     this.rounds.onEnded(roundId(peer, incarnation, message.round), token);
@@ -268,8 +271,8 @@ export class Coordinator {
   }
 
   /**
-   * Returns the next deadline other than `rounds.lossAt`, in monotonic time, which leads listening
-   * time by `busyLagMs`.
+   * Returns the next deadline other than `rounds.lossAt`, in monotonic time. Monotonic time is
+   * `busyLagMs` ahead of listening time.
    */
   nextDueAt(busyLagMs: number): number {
     const { claims, leaders, rounds } = this;
@@ -309,12 +312,14 @@ export class Coordinator {
       if (this.#context.options.discovery && round.patience !== 'try') {
         this.rounds.unanswered.delete(round.number);
         if (this.#wastesVotes(round)) stuck.push(this.claims.of(round));
-        // Check the round again later: it may become first at a voter, or lose its quorum.
+        // Check the round again later, because it may reach the front of a voter's queue, or this
+        // peer may lose its quorum.
         else if (!isAnswered(round)) this.rounds.unanswered.add(round.number);
       } else this.#failUnanswered(this.claims.of(round));
     }
     this.claims.expireWaits();
-    // The peer resubmits these claims. The claims behind them fail too, to preserve the order.
+    // Fail the stuck claims, so that the peer can resubmit them. The claims behind them fail too,
+    // to preserve the request order.
     const failing = withAllBehind(stuck).filter(isWaiting);
     for (const claim of failing) {
       // A follower may already have failed along with the claim ahead.
@@ -330,7 +335,7 @@ export class Coordinator {
   /** Checks whether a round blocks a free lock with stale votes (rule 5.10) or too few votes. */
   #wastesVotes(round: Round): boolean {
     if (tally(round, this.#isFresh) === 'stale') return true;
-    // The linked voters may just be slow, and a new round would wait equally long for them.
+    // With a quorum, the voters may just be slow, and a new round would wait just as long for them.
     if (this.voterStates.hasQuorum) return false;
     return round.replies.some((reply) => reply?.vote && aheadAt(reply) === 0);
   }

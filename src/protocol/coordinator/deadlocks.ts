@@ -18,7 +18,10 @@ import { type Claim, isWaiting, roundOf } from './claim.ts';
 import type { NodeContext } from './node-context.ts';
 import { isDropped } from './round.ts';
 
-/** Maximum number of a holder's claims that one attempt follows. The next one follows others. */
+/**
+ * Maximum number of a holder's waiting claims from which one attempt continues. The next attempt
+ * continues from different claims.
+ */
 const fanOutMax = 16;
 
 /** Maximum number of forwarded probes that this peer remembers. */
@@ -85,7 +88,8 @@ export class Deadlocks {
    * @returns the claim that must fail, if a deadlock is confirmed
    */
   onChase(target: Claim, voter: PeerId, chase: Chase): Claim | undefined {
-    // The voter has not seen the downgrade yet, so the other claim may no longer wait (rule 8.9).
+    // `target` was downgraded, but the voter still has it as exclusive. The probed claim may be a
+    // reader that no longer waits for it (rule 8.9).
     if (!chase.isShared && !target.resources.some(isExclusive)) return undefined;
     const blockers = this.#blockersOf(target, chase);
     if (chase.passed < chase.path.length) return this.#confirm(blockers, chase);
@@ -97,7 +101,8 @@ export class Deadlocks {
 
   /** Returns the waiting claims that must be granted before `target` can end. */
   #blockersOf(target: Claim, { attempt }: Chase): Claim[] {
-    // Within one group, the voter has already followed a waiting claim's edges (rule 9.2).
+    // Continue from a waiting claim only if it spans several groups. With one group, the voter has
+    // already followed that claim's edges (rule 9.2).
     if (target.state === 'asking') {
       return this.#context.voters.inForce.groupsOf(target.resources).length > 1 ? [target] : [];
     }
@@ -107,8 +112,8 @@ export class Deadlocks {
   }
 
   /**
-   * Selects the claims from which the probe continues: the origin, and up to `fanOutMax` older
-   * claims. Stealing does not affect age.
+   * Selects the claims from which the probe continues: the origin if it is among `blockers`, and up
+   * to `fanOutMax` claims that are older than the origin. Stealing does not affect age.
    */
   #nextClaims(
     blockers: readonly Claim[],

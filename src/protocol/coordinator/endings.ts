@@ -49,7 +49,7 @@ export class Endings {
     return waiting;
   }
 
-  /** Stops the votes for `round` from waiting for `other`. */
+  /** Updates the votes for `round` so that they no longer wait for the round `other`. */
   pass(round: Round, other: RoundId, token: Stamp | null): void {
     for (const reply of round.replies) {
       if (reply?.vote?.pending.includes(other))

@@ -22,7 +22,7 @@ export interface ObservedElection {
   reports: LeaderReport[];
   /** The leader last reported to the application. */
   shown: LeaderView | null;
-  /** The token of the most recent leader in `shown`. Smaller tokens are ignored. */
+  /** The token of the latest leader reported to the application. Smaller tokens are ignored. */
   floor: Stamp;
   /** The greatest token that is known to have ended. */
   ended: Stamp;
@@ -72,7 +72,7 @@ export class Leaders {
     }
   }
 
-  /** Lets a disconnected voter's reports expire after one more lease. */
+  /** Makes a disconnected voter's reports expire one lease from now. */
   onUnlinked(voter: PeerId): void {
     for (const { reports } of this.#elections.values()) {
       const report = reports.find((other) => other.voter === voter);

@@ -16,7 +16,9 @@ export interface NodeContext {
   readonly at: Now;
   /** Sends a message, or drops it if the peer is not linked. */
   readonly post: (to: PeerId, message: Message) => void;
-  /** Sends a peer's queued messages at the end of this step instead of the event loop turn. */
+  /**
+   * Sends the messages queued for a peer when this step ends, not when the event loop turn ends.
+   */
   readonly sendAtOnce: (to: PeerId) => void;
   readonly emit: (output: Output) => void;
   readonly stateOf: (voter: PeerId) => VoterState;

@@ -149,11 +149,12 @@ export function mergedVote(vote: CastVote, before: CastVote | null): CastVote {
 }
 
 /**
- * Counts the votes in each group, and returns whether they grant the round (rule 5.2). Each group
- * needs a quorum of votes that meet three conditions:
+ * Counts the votes in each group, and returns `granted` if they grant the round (rule 5.2). Each
+ * group needs a quorum of votes that meet three conditions. The result is `short`, `stale` or
+ * `token-too-low` if the first, second or third condition fails:
  *
  * - The vote is *effective*: it carries the current token and waits for no other round.
- * - The vote is *fresh*, because a voter lets a holder pass a stale vote (rule 5.10).
+ * - The vote is *fresh*, because a voter lets a holder bypass a stale vote (rule 5.10).
  * - The token exceeds the vote's *floor*, the voter's bound on earlier tokens (rule 5.3).
  *
  * A *group* is the set of voters for one name. In joint consensus, both the old and the new groups

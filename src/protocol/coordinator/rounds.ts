@@ -83,7 +83,10 @@ export class Rounds {
   readonly #byNumber = new Table<RoundNumber, Round>();
   #lastNumber = 0;
   readonly #maxHolds = new Deadlines<Round>(isCommitted);
-  /** Earliest lease clock time at which a round can be lost. Renewals do not update it. */
+  /**
+   * Lower bound on the lease clock time at which the next round is lost. Renewals do not move it
+   * later.
+   */
   lossAt: number = Infinity;
   /** Time at which to retry overloaded voters (rule 5.6). */
   retryAt: number = Infinity;
@@ -168,14 +171,14 @@ export class Rounds {
   }
 
   /**
-   * Raises the token just above all floors, and resends PREPARE. A greater token would force the
-   * waiters to raise theirs too (rule 5.3).
+   * Raises the token just above all floors, and resends PREPARE. Raising it any further would force
+   * the waiters to raise their tokens too (rule 5.3).
    */
   raise(round: Round, floor: Stamp = noStamp): void {
     let token = greater(round.token, floor);
     for (const reply of round.replies) token = greater(token, reply?.vote?.floor ?? noStamp);
     round.token = nextStamp(token);
-    // The lock is contended, so further tokens would not be used.
+    // The lock is contended, so reserve only one token. Additional tokens would go unused.
     round.span = 1;
     this.#context.clock.merge(round.token);
     this.prepare(round);
@@ -189,8 +192,8 @@ export class Rounds {
     const commit: Message = { type: 'commit', round: round.number, token: round.token };
     for (const index of round.voters.indexes) {
       const vote = round.replies[index]?.vote;
-      // A voter without a vote may have refused and dropped the entry, so it gets a committed
-      // PREPARE instead of COMMIT (rule 5.2).
+      // A voter whose vote is missing may have refused the round and dropped the entry, so it gets
+      // a committed PREPARE instead of COMMIT (rule 5.2).
       this.#post(index, vote ? commit : prepareOf(round));
       // Request the missing votes now, because the holder may block its event loop (rule 5.11).
       if (!vote || !isUnconditional(vote))
@@ -338,7 +341,7 @@ export class Rounds {
     this.#yield(round, index, asked);
   }
 
-  /** Yields all of the round's votes, so that a stealing claim can pass it (rule 8.8). */
+  /** Yields all of the round's votes, so that a stealing claim can overtake it (rule 8.8). */
   yieldAll(round: Round): void {
     for (const index of round.voters.indexes) {
       const vote = round.replies[index]?.vote;
@@ -355,7 +358,10 @@ export class Rounds {
     this.#post(index, { type: 'yield', round: round.number, generation: given });
   }
 
-  /** Starts or stops an undecided round's timeout for replies from a quorum (rule 5.6). */
+  /**
+   * Stops an undecided round's reply timeout if a quorum has replied, and otherwise keeps it
+   * running or starts it (rule 5.6).
+   */
   #countAnswers(round: Round): void {
     if (!isAnswered(round)) return this.unanswered.add(round.number);
     this.unanswered.answer(round.number, this.#context.at.listened);
@@ -366,8 +372,8 @@ export class Rounds {
   }
 
   /**
-   * Records a voter's session. A new session resets the yielded generations, because the voter has
-   * forgotten them (rules 6.5 and 7.2).
+   * Records a voter's session. A new session resets the yielded generations, because a restarted
+   * voter numbers its generations anew (rules 6.5 and 7.2).
    */
   onSession(index: number, session: SessionId): void {
     if (!this.leases.enter(index, session, this.#context.at.lease)) return;
@@ -458,7 +464,7 @@ export class Rounds {
 
   /**
    * Raises each undecided round's token above the hybrid clock. New voters do not know the old
-   * tokens, but the clock has passed all of them (rule 12.7).
+   * tokens, but the hybrid clock has passed all of those tokens (rule 12.7).
    */
   raiseUndecided(): void {
     for (const round of this.#byNumber.values()) {
@@ -467,7 +473,8 @@ export class Rounds {
   }
 
   /**
-   * Extends a voter's votes. Stale votes may become fresh and grant a round (rules 5.10 and 6.4).
+   * Extends a voter's votes. If the echo makes stale votes fresh again, reevaluates all rounds,
+   * because those votes can now grant a round (rules 5.10 and 6.4).
    */
   onEcho(index: number, echo: number): void {
     if (!this.leases.renew(index, echo, this.#context.at.lease)) return;
@@ -483,7 +490,10 @@ export class Rounds {
     return true;
   }
 
-  /** Returns the rounds that are no longer valid. Scans all rounds only if a limit has passed. */
+  /**
+   * Returns the rounds that are no longer valid, and updates `lossAt`. Scans all rounds only if a
+   * session's votes have stopped counting or a kept deadline has passed.
+   */
   takeLost(): Iterable<Round> {
     const { lease } = this.#context.at;
     const limits = this.leases.limits();

@@ -9,13 +9,16 @@ import type { VoterSet } from '../model/voter-set.ts';
 import type { Claim } from './claim.ts';
 import type { NodeContext } from './node-context.ts';
 
-/** Growth factor for a span whose tokens were all used, up to one millisecond of stamps. */
+/**
+ * Factor by which a span grows after all its tokens were used. `spanMax` caps the span at one
+ * millisecond of stamps.
+ */
 const spanGrowth = 16;
 const spanMax = 4_096;
 
 /**
- * Returns the number of tokens to reserve for a batch or a cacheable lock, given that its previous
- * round used up `usedSpan` tokens.
+ * Returns the number of tokens to reserve for a batch or a cacheable lock. `usedSpan` is the span
+ * that the lock's previous round used up, or 0.
  */
 export function spanAfter(usedSpan: number, { voters }: NodeContext): number {
   return Math.max(2, slotsPerVoter(voters), Math.min(usedSpan * spanGrowth, spanMax));
@@ -37,7 +40,7 @@ export function ticketPlaceOf({ options, voters }: NodeContext): TicketOptions {
 /**
  * Returns whether the claim may take the next stamp of this peer's share, because it starts right
  * after the previous local claim on the same name. No other voter's ticket can then fall between
- * the two (rule 5.1).
+ * the two claims' tickets (rule 5.1).
  */
 export function mayTakeNextStamp(
   { place }: Claim,

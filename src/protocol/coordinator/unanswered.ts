@@ -1,7 +1,7 @@
 /**
  * Tracks reply timeouts for rounds and queries (rules 5.6 and 10.5). A timeout starts when the
- * request is sent and discounts this peer's own stalls, so a busy peer does not mistake its voters
- * for unresponsive (rule 5.7).
+ * request is sent, and runs in listening time. A peer that is busy or paused therefore does not
+ * conclude that its voters are unresponsive (rule 5.7).
  */
 
 import { Table } from '../collections/table.ts';

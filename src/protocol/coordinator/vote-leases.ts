@@ -38,9 +38,9 @@ export class VoteLeases {
   /** Kept deadlines: those that held rounds had before the latest state change (rule 12.5). */
   readonly #kept = new Map<RoundNumber, number>();
   /**
-   * Carried-over rounds against which no earlier mesh can grant a conflicting lock. Only their kept
-   * deadlines are ever extended (rule 13.21). While there are any, the bootstrapping peer is the
-   * only voter.
+   * The *orphans*: carried-over rounds whose earlier mesh can never grant a conflicting lock. No
+   * other round's kept deadline is ever extended (rule 13.21). While orphans exist, the
+   * bootstrapping peer is the only voter.
    */
   readonly #orphans = new Set<RoundNumber>();
   /** The distinct values in `#kept`. */
@@ -69,7 +69,7 @@ export class VoteLeases {
 
   /**
    * Sets the kept deadline of a carried-over lock. The deadline is capped by the new mesh's lease,
-   * because the session at the bootstrapping peer must outlast it (rule 13.17).
+   * because this peer's session at the bootstrapping peer must outlast that deadline (rule 13.17).
    */
   keepCarried({ number }: Round, validForMs: number, now: number): void {
     const until = now + Math.min(validForMs, this.#countMs);
@@ -82,8 +82,8 @@ export class VoteLeases {
   }
 
   /**
-   * Extends the orphans' kept deadlines, given that the bootstrapping peer keeps this peer's
-   * session for one lease after `since` (rule 13.21).
+   * Extends the orphans' kept deadlines. The caller must know that the bootstrapping peer will keep
+   * this peer's session for one lease after `since` (rule 13.21).
    */
   renewOrphans(since: number): void {
     if (this.#orphans.size === 0) return;
@@ -99,7 +99,8 @@ export class VoteLeases {
    */
   renewExited(index: number, now: number): void {
     const current = this.currentOf(index);
-    // Once the limit has passed, the voter may have voted for a rival before it exited.
+    // If the session's limit has passed, the voter may have voted for a conflicting round before it
+    // exited.
     if (current === undefined || current.limit <= now) return;
     current.limit = now + this.#countMs;
     current.hasExited = true;
@@ -126,7 +127,8 @@ export class VoteLeases {
   }
 
   /**
-   * Drops a kept deadline once the round's votes last at least as long or are fresh (rule 12.6).
+   * Drops a round's kept deadline once its votes keep it valid at least until that deadline, or
+   * once enough of its votes are fresh (rule 12.6).
    */
   reviewKept(round: Round, now: number): void {
     const kept = this.#kept.get(round.number);
@@ -200,7 +202,7 @@ export class VoteLeases {
     return -Infinity;
   }
 
-  /** Returns all session limits and kept deadlines, the only times at which votes can run out. */
+  /** Returns all session limits and kept deadlines. Votes can expire only at these times. */
   limits(): number[] {
     const limits = this.#sessions.flat().map(({ limit }) => limit);
     return this.isKeeping ? [...limits, ...this.#keptLimits] : limits;
@@ -219,8 +221,8 @@ export class VoteLeases {
   }
 
   /**
-   * Returns the (N − q + 1)-th latest limit, in the group where it is earliest. That many votes
-   * intersect every quorum.
+   * Returns the time until which the round has N − q + 1 votes in every group, enough to intersect
+   * every quorum. For one group, that is the (N − q + 1)-th latest limit.
    */
   #byVotes({ replies, voters }: Round): number {
     let until = Infinity;

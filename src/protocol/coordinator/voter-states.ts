@@ -18,7 +18,10 @@ export interface VoterStatesSnapshot {
 }
 
 export class VoterStates {
-  /** Whether all voters are voting outside joint consensus, which batches require (rule 5.9). */
+  /**
+   * Whether all voters are voting and the mesh is not in joint consensus. Batches require both
+   * (rule 5.9).
+   */
   isComplete = true;
   /** Whether a quorum of the voters in force is voting. */
   hasQuorum = false;

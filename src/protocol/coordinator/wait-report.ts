@@ -15,8 +15,8 @@ import type { VoterStates } from './voter-states.ts';
 const walkMax = 256;
 
 /**
- * Returns whether the claim is waiting for another claim, or for a quorum in a group that contains
- * only some of the voters. In both cases, a claim on a different name might succeed.
+ * Returns whether the claim is waiting for another claim, or for a quorum in a group that is
+ * smaller than the whole voter set. In both cases, a claim on a different name might succeed.
  */
 export function isBlocked({ resources, round, state }: Claim, context: NodeContext): boolean {
   if (state === 'following' || (round !== null && hasOthersAhead(round))) return true;
@@ -63,7 +63,7 @@ export function waitReportOf(
 
 /**
  * Counts the claims ahead of a follower: the claim that owns the round, and the earlier followers.
- * Beyond `walkMax`, it counts the whole queue, as voters do.
+ * If there are more than `walkMax`, counts all other claims in the queue instead, as voters do.
  */
 function aheadInLine({ place: own }: Claim): number {
   let count = 0;

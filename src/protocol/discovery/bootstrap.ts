@@ -18,7 +18,7 @@
  *    locks are released or lost: it leaves its mesh and discards its votes, so no old quorum can
  *    return.
  * 4. `#tryToOpen` waits until all peers have resigned, and then one lease for unlisted holders.
- *    The new mesh starts above the clocks of all these peers, so tokens keep increasing.
+ *    The new mesh's hybrid clock starts above those of all these peers, so tokens keep increasing.
  *
  * In single-host mode, all holders are listed. The announcement therefore names the new mesh, and
  * each peer joins it with its locks instead of resigning. The mesh opens once the bootstrapping
@@ -42,11 +42,15 @@ interface Announcement {
   resignedAt: number | null;
   /** Time at which opening first became safe, apart from the optional wait for other claims. */
   readyAt: number | null;
-  /** State of the final lookup, which must come after `serial`. `null` until all else is done. */
+  /**
+   * State of the final lookup, which must be sent after `serial`. `null` until the earlier steps of
+   * the bootstrap are complete.
+   */
   done: {
     readonly serial: number;
     /**
-     * The serial when the final list arrived. In single-host mode, final queries must follow it.
+     * The latest serial when the final list arrived. In single-host mode, each final query must
+     * have a greater serial.
      */
     listedSerial: number | null;
     /** The addresses that were not awaited before the final list. */
@@ -86,11 +90,14 @@ const namedMax = 3;
 /** One bootstrap attempt. Restarting the wait replaces the object, which discards all its state. */
 export class Bootstrap {
   readonly #options: DiscoveryOptions;
-  /** The serial at the restart or, later, the announcement. Only later queries count. */
+  /**
+   * The latest serial when this attempt was created or, once it has announced, at the announcement.
+   * Only later queries count.
+   */
   #sinceSerial: number;
   /** The moment at which no listed peer had a quorum. */
   #begunAt: number | null = null;
-  /** The serial from which the wait has been running with this peer listed. */
+  /** The latest serial when this peer was first found listed during the wait. */
   #listedSerial: number | null = null;
   #announcement: Announcement | null = null;
   /**
@@ -121,9 +128,9 @@ export class Bootstrap {
   /**
    * Records the arrival of the final list, and returns the contacts that the bootstrap awaits.
    *
-   * In single-host mode, a process that starts during the wait counts only from the final list on,
-   * which shows all running processes. A stream of short scripts would otherwise outrun a busy peer
-   * (rule 13.17).
+   * In single-host mode, a process that starts during the wait is not awaited until the final list
+   * arrives, which shows all running processes. Otherwise, short scripts could start faster than a
+   * busy peer can query them (rule 13.17).
    */
   selectAwaited(
     contacts: readonly Contact[],
@@ -134,7 +141,8 @@ export class Bootstrap {
     const addresses = contacts.map(({ address }) => address);
     const done = this.#announcement?.done;
     if (done?.listedSerial === null && listSerial > done.serial) {
-      // During a slow lookup, an unlisted voter may pass its vote to a peer that has responded.
+      // Final queries must follow the list's arrival, because during a slow lookup, an unlisted
+      // voter may pass its vote to a peer that has already responded.
       done.listedSerial = serial;
       done.added = new Set(addresses.filter((address) => !this.#awaited?.has(address)));
       this.#awaited = new Set(addresses);
@@ -211,14 +219,15 @@ export class Bootstrap {
     // The peer exited before its final response, and a list from before its exit may omit its
     // successor (rule 13.17).
     if (hasEnded) this.#repeatLastList();
-    // A peer that is new in the final list may have voted since then, unless it reports no clock.
+    // A peer that is new in the final list may have had a vote. Only a response without a clock
+    // rules that out.
     const mayHaveVoted =
       result.kind === 'answers' ? result.report.clock !== noStamp : contact.result === null;
     if (mayHaveVoted && this.#isAdded(contact)) this.#repeatLastList();
     if (!this.#options.platform.clearsAddresses) return;
-    // A query counts only if it was sent during this wait, with this peer listed. After an earlier
-    // one, a process at that address may have received a vote before the wait began, or may have
-    // bootstrapped a mesh without finding this peer (rule 13.6).
+    // A query clears an address only if it was sent during this wait, with this peer listed. After
+    // an earlier query, a process at that address may have received a vote before the wait began,
+    // or may have bootstrapped a mesh without finding this peer (rule 13.6).
     if (serial <= (this.#listedSerial ?? Infinity) || result.kind === 'silent') return;
     if (result.kind === 'refuses') {
       this.#clear.set(address, this.#clear.get(address) ?? 'refused');
@@ -239,7 +248,8 @@ export class Bootstrap {
     if (clock !== noStamp) this.#survivors.add(id, address);
     // A peer with a mesh may have a vote, or get one (rule 13.6).
     if (mesh !== null && address !== null) this.#clear.delete(address);
-    // It may also have renewed an unlisted holder's lock, so the wait of one lease restarts.
+    // A peer with a mesh may also have renewed an unlisted holder's lock, so the wait of one lease
+    // restarts.
     if (mesh !== null && this.#announcement !== null) this.#announcement.resignedAt = null;
   }
 
@@ -257,8 +267,8 @@ export class Bootstrap {
   }
 
   /**
-   * Begins the wait once every address has refused or responded. None of them has a quorum, or this
-   * object would have been replaced. This peer need not be listed yet.
+   * Begins the wait once every address has refused or responded. No responding peer has a quorum,
+   * because a reported quorum replaces this object. This peer need not be listed yet.
    */
   tryToBegin({ contacts, now }: Survey): void {
     const hasAskedAll = this.#watched(contacts, now).every((it) => this.isCurrent(it));
@@ -280,7 +290,8 @@ export class Bootstrap {
 
   #tryToAnnounce(survey: Survey): Progress {
     const { contacts, holdsLocks, leaseMs, now, serial } = survey;
-    // An address that was first listed during the wait may belong to a young voter.
+    // An address that was first listed during the wait may belong to a newly started voter, so it
+    // must be queried too.
     if (!contacts.every((it) => this.isClear(it) || this.isCurrent(it))) return asking;
     const objection = this.#objectionIn(survey);
     if (objection !== null) return objection;
@@ -289,7 +300,8 @@ export class Bootstrap {
     if (mustWait) return waitUntil('old-locks', now + leaseMs, now);
     this.#sinceSerial = serial;
     this.#announcement = { at: now, resignedAt: null, readyAt: null, done: null };
-    // With a shorter lease, a carried-over lock could expire before the deadline its holder read.
+    // The new mesh needs the holders' longest lease. With a shorter lease, a carried-over lock
+    // could expire before a deadline that its holder has already read.
     const leases = contacts.map(({ report }) => (report?.holdsLocks ? report.leaseMs : 0));
     const neededMs = Math.max(holdsLocks ? leaseMs : 0, ...leases);
     return { step: 'announce', clock: this.#clock, leaseMs: neededMs };
@@ -307,13 +319,14 @@ export class Bootstrap {
     const objection =
       this.#oldLocksIn(announcement, survey) ?? (haveResigned ? this.#objectionIn(survey) : asking);
     if (objection !== null) {
-      // New peers alone do not repeat the final lookup, or a stream of short scripts would prevent
-      // the opening (rule 13.17).
+      // Do not repeat the final lookup if only newly listed peers are pending, or a stream of short
+      // scripts would prevent the opening (rule 13.17).
       const awaited = contacts.filter((it) => !this.hasResigned(it, gathered));
       if (haveResigned || !awaited.every((it) => this.#isAdded(it))) announcement.done = null;
       return objection;
     }
-    // Read the list once more: an exited peer may have given its vote to one that is not yet known.
+    // Read the list once more, because an exited peer may have given its vote to a peer that is not
+    // yet known.
     announcement.done ??= { serial: survey.serial, listedSerial: null, added: new Set() };
     if (survey.listSerial <= announcement.done.serial) return { step: 'list' };
     if (contacts.some((it) => this.#lacksLastAnswer(it))) return asking;
@@ -335,9 +348,10 @@ export class Bootstrap {
   }
 
   /**
-   * Returns whether the contact still needs its final query, in single-host mode. A late report may
-   * have led the peer back to voters that had not left yet. This mode does not wait a lease, so
-   * only a response from after the last voter left shows that the peer got no lock (rule 13.17).
+   * Returns whether the contact still needs its final query, in single-host mode. A delayed report
+   * may have made the peer rejoin its old mesh, whose voters had not all left yet. This mode does
+   * not wait a lease, so only a response from after the last voter left shows that the peer got no
+   * lock (rule 13.17).
    */
   #lacksLastAnswer({ result }: Contact): boolean {
     if (!this.#options.platform.carriesLocks || result?.kind !== 'answers') return false;
@@ -377,8 +391,8 @@ export class Bootstrap {
       return mark === undefined ? result?.kind === 'refuses' : mark === 'refused';
     });
     if (refusing.length <= answering.length) return null;
-    // Restarts only break a tie, because a majority behind a firewall could bootstrap too
-    // (rule 13.19).
+    // Container restarts excuse the refusals only in a tie. If most addresses refuse, they may be a
+    // majority behind a firewall, which could bootstrap its own mesh (rule 13.19).
     const isTie = refusing.length === answering.length + 1;
     if (isTie && refusing.every(({ address }) => booting.includes(address))) return null;
     const addresses = refusing.slice(0, namedMax).map(({ address }) => address);
@@ -388,8 +402,8 @@ export class Bootstrap {
 }
 
 /**
- * Returns whether the peer may have a vote. One that has never had a quorum, and whose mesh never
- * opened, is equivalent to a peer without a mesh (rule 13.17).
+ * Returns whether the peer may have a vote. A peer that has never had a quorum, and whose mesh
+ * never opened, is equivalent to a peer without a mesh (rule 13.17).
  */
 function mayHaveVote({ lastQuorum, mesh }: Report, unopened: ReadonlySet<number>): boolean {
   return mesh !== null && (lastQuorum !== null || !unopened.has(mesh.state.origin));

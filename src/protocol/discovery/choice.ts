@@ -21,7 +21,8 @@ export interface Voter {
 export interface Member {
   readonly id: PeerId;
   /**
-   * Whether the member has run for a lease. Single-host mode requires this only of `lockmesh run`.
+   * Whether the member has run for a lease. In single-host mode, only `lockmesh run` must run that
+   * long.
    */
   readonly isProven: boolean;
   /** Whether the member failed its latest address test. */
@@ -62,7 +63,7 @@ export function chooseTarget(electorate: Electorate): MeshOptions | null {
 
 /**
  * Returns whether the mesh has the voters that it should have, and all are linked (rule 13.11). An
- * unproven or unreachable member counts as a candidate too, because it may soon become one.
+ * unproven or unreachable member counts as a candidate too, because it may qualify soon.
  */
 export function isSettled(electorate: Electorate): boolean {
   const { members, voters } = electorate;
@@ -99,7 +100,7 @@ function chooseVoters({ members, voters }: Electorate, phase: Note['phase']): re
     chosen.push(best);
   }
   if (!isSame(chosen, voters) || linked.length < size) return chosen;
-  // Replace a healthy voter only with a proven peer that is farther from the other voters.
+  // Replace a healthy voter only with a proven peer in an unused zone or on an unused machine.
   const worst = Math.max(...linked.map((voter) => closeness(voter, chosen)));
   const crowded = linked.findLast((voter) => closeness(voter, chosen) === worst);
   const best = takeBest();
@@ -145,8 +146,8 @@ function closeness(peer: Chosen, others: readonly Chosen[]): number {
 }
 
 /**
- * Returns whether the member is an unproven `lockmesh run`. The mesh does not grow for these,
- * because most commands exit within seconds, and some are killed.
+ * Returns whether the member is an unproven `lockmesh run`. Such a member does not count toward the
+ * three voters, because most commands exit within seconds, and some are killed.
  */
 function isUnprovenCommand({ isProven, note }: Member): boolean {
   return note.isCommand === true && !isProven;

@@ -79,7 +79,10 @@ export class Contacts {
     for (const address of addresses) this.ensure(address);
   }
 
-  /** Returns whether the address is extra. It counts as listed instead if another peer lists it. */
+  /**
+   * Returns whether the address is extra (rule 13.3). While another peer lists the address, it
+   * counts as listed instead.
+   */
   isExtra(contact: Contact, now: number): boolean {
     return this.#extra.has(contact.address) && !isListed(contact, now);
   }
@@ -99,7 +102,8 @@ export class Contacts {
   /**
    * Removes the contacts that are no longer listed, extra or in use.
    *
-   * @returns the removed contacts of other peers that were not queried after they were last listed
+   * @returns the removed contacts that were not queried after they were last listed, except those
+   *   with an address in `own`
    */
   forgetOld(now: number, own: readonly string[]): readonly Contact[] {
     const missed: Contact[] = [];

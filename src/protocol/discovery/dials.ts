@@ -5,7 +5,7 @@
 
 import type { Contact } from './contacts.ts';
 
-/** Time after which a dial is slow. Its address may be dead, so another dial may start. */
+/** Time after which a dial counts as slow. Its address may be dead, so one more dial is allowed. */
 export const dialMs = 500;
 
 const dialsMax = 16;

@@ -18,7 +18,10 @@ export interface Departure {
   readonly endedAt: number;
   /** Time at which this peer adopted the epoch of `state`. */
   readonly epochAt: number;
-  /** Time at which this peer became a voter, or `-Infinity` if it is sure to know all members. */
+  /**
+   * Time at which this peer became a voter, or `-Infinity` if it already knows all members and need
+   * not wait for them to dial it.
+   */
   readonly voteAt: number;
 }
 
@@ -59,7 +62,8 @@ export function leavesAt(departure: Departure): number {
     if (state.target !== null) return until(graceMs);
     return Math.min(Math.max(endedAt, voteAt + graceMs), until(graceMs));
   }
-  // Even one of three voters must wait, because another linked voter may have failed unnoticed.
+  // Wait even if this peer is one of three voters, because another linked voter may have failed
+  // unnoticed, and the quorum would then need this peer.
   return until(changeMs);
 }
 

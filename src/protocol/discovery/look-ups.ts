@@ -3,7 +3,10 @@
 import { freshMs, longAgo } from './contacts.ts';
 import type { Wait } from './report.ts';
 
-/** Maximum time without a list before a bootstrap's wait restarts. It allows one slow lookup. */
+/**
+ * Maximum time without a list before a bootstrap's wait restarts. It is long enough for one slow
+ * lookup.
+ */
 export const listGapMsMax = 8_000;
 
 /**

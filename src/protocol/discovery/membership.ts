@@ -66,7 +66,8 @@ export class Membership {
   ): DiscoveryOutput[] {
     const { state } = join.mesh;
     if (votersIn(state).includes(this.#id)) return [];
-    // From an older state, this peer could advance to a state in which it was a voter.
+    // Reject a state older than the one in which this peer left that mesh. From there, this peer
+    // could advance to a state in which it was a voter.
     if (compareStates(state, this.#left.get(state.origin) ?? state) < 0) return [];
     this.leave(own);
     return [join];

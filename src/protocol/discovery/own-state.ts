@@ -14,7 +14,10 @@ export interface DiscoveryOptions {
   /** The `lease` option. */
   readonly leaseMs: number;
   readonly platform: Platform;
-  /** The `advertise` option. No interface confirms that it leads to this peer (rule 13.2). */
+  /**
+   * The `advertise` option. Unlike a network interface's address, it might not lead to this peer
+   * (rule 13.2).
+   */
   readonly advertise?: string | undefined;
 }
 
@@ -83,7 +86,8 @@ export type DiscoveryInput =
 /**
  * An action for the peer to perform. `resign`, `join` and `bootstrap` replace the core, and its
  * locks are lost. In single-host mode, `gather` and then `open` take the place of `bootstrap`, and
- * other peers join in between with `follow`. These three keep the locks (rule 13.17).
+ * other peers join in between with `follow`. `gather`, `open` and `follow` keep the locks
+ * (rule 13.17).
  */
 export type DiscoveryOutput =
   | { readonly type: 'list' }
