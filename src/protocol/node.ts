@@ -171,7 +171,8 @@ export class Node {
     });
     this.#coordinator = new Coordinator(context);
     this.#voter = new Voter(voterOptions(options, kept.state), (to, message) => {
-      // A different incarnation would mistake the reply for a reply to its own round (rule 4.9).
+      // Drop a reply to an incarnation that is not linked. The linked incarnation would mistake it
+      // for a reply to its own round (rule 4.9).
       if (to.peer === id || this.#isLinked(to)) context.post(to.peer, message);
     });
     const parts = {
@@ -225,7 +226,7 @@ export class Node {
     // 5. Advance any configuration change. It may be waiting for the votes and records above.
     this.#changes.review();
 
-    // 6. Report changes to voters, leaders and the durable mark once, after all phases above.
+    // 6. Report changes in voter states, leaders and the durable mark once, after all phases above.
     this.#emitChanges();
 
     // 7. Send urgent frames last, so that they carry the messages from all phases (rule 5.11).
@@ -236,8 +237,8 @@ export class Node {
     const outputs = this.#outputs;
     this.#outputs = [];
     if (input.type !== 'release') return outputs;
-    // A deadline may have granted or ended the claim in this step. Drop those outputs, because the
-    // caller has released the claim.
+    // The claim may have been granted or ended earlier in this step, when a deadline passed. Drop
+    // the outputs about it, because the caller has released it.
     return outputs.filter((output) => !('claim' in output && output.claim === input.claim));
   }
 
@@ -356,7 +357,7 @@ export class Node {
   }
 
   /**
-   * @internal The input that carries the locks held at the latest step over to the next node
+   * @internal The `carry` input for the next node, with the locks held at the latest step
    * (rule 13.17).
    */
   get carry(): Carry {
@@ -588,7 +589,7 @@ export class Node {
     return this.#links.byPeer.get(peer)?.incarnation === incarnation;
   }
 
-  /** Reports changes to voter states, election leaders and the durable mark. */
+  /** Reports changes in voter states, election leaders and the durable mark. */
   #emitChanges(): void {
     if (this.#roles.hasChanged) {
       this.#roles.hasChanged = false;

@@ -22,7 +22,9 @@ export interface PacingView {
   readonly survivors: Pick<Survivors, 'isAt'>;
   /** The time since this peer was created. */
   readonly ageMs: number;
-  /** The serial number at which this peer, while closing, finished its work. */
+  /**
+   * The serial number of the last query or lookup sent before this closing peer finished its work.
+   */
   readonly leavingSerial: number;
   readonly hasHadQuorum: boolean;
   readonly isPolling: boolean;
@@ -45,10 +47,12 @@ export function questionsDue(view: PacingView, contacts: readonly Contact[]): Du
   const { now } = view.own;
   const listed = contacts.filter((it) => !view.contacts.isExtra(it, now));
   const extra = contacts.filter((it) => view.contacts.isExtra(it, now));
-  // Require a result from every listed address first. Each peer tries to bootstrap until it finds
-  // an older one, and hundreds of peers must not all dial concurrently.
+  // Lift the dial limit for extra addresses only once every listed address has a result. Each peer
+  // tries to bootstrap until it finds an older peer, and hundreds of peers must not all dial
+  // concurrently.
   const isBootstrapper = view.role === 'bootstrapping' && listed.every((it) => it.result !== null);
-  // Only one peer per host gathers locks, and each batch of dials takes several event loop turns.
+  // Lift the dial limit for listed addresses while gathering locks. Only one peer per host gathers
+  // locks, and each batch of dials takes several event loop turns.
   const isGathering = view.bootstrap.isAnnounced && view.platform.carriesLocks;
   return [dueAmong(view, listed, isGathering), dueAmong(view, extra, isBootstrapper)];
 }
@@ -82,7 +86,8 @@ function nextQuestionAt(view: PacingView, contact: Contact): number {
     if ((result?.serial ?? 0) <= leavingSerial) return askedAt;
     if (contact.report !== null) return askedAt + quickPollMs;
   }
-  // Jobs wait for an unlinked survivor's records until its address refuses (rule 14.7).
+  // Query an unlinked survivor often, because jobs wait for its records until its address refuses
+  // (rule 14.7).
   if (own.hasQuorum && survivors.isAt(contact.address)) return askedAt + quickPollMs;
   if (!bootstrap.isAnnounced) return askedAt + questionMs(view);
   if (bootstrap.needsAnswerOf(contact)) return askedAt;
@@ -90,8 +95,9 @@ function nextQuestionAt(view: PacingView, contact: Contact): number {
 }
 
 /**
- * Returns when to query the one peer that this peer relies on. That peer queries this one anyway,
- * and a query carries the same report as a response.
+ * Returns when to query the guide, the peer to which this peer leaves the search for a mesh. The
+ * interval is longer than for other queries, because the guide queries this peer anyway, and a
+ * query carries the same report as a response.
  */
 export function askGuideAt(view: PacingView, guide: Contact): number {
   return guide.heardAt + 1.5 * questionMs(view) + backoffMs(view);
@@ -105,7 +111,8 @@ function questionMs(view: PacingView): number {
 export function lookUpMs(view: PacingView): number {
   const { ageMs, contacts, own, platform, role } = view;
   if (!view.isPolling) {
-    // A member is only waiting to be listed, which becomes less likely over time (rule 13.2).
+    // A member repeats its lookups only to find itself in the list. It backs off, because being
+    // listed becomes less likely over time (rule 13.2).
     const msMax = view.isUnlistable ? platform.blockerLookUpMsMax : platform.memberLookUpMsMax;
     return Math.min(msMax, pollMs + Math.floor(ageMs / 8));
   }

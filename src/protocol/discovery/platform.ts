@@ -78,9 +78,9 @@ export const singleHost: Platform = {
   hasFirewalls: false,
   replacesPausedPeers: false,
   sharesLists: false,
-  // Following peers share the CPU with the bootstrapping peer.
+  // Lookups by the peers that follow the bootstrapping peer would take CPU time from it.
   followersLookUp: false,
-  // A deleted socket file may reappear, and a wait of only 250 ms does not need this shortcut.
+  // A deleted socket file may reappear, and a wait of only 250 ms does not need clear addresses.
   clearsAddresses: false,
   // The bootstrapping peer knows all holders, so it gathers their locks instead of waiting a lease.
   carriesLocks: true,
@@ -104,9 +104,9 @@ export const kubernetes: Platform = {
   followersLookUp: false,
   // A pod may run long before it is listed. Without a vote, it cannot endanger a bootstrap.
   votesUnlisted: false,
-  // A closing voter may be waiting for this member to find its own address.
+  // A member must find itself in the list soon, because a closing voter may be waiting for it.
   memberLookUpMsMax: slowPollMs,
-  // Hundreds of workers may run outside the selector.
+  // Back off without limit, because there may be hundreds of workers that the selector omits.
   blockerLookUpMsMax: Infinity,
   lookUpMs: ({ awaitsList }) => (awaitsList ? pollMs : slowPollMs),
 };

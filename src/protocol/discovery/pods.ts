@@ -94,8 +94,9 @@ function isStale({ pod, startedAt, wall }: PodReader): boolean {
 }
 
 /**
- * Returns whether a recent restart explains a pod's refusal. Only the older of two pods accepts
- * this explanation, so at most one of them bootstraps behind a firewall (rule 13.19).
+ * Returns whether a recent restart explains why a pod refuses connections. The restart counts only
+ * if it came after the reader's own start, so at most one of the two pods bootstraps behind a
+ * firewall (rule 13.19).
  */
 function isBooting({ container, startedAt = -Infinity }: Pod, reader: PodReader): boolean {
   if (container !== 'restarted' || reader.wall > startedAt + bootMsMax) return false;
@@ -103,8 +104,8 @@ function isBooting({ container, startedAt = -Infinity }: Pod, reader: PodReader)
 }
 
 /**
- * Returns whether this workload owns all the long-running pods that declare the port. None would
- * remain after a rolling update that drops the port.
+ * Returns whether this workload owns all the long-running pods that declare the port. If so, a
+ * rolling update that drops the port leaves no such pod.
  */
 function ownsAllPodsWithPort(workload: string | undefined, pods: readonly Pod[]): boolean {
   const lasting = pods.filter((pod) => pod.container !== null && pod.workload !== undefined);

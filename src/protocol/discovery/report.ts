@@ -40,8 +40,8 @@ export interface Note extends Instance {
   /** How long the sender's locks must outlast its process. If absent, one lease (rule 13.16). */
   readonly takeoverMs?: number | undefined;
   /**
-   * The epoch that the sending voter considers settled after counting the receiver, or 0
-   * (rule 13.11).
+   * The epoch in which the sending voter, after counting the receiver, found that the mesh has all
+   * the voters that it needs and that they are linked. Otherwise 0 (rule 13.11).
    */
   readonly settledEpoch?: number | undefined;
 }
@@ -75,8 +75,8 @@ export interface Report extends Instance {
   /** Whether the peer has announced a bootstrap (rule 13.4). */
   readonly isFounding: boolean;
   /**
-   * Whether the peer holds locks. Present only if the peer carries locks over, in which case `mesh`
-   * is the new mesh while `isFounding` is set (rule 13.17).
+   * Whether the peer holds locks. Present only if the peer supports carrying locks over. Such a
+   * peer reports its new mesh in `mesh` while `isFounding` is set (rule 13.17).
    */
   readonly holdsLocks?: boolean | undefined;
   readonly wait: Wait | null;

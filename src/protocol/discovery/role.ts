@@ -2,7 +2,10 @@
 
 /** What a peer is doing to get a quorum (rule 13.4). The first matching role applies. */
 export type Role =
-  /** The peer has a quorum or is hidden. A voter with a quorum still queries unlinked addresses. */
+  /**
+   * The peer has a quorum, or is hidden because it cannot restore its socket file. A voter with a
+   * quorum still queries unlinked addresses.
+   */
   | 'none'
   /** Another peer has a quorum, and this peer queries it. */
   | 'joining'

@@ -29,8 +29,8 @@ interface Gathering {
 }
 
 /**
- * Delays the opening until the other peers' claims have arrived. Those claims must come first,
- * because a bootstrapping peer that is a short script destroys the mesh when it exits.
+ * Delays the opening until the other peers' claims have arrived. Those claims must precede the
+ * bootstrapping peer's own, because that peer may be a short script, whose exit destroys the mesh.
  *
  * @returns when to check again, or `null` to open now
  */

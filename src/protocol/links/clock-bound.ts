@@ -31,9 +31,9 @@ export class ClockBound {
   }
 
   /**
-   * Checks whether the sender's clock or this peer's own is too far ahead. It reports its own clock
-   * only if N − q + 1 voters are within the bound, because no token beyond the bound can then have
-   * been granted (rule 7.6).
+   * Returns a `clock-ahead` output if the sender's hybrid clock or this peer's own is too far
+   * ahead. This peer's clock is reported only if the clocks of N − q + 1 voters are within the
+   * bound, because no token beyond the bound can then have been granted (rule 7.6).
    */
   check({ peer, theirs, ours, wall }: ClocksSeen): ClockAhead | undefined {
     const { id, maxClockAheadMs } = this.#options;

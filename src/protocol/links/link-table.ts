@@ -30,7 +30,7 @@ export interface LinksSnapshot {
 
 export class LinkTable {
   readonly byPeer: Map<PeerId, Link> = new Map();
-  /** Earliest time at which a link can need `keepAlive`. Frames do not update it. */
+  /** Lower bound on when a link next needs `keepAlive`. It is not recomputed for each frame. */
   dueAt: number = Infinity;
   /** Whether all unsent messages are waiting on connections whose buffers are full (rule 3.6). */
   #isHeldBack = false;
@@ -72,9 +72,9 @@ export class LinkTable {
   }
 
   /**
-   * Returns whether a peer can be sent unsolicited records. To compute their age, it needs an
-   * earlier frame on the link for comparison, so it must have echoed one (rule 14.8). That echo
-   * arrives with its OFFER.
+   * Returns whether a peer can be sent unsolicited records. The peer needs an earlier frame on the
+   * link to compute their age, so it must first have echoed a frame (rule 14.8). That echo arrives
+   * with the peer's OFFER.
    */
   canDateRecords(peer: PeerId): boolean {
     return this.takesRecords(peer) && this.byPeer.get(peer)?.echoReceived !== 0;
@@ -176,7 +176,7 @@ export class LinkTable {
   }
 
   /**
-   * Validates a frame, records its clock, and reports a clock that is too far ahead.
+   * Validates a frame, records its hybrid clock, and reports a clock that is too far ahead.
    *
    * @returns the reason to close the link, if any
    */
@@ -196,7 +196,7 @@ export class LinkTable {
       if (isHello !== mustGreet) return 'hello';
       mustGreet = false;
       if (isHello && message.incarnation !== link.incarnation) return 'hello';
-      // No stamp in a message may exceed the sender's own clock.
+      // No stamp in a message may exceed the sender's hybrid clock.
       if (latestStamp(message) > frame.clock) return 'stamp';
     }
     return mustGreet ? 'hello' : undefined;
@@ -277,7 +277,8 @@ export class LinkTable {
     this.#unsent = unsent.flatMap((peer) => this.byPeer.get(peer) ?? []);
     this.#isHeldBack = isHeldBack;
     this.#updateDueAt();
-    // Keep an earlier saved `dueAt`, because a late `wake` shows that the peer was busy (rule 5.7).
+    // Keep the saved `dueAt` if it is earlier than the recomputed value, because a late `wake`
+    // shows that the peer was busy (rule 5.7).
     this.dueAt = Math.min(this.dueAt, this.#context.at.now + dueInMs);
   }
 }

@@ -48,8 +48,8 @@ export class LinkState {
   /** The session whose votes the coordinator counts on this link, or 0 for none (rule 12.14). */
   countedSession: SessionNumber = sessionNumber(0);
   /**
-   * The longest lease period that was replaced since the last fresh echo. The remote peer may still
-   * be using it (rule 12.8).
+   * The longest lease period that a configuration change has replaced since `echoReceived` last
+   * advanced. The remote peer may still be using it (rule 12.8).
    */
   oldLeaseMs = 0;
   /** Whether the peer is a voter in recovery. */
@@ -175,7 +175,8 @@ export class Link extends LinkState {
 
   /** Builds the next frame. On a full connection it has no messages, but still renews leases. */
   takeFrame(clock: Stamp, { now, lease }: Now): Frame {
-    // A newer echo would keep a vote fresh after this voter has requested it back (rule 4.11).
+    // Echo no stamp that arrived after an unsent INQUIRE was queued. Such an echo would keep the
+    // vote fresh after this voter has requested it back (rule 4.11).
     const echo = this.echoLimits[0] ?? this.stampReceived;
     this.sentAt = now;
     this.echoSent = echo;

@@ -119,8 +119,8 @@ export class VoterRoles {
   }
 
   /**
-   * Sends the local rounds to new voters, and resends them to the voters in `asked`, which have
-   * joined the groups of some rounds (rule 12.6).
+   * Sends the local rounds to new voters, and resends them to the given voters, which have joined
+   * the groups of some rounds (rule 12.6).
    */
   followSessions(asked: readonly PeerId[]): void {
     const { coordinator, context, links, voter } = this.#parts;
@@ -205,8 +205,8 @@ export class VoterRoles {
     const { context, links, voter } = this.#parts;
     this.recovery = null;
     this.hasChanged = true;
-    // The clock has passed all forgotten tokens, because it has merged the clock of every SETTLED,
-    // or a lease period has elapsed (rule 7.5).
+    // The hybrid clock has passed all forgotten tokens, because it has merged the clock of every
+    // SETTLED, or a lease period has elapsed (rule 7.5).
     voter.leaveRecovery(context.clock.tick(context.at.wall), context.at.now);
     if (!this.isVoter && context.options.fixedIds) return;
     for (const peer of links.byPeer.keys()) links.post(peer, { type: 'recovered' });

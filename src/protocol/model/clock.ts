@@ -25,15 +25,16 @@ const countsPerMs = 4_096;
 export const ticketSlots = 32;
 
 /**
- * Maximum lead over the wall clock at which tickets still skip stamps (rule 5.1). It exceeds the
- * lead of a state file's high-water mark, and is roughly the time that all peers take to restart.
+ * Maximum lead of the hybrid clock over the wall clock at which a ticket still skips to a new block
+ * (rule 5.1). This limit exceeds the lead of a state file's high-water mark, and is roughly the
+ * time that all peers take to restart.
  */
 export const ticketLeadMsMax = 2_000;
 
 export interface TicketOptions {
   /** Offset of this peer's stamp within each block, from 0 to `ticketSlots` - 1. */
   readonly slot: number;
-  /** Maximum lead over the wall clock at which this peer still skips stamps. */
+  /** Maximum lead over the wall clock at which this peer's tickets still skip to a new block. */
   readonly leadMsMax: number;
 }
 
@@ -87,7 +88,7 @@ export class HybridClock {
 
   /**
    * Returns this peer's stamp in a new block, so that peers get different tickets. Falls back to
-   * `tick` if the clock is far ahead of the wall clock, because taking over 128 blocks per
+   * `tick` if this clock is far ahead of the wall clock, because taking more than 128 blocks per
    * millisecond would increase that lead without bound.
    */
   takeTicket(wall: WallMs, { slot, leadMsMax }: TicketOptions): Stamp {

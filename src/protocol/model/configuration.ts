@@ -50,7 +50,7 @@ export interface MeshState {
   readonly decidedAt?: number;
 }
 
-/** The Paxos state that an old voter must remember during an epoch (rules 12.9, 12.11). */
+/** The Paxos state that each voter in force must remember during an epoch (rules 12.9, 12.11). */
 export interface AgreementState {
   readonly state: MeshState;
   /** The greatest ballot that this voter has promised. It accepts no smaller ballot. */

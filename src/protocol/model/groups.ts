@@ -55,7 +55,10 @@ export class Groups {
     this.whole = replicas >= voters.length ? this.#groupAt([...voters.keys()]) : null;
   }
 
-  /** Whether one vote grants a lock, so that only one voter may know its token (rule 10.3). */
+  /**
+   * Whether one vote grants a lock, in which case its token may be known to only one voter
+   * (rule 10.3).
+   */
   get decidesAlone(): boolean {
     return this.#quorumOptions.replicas === 1;
   }

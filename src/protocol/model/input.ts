@@ -38,8 +38,8 @@ export interface Acquire {
   /** Set if `holding` was inferred rather than declared by the caller (rule 9.5). */
   readonly isGuess?: true;
   /**
-   * All claims of a request for any one of several resources. The first grant ends the other claims
-   * (protocol section 8).
+   * If the caller needs any one of several resources: the claims for all the alternatives. The
+   * first grant ends the other claims (protocol section 8).
    */
   readonly alternatives?: readonly ClaimId[];
 }
@@ -142,8 +142,8 @@ export interface Open {
 }
 
 /**
- * Reports that a surviving peer's address refuses connections, so the node stops waiting for its
- * records. The peer's locks are unaffected (rule 14.7).
+ * Reports that a surviving peer's address refuses connections, so the node stops waiting for that
+ * peer's records. The peer's locks are unaffected (rule 14.7).
  */
 export interface SurvivorEnded {
   readonly type: 'survivor-ended';
@@ -198,7 +198,10 @@ export interface LinkDown {
   readonly peer: PeerId;
 }
 
-/** A process has provably exited. This voter frees its locks at the next `wake` (rule 13.16). */
+/**
+ * A process has provably exited. This voter frees that process's locks at the next `wake`
+ * (rule 13.16).
+ */
 export interface PeerEnded {
   readonly type: 'peer-ended';
   readonly peer: PeerId;

@@ -17,7 +17,8 @@ export interface LeaseClock {
 
 /**
  * How far `wall - now` may drop before the baseline is lowered. Without this slack, jitter of about
- * 1 ms would accumulate as gains. The slack can hide a short suspension, so rule 6.4 subtracts it.
+ * 1 ms would accumulate as gains. The slack can hide a short suspension, so rule 6.4 subtracts it
+ * from the time for which a vote counts.
  */
 export const leadSlackMs = 20;
 

@@ -180,7 +180,10 @@ export interface Contended {
 export interface Revoke {
   readonly type: 'revoke';
   readonly round: RoundNumber;
-  /** The stealing round's token. A lock with a greater token was granted later, and stays held. */
+  /**
+   * The stealing round's token. A held lock whose token exceeds this one was granted later, and
+   * stays held.
+   */
   readonly token: Stamp;
 }
 
@@ -339,7 +342,7 @@ export interface RecordAnswer {
   readonly type: 'record';
   readonly request: number;
   /**
-   * - `stale`: the voter has promised a greater token.
+   * - `stale`: the voter has promised a token greater than the request's.
    * - `full`: the voter has reached its record limits (rule 14.9).
    * - `copy`: like `ok`, but the voter has received the record in a COPY since the last WRITE
    *   (rule 14.2).

@@ -39,8 +39,8 @@ export interface Recorded {
   readonly claim: ClaimId;
   /**
    * - `ok`: a quorum has stored `record`, or reports that there is no record.
-   * - `stale`: a voter has seen a greater token, or a shared reader cannot confirm the record. The
-   *   caller must reacquire the lock in exclusive mode (rule 14.3).
+   * - `stale`: a voter has seen a token greater than the claim's, or a shared reader cannot confirm
+   *   the record. The caller must reacquire the lock in exclusive mode (rule 14.3).
    * - `full`: too many voters have reached their record limits (rule 14.9).
    * - `old-voters`: too many voters use wire version 2 (rule 14.10).
    *
@@ -192,7 +192,8 @@ export interface Proposed {
  * - `old-version`: `peers` use wire version 2.
  * - `no-quorum`: too few of the current voters are voting. `peers` lists those that are not.
  * - `unreachable`: too few target voters are linked. `peers` lists those that are not.
- * - `timeout`: the change is waiting for `peers`. Only after this failure may it still take effect.
+ * - `timeout`: the change is waiting for `peers`. This is the only failure after which the change
+ *   may still take effect.
  */
 export interface ProposalFailure {
   readonly reason:

@@ -14,7 +14,10 @@ export interface Rival {
   readonly precedence: Precedence;
 }
 
-/** Returns whether `ours` must not vote while `theirs` runs. In a tie, the newer voter waits. */
+/**
+ * Returns whether `ours` must not vote while `theirs` runs. In a tie, the voter that started later
+ * gives way.
+ */
 export function mustGiveWay(ours: Rival, theirs: Rival): boolean {
   const ahead = precedences.indexOf(theirs.precedence) - precedences.indexOf(ours.precedence);
   if (ahead !== 0) return ahead > 0;

@@ -5,7 +5,9 @@
 
 import type { Stamp } from './ids.ts';
 
-/** Maximum size of a record's value, in UTF-8 bytes. This fits 64 KiB encoded as base64. */
+/**
+ * Maximum size of a record's value, in UTF-8 bytes. This is enough for 64 KiB of data in base64.
+ */
 export const recordValueBytesMax = 90_000;
 
 /** Maximum number of slots in one COPY message. */

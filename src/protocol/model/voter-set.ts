@@ -31,7 +31,7 @@ export class VoterSet {
   /**
    * Switches to a new configuration and target.
    * @param isCounted whether a removed voter may still send votes, in which case it keeps its slot
-   * @returns the slots whose voter was removed
+   * @returns the slots that removed voters have freed
    */
   change(
     jointOptions: JointQuorumOptions,

@@ -21,12 +21,14 @@ export class Place<Item> {
   /** The same item's place in the queue of its next resource. */
   readonly sibling: Place<Item> | null;
   /**
-   * For a ranked place at a voter: an upper bound on the tickets of the rounds up to this place
-   * that may still need an INQUIRE. It saves a new writer from scanning all readers (rule 4.3).
+   * For a ranked place at a voter: an upper bound on the tickets of the rounds, at or ahead of this
+   * place, that may still need an INQUIRE. The bound saves a new writer from scanning all readers
+   * (rule 4.3).
    */
   ticketMax = 0;
   /**
-   * The containing queue. It and the links survive removal, so callers can find the places behind.
+   * The queue that contains this place. Removal clears neither this field nor the list links, so
+   * that callers can still find the places behind.
    */
   queue: Queue<Item> | null = null;
   previous: Place<Item> | null = null;
@@ -62,7 +64,10 @@ export class Queue<Item> {
   #lastExclusive: Place<Item> | null = null;
   #lastRanked: Place<Item> | null = null;
   #lastRankedExclusive: Place<Item> | null = null;
-  /** The most recently added place, or its predecessor. The next place often belongs near it. */
+  /**
+   * The most recently added place, or its predecessor if it was removed. The next new place often
+   * belongs nearby.
+   */
   #near: Place<Item> | null = null;
 
   /** @param isAhead the queue order, used only by `add`. It must put ranked items first. */

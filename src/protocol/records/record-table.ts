@@ -40,7 +40,7 @@ interface Slot {
   record: DatedRecord | null;
   /** Whether this peer knows that a quorum has stored the record. */
   isSure: boolean;
-  /** Whether a copy has arrived since the last write (rule 14.2). */
+  /** Whether the slot was copied from a different core since the last write (rule 14.2). */
   isCopy: boolean;
   expiresAt: number;
 }
@@ -55,7 +55,10 @@ export interface SlotSnapshot extends RecordSlot {
 /** Maximum age of history, long enough that a monthly job still shows its last run. */
 const historyMs = 35 * 24 * 3_600_000;
 
-/** Maximum number of history records, as a fraction of `recordsMax` and in addition to it. */
+/**
+ * Maximum number of history records, as a fraction of `recordsMax`. They do not count toward that
+ * limit.
+ */
 const historyShare = 1 / 5;
 
 /** Fraction of each limit that `runOnce` results may use. The rest is kept for jobs (rule 14.9). */
@@ -133,7 +136,7 @@ export class RecordTable {
     return this.#find(name)?.promised ?? noStamp;
   }
 
-  /** Returns whether a copy has arrived since the last write (rule 14.2). */
+  /** Returns whether the slot was copied from a different core since the last write (rule 14.2). */
   isCopy(name: string): boolean {
     return this.#find(name)?.isCopy ?? false;
   }
@@ -204,8 +207,9 @@ export class RecordTable {
   }
 
   /**
-   * Compares the local copy with `record` without storing `record`. Marks an older local copy as
-   * unconfirmed, and refines the write time of an equal one (rule 14.12).
+   * Compares the local copy with `record` without storing `record`. If the local copy is older,
+   * clears its `isSure` flag. If both are the same write, keeps the more accurate write time
+   * (rule 14.12).
    */
   compare(name: string, record: StoredRecord): void {
     const slot = this.#find(name);
@@ -274,8 +278,8 @@ export class RecordTable {
   }
 
   /**
-   * Returns a name's live slot, restoring it from history or creating it if necessary. Such a slot
-   * stays live for at least a lease period.
+   * Returns a name's live slot, restoring it from history or creating it if necessary. A restored
+   * or new slot stays live for at least a lease period.
    */
   #revive(name: string): Slot {
     const live = this.#live.get(name);

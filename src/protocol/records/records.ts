@@ -171,7 +171,8 @@ export class Records {
   /** Restarts requests and transfers after this peer adopts and sends a newer state (rule 14.6). */
   onState(): void {
     const { context, roles } = this.#parts;
-    // With fixed voters, a peer may learn only from this state that it was a voter (rule 16.5).
+    // With fixed voters, this state may be the peer's first indication that it was a voter
+    // (rule 16.5).
     if (roles.isRecoveringVoter && this.#restoration === null) {
       this.#restoration = new Restoration(this.#parts);
       if (this.isInUse) context.emit({ type: 'records', state: 'copying', missing: [] });
@@ -218,7 +219,7 @@ export class Records {
     const { context, roles } = this.#parts;
     this.isInUse = true;
     if (roles.isRecoveringVoter) context.emit({ type: 'records', state: 'copying', missing: [] });
-    // Older records may exist, but no link reported them during recovery. Wait for more links.
+    // The mesh may have records that no peer reported during recovery, so wait for unlinked peers.
     else if (!isFirst) this.#restoration?.wait();
     else if (this.#restoration?.dueAt === Infinity) return this.#complete([], true);
     this.#offer(isFirst);
@@ -230,8 +231,9 @@ export class Records {
   }
 
   /**
-   * Applies a READ or WRITE (rule 14.3). Only a complete voter replies, but other peers still store
-   * a write. The holder repeats an unanswered request when it receives OFFER.
+   * Applies a READ or WRITE (rule 14.3). Only a voter that has finished copying the records
+   * replies, but other peers still store a write. The holder repeats an unanswered request when it
+   * receives OFFER.
    */
   #serve(peer: PeerId, message: Read | Write): void {
     const { context, version2Peers, roles } = this.#parts;

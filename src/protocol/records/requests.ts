@@ -38,7 +38,10 @@ export interface RequestSnapshot {
   readonly claim: ClaimId;
   readonly name: string;
   readonly token: Stamp;
-  /** The request number. It changes on each restart, so that earlier responses do not count. */
+  /**
+   * The request number. It changes whenever the request restarts, so that earlier responses do not
+   * count.
+   */
   number: number;
   phase: 'read' | 'write';
   /** The newest record read so far, or the record to write. */
@@ -62,7 +65,10 @@ export class Requests {
   readonly #parts: RecordParts;
   readonly #byClaim = new Table<ClaimId, Request>();
   readonly #byNumber = new Table<number, Request>();
-  /** Requests with a response that is too old to count until the next echo (rule 14.4). */
+  /**
+   * Requests with a response that has expired, and counts again only if an echo renews it
+   * (rule 14.4).
+   */
   readonly #stalled = new Set<Request>();
 
   constructor(parts: RecordParts) {

@@ -27,7 +27,10 @@ export class Restoration {
   #survivors: readonly PeerId[] = [];
   #copies = new Map<PeerId, CopyState>();
   #isSecondRound = false;
-  /** When to stop waiting for unlinked peers. Initially in the past, because recovery waits too. */
+  /**
+   * When to stop waiting for unlinked peers. Initially in the past, because recovery already waits
+   * for them.
+   */
   #waitsUntil = -Infinity;
   #startedAt: number;
 
@@ -112,7 +115,7 @@ export class Restoration {
 
   /**
    * Returns the peers to fetch from. If one vote decides, these include all linked peers, because
-   * no other voter needs to have this voter's records.
+   * the other voters may not have this voter's records.
    */
   #sources(): PeerId[] {
     const { context, version2Peers } = this.#parts;

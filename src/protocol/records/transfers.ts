@@ -55,7 +55,10 @@ export class Transfers {
     }
   }
 
-  /** Starts a transfer. If one to that peer is running, replaces it and also answers its FETCH. */
+  /**
+   * Starts a transfer, which replaces any running transfer to that peer. If the replaced transfer
+   * was still answering a FETCH, the new transfer answers it.
+   */
   start(peer: PeerId, { isAsked, isComplete }: Omit<Transfer, 'names'>): void {
     const before = this.#running.get(peer);
     const isOwed = before?.isAsked === true && before.names !== null;

@@ -34,8 +34,8 @@ export class Version2Peers {
   }
 
   /**
-   * Starts the expiry for an unlinked member, because it may never return. A voter counts as
-   * version 2 until it relinks with a later version.
+   * Schedules an unlinked member to be forgotten after one lease, because it may never return. A
+   * voter counts as version 2 until it relinks with a later version.
    */
   onUnlinked(peer: PeerId): void {
     if (!this.#context.voters.has(peer)) this.#startExpiry(peer);

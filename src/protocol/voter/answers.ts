@@ -85,7 +85,8 @@ export class Answers {
         : conflictsAhead(entry, this.#lookAhead + 1);
       // A vote lists the rounds ahead. To keep that list short, an entry far back gets no vote yet.
       if (ahead.length <= this.#lookAhead && (isRanked(entry) || !awaitsYield(entry, ahead))) {
-        // The clock restarts from the mark, which must cover every token voted for (rule 7.5).
+        // After a restart, the hybrid clock starts from the saved mark. That mark must therefore
+        // cover every token that this voter votes for (rule 7.5).
         this.mark.askFor(entry.token);
         if (this.mark.covers(entry.token)) {
           this.#vote(entry, ahead, now);
@@ -159,8 +160,8 @@ export class Answers {
   }
 
   /**
-   * Refuses the non-blocking claims that wait for a holder now that `entry` has been added, has
-   * moved or is held (protocol section 8).
+   * Refuses the non-blocking claims that wait for a holder. Call this after `entry` has been added,
+   * has moved or has become held (protocol section 8).
    */
   refuseBehind(entry: Entry, now: TimeMs): void {
     for (let place = entry.place; place !== null && isHeld(entry); place = place.sibling) {
@@ -178,8 +179,8 @@ export class Answers {
   }
 
   /**
-   * Returns the non-blocking claims that `entry` may affect: those in its own queues, or all of
-   * them if a different entry connects these queues to others.
+   * Returns the non-blocking claims that `entry` may affect: those in its own queues, or those in
+   * all queues if it shares a queue with a different entry that has several resources.
    */
   #nonBlockingNear(entry: Entry): readonly Entry[] {
     const ownCount = entry.resources.length > 1 ? 1 : 0;
@@ -290,7 +291,10 @@ function committedFloor(ahead: readonly Entry[]): Stamp {
   return floor;
 }
 
-/** Returns whether `entry` may need a new reply, if only `token` can have raised its floor. */
+/**
+ * Returns whether `entry` may need a new reply after a change ahead of it. `token` is the only
+ * token that can have raised its floor.
+ */
 function mayHaveChanged(entry: Entry, token: Stamp): boolean {
   if (!hasVote(entry) || entry.patience === 'try' || token >= entry.token) return true;
   return entry.answer === 'voted-after' && (isCommitted(entry) || isFirst(entry));

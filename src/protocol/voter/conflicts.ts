@@ -88,8 +88,8 @@ export function rankedAhead(
 }
 
 /**
- * Yields the stealing entries behind. They are always exclusive and precede all other unranked
- * entries, so the search can stop early (rule 8.8).
+ * Iterates over the stealing entries behind. They are always exclusive and precede all other
+ * unranked entries, so the search can stop early (rule 8.8).
  */
 export function* stealingBehind(entry: Entry): IterableIterator<Entry> {
   for (let place = entry.place; place !== null; place = place.sibling) {

@@ -30,14 +30,18 @@ export class DurableMark {
   }
 
   /**
-   * Sets the floor after recovery. After a clock reset, the next mark replaces a greater one, so it
-   * must also cover the other voters' clocks (rule 7.6).
+   * Sets the floor after recovery. After a clock reset, the next mark overwrites the greater mark
+   * from before the reset. The new mark must therefore also cover the other voters' hybrid clocks,
+   * which the floor includes (rule 7.6).
    */
   startFrom(floor: Stamp): void {
     this.#floor = floor;
   }
 
-  /** Requests a new mark when `token` nears the last one, so that the write finishes in time. */
+  /**
+   * Requests a new mark when `token` nears the last requested mark, so that the write finishes in
+   * time.
+   */
   askFor(token: Stamp): void {
     if (this.#durable === null || stampAfter(token, blockMs / 2) <= this.asked) return;
     this.asked = stampAfter(greater(token, this.#floor), blockMs);

@@ -50,7 +50,10 @@ export class Entry {
   token: Stamp;
   /** When the voter learned of the grant; `null` while the round is undecided. */
   committedAt: TimeMs | null = null;
-  /** The vote's number and the entry's rank. Greater is further back, and 0 means unranked. */
+  /**
+   * The vote's number and the entry's rank. A greater generation is further back in the queue, and
+   * 0 means unranked.
+   */
   generation: Generation = generation(0);
   /**
    * For a stealing round: when to assume that a quorum has recorded it. `null` once that is known
@@ -104,7 +107,7 @@ export class Entry {
       committedAt: this.committedAt,
       generation: this.generation,
       recordedBy: this.recordedBy,
-      // All past times behave alike.
+      // Store a past `staleAt` as `now`, because the voter treats all past times alike.
       staleAt: timeMs(Math.max(now, this.staleAt)),
       answer: this.answer,
       answerFloor: this.answerFloor,

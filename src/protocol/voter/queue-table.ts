@@ -110,7 +110,10 @@ export class QueueTable {
     return behind;
   }
 
-  /** Returns the greatest token of the conflicting rounds that have ended (rules 4.2 and 4.7). */
+  /**
+   * Returns the greatest token of the conflicting rounds that have ended, or `leastFloor` if that
+   * is greater (rules 4.2 and 4.7).
+   */
   endedFloor(entry: Entry): Stamp {
     let floor = this.leastFloor;
     for (let place = entry.place; place !== null; place = place.sibling) {

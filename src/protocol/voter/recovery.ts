@@ -39,14 +39,14 @@ export interface RecoverySnapshot {
 }
 
 /**
- * The recovery state after a clock reset. The voter may have voted for tokens beyond its new clock.
- * A quorum knows each granted token, so the voter waits until it has received the clocks of enough
- * voters to intersect every quorum.
+ * The recovery state after a clock reset. The voter may have voted for tokens beyond its new hybrid
+ * clock. A quorum knows each granted token, so the voter waits until it has received the hybrid
+ * clocks of enough voters to intersect every quorum.
  */
 export interface SetBackSnapshot {
-  /** The clock before it was set back. */
+  /** The hybrid clock before it was set back. */
   readonly from: Stamp;
-  /** Whether the new clock has passed the tokens of the earlier votes. */
+  /** Whether the new hybrid clock has passed the tokens of the votes cast before the reset. */
   readonly isCovered: boolean;
   readonly received: readonly PeerId[];
   /** Lease clock time of the first frame received after the lease wait; `null` until then. */
@@ -163,12 +163,15 @@ export class Recovery {
     this.#state.gathered &&= [...new Set(this.#state.gathered).add(peer)];
   }
 
-  /** After a clock reset, counts a voter's frame if it was sent after the lease wait (rule 7.6). */
+  /**
+   * After a clock reset, records that a voter's hybrid clock has arrived, provided that its frame
+   * was sent after the lease wait (rule 7.6).
+   */
   onFrame({ peer, recovering, echo, lease, wall, clock, voters }: FrameClocks, now: TimeMs): void {
     if (this.#state.setBack === null || now < this.#state.endsAt) return;
     let { from, isCovered, received, since } = this.#state.setBack;
     if (stampAt(wall) >= from) {
-      // The wall clock has caught up, so it covers every earlier vote.
+      // The wall clock has reached the old hybrid clock, so it covers every earlier vote.
       clock.merge(stampAt(wall));
       isCovered = true;
     }
