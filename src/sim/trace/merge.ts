@@ -1,7 +1,8 @@
 /**
  * Merges recorded events into a single sequence, and finds the cause of each event. A simulation's
  * events are already ordered. Events from real peers are sorted so that each process keeps its own
- * order and each frame is sent before it is received. Wall clocks order the remaining events.
+ * order and each frame is sent before it is received. Where that leaves the order open, wall clocks
+ * decide it.
  */
 
 import type { Frame } from '../../protocol/model/message.ts';
@@ -57,7 +58,7 @@ function laneOf({ host, peer }: RecordedStep): string {
   return host ?? peer;
 }
 
-/** Splits events by process. The processes of lane a are named `a`, `a#2`, and so on. */
+/** Splits events by process. The processes of lane `a` are named `a`, `a#2`, and so on. */
 function logsOf(events: readonly RecordedEvent[]): ReadonlyMap<string, Log> {
   const logs: Log[] = [];
   const latest = new Map<string, Log>();
@@ -184,7 +185,10 @@ function steadyWallOf(event: RecordedStep, start: RecordedStep): number {
 
 /** Finds the causes of events, other than received frames. It must receive all events in order. */
 class Causes {
-  /** Event ids per process: its latest event and `persist`, and each claim's request or grant. */
+  /**
+   * For each process, the ids of the events that can cause later ones: its latest event, its latest
+   * `persist` output, and the request or grant of each claim, by claim number.
+   */
   readonly #processes = new Map<string, Map<'event' | 'persist' | number, string>>();
   readonly #faults = new Map<number, string>();
   readonly #faultOfHost = new Map<string | undefined, { id: string; at: number }>();

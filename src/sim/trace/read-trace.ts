@@ -68,7 +68,8 @@ export function readRecords(
 
 /**
  * Returns whether a line was truncated. Such a line either has no line ending, or is followed by
- * the empty line that a restarted process writes. After a power failure, it may consist of zeros.
+ * the empty line that a restarted process writes. After a power failure, the truncated line may
+ * consist of NUL bytes.
  */
 function isUnfinished(lines: readonly JsonLine[], index: number): boolean {
   const isMarked = lines[index + 1]?.text === '' && index + 2 < lines.length;

@@ -39,7 +39,7 @@ export interface TraceViolation {
   readonly message: string;
 }
 
-/** An event recorded by a peer, with its position in the trace. */
+/** An event recorded by a peer (a start, step or end), before merging. */
 export type RecordedStep = TraceRecord & FromSimulator;
 
 /** Any event before merging. */

@@ -2,7 +2,10 @@
 
 import type { TimedEvent } from './replayed-core.ts';
 
-/** Tolerance for the final records that a killed process may lose. They do not count as missing. */
+/**
+ * A killed process may lose the records of its last moments. Frames that arrive within this time
+ * after its last record therefore do not count as evidence of missing records.
+ */
 const lastMomentsMs = 1_000;
 
 /**

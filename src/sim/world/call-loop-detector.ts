@@ -8,7 +8,10 @@ import { type CallSite, callSite } from '../call-site.ts';
  */
 export const callsPerTaskMax: number = 250_000;
 
-/** Limit for calls that are rejected immediately, as by a closed peer. Retries cannot help. */
+/**
+ * Maximum number of calls within one task that are rejected immediately, for example by a closed
+ * peer. Retrying such a call cannot succeed.
+ */
 export const refusalsPerTaskMax: number = 20_000;
 
 /** Maximum number of stack frames between this file and the calling program. */

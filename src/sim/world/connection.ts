@@ -30,8 +30,8 @@ export interface Wire extends ParcelWire {
 const messageBytesMax = 1024 * 1024;
 
 /**
- * Number of initial messages that may settle promises without a core step. Later messages go
- * through the core.
+ * Number of initial messages that are treated as the handshake. They may settle promises without a
+ * core step, so microtasks run after each one. Later messages go through the core.
  */
 const handshakeMessages = 4;
 
@@ -64,7 +64,7 @@ export class End implements Connection {
   /** A counter that is incremented to drop all messages in transit. */
   #dropCounter = 0;
   #receivedCount = 0;
-  /** When a reset reaches the socket of this end. A busy process notices it later. */
+  /** The time at which a reset reaches this end's socket. A busy process notices it later. */
   #resetAtUs = Infinity;
 
   constructor(wire: Wire, actor: Actor, way: { readonly link: Link; readonly remote: string }) {
@@ -132,7 +132,8 @@ export class End implements Connection {
       return;
     }
     const index = link.next();
-    // Programs rely on their channels as they would on TCP. Only peers detect message faults.
+    // Inject message faults only between peers, which detect them. Programs trust their connections
+    // as they would trust TCP.
     const isHostile = link.hostility !== null && !this.#wire.isProgram;
     const mishap = isHostile ? link.mishap(index) : null;
     if (isHostile) this.#wire.remember(link, this.#sentCount, passed);
@@ -325,7 +326,8 @@ export class End implements Connection {
         this.#backlog += bytes.length;
         return this.#arriveAt(kernel.nowUs + 3 * this.link.delayUs(index) + 1_000, bytes);
       case 'corrupted':
-        // MessagePack never uses this byte. A peer could not detect corruption that still parses.
+        // Use 0xc1, which is invalid in MessagePack, because a peer cannot detect a corrupted
+        // message that still parses.
         return this.#transmit(Uint8Array.of(0xc1, ...bytes.subarray(1)), index);
       case 'truncated':
         return this.#transmit(bytes.subarray(0, this.link.choice(index, bytes.length)), index);

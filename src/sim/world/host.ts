@@ -31,8 +31,8 @@ export interface HostSetup {
   /** Whether the peer keeps a state file. */
   readonly hasDisk: boolean;
   /**
-   * Whether no process ever restarts under the same id. If so, the peer's options do not define a
-   * desired configuration (protocol section 16).
+   * Whether peer ids are never reused, even after a restart. If so, the peer's options do not
+   * define a desired configuration (protocol section 16).
    */
   readonly hasUniqueIds?: boolean;
   /** The monotonic clock's value at true time 0, in microseconds. The default is random. */
@@ -201,7 +201,11 @@ export class Host {
     this.#world.network.died(this.#process, network);
   }
 
-  /** Shuts down gracefully: aborts the programs, awaits `turn`, closes the peer, and exits. */
+  /**
+   * Shuts down gracefully: aborts the programs, closes the peer, and exits.
+   *
+   * @param turn a function that is awaited between the abort and the close
+   */
   async stop(drainMs = 0, turn?: () => Promise<void>): Promise<void> {
     const { process } = this;
     this.#stopping = process;

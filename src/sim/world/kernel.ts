@@ -22,7 +22,10 @@ export const checkpointTasks = 1_000;
 /** Maximum number of tasks in a run. A longer run is assumed never to finish. */
 export const tasksMax: number = 20_000_000;
 
-/** Maximum number of tasks at one instant. No burst is this large, so more is an infinite loop. */
+/**
+ * Maximum number of tasks at one instant. No legitimate burst is this large, so exceeding the limit
+ * indicates an infinite loop.
+ */
 export const tasksPerInstantMax: number = 1_000_000;
 
 interface TurnEnd {

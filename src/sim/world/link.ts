@@ -109,7 +109,10 @@ export class Link {
     this.#flush();
   }
 
-  /** The held parcels, oldest first. Calls to external services have no parcel. */
+  /**
+   * The held parcels, oldest first. Held calls to external services have no parcel, so they are not
+   * included.
+   */
   get parcels(): readonly Parcel[] {
     return this.#waiting.flatMap(({ parcel }) => parcel ?? []);
   }
@@ -192,7 +195,10 @@ export class Link {
     }
   }
 
-  /** Returns whether `#passesBy` accepts a parcel, and none is ahead of it on its connection. */
+  /**
+   * Returns whether `#passesBy` accepts a parcel, and no other parcel is waiting ahead of it on its
+   * connection.
+   */
   #isFree(parcel: Parcel): boolean {
     if (this.#holds > 0) return false;
     if (this.#passesBy?.(parcel) !== true) return false;

@@ -73,7 +73,7 @@ export class MachineClock {
     this.#freezes.add(cause);
   }
 
-  /** Ends the freeze with this cause, or all freezes. */
+  /** Ends the freeze with this cause, or all freezes if `cause` is omitted. */
   thaw(trueUs: number, cause?: object): void {
     this.#rebase(trueUs);
     if (cause === undefined) this.#freezes.clear();
@@ -103,7 +103,10 @@ export const clockPresets: Readonly<
   'drift ±500 ppm': { offsetMs: 0, driftPpm: 500 },
 });
 
-/** Maximum drift at which two clocks that drift apart stay within the 1% that peers assume. */
+/**
+ * Maximum drift of one clock. If one clock is fast and another is slow by this amount, their rates
+ * still differ by less than the 1% that peers assume.
+ */
 export const driftPpmMax = 4_900;
 
 /** Returns a random clock setting within the given spread. */

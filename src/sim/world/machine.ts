@@ -48,7 +48,7 @@ export class Machine {
     this.#pauses.add(cause);
   }
 
-  /** Ends the pause with this cause, or all pauses. */
+  /** Ends the pause with this cause, or all pauses if `cause` is omitted. */
   resume(cause?: object): void {
     if (cause === undefined) this.#pauses.clear();
     else this.#pauses.delete(cause);

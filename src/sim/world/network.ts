@@ -48,8 +48,8 @@ export class Network {
   /** Called with each process that has exited or crashed. */
   onDied: (process: Actor, how: Death) => void = () => {};
   /**
-   * Whether connections behave as with TLS, where a call does not send its frame immediately. This
-   * lets a scenario act before the frame is sent.
+   * Whether connections behave as with TLS, where an API call does not send its frame immediately.
+   * This lets a scenario act before the frame is sent.
    */
   isTls = true;
   readonly #setup: NetworkSetup;
@@ -63,7 +63,7 @@ export class Network {
   readonly #poweredOff = new Set<string>();
   /** The machine at each address that discovery has assigned. */
   readonly #routes = new Map<string, string>();
-  /** The source address of each routed machine's peer, for its outgoing connections. */
+  /** The inverse of `#routes`: each machine's address, from which its peer's dials originate. */
   readonly #origins = new Map<string, string>();
   #ports = 40_000;
 

@@ -34,7 +34,8 @@ export class SimPod {
     if (this.#state === 'runs') return;
     this.#startedAt = wall;
     const startedAt = Math.floor(wall / 1_000) * 1_000;
-    // The first status comes with the `podIP`, which has its own lag.
+    // Set the first status without a delay. It becomes visible together with the `podIP`, whose
+    // delay `Discovery` simulates.
     if (this.#state === 'new') this.shown = { ...this.shown, container: 'running', startedAt };
     else this.#send({ container: 'restarted', startedAt });
     this.#state = 'runs';

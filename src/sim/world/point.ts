@@ -79,8 +79,8 @@ export const pointNames: readonly Point[] = [
 
 /**
  * Returns a frame's message types as scenarios name them. A committed PREPARE also counts as
- * `commit`, because it announces a grant to a voter that has not voted (rule 5.2). In a frame with
- * LIVE, it does not count, because it only resends an existing round (rule 3.4).
+ * `commit`, because it announces a grant to a voter that has not voted (rule 5.2). The exception is
+ * a PREPARE in a frame with LIVE, which only resends an existing round (rule 3.4).
  */
 export function typesIn({ messages }: Frame): readonly Message['type'][] {
   const isRepeated = messages.some(({ type }) => type === 'live');

@@ -135,7 +135,7 @@ export class Process implements Runtime, Actor {
     return this.#set(ms, 'timer', () => {
       const before = this.#stepCount;
       callback();
-      // The core did not step, so this timer belongs to a waiting call and may settle it.
+      // If the core did not step, the timer belongs to a waiting call and may settle its promise.
       if (this.#stepCount === before) this.#kernel.noteMicrotasks();
     });
   }
