@@ -75,8 +75,9 @@ function readTls(env: Environment): TlsOptions | undefined {
 }
 
 /**
- * Returns the discovery source, or `undefined` if URLs apply. Flags override environment variables.
- * `LOCKMESH_URL` overrides `LOCKMESH_DISCOVER`, because only the CLI reads it.
+ * Returns the discovery source, or `undefined` if the CLI should connect by URL. Flags override
+ * environment variables. `LOCKMESH_URL` overrides `LOCKMESH_DISCOVER`, because `LOCKMESH_URL` is
+ * specific to the CLI.
  */
 function readDiscover({ discover, url }: MeshFlags, env: Environment): string | undefined {
   if (discover !== undefined && url !== undefined) {

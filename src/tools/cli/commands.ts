@@ -276,7 +276,10 @@ function wholeNumber(min: number, max = 2 ** 31 - 1): (text: string) => number {
   };
 }
 
-/** Returns a parser for a duration in milliseconds, with the syntax of environment variables. */
+/**
+ * Returns a parser that converts a duration such as `10s` to milliseconds. The syntax is the same
+ * as for durations in environment variables.
+ */
 function time(min: number, max = 2 ** 31 - 1): (text: string) => number {
   return (text) => {
     try {

@@ -44,7 +44,8 @@ export async function doctorWithDiscovery(setup: SurveySetup): Promise<CommandRe
     // No peer is running, so count the addresses of stopped containers as problems too.
     return withoutPeer(addressFindingsOf({ ...listing, stopped: [] }), listing);
   }
-  // Prefer voters. A member would forward the query, which halves the time for peers to respond.
+  // Prefer voters. A member would forward the query to a voter, and the peers would then get only
+  // half as much time to respond.
   const voters = listing.results.filter(
     (each) => each.kind === 'answers' && isVoterWithQuorum(each.report),
   );

@@ -9,7 +9,8 @@ const exitCodes = {
   refused: 3,
   unreachable: 3,
   failed: 3,
-  // Codes for `run`, whose command may use the low codes itself. They follow sysexits.h and shells.
+  // The codes for `run` follow sysexits.h and shell conventions. They are high because the user's
+  // command may exit with a low code.
   'no-mesh': 69,
   held: 75,
   lost: 76,

@@ -94,7 +94,7 @@ export async function findLock(view: MeshView, name: string): Promise<LocksRepor
   await refuseEscaped(view, name);
   const whole = await view.locks({ name, semaphores: true });
   if (whole.locks.length > 0) return whole;
-  // Older peers can look up a semaphore only by the names of its permits.
+  // Older lockmesh versions can look up a semaphore only by the names of its permits.
   const similar = await view.locks({ search: name, limit: namesMax });
   const locks = similar.locks.filter((lock) => parsePermitName(lock.name)?.semaphore === name);
   const isSemaphore = joinPermits(locks).some(({ permits }) => permits);

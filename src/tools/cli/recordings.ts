@@ -18,9 +18,15 @@ export interface Recording {
 
 /** Maximum heap bytes needed to parse, check and render one byte of input. */
 const heapPerByte = 20;
-/** Minimum record length. It limits the line count, because even an empty line uses memory. */
+/**
+ * Minimum length of a record. The byte limit divided by this value is the line limit, which is
+ * needed because even an empty line uses memory.
+ */
 const bytesPerLine = 80;
-/** Input bytes charged for each entry of an event's vector clock, which has one per process. */
+/**
+ * Cost of one vector clock entry, in equivalent input bytes. Each event's vector clock has one
+ * entry per process.
+ */
 const bytesPerClockEntry = 6;
 
 /** @param period the time range to keep, or `null` to keep everything */
@@ -53,7 +59,10 @@ export async function readRecordings(
   return recordings;
 }
 
-/** Buffers the stream without splitting it into lines, so endless input is rejected sooner. */
+/**
+ * Buffers the whole stream. Lines are split only afterward, so that an endless stream reaches the
+ * size limit sooner.
+ */
 async function collect(stream: AsyncIterable<Buffer>, budget: Budget): Promise<readonly Buffer[]> {
   const chunks: Buffer[] = [];
   let bytes = 0;
@@ -123,7 +132,7 @@ function asUtf8(latin1: string, number: number): string {
   if (Buffer.byteLength(latin1) === latin1.length) return latin1; // ASCII
   const bytes = Buffer.from(latin1, 'latin1');
   if (isUtf8(bytes) || !latin1.trimEnd().endsWith('}')) return bytes.toString();
-  // Replacement characters could make two different names equal.
+  // Reject the line, because replacement characters could make two different names equal.
   throw new Error(`line ${number} is not UTF-8. Save the file as UTF-8`);
 }
 

@@ -83,7 +83,8 @@ function isRecording({ flag, path }: TraceFile, inputs: readonly string[]): bool
   if (isCompressed(head)) return true;
   const record = /^.{0,3}\{.*"(sequence|op)"\s*:.*/m.exec(decoderFor(head).ofChunk(head))?.[0];
   if (record === undefined) return false;
-  // `--out` may overwrite its own earlier output, which has causes. A peer's recording has none.
+  // Allow `--out` to overwrite its own earlier output. That output has `cause` fields, and a peer's
+  // recording has none.
   if (flag !== 'out' || !record.includes('"cause":')) return true;
   // A simulated trace also has causes. Protect it if the next argument is an input, because both
   // names may come from one glob.

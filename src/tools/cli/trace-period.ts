@@ -15,7 +15,10 @@ export class TracePeriod {
     this.#to = to;
   }
 
-  /** The time range of all lines seen, in the flags' format, or `null` if no line had a time. */
+  /**
+   * The time range of all lines seen, formatted for `--from` and `--to`, or `null` if no line had a
+   * time.
+   */
   get span(): string | null {
     if (this.#first > this.#last) return null;
     return `from ${new Date(this.#first).toJSON()} to ${new Date(this.#last).toJSON()}`;
@@ -49,7 +52,10 @@ export function isStart(text: string): boolean {
   return text.includes('start"') && /"type":\s*"start"/.test(text);
 }
 
-/** Returns a key for the process that wrote a record. A record names its own process first. */
+/**
+ * Returns a key for the process that wrote a record. The first `peer` and `incarnation` fields in a
+ * record belong to that process.
+ */
 function processOf(text: string): string {
   return `${/"peer":\s*"([^"]*)/.exec(text)?.[1]} ${/"incarnation":\s*(\d+)/.exec(text)?.[1]}`;
 }

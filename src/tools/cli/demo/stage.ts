@@ -112,7 +112,10 @@ export class Stage {
     say(name, `acquires the lock (token ${token}) and does not release it`);
   }
 
-  /** Pauses a worker. The other workers resume it if this process is killed. */
+  /**
+   * Pauses a worker, and returns the monotonic time of the pause. If the main process is killed,
+   * the other workers resume the paused one.
+   */
   pause(name: string): number {
     const { child, visitor } = this.#worker(name);
     this.register.pause(visitor);

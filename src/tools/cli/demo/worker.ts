@@ -94,7 +94,10 @@ async function visit(peer: Peer): Promise<void> {
   await sleep(5 + Math.random() * 10);
 }
 
-/** Keeps the lock until SIGTERM or the end of a pause, which shows as a jump of the clock. */
+/**
+ * Keeps the lock until SIGTERM, or until this process resumes from a pause. A jump in the monotonic
+ * clock reveals the pause.
+ */
 async function stayInside(lock: Lock): Promise<void> {
   shouldStay = false;
   send({ type: 'staying', token: lock.token });

@@ -3,8 +3,8 @@
  * if `lockmesh run` is killed or stops extending the deadlines.
  *
  * The guard is a POSIX session leader, so signals sent to the process group of `lockmesh run` do
- * not reach it. The command starts in the guard's session. As under `flock`, it is not a group or
- * session leader, so it can start a group or session of its own.
+ * not reach it. The command starts in the guard's session. As under `flock`, the command is not a
+ * group or session leader, so it can start a group or session of its own.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -110,7 +110,10 @@ function finish(end: GuardResult): void {
   sendToParent(end, () => send(-process.pid, 'SIGKILL'));
 }
 
-/** Sends a message to `lockmesh run`. The callback prevents an uncaught error if it is gone. */
+/**
+ * Sends a message to `lockmesh run`. Passing a callback prevents an uncaught error if that process
+ * has exited.
+ */
 function sendToParent(message: GuardMessage, then = (): void => {}): void {
   process.send?.(message, then);
 }

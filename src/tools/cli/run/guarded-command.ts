@@ -21,13 +21,17 @@ import { blockUntilEnded, killAll } from './processes.ts';
 declare const GUARD_SCRIPT: string;
 const loader = "process.once('message', (script) => vm.runInThisContext(script))";
 
-/** Fractions of the lease. A healthy holder always has at least three quarters left (rule 6.2). */
+/**
+ * Fractions of the lease: how long before the lock's deadline the guard sends SIGTERM and SIGKILL,
+ * and how often those times are renewed. A healthy holder always has at least three quarters of its
+ * lease left (rule 6.2).
+ */
 const termBefore = 1 / 4;
 const killBefore = 1 / 20;
 const renewEvery = 1 / 20;
 /**
- * Cap on the deadline, as a fraction of the lease from now. The only voter's lock has no deadline,
- * but it gets one as soon as other peers become voters.
+ * Cap on the deadline, as a fraction of the lease from now. If this peer is the only voter, its
+ * lock has no deadline, but the lock gets one as soon as other peers become voters.
  */
 const deadlineFractionMax = 4 / 5;
 
@@ -36,7 +40,7 @@ export type Outcome = GuardResult | { readonly type: 'unguarded' };
 export class GuardedCommand {
   readonly #guard: ChildProcess;
   readonly #outcome: Promise<Outcome>;
-  /** The command's session IDs, or `null` until the guard reports that it has started. */
+  /** The command's session IDs, or `null` until the guard reports that the command has started. */
   #sessions: readonly number[] | null = null;
   #killAt = 0;
   #isKilled = false;
@@ -108,7 +112,8 @@ export class GuardedCommand {
       this.#isKilled = killAll(this.#sessions);
     }
     this.#send({ type: 'kill' });
-    // Only the guard knows whether the command has started, so wait until its session is empty.
+    // Only the guard knows whether the command has started, so wait until the guard's session is
+    // empty.
     if (this.#sessions === null && this.#guard.pid) blockUntilEnded(this.#guard.pid, this.#killAt);
   }
 

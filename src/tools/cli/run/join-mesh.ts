@@ -28,12 +28,13 @@ export async function joinMesh(options: PeerOptions): Promise<Peer> {
 }
 
 /**
- * Wraps a discovery source so that the peer offers only a listed address, and otherwise cannot
- * become a voter.
+ * Wraps a discovery source so that the peer offers its address for voting only after discovery has
+ * listed that address. Until then, the peer cannot become a voter.
  *
- * An instance offers its address before it is listed (rule 13.2). A cron job may never be listed,
- * so its vote would break the discovery assumption. Unlike a pod (rule 13.18), this peer does not
- * expect to be listed later: as a member, it stops its lookups and does not delay its peer note.
+ * A service instance offers its address before it is listed (rule 13.2). However, `lockmesh run`
+ * may never be listed, for example in a cron job, and making it a voter would then break the
+ * discovery assumption. Unlike a pod (rule 13.18), this peer does not expect to be listed later: as
+ * a member, it stops its lookups and does not delay its peer note.
  */
 function offerOnlyListed(source: DiscoverySource): DiscoverySource {
   const listed = new Set<string>();

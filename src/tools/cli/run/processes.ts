@@ -9,7 +9,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 
 /**
  * Returns whether the session has no process left, apart from this one. Two scans must agree,
- * because one can miss a process that starts while its parent exits.
+ * because a single scan can miss a process that starts while its parent exits.
  */
 export function hasEnded(session: number): boolean {
   const found = othersIn([session]);
@@ -24,8 +24,8 @@ export function signalAll(sessions: readonly number[], signal: NodeJS.Signals): 
 }
 
 /**
- * Kills every other process in the sessions. Repeats until a scan finds nothing new, because a
- * process may start between a scan and the signal.
+ * Kills all processes in the sessions, except this one. Repeats until a scan finds nothing new,
+ * because a process may start between a scan and the signal.
  *
  * @returns whether any process was still running
  */

@@ -1,6 +1,6 @@
 /**
- * Detects that no instance accepts the connection from `lockmesh run`. It must then give up,
- * because the instances cannot bootstrap a mesh while it keeps trying to join.
+ * Detects that no instance accepts the connection from `lockmesh run`. In that case `lockmesh run`
+ * must give up, because the instances cannot bootstrap a mesh while it keeps trying to join.
  */
 
 import type { AddressStatus, PeerStatus } from '../../../peer/api/status.ts';
@@ -16,8 +16,9 @@ export interface Rejection {
 const aloneMs = 3_000;
 
 /**
- * The longer wait, for when other addresses are undecided. It outlasts a pending query, and one
- * misconfigured `lockmesh run` that rejects several correct ones.
+ * How long a rejection must last if some other address has not been queried yet, or belongs to a
+ * different `lockmesh run`. This leaves time for a pending query to finish, and for a misconfigured
+ * `lockmesh run` to give up before the correctly configured ones that it rejects.
  */
 const unsureMs = 8_000;
 

@@ -54,11 +54,12 @@ export function readOptions(flags: RunFlags): PeerOptions {
   );
   try {
     requireIntactNames(process.env);
-    // With `advertise`, the listen port is mapped for that instance, so do not take the port.
+    // If the service sets `advertise`, its listen port is mapped for that instance, so
+    // `lockmesh run` must not listen on that port.
     const mapped = process.env.LOCKMESH_ADVERTISE === undefined ? [] : [/^LOCKMESH_LISTEN_PORT$/];
     const ignored = [instanceVariables, ...mapped, ...overriddenBy(flags)];
     const env = { ...without(process.env, ignored), ...flagEnv };
-    // Add the unit, because the flag's parser has already warned if it was missing.
+    // Add a missing unit to avoid a second warning. The flag's parser has already checked the unit.
     if (/^\d+$/.test(flags.lease ?? '')) env.LOCKMESH_LEASE = `${flags.lease}ms`;
     // `--secret` is used verbatim, as in the other commands.
     const own = { secret: flags.secret, logger: false } as const;

@@ -109,7 +109,10 @@ function resolveLinks(path: string): string {
   }
 }
 
-/** Installs signal handlers. Returns a live map from each signal to its last `onSignal` time. */
+/**
+ * Installs signal handlers. Returns a map, which the handlers keep updating, from each signal to
+ * the time at which it was last passed to `onSignal`.
+ */
 function listenToSignals(onSignal: (signal: NodeJS.Signals) => void): ReadonlyMap<string, number> {
   const received = new Map<string, number>();
   for (const signal of [...forwardedSignals, 'SIGWINCH'] as const) {
