@@ -13,8 +13,8 @@ const secretBytesMax = 65_536;
 const pemBytesMax = 4_194_304;
 
 /**
- * Reads the secrets from `LOCKMESH_SECRET` or from a file. Both have the same format, so a
- * Kubernetes Secret works as either.
+ * Reads the secrets from `LOCKMESH_SECRET` or from the file at `LOCKMESH_SECRET_FILE`. Both have
+ * the same format, so the same Kubernetes Secret can supply either the variable or the file.
  */
 export function secretsFromEnv(env: Environment): readonly string[] | undefined {
   const text = readText(env, 'LOCKMESH_SECRET');
@@ -38,7 +38,10 @@ export function tlsFromEnv(env: Environment): { ca?: string; cert?: string; key?
   return { ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) };
 }
 
-/** Reads and validates a PEM file. Node would ignore an unreadable CA, then refuse every peer. */
+/**
+ * Reads and validates a PEM file. Without this check, Node would ignore an invalid CA certificate,
+ * and then refuse every peer.
+ */
 function readCertificates(env: Environment, variable: string): string | undefined {
   const text = readSmallFile(env, variable, pemBytesMax)?.toString();
   try {

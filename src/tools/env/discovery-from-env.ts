@@ -33,7 +33,9 @@ const excludedBySingleHost: Exclusion = {
 };
 
 /**
- * Returns a `listen` option with the port from `discover`, if `options.listen` has only a host.
+ * Checks for settings that conflict with `discover`, and returns the options to merge into
+ * `options`. The result is `{ listen }`, with `listen.port` defaulting to the port in `discover`.
+ * It is empty if `discover` has no port, `listen` is not an object, or `listen.server` is set.
  *
  * @throws {ConfigError} if `discover` is invalid, or a conflict involves an environment variable
  */

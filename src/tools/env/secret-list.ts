@@ -42,8 +42,8 @@ export function parseSecrets(text: string, variable: string): readonly string[] 
 }
 
 /**
- * Checks a multi-line list. Rejects only lines that look like comments, and warns about other
- * suspicious entries, because a random password can look like anything else.
+ * Checks a multi-line list, and rejects lines that look like comments. Other suspicious entries
+ * cause only a warning, because they may be valid random passwords.
  */
 function checkLines(text: string, secrets: readonly string[], variable: string): void {
   const commentIndex = text.split('\n').findIndex((line) => isCommentLine(line.trim()));
@@ -72,7 +72,8 @@ function isCommentLine(line: string): boolean {
 }
 
 function isComment(entry: string): boolean {
-  // One base64 key in 4,096 starts with `//`. A commented-out key differs from it in length.
+  // One base64 key in 4,096 starts with `//`. Its length is a multiple of 4, whereas a base64 key
+  // that was commented out with `//` has two extra characters.
   const isBase64 = entry.length % 4 === 0 && /^\/\/(?![\da-f]+$)[a-z\d+/]{20,}=*$/i.test(entry);
   return /^([#;]|\/\/)/.test(entry) && !(isBase64 && isGeneratedKey(entry));
 }

@@ -49,8 +49,9 @@ export function readText(env: Environment, variable: string): string | undefined
 
 /**
  * Returns the trimmed value, and rejects quotes, comments and placeholders that a shell or template
- * should have removed. Stripping them here could switch a deployed peer to a different state file.
- * Errors never show the value, because it may be a secret in the wrong variable.
+ * should have removed. They are not stripped, because a deployed peer may already use them as part
+ * of its state file path. Errors never show the value, because it may be a secret in the wrong
+ * variable.
  */
 export function readVariable(env: Environment, variable: string): string | undefined {
   const text = readText(env, variable);

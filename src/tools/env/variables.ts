@@ -25,7 +25,7 @@ type PlainOption = Exclude<
 
 const prefix = 'LOCKMESH_';
 
-/** Parser for each option that maps to one variable. A missing option is a compile error. */
+/** Parser for each option that maps to one variable. Omitting an option here is a compile error. */
 export const plainOptions: Readonly<Record<PlainOption, Parser>> = {
   advertise: String,
   allowSteal: parseBoolean,

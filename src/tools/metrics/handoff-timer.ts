@@ -62,7 +62,8 @@ export class HandoffTimer {
   onRelease({ resources }: TimedClaim, token: number, now: number): void {
     for (const { name } of resources) {
       const latest = this.#latestGrants.get(name);
-      // A shared lock becomes free at its last release, which may carry an older token.
+      // A shared lock becomes free at its last release, even if that holder's token is lower than
+      // the latest grant's token.
       if (latest && (token >= latest.token || latest.releasedAt !== null)) latest.releasedAt = now;
     }
   }

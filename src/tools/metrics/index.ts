@@ -70,8 +70,8 @@ export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
     const wanted = 'a Registry from prom-client or @prometheus-io/client';
     refuse(`the registry must be ${wanted}, received ${describeValue(registry)}`);
   }
-  // package.json accepts any version, so that it never blocks an install. Check the version here
-  // instead: `zero` is the newest API that lockmesh uses.
+  // package.json accepts any client version, so that a version conflict never blocks an install.
+  // Check the version here instead: `Histogram.zero` is the newest API that lockmesh uses.
   if (!('zero' in client.Histogram.prototype)) {
     refuse('the installed prom-client is older than 13.2. Update prom-client');
   }

@@ -8,8 +8,8 @@ import { observePeer } from '../observer/observe-peer.ts';
 import type { JobsReport } from '../observer/report.ts';
 
 /**
- * Maximum number of jobs that get their own series. Overdue jobs come first, so the alert detects
- * one however many jobs there are.
+ * Maximum number of jobs that get their own series. Overdue jobs are listed first, so this limit
+ * cannot prevent an alert on overdue jobs from firing.
  */
 const jobsMax = 1_000;
 

@@ -178,8 +178,8 @@ export class Channel {
   }
 
   /**
-   * Resolves a pending query. A query accepts only one reply, so it lets the other side send at
-   * most one large message.
+   * Resolves a pending query. Further replies to that query are dropped, so the other side can send
+   * at most one large response per query.
    */
   #settle(id: number, reply: Reply): void {
     this.#asked.get(id)?.(reply);

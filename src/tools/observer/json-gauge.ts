@@ -1,6 +1,7 @@
 /**
  * Checks the size and structure of incoming JSON, part by part, before it is parsed. `JSON.parse`
- * has no limits: megabytes of brackets take it seconds, and fifty times their size in memory.
+ * has no limits: parsing megabytes of brackets takes seconds, and uses fifty times as much memory
+ * as the input.
  */
 
 import { randomInt } from 'node:crypto';

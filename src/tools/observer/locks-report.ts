@@ -89,8 +89,9 @@ export async function reportLocks(asker: Asker, selection: Selection): Promise<L
 }
 
 /**
- * Applies `described` to the response of an older voter, which ignores that field. Such a voter
- * lists all claims on permits, and includes the permits in its name totals.
+ * Removes the claims that `described` covers from the response of an older voter, which ignores
+ * that query field. Also discards that voter's name totals, because they include the permits.
+ * Returns a newer voter's response unchanged.
  */
 function omitDescribedClaims(
   answer: Answer<VoterQueues>,
@@ -110,8 +111,9 @@ function omitDescribedClaims(
 }
 
 /**
- * Empties the `holding` lists that exceed a total size limit. Many waiters can refer to the same
- * round, and a copy of its list for each of them could take gigabytes.
+ * Keeps the waiters' `holding` lists until their total size exceeds a limit, and empties the rest.
+ * Many waiters can refer to the same round, and a copy of that round's list for each waiter could
+ * take gigabytes.
  */
 function withBoundedHolding(locks: readonly LockReport[]): LockReport[] {
   let length = 0;
@@ -155,7 +157,8 @@ function chooseQueues(answers: readonly Answer<VoterQueues>[]): Chosen[] {
 }
 
 /**
- * Returns whether `one` is the better view of a queue: it has a newer holder, or else is longer.
+ * Returns whether `one` is a better view of a queue than `other`. The view with the newer holder
+ * wins. Ties are broken by the number of holders, and then by the number of waiters.
  */
 function isBetterView(one: ListedQueue, other: ListedQueue): boolean {
   const newer = (one.holders.at(-1)?.token ?? 0) - (other.holders.at(-1)?.token ?? 0);

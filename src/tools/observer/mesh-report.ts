@@ -52,8 +52,8 @@ async function queryPeer({ ask, parts }: Asker, id: string): Promise<PeerRespons
     const isLinked = driver.linkStatus().some(({ peer, state }) => peer === id && state === 'up');
     return missingResponse(isLinked ? 'too-old' : 'unreachable');
   }
-  // Measure the clock with a second query. The first round trip includes the time to build the
-  // report, and possibly to load this module.
+  // Measure the clock offset with a second query. The first round trip includes the time that the
+  // peer takes to build its report, and possibly to load the observer code.
   const clock = (await ask(id, { type: 'clock' }, isFlag)) ?? own;
   const { roundTripMs, clockOffsetMs } = clock;
   return {

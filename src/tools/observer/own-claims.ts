@@ -108,7 +108,8 @@ export function listClaims(parts: PeerParts, names: readonly string[]): OwnClaim
 }
 
 /**
- * The calls in a semaphore's local queue (its line). Each claim of the line represents them all.
+ * The calls in a semaphore's local queue (its line). The line requests permits on their behalf, so
+ * each of its waiting claims is reported as all of these calls.
  */
 interface Line {
   readonly count: number;

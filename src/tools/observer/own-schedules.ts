@@ -18,8 +18,9 @@ import {
 } from './voter-runs.ts';
 
 /**
- * A peer's schedules for which it has no record. The query's `limit` applies only to `runs`,
- * because a member cannot determine which jobs have a record on the voters.
+ * A peer's schedules for which it has no record. The query's `limit` applies only to `runs`. The
+ * other lists ignore it, because a member cannot determine which of their entries will be discarded
+ * for having a record on the voters.
  */
 export interface OwnSchedules {
   /** The schedules without a saved run. */

@@ -26,7 +26,10 @@ interface UrlSetup extends DialOptions {
 
 export type ObserverSetup = UrlSetup | SurveySetup;
 
-/** Maximum attempts per query. In a rolling update, the second peer may be about to exit too. */
+/**
+ * Maximum attempts per query. In a rolling update, the first retry may reach a peer that is also
+ * about to exit.
+ */
 const attemptsMax = 3;
 
 /** The first wire protocol version that supports records (rule 14.10). */

@@ -193,7 +193,8 @@ export class Service implements ObserverService {
 
   async #gather(question: MeshQuestion): Promise<unknown> {
     const { changes, runtime } = this.#parts;
-    // Wait while the peer links to a new epoch's voters, which would look like an outage.
+    // Wait while the peer has no quorum but is still dialing a new epoch's voters. A report built
+    // during that time would look like an outage.
     while (changes.awaitsQuorum) await new Promise<void>((done) => runtime.setTimer(20, done));
     const voter = this.#voterToAsk();
     const waitMs = voter === undefined ? question.waitMs : question.waitMs / 2;
@@ -213,7 +214,8 @@ export class Service implements ObserverService {
 
   /**
    * Returns the voter to forward a mesh-wide query to, if any. A member forwards because it has no
-   * links to other members. Without a quorum it does not, because its own view explains more.
+   * links to other members. A member without a quorum builds the report itself, because its own
+   * view better explains the problem.
    */
   #voterToAsk(): PeerId | undefined {
     const { core, mesh, options, peer } = this.#parts;

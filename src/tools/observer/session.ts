@@ -141,7 +141,10 @@ export class Session {
   }
 }
 
-/** Returns whether the other side responded. Such an error explains more than a dead address. */
+/**
+ * Returns whether the error shows that the other side responded. Such an error is more useful to
+ * the user than an error about an unreachable address.
+ */
 export function isInformative({ code, fault }: ObserverError): boolean {
   return code !== 'unreachable' || fault === 'tls';
 }

@@ -68,8 +68,8 @@ export class Survey {
   }
 
   /**
-   * Returns whether to include a result. An extra address counts only if its peer responded and was
-   * not also found at a listed address (rule 13.3).
+   * Returns whether to include a result. An address in `extra` rather than in `list` counts only if
+   * its peer responded and was not also found at a listed address (rule 13.3).
    */
   #shouldInclude({ address, answer }: QueriedAddress): boolean {
     const { list } = this.answer;

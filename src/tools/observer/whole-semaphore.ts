@@ -51,7 +51,10 @@ export function joinParts(name: string, parts: readonly Part[]): LockReport {
   };
 }
 
-/** Truncates the holder list, but keeps each peer's oldest permit so a row can name all peers. */
+/**
+ * Truncates the holder list. Each peer's oldest permit is kept first, so that a row in the lock
+ * table can name all peers that hold a permit.
+ */
 function oldestOfAllPeers(sorted: readonly HolderReport[]): HolderReport[] {
   const firsts = new Map(sorted.toReversed().map((holder) => [holder.peer, holder]));
   return [...new Set([...[...firsts.values()].sort(byAge), ...sorted])]

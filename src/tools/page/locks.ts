@@ -22,7 +22,7 @@ export function describeRow(row: LockRow, { mesh }: MeshReport, { at }: LocksRep
   const [name, heldBy, age, waiting] = lockCells(row, at);
   const [, holder = heldBy, kind = ''] = /^(.*) \((.*)\)$/.exec(heldBy) ?? [];
   const isStuck = isBlocking(row) && waitingCalls(row).some(({ since }) => at - since > mesh.lease);
-  // A semaphore's key must stay the same when its oldest permit changes.
+  // Identify a semaphore by slot 0, so that its key stays the same when its oldest permit changes.
   const key = row.permits ? `${row.name}#0` : row.name;
   return { key, name, holder, kind, age, waiting, isStuck };
 }

@@ -22,7 +22,7 @@ export interface Question {
 
 export interface Snapshot extends Overview {
   readonly rows: readonly Row[];
-  /** Note on what the rows omit. */
+  /** Note below the lock table: the number of locks, and whether the list is incomplete. */
   readonly note: string;
   readonly chosen: ChosenLock | null;
   /** `null` if there are no known jobs. */
@@ -53,7 +53,10 @@ export interface Overview {
   readonly health: Health;
   readonly headline: string;
   readonly votes: string;
-  /** Sentence on the epoch and any configuration change; `null` for the first configuration. */
+  /**
+   * Sentence on the epoch and any configuration change. It is `null` without a mesh, and for the
+   * first configuration of fixed voters.
+   */
   readonly epoch: string | null;
   /** What the queried peer is waiting for; `null` unless it uses `discover` and is waiting. */
   readonly wait: string | null;

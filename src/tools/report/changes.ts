@@ -43,7 +43,8 @@ export class ChangeFinder {
     this.#knownEvents = new Map(peers.map(({ id }) => [id, this.#knownEvents.get(id)]));
     return peers.flatMap(({ id, report }) => {
       if (report === null) return [];
-      // Each report converts times with a new clock offset estimate, so use the time since startup.
+      // An event's `at` can differ between reports, because each uses a new clock offset estimate.
+      // Identify the event by its time since the peer started, which is stable.
       const keyOf = (event: EventReport): string => {
         return JSON.stringify({ ...event, at: Math.round(event.at - report.startedAt) });
       };
@@ -124,7 +125,8 @@ export function lockChanges(before: LocksReport, after: LocksReport): Change[] {
       continue;
     }
     for (const { peer, token, since, mode, kind } of holders) {
-      // The voters may have a different token for a claim than its holder has.
+      // Do not compare tokens if either holder's kind is `unknown`. That holder's token comes from
+      // a voter, and may differ from the token that the holder itself reports.
       const isKnown = old?.holders.some((one) => {
         return one.peer === peer && (one.token === token || [one.kind, kind].includes('unknown'));
       });

@@ -221,8 +221,8 @@ function findMismatches(listing: Listing, kind: Mismatch, isDown: boolean): Find
 }
 
 /**
- * Describes the peers that accept the CLI's connections. They are not necessarily the correct ones,
- * because the CLI may be running in the shell of the one misconfigured instance.
+ * Describes the peers that accept the CLI's connections. These peers are not necessarily configured
+ * correctly, because the CLI may be running in the shell of the one misconfigured instance.
  */
 function describeAccepting(listing: Listing, isDown: boolean): string {
   const ids = new Set(reportsOf(listing).map(({ status }) => status.id));

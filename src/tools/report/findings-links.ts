@@ -225,8 +225,8 @@ interface Sides {
 }
 
 /**
- * Decides which side should change: the reporting peers if most voters disagree with them, and
- * otherwise the targets.
+ * Decides which side should change: the witnesses if the targets include a majority of the voters,
+ * and otherwise the targets.
  */
 function sidesOf({ report, symptoms, first, witnesses, targets }: Case): Sides {
   const { voters } = report.mesh;

@@ -12,7 +12,7 @@ export function rolloutFindingsOf(report: MeshReport): Finding[] {
     const peers = isAboutOtherPeers ? rollout.waitingFor : [id];
     return [{ ...rollout, peers, inForce: voters.map((voter) => voter.id) }];
   });
-  // Prefer a peer's own report of its differences, because the voters have less detail about it.
+  // Prefer a peer's own report of its differing options to the voters' less detailed reports.
   const explained = all.flatMap(({ differences, peers }) => (differences.length > 0 ? peers : []));
   const cases = new Map<string, RolloutCase>();
   for (const each of all) {

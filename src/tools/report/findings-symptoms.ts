@@ -27,8 +27,8 @@ export interface Symptom {
 export type Symptoms = readonly [Symptom, ...Symptom[]];
 
 /**
- * Maximum age of a refusal that counts as current. A recurring refusal is recorded again at the
- * first dial after a minute, which takes up to 10 s more.
+ * Maximum age of a refusal that counts as current. A recurring refusal is recorded at most once a
+ * minute, and the refused peer may take up to 10 s longer to dial again.
  */
 const refusalAgeMsMax = 75_000;
 
@@ -83,7 +83,8 @@ function symptomsOfLink(link: LinkReport, witness: ReportingPeer, report: MeshRe
   if (!isVoter(link.peer, report)) return [];
   const isLinked = link.state === 'up';
   const probe = witness.report.probes?.find(({ voter }) => voter === link.peer);
-  // A probe is newer than the last dial, but it does not compare mesh options or clocks.
+  // Prefer a failed probe, which is newer than the last dial. A successful probe does not override
+  // the link's fault, because probes do not compare mesh options or clocks.
   const { code, reason, facts } = probe?.code ? probe : link;
   if (code === null || (isLinked && mayHaveStopped(link.peer, report))) return [];
   return [
@@ -110,8 +111,8 @@ function symptomsOfRefusals(witness: ReportingPeer, report: MeshReport): Symptom
     const ageMs = report.at - at;
     if (peer === null || ageMs > refusalAgeMsMax) return [];
     const link = links.find((each) => each.peer === peer && each.state === 'up');
-    // After a crash, the new process is refused as a duplicate until its unresponsive old link is
-    // replaced. Do not report that case.
+    // After a crash, the new process is refused as a duplicate until the unresponsive link to the
+    // crashed process is replaced. Do not report that case.
     const isUnresolved =
       code === 'duplicate'
         ? byUs && link !== undefined && link.since <= at && !isUnresponsive(peer, report)

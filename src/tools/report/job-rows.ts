@@ -112,7 +112,8 @@ export function describeJobs(report: JobsReport): string {
     failed: jobs.filter(({ outcome }) => outcome === 'failed'),
     'with no result': jobs.filter(({ outcome }) => outcome === 'unreported'),
   };
-  // Jobs with problems come first, so a truncated list has all of them if it has any healthy job.
+  // Jobs with problems come first. A truncated list that contains a healthy job therefore contains
+  // every job with a problem, and the counts are exact.
   const least = truncated && jobs.every(isTroubled) ? 'at least ' : '';
   const troubles = Object.entries(counts)
     .filter(([, { length }]) => length > 0)

@@ -13,7 +13,10 @@ export interface LockRow extends LockReport {
   readonly lockName: string;
 }
 
-/** Returns the rows: blocking locks first, by longest wait, and then the rest in report order. */
+/**
+ * Returns the rows. Locks with waiting calls come first, sorted by longest wait. The rest follow in
+ * report order.
+ */
 export function lockRows({ locks }: LocksReport): LockRow[] {
   const rows = joinPermits(locks).map((lock) => {
     const { name, holders, permits } = lock;
@@ -53,8 +56,9 @@ export function isActive({ holders, waiterCount }: LockReport): boolean {
 }
 
 /**
- * Returns when the oldest waiting call was made. The first waiter may not be the oldest, because it
- * may be stealing or may have passed a follower (rule 8.5).
+ * Returns when the oldest waiting call was made. That call is not always first in the queue: a
+ * newer call may be ahead because it is a steal, or because the oldest call is a follower, which
+ * waits without a round (rule 8.5).
  */
 function firstCallAt(lock: LockReport): number {
   return Math.min(Number.MAX_SAFE_INTEGER, ...waitingCalls(lock).map(({ since }) => since));

@@ -12,7 +12,10 @@ import { commandFor, formatCount, formatDuration } from './text.ts';
 
 export interface VoterRow extends PeerEntry {
   readonly state: 'votes' | 'recovers' | 'cannot write' | 'silent' | 'unreachable' | 'refused';
-  /** When the voter became linked or unreachable; `null` if `state` did not begin at that time. */
+  /**
+   * When the voter became linked or unreachable. It is `null` if that time is unknown, and for the
+   * states `cannot write` and `silent`, which did not begin at that time.
+   */
   readonly since: number | null;
   readonly reason: string | null;
 }
@@ -122,7 +125,7 @@ export function waitLines(report: MeshReport): string[] {
   return waiting ? [printable(waiting.message)] : [];
 }
 
-/** Counts the locks and waiters of the peers that reported. */
+/** Returns a sentence with the total held locks and waiting calls of the peers that reported. */
 export function describeLoad({ peers }: MeshReport): string {
   const sum = (key: 'held' | 'waiting'): number => {
     return peers.reduce((total, { report }) => total + (report?.counts[key] ?? 0), 0);

@@ -14,8 +14,9 @@ export function commandFor(command: 'locks' | 'steal', name: string): string {
 
 /**
  * Quotes a name for both cmd and PowerShell, or returns the placeholder `NAME` if that is unsafe.
- * The two shells share only double quotes, and no escape character. Both expand variables inside
- * quotes, and PowerShell may remove the quotes before npx.cmd parses the line.
+ * Double quotes are the only quotes that both shells accept, and the shells have no escape
+ * character in common. Both expand variables inside double quotes, and PowerShell may remove the
+ * quotes before npx.cmd parses the line.
  */
 function windowsWords(name: string): string {
   if (/^[a-z][\w./:@+-]*$/i.test(name)) return name;
