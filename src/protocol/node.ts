@@ -435,7 +435,7 @@ export class Node {
         return this.#coordinator.claims.carry(input.locks);
       case 'open':
         this.#clock.merge(input.clock);
-        this.#records.expect(input.survivors);
+        this.#records.expectSurvivors(input.survivors);
         return this.#roles.endRecovery();
       case 'renew':
         return this.#renew(input.exited);

@@ -28,20 +28,20 @@ interface FormattedCase extends RolloutCase {
   readonly undo: string;
 }
 
-type Describer = (words: FormattedCase) => Omit<RolloutText, 'what'> & Partial<RolloutText>;
+type Describer = (formatted: FormattedCase) => Omit<RolloutText, 'what'> & Partial<RolloutText>;
 
 const inTwoSteps =
   'Each change must keep at least one of the current voters, so replace the voters in two ' +
   'steps. Alternatively, stop all peers and then start the new voters.';
 
 const describers: Record<RolloutCode, Describer> = {
-  'old-voters': (words) => {
-    const { inForce, peers, undo, waitingFor, who } = words;
+  'old-voters': (formatted) => {
+    const { inForce, peers, undo, waitingFor, who } = formatted;
     const isMember = peers.every((peer) => !inForce.includes(peer));
     const role = isMember ? `${who} ${verb(peers, 'is a member', 'are members')}. ` : '';
     return {
       why: role + describeCount(inForce, waitingFor, 'voter'),
-      fix: `To apply the change, ${describeSteps(words)} To cancel the change, ${undo}.`,
+      fix: `To apply the change, ${describeSteps(formatted)} To cancel the change, ${undo}.`,
     };
   },
   'new-voters': ({ inForce, undo, voters, waitingFor }) => {
@@ -108,14 +108,14 @@ const describers: Record<RolloutCode, Describer> = {
       'If you are adding a voter, restart the remaining voters one at a time with the new ' +
       `voter list. Otherwise, stop ${awaited}.`,
   }),
-  'not-admitted': (words) => {
-    const { awaited, inForce, voters, waitingFor, who } = words;
+  'not-admitted': (formatted) => {
+    const { awaited, inForce, voters, waitingFor, who } = formatted;
     const running = inForce.filter((voter) => !waitingFor.includes(voter));
     // The change needs all new voters and a majority of the voters in force (rule 16.3).
     const canChange =
       !waitingFor.some((voter) => voters.includes(voter)) && 2 * running.length > inForce.length;
     const other = canChange
-      ? ` Alternatively, ${describeRollingRestart(running, 'the new voter list', words)}`
+      ? ` Alternatively, ${describeRollingRestart(running, 'the new voter list', formatted)}`
       : '';
     return {
       why:
@@ -245,8 +245,12 @@ function describeDifferences(all: readonly OptionDifference[], who: string, wher
 /**
  * Describes how many voters have the new options, and the majority that is required (rule 16.3).
  */
-function describeCount(all: readonly string[], lacking: readonly string[], noun: string): string {
-  const count = all.length - lacking.length;
+function describeCount(
+  all: readonly string[],
+  withOldOptions: readonly string[],
+  noun: string,
+): string {
+  const count = all.length - withOldOptions.length;
   const needed = Math.floor(all.length / 2) + 1;
   const have = `${verb(all, noun, `${noun}s`)} ${count === 1 || all.length === 1 ? 'has' : 'have'}`;
   const are = needed === 1 ? 'is' : 'are';

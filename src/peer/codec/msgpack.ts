@@ -11,15 +11,15 @@ import { addExtension } from 'msgpackr/pack';
 export { Packr, Unpackr } from 'msgpackr/pack';
 
 /** The classes that msgpackr captured when it loaded. Fake timers may replace `Date` later. */
-const known = { Date, Map, Set, Uint8Array };
+const ownClasses = { Date, Map, Set, Uint8Array };
 
 /** Copies a value from a different realm into msgpackr's class. Returns other values unchanged. */
 export function inOwnRealm(value: unknown): unknown {
-  if (types.isDate(value) && isForeign(value, known.Date)) return new known.Date(value);
-  if (types.isMap(value) && isForeign(value, known.Map)) return new known.Map(value);
-  if (types.isSet(value) && isForeign(value, known.Set)) return new known.Set(value);
-  if (!types.isUint8Array(value) || !isForeign(value, known.Uint8Array)) return value;
-  const bytes = new known.Uint8Array(value);
+  if (types.isDate(value) && isForeign(value, ownClasses.Date)) return new ownClasses.Date(value);
+  if (types.isMap(value) && isForeign(value, ownClasses.Map)) return new ownClasses.Map(value);
+  if (types.isSet(value) && isForeign(value, ownClasses.Set)) return new ownClasses.Set(value);
+  if (!types.isUint8Array(value) || !isForeign(value, ownClasses.Uint8Array)) return value;
+  const bytes = new ownClasses.Uint8Array(value);
   if (Buffer.isBuffer(value)) Object.defineProperty(bytes, 'constructor', { value: Buffer });
   return bytes;
 }

@@ -62,7 +62,7 @@ export function findObjection(applicant: Applicant, admission: Admission): Objec
     if (remote.state.state !== 'up') {
       // Wait for the first dial to the expected address, so that a mismatched process cannot take
       // the voter's place.
-      if (remote.isFirstDial) return crossing;
+      if (remote.isFirstDial) return crossingObjection;
       return nowMs - remote.downSinceMs < mesh.options.leaseMs
         ? addressMismatch(applicant, admission)
         : null;
@@ -73,7 +73,7 @@ export function findObjection(applicant: Applicant, admission: Admission): Objec
   // If both peers dial, the peer with the smaller id keeps its own dial and refuses the inbound
   // connection. It does so only once its own dial is open, because that dial may never connect.
   if (state.state === 'dialing' && state.opened && dialedBy === 'them' && peer.id > us) {
-    return crossing;
+    return crossingObjection;
   }
   return null;
 }
@@ -112,7 +112,7 @@ function addressMismatch({ peer, remoteAddress }: Applicant, { us }: Admission):
   return { code: 'wrong-peer', detail, newest: null };
 }
 
-export const crossing: Objection = {
+export const crossingObjection: Objection = {
   code: 'crossing',
   detail: 'Both peers connected at the same time; keeping the other connection',
   newest: null,

@@ -30,7 +30,7 @@ const backoffRanges: Readonly<Record<Exclude<RedialReason, 'duplicate'>, Backoff
 };
 
 export interface Redial {
-  readonly setback: RedialReason;
+  readonly redialReason: RedialReason;
   /** Failed dials since the last link: 1 after the first failure. */
   readonly attempts: number;
   readonly leaseMs: number;
@@ -39,7 +39,8 @@ export interface Redial {
 }
 
 export function redialDelayMs(redial: Redial): number {
-  if (redial.setback !== 'duplicate') return delayMs(backoffRanges[redial.setback], redial);
+  if (redial.redialReason !== 'duplicate')
+    return delayMs(backoffRanges[redial.redialReason], redial);
   // Several dials must fit between the moment the old link expires and the moment the refusals
   // become fatal (see admission.ts).
   const waitMs = Math.max(redial.leaseMs / 40, 5);

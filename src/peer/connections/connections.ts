@@ -27,7 +27,7 @@ import type { Cause } from '../runtime/cause.ts';
 import { readCause } from '../runtime/foreign-text.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Connection } from '../runtime/transport.ts';
-import { type Applicant, crossing, findObjection, VersionGate } from './admission.ts';
+import { type Applicant, crossingObjection, findObjection, VersionGate } from './admission.ts';
 import { type RedialReason, refusedRedialMsMax } from './backoff.ts';
 import { withEncryption } from './encrypted-connection.ts';
 import { Inbound } from './inbound.ts';
@@ -179,9 +179,11 @@ export class Connections {
     const state = this.#remotes.find(peer)?.state;
     if (state?.state !== 'up' || this.#isClosed) return;
     const { connection } = state;
-    const most = this.#options.limits.backlogBytesMax;
-    if (connection.backlog > most) {
-      connection.destroy(`Too slow: more than ${most} bytes were unsent (limits.backlogBytesMax)`);
+    const backlogBytesMax = this.#options.limits.backlogBytesMax;
+    if (connection.backlog > backlogBytesMax) {
+      connection.destroy(
+        `Too slow: more than ${backlogBytesMax} bytes were unsent (limits.backlogBytesMax)`,
+      );
       return;
     }
     this.write(peer, connection, bytes);
@@ -189,9 +191,9 @@ export class Connections {
 
   /** Sends on the current link, regardless of the size of its backlog. */
   write(peer: PeerId, connection: Connection, bytes: Uint8Array): void {
-    const most = this.#options.limits.backlogBytesMax;
+    const backlogBytesMax = this.#options.limits.backlogBytesMax;
     connection.send(bytes);
-    if (connection.backlog > Math.min(fullBytes, most)) this.#full.add(peer);
+    if (connection.backlog > Math.min(fullBytes, backlogBytesMax)) this.#full.add(peer);
   }
 
   /** Returns the link to a peer, provided that the peer serves observers. */
@@ -263,7 +265,7 @@ export class Connections {
   }
 
   /** This peer's options, in the form that `causeOf` needs to describe a refusal. */
-  get #self() {
+  get #ownOptions() {
     return { ...this.#options, mesh: this.#options.mesh.options };
   }
 
@@ -321,7 +323,7 @@ export class Connections {
 
   #onDialRefused(remote: Remote, connection: Connection, refused: Refused): void {
     if (this.#isClosed) return;
-    remote.refused(refused, causeOf(refused, this.#self), this.#runtime.monotonic());
+    remote.refused(refused, causeOf(refused, this.#ownOptions), this.#runtime.monotonic());
     this.#report(connection, refused);
     this.#checkOwnIdentity(remote, refused);
     this.#events.onScheduled();
@@ -340,7 +342,7 @@ export class Connections {
     if (!mayLink) return this.#refuseOldVersion(plain, peer.id);
     const connection = withEncryption(plain, encryption);
     if (this.#options.succession?.onAdmitted() === false) return connection.close('Restarting');
-    const remote = this.#remotes.take(peer.id);
+    const remote = this.#remotes.getOrAdd(peer.id);
     const before = remote.state;
     remote.linked(connection, peer, this.#runtime.monotonic());
     this.#full.delete(peer.id);
@@ -400,12 +402,12 @@ export class Connections {
   }
 
   /** Closes the link and returns its remote address, or `undefined` if there was no link. */
-  #drop(peer: PeerId, setback: RedialReason, cause: Cause): string | undefined {
+  #drop(peer: PeerId, redialReason: RedialReason, cause: Cause): string | undefined {
     const remote = this.#remotes.find(peer);
     if (remote?.state.state !== 'up' || this.#isClosed) return undefined;
     const { connection } = remote.state;
     this.#full.delete(peer);
-    remote.ended(setback, cause, this.#runtime.monotonic());
+    remote.ended(redialReason, cause, this.#runtime.monotonic());
     connection.close(cause.detail);
     return connection.remote;
   }
@@ -444,13 +446,14 @@ export class Connections {
       return this.#options.observers?.hasRoom ? null : tooManyObservers;
     }
     if (applicant.peer.role === 'seeker' && applicant.dialedBy === 'them') {
-      return this.#options.mesh.bootstrapOrigin === undefined ? crossing : null;
+      return this.#options.mesh.bootstrapOrigin === undefined ? crossingObjection : null;
     }
     const remote = this.#remotes.find(applicant.peer.id);
     if (applicant.dialedBy === 'us') remote?.answered(applicant.peer);
     // While waiting for the old process, refuse inbound connections. Such a connection proves only
     // that the old process has closed its HTTP server, not that it has exited.
-    else if (this.#options.succession?.isWaiting(this.#runtime.monotonic())) return crossing;
+    else if (this.#options.succession?.isWaiting(this.#runtime.monotonic()))
+      return crossingObjection;
     return findObjection(applicant, {
       us: this.#options.id,
       mesh: this.#options.mesh,
@@ -499,7 +502,7 @@ export class Connections {
   #report({ remote }: Connection, refused: Refused): void {
     const { objection, peer, byUs, authenticated, mismatch } = refused;
     const { code } = objection;
-    const cause = causeOf(refused, this.#self);
+    const cause = causeOf(refused, this.#ownOptions);
     const { detail } = cause;
     if (mismatch !== undefined) {
       const againInMs = refusedRedialMsMax + 2 * handshakeTimeoutOf(this.#options);

@@ -93,7 +93,7 @@ export class Remote {
   /** Newest incarnation ever linked, ignoring those with an address mismatch (see admission.ts). */
   #newest: Incarnation | null = null;
   /** Incarnation that most recently responded to a dial, or `null` if none has. */
-  #answered: Incarnation | null = null;
+  #respondingIncarnation: Incarnation | null = null;
   /** When the last message arrived on the current or most recent link. */
   #heardAtMs = Number.NEGATIVE_INFINITY;
   #downSinceMs: number;
@@ -177,7 +177,7 @@ export class Remote {
 
   /** Records which authenticated process responded to a dial. */
   answered({ incarnation }: PeerIdentity): void {
-    this.#answered = incarnation;
+    this.#respondingIncarnation = incarnation;
   }
 
   /**
@@ -185,7 +185,9 @@ export class Remote {
    * responded to our last dial never has one.
    */
   hasOtherAddresses({ incarnation, hasOtherAddresses }: PeerIdentity): boolean {
-    return hasOtherAddresses && this.address !== null && incarnation !== this.#answered;
+    return (
+      hasOtherAddresses && this.address !== null && incarnation !== this.#respondingIncarnation
+    );
   }
 
   linked(connection: Connection, peer: PeerIdentity, nowMs: number): void {
@@ -221,19 +223,19 @@ export class Remote {
    * Records the end of a dial or link, and schedules the next dial. `crossing` does not count as a
    * failure, because it means that the peer is dialing us.
    */
-  ended(setback: RedialReason | 'crossing', cause: Cause, nowMs: number): void {
-    if (setback !== 'crossing') {
+  ended(redialReason: RedialReason | 'crossing', cause: Cause, nowMs: number): void {
+    if (redialReason !== 'crossing') {
       this.#cause = cause;
       this.#lastError = cause.detail;
       const wasSteady = this.#state.state === 'up' && nowMs - this.#state.sinceMs >= stableLinkMs;
       this.#failures = wasSteady ? 0 : this.#failures + 1;
-      this.#refusals = setback === 'refused' ? this.#refusals + 1 : 0;
-      if (setback === 'failed') this.#duplicateSinceMs = null;
+      this.#refusals = redialReason === 'refused' ? this.#refusals + 1 : 0;
+      if (redialReason === 'failed') this.#duplicateSinceMs = null;
     }
     if (this.#state.state === 'up') this.#downSinceMs = nowMs;
     this.#state = {
       state: 'waiting',
-      dialAtMs: this.#dialTimeOrNever(nowMs + this.#delayMs(setback)),
+      dialAtMs: this.#dialTimeOrNever(nowMs + this.#delayMs(redialReason)),
     };
   }
 
@@ -281,18 +283,18 @@ export class Remote {
     };
   }
 
-  #delayMs(setback: RedialReason | 'crossing'): number {
+  #delayMs(redialReason: RedialReason | 'crossing'): number {
     const { leaseMs } = this.#us.mesh.options;
     // Both peers lose the link together. Only the peer with the smaller id redials immediately, so
     // that their dials do not cross.
-    if (this.#failures === 0 && setback === 'lost' && this.#us.id < this.peer) return 0;
+    if (this.#failures === 0 && redialReason === 'lost' && this.#us.id < this.peer) return 0;
     const random = this.#runtime.random();
-    if (setback === 'crossing') {
-      return redialDelayMs({ setback: 'failed', attempts: 1, leaseMs, random });
+    if (redialReason === 'crossing') {
+      return redialDelayMs({ redialReason: 'failed', attempts: 1, leaseMs, random });
     }
     // Count refusals separately, so that a long outage does not lengthen the first refusal's delay.
-    const attempts = setback === 'refused' ? this.#refusals : this.#failures;
-    return redialDelayMs({ setback, attempts, leaseMs, random });
+    const attempts = redialReason === 'refused' ? this.#refusals : this.#failures;
+    return redialDelayMs({ redialReason, attempts, leaseMs, random });
   }
 
   #dialTimeOrNever(atMs: number): number {

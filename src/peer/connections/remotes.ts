@@ -72,7 +72,7 @@ export class Remotes {
   }
 
   /** Returns the entry for `peer`, adding it as a member if needed. Check `hasRoom` first. */
-  take(peer: PeerId): Remote {
+  getOrAdd(peer: PeerId): Remote {
     const voter = this.#voters.get(peer);
     if (voter !== undefined) return voter;
     const known = this.#members.get(peer);

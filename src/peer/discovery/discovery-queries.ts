@@ -38,21 +38,21 @@ export function urlAt(address: string, { options }: SharedContext): string {
 export class DiscoveryQueries {
   readonly #context: SharedContext;
   readonly #makeReport: () => Report & Sender;
-  readonly #onAsked: (report: Report) => void;
+  readonly #onQuery: (report: Report) => void;
   readonly #outbound = new Map<string, QueryConnection>();
   /** Time at which each inbound or outbound connection is closed, unless it is used again. */
   readonly #expiries = new Map<Pick<Dial, 'connection'>, number>();
   #isClosed = false;
 
-  /** @param onAsked called with an incoming query, after the response has been sent */
+  /** @param onQuery called with an incoming query, after the response has been sent */
   constructor(
     context: SharedContext,
     makeReport: () => Report & Sender,
-    onAsked: (report: Report) => void,
+    onQuery: (report: Report) => void,
   ) {
     this.#context = context;
     this.#makeReport = makeReport;
-    this.#onAsked = onAsked;
+    this.#onQuery = onQuery;
   }
 
   /** Queries an address. The caller must not overlap queries to it. Rejects only on a bug. */
@@ -89,7 +89,7 @@ export class DiscoveryQueries {
         this.#expiries.set(inbound, runtime.monotonic() + 2 * idleMs);
         const own = this.#makeReport();
         connection.send(reports.encode(own));
-        if (compareServices(own, theirs) === 'same') this.#onAsked(theirs);
+        if (compareServices(own, theirs) === 'same') this.#onQuery(theirs);
       },
       onClose: () => this.#expiries.delete(inbound),
     });

@@ -179,13 +179,13 @@ export class Roster {
     const isVoter = hasQuorum && mesh.voters.includes(own.id);
     this.#reviewFailures(isVoter, now);
     this.#openedAtMs = isVoter ? Math.min(this.#openedAtMs, now) : Infinity;
-    if (this.#growsAtMs > now) this.wakeAt = Math.min(this.wakeAt, this.#growsAtMs);
+    if (this.#mayAddVotersAtMs > now) this.wakeAt = Math.min(this.wakeAt, this.#mayAddVotersAtMs);
     const electorate = isVoter && target === null ? this.#electorate(own, links) : null;
     this.#settledEpoch = electorate && isSettled(electorate) ? epoch : 0;
     if (electorate && this.#proposal === null && this.#retryAt <= now) this.#choose(electorate);
     // Delay the first note, for a limited time, until discovery lists this peer. Voters count a
     // peer only after that note, so `ready()` is delayed too (rule 13.18).
-    if (!this.#awaitsListing(own)) this.#sendNotes(this.#withDeletion(own));
+    if (!this.#awaitsListing(own)) this.#sendNotes(this.#drainingIfTerminating(own));
   }
 
   /** Returns the time at which this closing peer may leave. Call `review` first. */
@@ -224,8 +224,9 @@ export class Roster {
     const knowsAll = epoch === 1 || !this.#context.settings.platform.hasUnlistedPeers;
     const sinceMs = knowsAll ? -Infinity : Math.min(this.#votesSinceMs, now);
     this.#votesSinceMs = configuration.voters.includes(options.id) ? sinceMs : Infinity;
-    const isThere = (id: PeerId): boolean => id === options.id || this.#linked.has(id);
-    const isBlocked = target !== null && target.voters.filter(isThere).length < target.quorum;
+    const isSelfOrLinked = (id: PeerId): boolean => id === options.id || this.#linked.has(id);
+    const isBlocked =
+      target !== null && target.voters.filter(isSelfOrLinked).length < target.quorum;
     this.#blockedAtMs = isBlocked ? Math.min(this.#blockedAtMs, now) : Infinity;
     const isLost = ({ quorum, voters }: MeshOptions): boolean =>
       voters.filter((id) => !isRefusing(links.get(id))).length < quorum;
@@ -291,7 +292,7 @@ export class Roster {
    * Earliest time at which a new single-host mesh may add voters. Without this delay, scripts that
    * are waiting for a lock would become voters, and destroy the mesh by exiting (rule 13.17).
    */
-  get #growsAtMs(): number {
+  get #mayAddVotersAtMs(): number {
     const { core, mesh, settings } = this.#context;
     if (!settings.platform.carriesLocks || mesh.state.epoch !== 1) return -Infinity;
     if (![...this.ids].some((id) => core.driver.node.hasEntriesOf(id))) return -Infinity;
@@ -305,7 +306,7 @@ export class Roster {
    * Marks the note of a Terminating pod as draining, because its application may never call
    * `close()` (rule 13.20).
    */
-  #withDeletion<Sent extends Note>(note: Sent): Sent {
+  #drainingIfTerminating<Sent extends Note>(note: Sent): Sent {
     const isDeleted = note.phase === 'open' && this.#terminating.has(note.address);
     return isDeleted ? { ...note, phase: 'draining' } : note;
   }
@@ -317,13 +318,13 @@ export class Roster {
     const voters = configuration.voters.map((id, at): Voter => {
       const hasMoved = this.#urlOf(id) !== configuration.addresses[at];
       const voter = { id, hasMoved, isUnreachable: this.#failures.has(id) };
-      if (id === own.id) return { ...voter, link: 'up', note: this.#withDeletion(own) };
+      if (id === own.id) return { ...voter, link: 'up', note: this.#drainingIfTerminating(own) };
       // Rely on the voter to report its own deletion. Otherwise, a peer with an outdated pod list
       // would give the vote back to the Terminating pod.
       const note = this.#voterNotes.get(id) ?? null;
       return { ...voter, link: this.#linkOf(links.get(id), note !== null, now), note };
     });
-    const mayGrow = now >= this.#growsAtMs;
+    const mayGrow = now >= this.#mayAddVotersAtMs;
     const members = [...this.#linked].flatMap(([id, { note, startedAtMs }]) => {
       if (note === null || configuration.voters.includes(id)) return [];
       // A `lockmesh run` process is proven only after a lease, even in single-host mode, so that
@@ -332,7 +333,7 @@ export class Roster {
       const isProven = mayGrow && now - startedAtMs >= leases * configuration.leaseMs;
       return {
         id,
-        note: this.#withDeletion(note),
+        note: this.#drainingIfTerminating(note),
         isProven,
         isUnreachable: this.#failures.has(id),
       };

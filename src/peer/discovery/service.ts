@@ -48,16 +48,16 @@ export function isSameSource(one: string, other: string): boolean {
 
 interface Pods {
   /** Port and namespace. */
-  readonly place: string;
+  readonly portAndNamespace: string;
   readonly terms: readonly string[];
 }
 
 function parsePods(source: string): Pods | null {
-  const [, selector, place] = /^kubernetes:([^:]+):(.+)$/.exec(source) ?? [];
-  if (selector === undefined || place === undefined) return null;
+  const [, selector, portAndNamespace] = /^kubernetes:([^:]+):(.+)$/.exec(source) ?? [];
+  if (selector === undefined || portAndNamespace === undefined) return null;
   const plain = selector.replaceAll(' ', '').replaceAll('==', '=');
   // Split at commas, except those in parentheses, as in `tier in (web,api)`.
-  return { place, terms: plain.match(/(?:[^,(]|\([^()]*\))+/g) ?? [] };
+  return { portAndNamespace, terms: plain.match(/(?:[^,(]|\([^()]*\))+/g) ?? [] };
 }
 
 /**
@@ -65,5 +65,8 @@ function parsePods(source: string): Pods | null {
  * terms.
  */
 function isWithin(narrow: Pods, wide: Pods): boolean {
-  return narrow.place === wide.place && wide.terms.every((term) => narrow.terms.includes(term));
+  return (
+    narrow.portAndNamespace === wide.portAndNamespace &&
+    wide.terms.every((term) => narrow.terms.includes(term))
+  );
 }

@@ -55,8 +55,8 @@ export interface CoreContext extends SharedContext {
 }
 
 /** Outputs that go to `MeshPeer`. The driver itself handles frames, links and saves. */
-export type PeerOutput = Exclude<Output, { type: OfDriver }>;
-type OfDriver = 'frame' | 'unlink' | 'clock-ahead' | 'persist' | 'save';
+export type PeerOutput = Exclude<Output, { type: DriverOutputType }>;
+type DriverOutputType = 'frame' | 'unlink' | 'clock-ahead' | 'persist' | 'save';
 
 /** First byte of a discovery message. A frame starts with a MessagePack array header instead. */
 export const noteMark = 0xc0;

@@ -107,7 +107,7 @@ export class Driver implements WatchedCore {
   #isBehind = false;
   #announced: Promise<void> | null = null;
   #hasEnded = false;
-  #stepping: Input | null = null;
+  #currentInput: Input | null = null;
 
   constructor(context: CoreContext, start: DriverStart) {
     const { incarnation, succession } = start;
@@ -176,12 +176,12 @@ export class Driver implements WatchedCore {
    * abort a signal before any frame is sent
    */
   tell(input: Input, maySend = true): void {
-    if (!this.#tryToEnter()) return;
+    if (!this.#checkRunning()) return;
     try {
       const hasOutputs = this.#step(input);
       // The application must see all outputs of a step, such as lost locks, before a frame is sent.
-      const mayLeave = maySend && !hasOutputs && !this.#isExecuting && this.#node.unsent;
-      if (mayLeave && this.#early.countInput(input, this.#links)) this.#flush();
+      const maySendEarly = maySend && !hasOutputs && !this.#isExecuting && this.#node.unsent;
+      if (maySendEarly && this.#early.countInput(input, this.#links)) this.#flush();
       this.#openTurn(this.#lastTime);
     } catch (error) {
       this.#crash(error);
@@ -331,9 +331,9 @@ export class Driver implements WatchedCore {
     const time = this.#time();
     this.#lastTime = time;
     this.#interruptions.note(time, this.#expectedAt);
-    this.#stepping = input;
+    this.#currentInput = input;
     const outputs = this.#node.step(input, time);
-    this.#stepping = null;
+    this.#currentInput = null;
     this.#runtime.watcher?.onStep(this, { input, time, outputs });
     this.#runtime.meter?.onStep(input, outputs);
     if (outputs.length === 0) return false;
@@ -378,9 +378,9 @@ export class Driver implements WatchedCore {
     if (this.#hasEnded) return;
     // Drop saves and voter state changes if this core has had to wait for the previous process.
     // That process may still be voting, and owns the state file.
-    const isOfVoter =
+    const isVoterOutput =
       output.type === 'persist' || output.type === 'save' || output.type === 'voter';
-    if (isOfVoter && this.#start.succession?.hasWaited) return;
+    if (isVoterOutput && this.#start.succession?.hasWaited) return;
     switch (output.type) {
       case 'configuration': {
         const { type: _, ...state } = output;
@@ -448,11 +448,11 @@ export class Driver implements WatchedCore {
     const hasSent = this.#flush();
     this.#isBehind = this.#node.unsent;
     // Send the remaining messages in later turns. If the links are full, they must drain first.
-    const goesOn = hasSent && this.#isBehind;
-    if (goesOn) this.#openTurn();
+    const sendsMoreNextTurn = hasSent && this.#isBehind;
+    if (sendsMoreNextTurn) this.#openTurn();
     // A TLS socket writes one frame per turn. With a backlog, resolve `sent` one turn later, so
     // that a caller that then exits does not lose this frame or its own releases.
-    if (this.#pendingReleases.isOpen && (!goesOn || this.#pendingReleases.isBehind))
+    if (this.#pendingReleases.isOpen && (!sendsMoreNextTurn || this.#pendingReleases.isBehind))
       this.#pendingReleases.resolveSent(hadBacklog || this.#links.hasBacklog ? 'next-turn' : 'now');
     const wakeAt = this.#nextWakeAt();
     this.#expectedAt = wakeAt ?? Number.POSITIVE_INFINITY;
@@ -489,8 +489,8 @@ export class Driver implements WatchedCore {
   }
 
   /**
-   * Whether this core's locks can still be valid. Unlike `#tryToEnter`, it never stops the driver,
-   * because reading `lock.held` must not call any listener.
+   * Whether this core's locks can still be valid. Unlike `#checkRunning`, it never stops the
+   * driver, because reading `lock.held` must not call any listener.
    */
   get #mayHold(): boolean {
     return !this.#hasEnded && this.#context.discoveryHooks()?.hasSlept() !== true;
@@ -500,14 +500,14 @@ export class Driver implements WatchedCore {
    * Returns whether this driver is still running. After a long pause, discovery stops it here,
    * before it can grant a lock (rule 13.9).
    */
-  #tryToEnter(): boolean {
+  #checkRunning(): boolean {
     if (!this.#hasEnded) this.#context.discoveryHooks()?.checkPause();
     return !this.#hasEnded;
   }
 
   /** Runs `act`. An exception is a bug in lockmesh, and stops this driver but not the process. */
   #guard(act: () => void): void {
-    if (!this.#tryToEnter()) return;
+    if (!this.#checkRunning()) return;
     try {
       act();
     } catch (error) {
@@ -525,7 +525,7 @@ export class Driver implements WatchedCore {
     this.#hasEnded = true;
     this.#alarm.cancel();
     this.#pendingReleases.resolveSent('next-turn');
-    this.#runtime.watcher?.onEnd?.(this, { time: this.#time(), error, input: this.#stepping });
+    this.#runtime.watcher?.onEnd?.(this, { time: this.#time(), error, input: this.#currentInput });
   }
 }
 

@@ -51,7 +51,7 @@ export class DurableState {
   #incarnation: Incarnation;
   #mark: Stamp;
   #setBackFrom: Stamp | undefined;
-  #last: Promise<void> = Promise.resolve();
+  #writeQueue: Promise<void> = Promise.resolve();
   #fault: Error | null = null;
   /** Called when saves start failing, and when they succeed again. */
   onFault: () => void = () => {};
@@ -168,8 +168,8 @@ export class DurableState {
    * new value with an outdated value.
    */
   #enqueue(change: () => Promise<void>): Promise<void> {
-    const done = this.#last.then(change);
-    this.#last = done.catch(() => {});
+    const done = this.#writeQueue.then(change);
+    this.#writeQueue = done.catch(() => {});
     return done;
   }
 

@@ -22,8 +22,8 @@ const stallMs = 1_000;
 export class Interruptions {
   readonly #mesh: { readonly options: { readonly leaseMs: number } };
   readonly #journal: Journal;
-  #last: Time;
-  #latest: (Interruption & { readonly at: number }) | null = null;
+  #lastReading: Time;
+  #latestInterruption: (Interruption & { readonly at: number }) | null = null;
 
   constructor(
     mesh: { readonly options: { readonly leaseMs: number } },
@@ -32,7 +32,7 @@ export class Interruptions {
   ) {
     this.#journal = journal;
     this.#mesh = mesh;
-    this.#last = time;
+    this.#lastReading = time;
   }
 
   /**
@@ -40,10 +40,10 @@ export class Interruptions {
    * process should have run. `recent` reports only interruptions of at least half a lease.
    */
   note(time: Time, expectedAt: number): void {
-    const elapsedMs = time.now - this.#last.now;
-    const jumpMs = time.wall - this.#last.wall - elapsedMs;
-    const pauseMs = time.now - Math.max(expectedAt, this.#last.now);
-    this.#last = time;
+    const elapsedMs = time.now - this.#lastReading.now;
+    const jumpMs = time.wall - this.#lastReading.wall - elapsedMs;
+    const pauseMs = time.now - Math.max(expectedAt, this.#lastReading.now);
+    this.#lastReading = time;
     const ms = Math.max(jumpMs, pauseMs);
     const notedMs = Math.min(stallMs, this.#mesh.options.leaseMs / 2);
     if (ms < Math.min(notedMs, this.#journal.pauses.checkEveryMs)) return;
@@ -51,7 +51,7 @@ export class Interruptions {
     // Count all the elapsed time, because the pause may have begun right after the last step.
     this.#journal.pauses.add(time.now, jumpMs > pauseMs ? jumpMs : elapsedMs);
     if (ms < this.#mesh.options.leaseMs / 2) return;
-    this.#latest = { kind: jumpMs > pauseMs ? 'jump' : 'pause', ms, at: time.now };
+    this.#latestInterruption = { kind: jumpMs > pauseMs ? 'jump' : 'pause', ms, at: time.now };
   }
 
   /**
@@ -59,8 +59,8 @@ export class Interruptions {
    * cannot explain a lease that expires now, because a voter has renewed the lease since then.
    */
   recent(): Interruption | null {
-    const latest = this.#latest;
-    return latest !== null && this.#last.now - latest.at <= this.#mesh.options.leaseMs / 2
+    const latest = this.#latestInterruption;
+    return latest !== null && this.#lastReading.now - latest.at <= this.#mesh.options.leaseMs / 2
       ? latest
       : null;
   }

@@ -38,7 +38,7 @@ export type Outcome<T> =
   | { readonly state: 'over' | 'released' };
 
 /** Backoff after a failed claim. It is short, because the mesh may recover at any moment. */
-const waits: BackoffRange = { firstMs: 50, maxMs: 1_000 };
+const claimBackoff: BackoffRange = { firstMs: 50, maxMs: 1_000 };
 
 export class Campaign {
   readonly #context: CampaignContext;
@@ -112,7 +112,7 @@ export class Campaign {
         await lock.release();
       } catch (error) {
         if (!(error instanceof NoQuorumError || error instanceof OverloadedError)) throw error;
-        await this.pause(waits, attempts);
+        await this.pause(claimBackoff, attempts);
       }
     }
   }

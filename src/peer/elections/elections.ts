@@ -31,7 +31,7 @@ export class Elections {
   readonly #byName = new Map<string, Observed>();
   /** All election objects. Each is removed once it is closed and its work has settled. */
   readonly #active = new Set<MeshElection>();
-  readonly #standing = new Set<StandingSingleton>();
+  readonly #alwaysSingletons = new Set<StandingSingleton>();
 
   constructor(context: PeerContext, calls: Calls) {
     this.#context = {
@@ -45,8 +45,8 @@ export class Elections {
   /** Implements `peer.elect`. @throws the same errors as `peer.elect` */
   elect(name: string, options: ElectOptions | undefined): Election {
     const value = valueIn(options);
-    const asked = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
-    const claim = { ...asked, value };
+    const request = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
+    const claim = { ...request, value };
     const { life } = this.#context;
     if (life.state !== 'open')
       throw life.closedError(`Cannot create election ${describeNames([name])}`);
@@ -75,10 +75,10 @@ export class Elections {
       );
     }
     const claim = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
-    const standing = new StandingSingleton(this.#context, claim, work);
-    this.#standing.add(standing);
-    void standing.ended.then(() => this.#standing.delete(standing));
-    return standing;
+    const alwaysSingleton = new StandingSingleton(this.#context, claim, work);
+    this.#alwaysSingletons.add(alwaysSingleton);
+    void alwaysSingleton.ended.then(() => this.#alwaysSingletons.delete(alwaysSingleton));
+    return alwaysSingleton;
   }
 
   /** @param leader `null` if no leader is known */
@@ -116,7 +116,7 @@ export class Elections {
     const cannotLead = errorFor('Cannot lead');
     const cannotRun = errorFor('Cannot run');
     for (const election of [...this.#active]) election.end(cannotLead);
-    for (const standing of this.#standing) standing.end(cannotRun);
+    for (const alwaysSingleton of this.#alwaysSingletons) alwaysSingleton.end(cannotRun);
   }
 
   #observe(name: string): Observed {

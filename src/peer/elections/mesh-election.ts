@@ -37,7 +37,7 @@ export class MeshElection extends CheckedEmitter implements Election {
   /** The latest run. Never rejects. */
   #running: Promise<unknown> = Promise.resolve();
   /** Reason why this object was closed, or `undefined` while it is open. */
-  #closedBy: unknown;
+  #closeReason: unknown;
 
   constructor(context: CampaignContext, claim: ClaimRequest, onClosed: OnClosed) {
     super(['change'], context.log);
@@ -59,7 +59,7 @@ export class MeshElection extends CheckedEmitter implements Election {
 
   run<T>(work: LeaderWork<T>, options?: CampaignOptions): Promise<Awaited<T>> {
     const isExpected = (error: unknown): boolean => {
-      return isDeliberateClose(error) && isDeliberateClose(this.#closedBy);
+      return isDeliberateClose(error) && isDeliberateClose(this.#closeReason);
     };
     return unawaited(() => this.#start(work, options), isExpected);
   }
@@ -68,7 +68,7 @@ export class MeshElection extends CheckedEmitter implements Election {
     requireWork(work, 'run');
     const signal = signalIn(options, 'run');
     signal?.throwIfAborted();
-    if (this.#closedBy !== undefined) throw this.#invalid('is closed');
+    if (this.#closeReason !== undefined) throw this.#invalid('is closed');
     if (this.#campaign !== null) throw this.#invalid('already has an active run() on this peer');
     const held = nameHeldBy(this.#context.calls.scope.around(), this.#claim.resources);
     if (held !== undefined) throw reentrantError(held);
@@ -79,7 +79,7 @@ export class MeshElection extends CheckedEmitter implements Election {
     try {
       return await running;
     } catch (error) {
-      if (this.#closedBy === undefined || !isClosedByProgram(error)) throw error;
+      if (this.#closeReason === undefined || !isClosedByProgram(error)) throw error;
       // The public type omits `undefined`. The cast is accurate for work that returns nothing.
       return undefined as Awaited<T>;
     }
@@ -102,7 +102,7 @@ export class MeshElection extends CheckedEmitter implements Election {
 
   /** @param leader `null` if no leader is known */
   onLeader(leader: Leader | null): void {
-    if (this.#closedBy !== undefined || leader?.token === this.#current?.token) return;
+    if (this.#closeReason !== undefined || leader?.token === this.#current?.token) return;
     this.#current = leader;
     this.#changes.push(leader);
     if (!this.#isDeferring) this.#emitChanges();
@@ -116,8 +116,8 @@ export class MeshElection extends CheckedEmitter implements Election {
 
   /** Stops observing. An active run rejects with `reason`, unless the user closed the peer. */
   end(reason: DOMException | LockmeshError): void {
-    if (this.#closedBy === undefined) {
-      this.#closedBy = reason;
+    if (this.#closeReason === undefined) {
+      this.#closeReason = reason;
       this.#current = null;
       this.#changes = [];
       this.#onClosed(this.#running);

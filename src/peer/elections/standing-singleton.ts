@@ -14,7 +14,7 @@ import { runHoldingNothing } from '../runtime/reentrancy.ts';
 import { Campaign, type CampaignContext } from './campaign.ts';
 
 /** Backoff between runs. Another instance may take over in the meantime. */
-const waits: BackoffRange = { firstMs: 100, maxMs: 10_000 };
+const restartBackoff: BackoffRange = { firstMs: 100, maxMs: 10_000 };
 
 export class StandingSingleton implements RunningSingleton {
   readonly name: string;
@@ -57,9 +57,9 @@ export class StandingSingleton implements RunningSingleton {
         const outcome = await this.#campaign.lead(timed);
         if (outcome.state === 'over') continue;
         if (outcome.state === 'threw') warner.warn(singletonWarning(this.name, outcome.error));
-        const ranLong = runtime.monotonic() - startedAt >= waits.maxMs;
+        const ranLong = runtime.monotonic() - startedAt >= restartBackoff.maxMs;
         attempts = ranLong ? 1 : attempts + 1;
-        await this.#campaign.pause(waits, attempts);
+        await this.#campaign.pause(restartBackoff, attempts);
       }
     } catch {
       // The singleton was stopped, or the peer has closed. The peer reports its own failures.

@@ -22,7 +22,7 @@ export class Emitter {
   /** Internal listeners, kept separate so that `peer.removeAllListeners()` cannot remove them. */
   readonly #own: CheckedEmitter;
   /** The queued events; `null` after `open`. */
-  #early: (() => void)[] | null = [];
+  #queued: (() => void)[] | null = [];
 
   constructor(peer: Pick<EventEmitter, 'emit'>, log: Log) {
     this.#peer = peer;
@@ -34,18 +34,18 @@ export class Emitter {
   }
 
   emit<N extends Name>(name: N, ...args: PeerEvents[N]): void {
-    const tell = (): void => {
+    const emitNow = (): void => {
       this.#own.emit(name, ...args);
       this.#peer.emit(name, ...args);
     };
-    if (this.#early === null) tell();
-    else this.#early.push(tell);
+    if (this.#queued === null) emitNow();
+    else this.#queued.push(emitNow);
   }
 
   /** Queues events while `act` runs, and emits them immediately afterward. */
   defer(act: () => void): void {
-    if (this.#early !== null) return act();
-    this.#early = [];
+    if (this.#queued !== null) return act();
+    this.#queued = [];
     try {
       act();
     } finally {
@@ -55,8 +55,8 @@ export class Emitter {
 
   /** Emits the queued events. Later events are emitted immediately. */
   open(): void {
-    const early = this.#early ?? [];
-    this.#early = null;
-    for (const tell of early) tell();
+    const queued = this.#queued ?? [];
+    this.#queued = null;
+    for (const emitNow of queued) emitNow();
   }
 }

@@ -43,11 +43,11 @@ const defaultLogger: Logger = {
  * Created on the first warning or error, because loading pino takes as long as loading the rest of
  * lockmesh.
  */
-let shared: Logger | undefined;
+let sharedPino: Logger | undefined;
 
 function writeToStderr(level: 'warn' | 'error', fields: object, message: string): void {
   try {
-    shared ??= createPino();
+    sharedPino ??= createPino();
   } catch {
     // A deployment may have removed pino's files, or the process may be out of file descriptors.
     const own = { time: wallNow(), pid: process.pid, name: 'lockmesh' };
@@ -56,7 +56,7 @@ function writeToStderr(level: 'warn' | 'error', fields: object, message: string)
     write(`${json}\n`);
     return;
   }
-  shared[level](fields, message);
+  sharedPino[level](fields, message);
 }
 
 /**

@@ -143,14 +143,14 @@ export function encodeGreeting(greeting: Greeting): Uint8Array {
 }
 
 export function parseGreeting(body: Uint8Array): Greeting | undefined {
-  const [min, max, id, started, nonce, role, isExposed, bootstrapOrigin] = parseArray(body);
+  const [min, max, id, rawIncarnation, nonce, role, isExposed, bootstrapOrigin] = parseArray(body);
   if (!isPositive(min) || !isPositive(max) || !isPeerId(id)) return undefined;
-  if (!isPositive(started) || !types.isUint8Array(nonce)) return undefined;
+  if (!isPositive(rawIncarnation) || !types.isUint8Array(nonce)) return undefined;
   if (nonce.length !== nonceBytes) return undefined;
   return {
     versions: { min, max },
     id,
-    incarnation: incarnation(started),
+    incarnation: incarnation(rawIncarnation),
     nonce,
     role: isOneOf(roles, role) ? role : undefined,
     isExposed: typeof isExposed === 'boolean' ? isExposed : undefined,

@@ -144,18 +144,18 @@ export interface PeerMesh {
 }
 
 /**
- * Refuses a peer whose `proofs` are not valid for the transcript `heard`. If this side has no
+ * Refuses a peer whose `proofs` are not valid for the transcript `covered`. If this side has no
  * secret, the refusal states that, because its proofs reveal it anyway.
  */
 export function refuseSecret(
   peer: PeerId,
   secrets: readonly string[],
-  { heard, proofs }: { readonly heard: Uint8Array; readonly proofs: readonly Uint8Array[] },
+  { covered, proofs }: { readonly covered: Uint8Array; readonly proofs: readonly Uint8Array[] },
 ): Refused {
   const detail = `${peer} failed authentication: the secret must be the same on both peers`;
   const refused = refuseUnauthenticated('secret', detail, peer);
   const { objection } = refused;
-  if (hasProof([], heard, proofs))
+  if (hasProof([], covered, proofs))
     return { ...refused, objection: { ...objection, ...theyHaveNoSecret } };
   if (secrets.length > 0) return refused;
   return { ...refused, send: encodeRefusal({ ...objection, detail: noSecret }) };

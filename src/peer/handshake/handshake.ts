@@ -190,14 +190,14 @@ export class DialerHandshake implements Handshake {
       );
     }
     const greetings = [this.#body, envelope.body] as const;
-    const heard = transcript('listener', greetings);
-    if (!hasProof(secrets, heard, envelope.proofs)) {
-      return refuseSecret(theirs.id, secrets, { heard, proofs: envelope.proofs });
+    const covered = transcript('listener', greetings);
+    if (!hasProof(secrets, covered, envelope.proofs)) {
+      return refuseSecret(theirs.id, secrets, { covered, proofs: envelope.proofs });
     }
     const peer = identityOf(theirs, version);
     const encryption = negotiateEncryption(
       'dialler',
-      provenSecrets(secrets, heard, envelope.proofs),
+      provenSecrets(secrets, covered, envelope.proofs),
       greetings,
     );
     this.#state = { state: 'proved', peer, encryption };
@@ -275,14 +275,14 @@ export class ListenerHandshake implements Handshake {
 
   #onProve({ body, proofs }: Envelope, peer: PeerIdentity, greetings: Greetings): HandshakeStep {
     const { secrets } = this.#options;
-    const heard = transcript('dialler', [...greetings, body]);
-    if (!hasProof(secrets, heard, proofs)) {
-      return refuseSecret(peer.id, secrets, { heard, proofs });
+    const covered = transcript('dialler', [...greetings, body]);
+    if (!hasProof(secrets, covered, proofs)) {
+      return refuseSecret(peer.id, secrets, { covered, proofs });
     }
     const step = this.#admitOrRefuse(peer, body);
     const encryption = negotiateEncryption(
       'listener',
-      provenSecrets(secrets, heard, proofs),
+      provenSecrets(secrets, covered, proofs),
       greetings,
     );
     if (encryption === null || step.send === null) return step;

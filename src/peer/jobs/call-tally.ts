@@ -59,14 +59,15 @@ export class CallTally {
       const isUnmatched = isFirstCall || numberAt(record, index) > this.#matched;
       // An old unmatched run is still recent for a call that has been waiting. This call may match
       // that run, and leave its own run for the waiting call.
-      const isOpen = isUnmatched && (this.waitingCalls > 0 || isRecent(run, call));
-      if (due === null) return isOpen;
-      if (mayHave(record, run[1])) return isOpen && mayBeLocalClockReadings(run, due, call.wall);
+      const isAvailable = isUnmatched && (this.waitingCalls > 0 || isRecent(run, call));
+      if (due === null) return isAvailable;
+      if (mayHave(record, run[1]))
+        return isAvailable && mayBeLocalClockReadings(run, due, call.wall);
       // An untimed run is this occurrence if its scheduler called shortly after the due time.
       const lateMs = timeOf(run, call) - due;
       return (
         lateMs >= -clockReadingToleranceMs &&
-        lateMs < (isOpen ? lateMsMax + pausedSince(run, call) : secondMs)
+        lateMs < (isAvailable ? lateMsMax + pausedSince(run, call) : secondMs)
       );
     });
     if (at < 0) return false;

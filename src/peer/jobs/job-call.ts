@@ -183,8 +183,8 @@ class ScheduledCall extends JobCall {
     const { records } = this.context;
     const access: Pages['access'] = async (page, content) => {
       const name = recordName('times', `${page}:${this.job.name}`);
-      const asked = content ? records.write(lock, name, content) : records.read(lock, name);
-      const { outcome, record } = await asked;
+      const response = content ? records.write(lock, name, content) : records.read(lock, name);
+      const { outcome, record } = await response;
       if (outcome !== 'ok') throw records.noQuorumError(lock, 'a voter has left the mesh');
       return record?.value ?? '';
     };

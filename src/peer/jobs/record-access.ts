@@ -176,11 +176,11 @@ export class RecordAccess {
   }
 
   onRecorded(result: Recorded): void {
-    const open = this.#waiting.get(result.claim);
+    const pending = this.#waiting.get(result.claim);
     // `stale` means that a voter saw a greater token, from a later holder or a different mesh.
-    if (result.outcome === 'stale') open?.reject(lostError(open.lock, 'lease'));
-    else if (result.outcome === 'full') open?.reject(fullError(open.lock));
-    else if (open !== undefined) this.#resolve(open, result);
+    if (result.outcome === 'stale') pending?.reject(lostError(pending.lock, 'lease'));
+    else if (result.outcome === 'full') pending?.reject(fullError(pending.lock));
+    else if (pending !== undefined) this.#resolve(pending, result);
   }
 
   /**
@@ -188,13 +188,13 @@ export class RecordAccess {
    * for its backup peers must be sent first (rule 14.7). TLS sends one frame immediately and the
    * rest at the end of the turn, so with TLS a write resolves only then.
    */
-  #resolve(open: PendingRequest, result: Recorded): void {
+  #resolve(pending: PendingRequest, result: Recorded): void {
     const { core, options, runtime } = this.#context;
-    if (options.tls === null || open.call.type === 'read') return open.resolve(result);
+    if (options.tls === null || pending.call.type === 'read') return pending.resolve(result);
     const { driver } = core;
     runtime.endOfTurn(() => {
       // If the core was replaced, the new core receives the request again and responds to it.
-      if (core.driver === driver) open.resolve(result);
+      if (core.driver === driver) pending.resolve(result);
       runtime.watcher?.onSent?.();
     });
   }
@@ -236,11 +236,11 @@ export class RecordAccess {
   #expire(): void {
     const { mesh, runtime } = this.#context;
     const waitMs = leasesMax * mesh.options.leaseMs;
-    for (let open = this.#waiting.firstValue(); open; open = this.#waiting.firstValue()) {
-      if (runtime.monotonic() < open.requestedAt + waitMs)
-        return this.#alarm.set(open.requestedAt + waitMs);
+    for (let pending = this.#waiting.firstValue(); pending; pending = this.#waiting.firstValue()) {
+      if (runtime.monotonic() < pending.requestedAt + waitMs)
+        return this.#alarm.set(pending.requestedAt + waitMs);
       const why = `too few voters responded within ${waitMs} ms. Check status() and the network`;
-      open.reject(this.noQuorumError(open.lock, why));
+      pending.reject(this.noQuorumError(pending.lock, why));
     }
   }
 }

@@ -10,12 +10,12 @@ import type { JobOccurrence } from './job-call.ts';
 import type { Jobs } from './jobs.ts';
 import { keptMs } from './record-access.ts';
 
-const cron = 'cron:';
+const cronPrefix = 'cron:';
 
 const cronKey: NameKind = Object.freeze({
   act: 'run',
   what: 'key',
-  bytesMax: nameBytesMax - cron.length,
+  bytesMax: nameBytesMax - cronPrefix.length,
 });
 
 /** Maximum number of locks that one task keeps past their `ttlMs`, if its runs never complete. */
@@ -36,7 +36,7 @@ export function createRunCoordinator(
   const overdue = new Map<string, string>();
   return {
     shouldRun: async (key, ttlMs) => {
-      const lockName = `${cron}${nameOf(key, cronKey)}`;
+      const lockName = `${cronPrefix}${nameOf(key, cronKey)}`;
       if (!isMs(ttlMs))
         return refuse('run', 'ttlMs must be a non-negative number of milliseconds', ttlMs);
       const { occurrence, name } = partsOf(lockName);

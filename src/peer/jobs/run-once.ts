@@ -93,7 +93,7 @@ export class RunOnce {
   readonly #followerQueues = new Map<string, Table<number, Follower>>();
   #lastFollower = 0;
   readonly #claimants = new Map<string, Claimants>();
-  #isQuotaLow = false;
+  #isNearQuota = false;
   /** The latest check for each name, oldest first. */
   readonly #checks = new Table<string, FreshnessCheck>();
   readonly #peeks = new Table<number, () => void>();
@@ -196,9 +196,9 @@ export class RunOnce {
   checkQuota(): void {
     const { core, warner } = this.#context;
     const load = core.driver.node.records.resultLoad;
-    const wasLow = this.#isQuotaLow;
-    this.#isQuotaLow = load >= (wasLow ? resultLoads.low : resultLoads.high);
-    if (this.#isQuotaLow && !wasLow) warner.warnSeldom(resultRoomWarning(load));
+    const wasNearQuota = this.#isNearQuota;
+    this.#isNearQuota = load >= (wasNearQuota ? resultLoads.low : resultLoads.high);
+    if (this.#isNearQuota && !wasNearQuota) warner.warnSeldom(resultRoomWarning(load));
   }
 
   async #readOrRun(call: Call, lock: HeldLock, claimants: Claimants): Promise<Result> {

@@ -26,7 +26,7 @@ export class ScheduleRecord {
   readonly #name: string;
   readonly #hash: string;
   /** The result of the last file read, and the token of the lock that was held for it. */
-  #held: { readonly token: number; readonly log: RunLog } | null = null;
+  #lastRead: { readonly token: number; readonly log: RunLog } | null = null;
 
   constructor(context: ScheduleContext, job: ScheduledJob) {
     this.#context = context;
@@ -54,7 +54,7 @@ export class ScheduleRecord {
     const log = savedRuns && (await savedRuns.read(this.#hash));
     // If the lock is still held, the log cannot contain a later holder's line.
     lock.throwIfLost();
-    this.#held = log && { token: lock.token, log };
+    this.#lastRead = log && { token: lock.token, log };
     if (log?.unreadable) {
       const { error, path } = log.unreadable;
       warner.warnSeldom(unreadableWarning(this.#job.name, path, error), 'unreadable');
@@ -84,9 +84,9 @@ export class ScheduleRecord {
   /** Saves the run if it is not in the file. Call `read` first, under this lock. Never rejects. */
   async save(lock: HeldLock, run: LastRun | null): Promise<void> {
     const { savedRuns } = this.#context;
-    if (savedRuns === null || this.#held?.token !== lock.token) return;
+    if (savedRuns === null || this.#lastRead?.token !== lock.token) return;
     const hasRun = isSameAttempt(run, this.saved) && run?.end?.outcome === this.saved?.end?.outcome;
-    if (hasRun || (await savedRuns.save(this.#held.log, lock, run))) {
+    if (hasRun || (await savedRuns.save(this.#lastRead.log, lock, run))) {
       this.saved = run;
       this.#failedSaves = 0;
     } else this.#failedSaves += 1;

@@ -35,9 +35,9 @@ let lastNumber = 0;
 export class Call {
   readonly request: ClaimRequest;
   readonly number: number = ++lastNumber;
-  isAnswered = false;
+  isSettled = false;
   /** Whether a semaphore's queue made this call, rather than the application. */
-  isOfLine = false;
+  isMadeByLine = false;
   /**
    * When the call was made, on the monotonic clock. It is `Infinity` until the first claim has been
    * submitted. After a pause, submitting that claim can replace the core, and the call then counts
@@ -113,7 +113,7 @@ export class Call {
   }
 
   #end(): void {
-    this.isAnswered = true;
+    this.isSettled = true;
     if (this.#cleanUps !== null) for (const cleanUp of this.#cleanUps.splice(0)) cleanUp();
   }
 }

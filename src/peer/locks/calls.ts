@@ -118,8 +118,8 @@ export class Calls implements CoreCallHandler {
   obtain(request: ClaimRequest, nullIfBusy: boolean): Promise<HeldLock | null>;
   obtain(request: ClaimRequest, nullIfBusy = false): Promise<HeldLock | null> {
     const { meter } = this.#context.runtime;
-    if (meter === undefined && !isTraced()) return this.#answer(request, nullIfBusy);
-    const answer = () => this.#answer(request, nullIfBusy);
+    if (meter === undefined && !isTraced()) return this.#awaitOutcome(request, nullIfBusy);
+    const answer = () => this.#awaitOutcome(request, nullIfBusy);
     // A call that makes several claims in sequence is measured only once.
     const isMeasured = meter !== undefined && !request.hasWaited && !request.isCampaign;
     const call = isMeasured ? () => meter.measure(answer) : answer;
@@ -130,14 +130,14 @@ export class Calls implements CoreCallHandler {
   }
 
   /** Awaits the outcome. Errors are created after an `await`, so their stack shows the caller. */
-  async #answer(request: ClaimRequest, nullIfBusy: boolean): Promise<HeldLock | null> {
+  async #awaitOutcome(request: ClaimRequest, nullIfBusy: boolean): Promise<HeldLock | null> {
     const { core, life, mesh, runtime } = this.#context;
     const isAllowed = this.admits(request);
     // Only the simulator pauses here, to explore different call orders.
     const pause = runtime.watcher?.onAsk?.({ isRefused: !isAllowed });
     if (pause !== undefined) await pause;
     if (!isAllowed) throw life.closedError(`Cannot acquire ${describeRequest(request)}`);
-    const answer = await this.#ask(request);
+    const answer = await this.#dispatch(request);
     // The holder may block the event loop, so the grant must be announced first (rule 5.11).
     const { announced } = core.driver;
     if (announced !== null) await announced;
@@ -156,7 +156,7 @@ export class Calls implements CoreCallHandler {
     throw errorOf(failure, { request, quorum, hasMembers, isDivided, ...now });
   }
 
-  #ask(request: ClaimRequest): Promise<Outcome> {
+  #dispatch(request: ClaimRequest): Promise<Outcome> {
     const { patience, resources, semaphore, signal } = request;
     if (signal?.aborted === true) return Promise.reject(signal.reason);
     if (semaphore === undefined || resources.length > 0) return this.#wait(request, this);
@@ -167,7 +167,7 @@ export class Calls implements CoreCallHandler {
   /** Makes a follow-up claim for an accepted call. Rejects if the peer has closed. */
   claimAgain(request: ClaimRequest): Promise<Outcome> {
     const { life } = this.#context;
-    if (life.state === 'open' || life.state === 'draining') return this.#ask(request);
+    if (life.state === 'open' || life.state === 'draining') return this.#dispatch(request);
     return Promise.reject(life.failure ?? life.closedError('Cannot acquire'));
   }
 
@@ -181,7 +181,7 @@ export class Calls implements CoreCallHandler {
         call.onBlocked = () => this.#shareClaim(call, outer);
       }
       call.start();
-      if (call.isAnswered || request.patience === 'try') return;
+      if (call.isSettled || request.patience === 'try') return;
       if (outer && request.patience === 'wait') watchNested(call, outer, this.#context);
       call.addCleanUp(
         this.#context.runtime.setMockedTimer?.(request.timeoutMs, () => call.timeOut()),
@@ -195,7 +195,7 @@ export class Calls implements CoreCallHandler {
     call.claims = isAny ? resources.map(() => claimId(++this.#lastId)) : [claimId(++this.#lastId)];
     for (const id of call.claims) {
       // If the core grants a claim synchronously, the remaining alternatives are not needed.
-      if (call.isAnswered) return;
+      if (call.isSettled) return;
       this.waiting.set(id, call);
       if (call.onBlocked !== null) this.#watched.set(id, call);
       this.#claim(id, call, 0);
@@ -266,10 +266,10 @@ export class Calls implements CoreCallHandler {
     const { core, options } = this.#context;
     const call = this.waiting.get(id);
     if (call === undefined) return;
-    const goesOn = options.discovery !== null && call.request.patience === 'wait';
+    const keepsWaiting = options.discovery !== null && call.request.patience === 'wait';
     // With discovery, a waiting claim outlasts a missing quorum. Its new round waits behind the
     // claims of other peers (rule 13.15).
-    if (goesOn && failure.reason === 'no-quorum') {
+    if (keepsWaiting && failure.reason === 'no-quorum') {
       return this.#claim(id, call, core.driver.time.now - call.askedAt);
     }
     // `onBlocked` may still grant the call, by reusing its caller's claim.
@@ -290,7 +290,9 @@ export class Calls implements CoreCallHandler {
   /** Returns the application's calls that are waiting for a lock or a permit. */
   waitingCalls(): readonly Call[] {
     const inLines = [...this.pools.active.values()].flatMap(({ line }) => [...line.calls.values()]);
-    return [...new Set(this.waiting.values())].filter(({ isOfLine }) => !isOfLine).concat(inLines);
+    return [...new Set(this.waiting.values())]
+      .filter(({ isMadeByLine }) => !isMadeByLine)
+      .concat(inLines);
   }
 
   atTurnEnd(callback: () => void): void {

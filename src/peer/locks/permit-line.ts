@@ -27,7 +27,7 @@ export class PermitLine implements CallHandler {
   readonly calls: PermitCalls = new PermitCalls();
   grantCount = 0;
   readonly #context: PeerContext;
-  readonly #asker: CoreCallHandler;
+  readonly #coreHandler: CoreCallHandler;
   readonly #slots: Slots;
   /** The line's internal call for each requested slot. */
   readonly #asked = new Map<number, Call>();
@@ -36,9 +36,9 @@ export class PermitLine implements CallHandler {
   readonly #failed = new Set<number>();
   #width = firstWidth;
 
-  constructor(context: PeerContext, asker: CoreCallHandler, slots: Slots) {
+  constructor(context: PeerContext, coreHandler: CoreCallHandler, slots: Slots) {
     this.#context = context;
-    this.#asker = asker;
+    this.#coreHandler = coreHandler;
     this.#slots = slots;
   }
 
@@ -48,7 +48,7 @@ export class PermitLine implements CallHandler {
     call.askedAt = runtime.monotonic();
     this.calls.add(call);
     this.#fill();
-    if (call.isAnswered || timeoutMs === Infinity) return;
+    if (call.isSettled || timeoutMs === Infinity) return;
     call.addCleanUp(after(runtime, timeoutMs, () => call.timeOut()));
   }
 
@@ -58,14 +58,14 @@ export class PermitLine implements CallHandler {
   }
 
   waitReportOf(call: Call): WaitReport {
-    const report = this.#asker.waitReportOf(this.#asking().next().value ?? call);
+    const report = this.#coreHandler.waitReportOf(this.#asking().next().value ?? call);
     // With no round ahead, the call is waiting for a quorum, not for the earlier calls in the line.
     if (report.ahead === 0) return report;
     return { ...report, ahead: report.ahead + this.calls.countAheadOf(call) };
   }
 
   *#asking(): Generator<Call, undefined> {
-    for (const asking of this.#asked.values()) if (!asking.isAnswered) yield asking;
+    for (const asking of this.#asked.values()) if (!asking.isSettled) yield asking;
   }
 
   /** Number of waiting calls minus the number of claims that may be granted soon. */
@@ -94,7 +94,7 @@ export class PermitLine implements CallHandler {
   }
 
   #ask(slot: number): void {
-    const asking = new Call(lineRequestOf(this.calls.takeTerms(slot), slot), this.#asker, {
+    const asking = new Call(lineRequestOf(this.calls.takeTerms(slot), slot), this.#coreHandler, {
       resolve: (outcome) => {
         if (outcome instanceof HeldLock) this.#onGranted(slot, outcome, asking.request);
         else this.#onFailed(slot, outcome);
@@ -103,7 +103,7 @@ export class PermitLine implements CallHandler {
         for (const call of [...this.calls.values()]) call.abort(reason);
       },
     });
-    asking.isOfLine = true;
+    asking.isMadeByLine = true;
     asking.onBlocked = () => this.#onBlocked(slot);
     this.#asked.set(slot, asking);
     this.#slots.enter(slot);
@@ -130,7 +130,7 @@ export class PermitLine implements CallHandler {
     taker?.giveUp(lock);
     // Defer new claims so that the callers can start their work first. If no claim is pending,
     // refill immediately, or a drain would consider the line idle and finish.
-    if (this.#asked.size > this.#failed.size) this.#asker.atTurnEnd(this.#fill);
+    if (this.#asked.size > this.#failed.size) this.#coreHandler.atTurnEnd(this.#fill);
     else this.#fill();
     if (taker === undefined) void lock.release();
   }
@@ -173,7 +173,7 @@ export class PermitLine implements CallHandler {
     // Refill before withdrawing, or a drain or the pool would briefly see the line as idle.
     this.#fill();
     for (const [slot, isBlocked] of slots) this.#slots.leave(slot, isBlocked ? 'taken' : 'free');
-    this.#asker.withdraw(...asking);
+    this.#coreHandler.withdraw(...asking);
   }
 
   #leave(slot: number): void {
@@ -200,7 +200,7 @@ const aheadMax = 256;
 class PermitCalls {
   readonly #all = new Table<number, Call>();
   /** The calls whose terms have not been used for a claim yet. */
-  readonly #unasked = new Table<number, Call>();
+  readonly #withUnusedTerms = new Table<number, Call>();
   /** How often each slot's grant has bypassed the oldest call, in order of first bypass. */
   readonly #bypasses = new Map<number, number>();
 
@@ -214,21 +214,21 @@ class PermitCalls {
 
   add(call: Call): void {
     this.#all.set(call.number, call);
-    this.#unasked.set(call.number, call);
+    this.#withUnusedTerms.set(call.number, call);
   }
 
   delete(call: Call): void {
     if (this.#bypasses.size > 0 && call === this.#all.firstValue()) this.#bypasses.clear();
     this.#all.delete(call.number);
-    this.#unasked.delete(call.number);
+    this.#withUnusedTerms.delete(call.number);
   }
 
   /** Picks the call that supplies the terms for a new claim on `slot`, and returns its request. */
   takeTerms(slot: number): ClaimRequest {
-    const unasked = this.#isOwedToOldest(slot) ? undefined : this.#unasked.firstValue();
+    const unasked = this.#isOwedToOldest(slot) ? undefined : this.#withUnusedTerms.firstValue();
     const call = unasked ?? this.#all.firstValue();
     assert(call !== undefined, 'only a line with calls makes claims');
-    this.#unasked.delete(call.number);
+    this.#withUnusedTerms.delete(call.number);
     return call.request;
   }
 
@@ -253,9 +253,9 @@ class PermitCalls {
   }
 
   #oldestWith({ lingerMs, maxHoldMs }: ClaimRequest): Call | undefined {
-    // Also search up to `aheadMax` calls in `#unasked`. If the call that supplied the
+    // Also search up to `aheadMax` calls in `#withUnusedTerms`. If the call that supplied the
     // terms is gone, one of them may have the same terms.
-    let left = this.#all.size - this.#unasked.size + aheadMax;
+    let left = this.#all.size - this.#withUnusedTerms.size + aheadMax;
     for (const call of this.#all.values()) {
       if (call.request.maxHoldMs === maxHoldMs && call.request.lingerMs === lingerMs) return call;
       if (--left === 0) break;

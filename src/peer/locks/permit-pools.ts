@@ -26,11 +26,11 @@ export class PermitPools {
   readonly active: Table<string, PermitPool> = new Table();
   readonly #idle = new Table<string, PermitPool>();
   readonly #context: PeerContext;
-  readonly #asker: CoreCallHandler;
+  readonly #coreHandler: CoreCallHandler;
 
-  constructor(context: PeerContext, asker: CoreCallHandler) {
+  constructor(context: PeerContext, coreHandler: CoreCallHandler) {
     this.#context = context;
-    this.#asker = asker;
+    this.#coreHandler = coreHandler;
   }
 
   /** Returns the semaphore's pool and marks it as active. The caller must make a claim in it. */
@@ -49,8 +49,12 @@ export class PermitPools {
       this.#idle.set(key, pool);
       this.#idle.keepNewest(idleMax);
     });
-    const line = new PermitLine(this.#context, this.#asker, slots);
-    const pool = { semaphore, line, tries: new PermitTries(this.#context, this.#asker, slots) };
+    const line = new PermitLine(this.#context, this.#coreHandler, slots);
+    const pool = {
+      semaphore,
+      line,
+      tries: new PermitTries(this.#context, this.#coreHandler, slots),
+    };
     return pool;
   }
 

@@ -19,7 +19,7 @@ const batchSizes = [8, 32, 256];
 
 export class PermitTries {
   readonly #context: PeerContext;
-  readonly #asker: CoreCallHandler;
+  readonly #coreHandler: CoreCallHandler;
   readonly #slots: Slots;
   /** Resolves when the last queued search has finished. Never rejects. */
   #searching: Promise<unknown> = Promise.resolve();
@@ -27,9 +27,9 @@ export class PermitTries {
   /** The latest search that found no permit. */
   #lastFailedSearch = { number: 0, failures: [] as readonly Failure[] };
 
-  constructor(context: PeerContext, asker: CoreCallHandler, slots: Slots) {
+  constructor(context: PeerContext, coreHandler: CoreCallHandler, slots: Slots) {
     this.#context = context;
-    this.#asker = asker;
+    this.#coreHandler = coreHandler;
     this.#slots = slots;
   }
 
@@ -72,7 +72,7 @@ export class PermitTries {
     let granted: number | undefined;
     for (const slot of slots) this.#slots.enter(slot);
     try {
-      const outcome = await this.#asker.claimAgain(slotsRequestOf(request, slots));
+      const outcome = await this.#coreHandler.claimAgain(slotsRequestOf(request, slots));
       if (outcome instanceof HeldLock) {
         granted = slotOf(outcome.name);
         this.#slots.hold(granted, outcome);

@@ -23,8 +23,8 @@ export class Queries {
   readonly #context: PeerContext;
   readonly #calls: Calls;
   /** Pending queries by name (`null` for all names). One per name, because replies are large. */
-  readonly #open = new Map<string | null, PendingQuery>();
-  #last = 0;
+  readonly #pending = new Map<string | null, PendingQuery>();
+  #lastId = 0;
 
   constructor(context: PeerContext, calls: Calls) {
     this.#context = context;
@@ -32,7 +32,7 @@ export class Queries {
   }
 
   async query(options: QueryOptions | undefined): Promise<LocksSnapshot> {
-    const { name, scope = this.#context.options.queryScope } = checked(options);
+    const { name, scope = this.#context.options.queryScope } = queryOptionsOf(options);
     if (scope === 'local') return this.#local(name);
     const { life } = this.#context;
     if (life.state !== 'open') throw life.closedError('Cannot query');
@@ -40,9 +40,9 @@ export class Queries {
   }
 
   onReply(reply: Looked): void {
-    for (const [name, { id, callers, next }] of this.#open) {
+    for (const [name, { id, callers, next }] of this.#pending) {
       if (id !== reply.look) continue;
-      this.#open.delete(name);
+      this.#pending.delete(name);
       // Without a mesh, there are no voters to list in `unanswered`. The peer lists itself, because
       // an empty list would mean that the result is complete.
       const { mesh, options } = this.#context;
@@ -55,14 +55,14 @@ export class Queries {
 
   /** Resubmits the pending queries to the new core. */
   onRestarted(): void {
-    for (const [name, { id }] of [...this.#open]) {
+    for (const [name, { id }] of [...this.#pending]) {
       this.#context.core.driver.tell({ type: 'look', look: id, name });
     }
   }
 
   close(error: unknown): void {
-    const all = [...this.#open.values()];
-    this.#open.clear();
+    const all = [...this.#pending.values()];
+    this.#pending.clear();
     for (const { callers, next } of all) {
       callers.reject(error);
       next.reject(error);
@@ -70,17 +70,17 @@ export class Queries {
   }
 
   #enqueue(name: string | null): Promise<Looked> {
-    const open = this.#open.get(name);
-    const callers = open?.next ?? new Waiters();
+    const pending = this.#pending.get(name);
+    const callers = pending?.next ?? new Waiters();
     const reply = callers.wait();
-    if (open === undefined) this.#ask(name, callers);
+    if (pending === undefined) this.#ask(name, callers);
     return reply;
   }
 
   #ask(name: string | null, callers: Waiters<Looked>): void {
-    this.#last += 1;
-    const id = lookNumber(this.#last);
-    this.#open.set(name, { id, callers, next: new Waiters() });
+    this.#lastId += 1;
+    const id = lookNumber(this.#lastId);
+    this.#pending.set(name, { id, callers, next: new Waiters() });
     this.#context.core.driver.tell({ type: 'look', look: id, name });
   }
 
@@ -151,7 +151,7 @@ function sinceOf({ heldForMs, ticket }: RoundInfo, wall: number): number {
   return heldForMs === null ? Math.min(wall, aheadMs(ticket, wallMs(0))) : wall - heldForMs;
 }
 
-function checked(options: unknown): {
+function queryOptionsOf(options: unknown): {
   readonly name: string | null;
   readonly scope: QueryScope | undefined;
 } {

@@ -42,10 +42,10 @@ export class WebLocks implements Locks {
     callSite: CallSite | null,
   ): Promise<Awaited<T>> {
     const { options, callback } = callbackOf<Lock | null, T>(first, second);
-    const asked = webLocksRequestOf(name, options);
-    refuseUnsupported(name, asked);
+    const validated = webLocksRequestOf(name, options);
+    refuseUnsupported(name, validated);
     const { scope } = this.#calls;
-    const { claim, ifAvailable, raw, steal } = asked;
+    const { claim, ifAvailable, raw, steal } = validated;
     const request = steal ? stealing(claim, this.#mesh.allowsSteal) : claim;
     const complete = scope.withHolding(request, raw.holding);
     const lock = unlessAborted(claim, await this.#calls.obtain(complete, ifAvailable));

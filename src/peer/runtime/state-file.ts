@@ -31,7 +31,7 @@ export class StateFile implements Storage {
   readonly #path: string;
   #isOpen = true;
   /** The latest save. The file's next user waits for it. */
-  #last: Promise<void> = Promise.resolve();
+  #lastSave: Promise<void> = Promise.resolve();
 
   constructor(path: string) {
     this.#path = path;
@@ -50,10 +50,10 @@ export class StateFile implements Storage {
   }
 
   save(bytes: Uint8Array): Promise<void> {
-    if (!this.#isOpen) return this.#last;
+    if (!this.#isOpen) return this.#lastSave;
     // Copy the bytes, because the caller may reuse them while the save is in progress.
     const saved = this.#replace(Uint8Array.from(bytes));
-    this.#last = saved.catch(() => {});
+    this.#lastSave = saved.catch(() => {});
     return saved;
   }
 
@@ -69,8 +69,8 @@ export class StateFile implements Storage {
     }
     users.set(path, this);
     // A closed peer may still be writing its final state.
-    this.#last = user.#last;
-    await this.#last;
+    this.#lastSave = user.#lastSave;
+    await this.#lastSave;
   }
 
   async #replace(bytes: Uint8Array): Promise<void> {

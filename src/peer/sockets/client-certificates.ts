@@ -15,20 +15,24 @@ import type { OnRefused } from '../runtime/transport.ts';
 export class CertificateWatch {
   readonly #hasCertificate: boolean;
   /** Whether the listener has requested a client certificate. */
-  #isAsked = false;
+  #isCertificateRequested = false;
 
   constructor(socket: Socket, hasCertificate: boolean) {
     this.#hasCertificate = hasCertificate;
     if (!(socket instanceof TLSSocket)) return;
     // A client learns the shared signature algorithms only from a certificate request.
     socket.on('keylog', () => {
-      this.#isAsked ||= socket.getSharedSigalgs().length > 0;
+      this.#isCertificateRequested ||= socket.getSharedSigalgs().length > 0;
     });
   }
 
   /** Returns the cause of a certificate-related error, or `undefined` for any other error. */
   causeOf({ code = '' }: NodeJS.ErrnoException): Cause | undefined {
-    if (!this.#isAsked || !/^(ECONNRESET|EPIPE|EPROTO|ERR_SSL_.*_ALERT_.*)$/.test(code)) return;
+    if (
+      !this.#isCertificateRequested ||
+      !/^(ECONNRESET|EPIPE|EPROTO|ERR_SSL_.*_ALERT_.*)$/.test(code)
+    )
+      return;
     const detail = this.#hasCertificate
       ? 'the other side closed the connection after receiving the client certificate'
       : 'the other side requires a client certificate, but none was sent';

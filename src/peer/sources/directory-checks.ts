@@ -76,18 +76,18 @@ export function checkNotDeleted(directory: string): void {
  * Creates `path` and its parents. Avoids Node's recursive `mkdirSync`, which never returns under
  * /proc, where creating a directory always fails with ENOENT.
  */
-export function makeDirectory(path: string, directory: string): void {
+export function makeDirectory(path: string, discoveryDirectory: string): void {
   const exists = (): boolean =>
     statSync(path, { bigint: true, throwIfNoEntry: false })?.isDirectory() === true;
   if (exists()) return;
   if (dirname(path) === path) {
     throw new DirectoryError(
-      directory,
+      discoveryDirectory,
       'is on a drive that does not exist. Choose a different directory.',
     );
   }
   try {
-    makeDirectory(dirname(path), directory);
+    makeDirectory(dirname(path), discoveryDirectory);
   } catch (error) {
     // Node's permission model may hide an existing parent directory.
     if (codeOf(error) !== 'ERR_ACCESS_DENIED') throw error;
@@ -98,7 +98,11 @@ export function makeDirectory(path: string, directory: string): void {
     // Another peer may have just created it.
     if (exists()) return;
     if (codeOf(error) !== 'ENOENT') throw error;
-    throw new DirectoryError(directory, 'cannot be created. Choose a different directory.', error);
+    throw new DirectoryError(
+      discoveryDirectory,
+      'cannot be created. Choose a different directory.',
+      error,
+    );
   }
 }
 

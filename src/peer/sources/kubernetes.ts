@@ -31,7 +31,8 @@ export async function listPods(
   const here = pods
     .filter(isHere)
     .sort((one, other) => (other.startedAt ?? 0) - (one.startedAt ?? 0));
-  const pod = named ?? here.find(({ container }) => container !== null) ?? onlyPod(here, pods);
+  const pod =
+    named ?? here.find(({ container }) => container !== null) ?? unambiguousPod(here, pods);
   const facts = evaluatePods(pods, { pod, startedAt, wall });
   const { list } = facts;
   const answer = { ...facts, ...own.checkListing({ list }, describeSource(query)), pods };
@@ -75,7 +76,7 @@ function whyTooSlow(ms: number): string | undefined {
  * could be this peer's own pod. A peer must not pick the wrong pod, because it stops its lookups if
  * its pod omits the port.
  */
-function onlyPod(here: readonly HostedPod[], all: readonly HostedPod[]): Pod | undefined {
+function unambiguousPod(here: readonly HostedPod[], all: readonly HostedPod[]): Pod | undefined {
   return all.some((pod) => mayBeThisPod(pod) && !here.includes(pod)) ? undefined : here[0];
 }
 

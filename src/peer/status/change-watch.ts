@@ -25,8 +25,8 @@ export class ChangeWatch {
   readonly #listener: ChangeListener;
   #reported: MeshState;
   /** With fixed voters, the most recent bootstrapped state. `null` until the peer has one. */
-  #known: MeshState | null = null;
-  #longWait: Timer | undefined;
+  #lastBootstrapped: MeshState | null = null;
+  #slowChangeTimer: Timer | undefined;
   /** Grace period after a new epoch, since a change does not wait for peers to dial new voters. */
   #linking: Timer | undefined;
   #isQuorumMissing = false;
@@ -52,21 +52,21 @@ export class ChangeWatch {
     const { mesh, options, runtime } = this.#context;
     const before = this.#reported;
     const state = mesh.state;
-    const news = describeEpochChange(this.#known, state);
-    if (state.foundedAt) this.#known = state;
+    const changeSummary = describeEpochChange(this.#lastBootstrapped, state);
+    if (state.foundedAt) this.#lastBootstrapped = state;
     const isNewEpoch = !isSameEpoch(state, before);
     // Do not report a change twice. A replaced core may return to an earlier state (rule 12.16),
     // and a new ballot may have the same target as the previous ballot.
     if (isNewEpoch && compareStates(state, before) < 0) return;
     if (!isNewEpoch && isSameConfiguration(state.target, before.target)) return;
     this.#reported = state;
-    this.#longWait?.cancel();
+    this.#slowChangeTimer?.cancel();
     if (isNewEpoch) this.#awaitLinks();
     // Only the voters in force know which holders have not acknowledged the proposal (rule 12.11).
     if (state.target !== null && mesh.options.voters.includes(options.id)) {
       // Warn before the voters abandon a change whose target is unresponsive (rule 12.12).
       const ms = Math.min(mesh.options.leaseMs, state.target.leaseMs) / 4;
-      this.#longWait = runtime.setTimer(ms, () => {
+      this.#slowChangeTimer = runtime.setTimer(ms, () => {
         this.#report(
           'warn',
           ' The configuration change is taking longer than expected. Check the peers that it ' +
@@ -74,7 +74,7 @@ export class ChangeWatch {
         );
       });
     }
-    if (isNewEpoch) this.#report('info', news);
+    if (isNewEpoch) this.#report('info', changeSummary);
     else if (state.target !== null) this.#report('info');
     else
       this.#report(
@@ -95,13 +95,13 @@ export class ChangeWatch {
   onQuorum(isPresent: boolean): void {
     const { state } = this.#context.mesh;
     // A state loaded from the state file does not trigger `onState`.
-    if (state.foundedAt) this.#known ??= state;
+    if (state.foundedAt) this.#lastBootstrapped ??= state;
     this.#isQuorumMissing = !isPresent;
     if (!this.awaitsQuorum) this.#listener.onQuorum(isPresent);
   }
 
   close(): void {
-    this.#longWait?.cancel();
+    this.#slowChangeTimer?.cancel();
     this.#linking?.cancel();
     this.#linking = undefined;
   }

@@ -29,7 +29,7 @@ export function groupsWithout(
 ): readonly (readonly PeerId[])[] {
   const found: PeerId[][] = [];
   const chosen: number[] = [];
-  const choose = (from: number, voting: number): void => {
+  const extendGroup = (from: number, voting: number): void => {
     // Once the chosen voters include a voting quorum, every group that contains them has one too.
     if (found.length === max || voting >= quorum) return;
     if (chosen.length === replicas) {
@@ -39,11 +39,11 @@ export function groupsWithout(
     const last = voters.length - (replicas - chosen.length);
     for (let index = from; index <= last; index++) {
       chosen.push(index);
-      choose(index + 1, voting + (votes[index] === true ? 1 : 0));
+      extendGroup(index + 1, voting + (votes[index] === true ? 1 : 0));
       chosen.pop();
     }
   };
-  choose(0, 0);
+  extendGroup(0, 0);
   return found;
 }
 

@@ -66,8 +66,8 @@ export class RolloutWatch {
       if (!configuration.members) this.#removed.clear();
       this.#voters = configuration.voters;
     }
-    const isKeptOpen = configuration.members && !sources.view.wish.members;
-    if (!differs && !isKeptOpen && rolloutOf(sources) === null) return;
+    const hasUndesiredMembers = configuration.members && !sources.view.wish.members;
+    if (!differs && !hasUndesiredMembers && rolloutOf(sources) === null) return;
     this.#timer ??= this.#context.runtime.setTimer(pollIntervalMs, () => this.#poll());
   }
 
@@ -94,10 +94,10 @@ export class RolloutWatch {
     this.#logged = status?.message ?? null;
     if (status?.blocking === this.#wait?.blocking) return;
     this.#wait?.reminder.cancel();
-    this.#wait = status && { blocking: status.blocking, reminder: this.#remindOf(status) };
+    this.#wait = status && { blocking: status.blocking, reminder: this.#startReminder(status) };
   }
 
-  #remindOf({ blocking }: RolloutStatus): Reminder {
+  #startReminder({ blocking }: RolloutStatus): Reminder {
     const { runtime, warner } = this.#context;
     return new Reminder(runtime, [warnAfterMs[blocking ? 'blocking' : 'other']], (lastedMs) => {
       const status = this.status();

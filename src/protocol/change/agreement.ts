@@ -149,12 +149,13 @@ export class Agreement implements AgreementState {
    */
   open(above: number = 0): void {
     const { clock } = this.#context;
-    const now = this.#rules.takeBallotLowerBound(this.#context);
-    const last = Math.max(this.promised, lastChangeOf(this.state), this.#floor, above, now);
+    const lowerBound = this.#rules.takeBallotLowerBound(this.#context);
+    const last = Math.max(this.promised, lastChangeOf(this.state), this.#floor, above, lowerBound);
     this.#promise(last - (last % votersMax) + votersMax + this.#position);
     // Merge the ballot into the hybrid clock only if it is not far ahead, which would indicate a
     // wrong clock at some peer (rule 2.1).
-    if (now > 0 && this.promised - now < ballotLeadMax) clock.merge(stamp(this.promised));
+    if (lowerBound > 0 && this.promised - lowerBound < ballotLeadMax)
+      clock.merge(stamp(this.promised));
   }
 
   /**
@@ -224,8 +225,9 @@ export class Agreement implements AgreementState {
     const absent = this.#isSupported(target)
       ? []
       : target.voters.filter((it) => !this.#supports(it));
-    const first = [...absent, ...this.#reports.unacknowledged()];
-    const peers = first.length > 0 ? first : inForce.voters.filter((it) => !this.#accepts(it));
+    const blocking = [...absent, ...this.#reports.unacknowledged()];
+    const peers =
+      blocking.length > 0 ? blocking : inForce.voters.filter((it) => !this.#accepts(it));
     return [...new Set(peers)].sort();
   }
 
@@ -334,8 +336,8 @@ export class Agreement implements AgreementState {
   };
 
   readonly #accepts = (voter: PeerId): boolean => {
-    const own = voter === this.#context.options.id ? this : this.#sameStateOf(voter);
-    return !!own?.hasAccepted && this.#reports.isSaved(voter);
+    const report = voter === this.#context.options.id ? this : this.#sameStateOf(voter);
+    return !!report?.hasAccepted && this.#reports.isSaved(voter);
   };
 
   /** Checks whether a voter is voting, and has saved and reported the current proposal. */

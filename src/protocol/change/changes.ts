@@ -241,8 +241,8 @@ export class Changes {
     this.#closeIdleLinks();
     const isChanging =
       this.state.target !== null || this.#parts.coordinator.rounds.leases.isKeeping;
-    const isAsked = this.#proposer.isWaiting || this.#parts.roles.isRecoveringVoter;
-    this.#needsReview = isChanging || isAsked;
+    const hasPendingRequest = this.#proposer.isWaiting || this.#parts.roles.isRecoveringVoter;
+    this.#needsReview = isChanging || hasPendingRequest;
   }
 
   /** Applies a newer state to all parts of the node (rules 12.4 to 12.8). */
@@ -303,8 +303,8 @@ export class Changes {
     const { coordinator, records, roles } = this.#parts;
     // STATE goes first, so a late peer learns of the change before it can use a vote (rule 12.2).
     this.#publish();
-    const asked = coordinator.onVoterSet(freed);
-    roles.followSessions(asked);
+    const addedVoters = coordinator.onVoterSet(freed);
+    roles.followSessions(addedVoters);
     // New voters do not know the old tokens, so raise the tokens before any grant (rule 12.7).
     if (!isSameEpoch(this.state, before)) coordinator.rounds.raiseUndecided();
     coordinator.decideChanged();

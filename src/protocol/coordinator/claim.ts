@@ -66,7 +66,7 @@ export interface Line {
   /** The claim that owns the round. */
   head: Claim;
   /** The non-blocking followers. */
-  readonly tries: Set<Claim>;
+  readonly nonBlocking: Set<Claim>;
 }
 
 export function isWaiting({ state }: ClaimData): boolean {

@@ -65,9 +65,9 @@ export class Claims {
    * Deadlines of the non-blocking claims, in listening time (rule 5.7). `Unanswered` does not fit
    * here, because each claim has its own timeout.
    */
-  readonly #tryTimeouts = new Deadlines<Claim>(isWaiting);
+  readonly #nonBlockingTimeouts = new Deadlines<Claim>(isWaiting);
   /** The non-blocking claims whose timeouts start once the queued messages have been sent. */
-  readonly #unsentTries: Claim[] = [];
+  readonly #unsentNonBlocking: Claim[] = [];
   readonly #cache = new Deadlines<Claim>(({ state }) => state === 'cached');
   readonly #batched = new Deadlines<Claim>(isBatched);
   #deferred: Claim[] = [];
@@ -121,7 +121,10 @@ export class Claims {
    * time.
    */
   nextDueAt(busyLagMs: number): number {
-    const waitsUntil = Math.min(this.#timeouts.nextAt(), this.#tryTimeouts.nextAt() + busyLagMs);
+    const waitsUntil = Math.min(
+      this.#timeouts.nextAt(),
+      this.#nonBlockingTimeouts.nextAt() + busyLagMs,
+    );
     const beginsAt = this.#batched.nextAt();
     return Math.min(waitsUntil, beginsAt, this.#cache.nextAt(), this.deadlocks.nextDueAt());
   }
@@ -170,7 +173,7 @@ export class Claims {
   #create(request: Acquire, number: RoundNumber): Claim {
     const { at, options } = this.#context;
     const { patience, timeoutMs } = request;
-    const isTry = patience === 'try';
+    const isNonBlocking = patience === 'try';
     const nextAttempt = this.deadlocks.firstAttempt(request);
     const claim: Claim = {
       request,
@@ -178,11 +181,13 @@ export class Claims {
       number,
       state: 'parked',
       order: 0,
-      deadline: later(at.now, isTry ? Infinity : timeoutMs),
+      deadline: later(at.now, isNonBlocking ? Infinity : timeoutMs),
       batchUntil: at.now,
       lingerMs: request.maxHoldMs === Infinity && patience !== 'steal' ? request.lingerMs : 0,
       contended: 'unwatched',
-      holding: isTry ? noClaims : (request.holding?.filter((id) => this.held(id)) ?? noClaims),
+      holding: isNonBlocking
+        ? noClaims
+        : (request.holding?.filter((id) => this.held(id)) ?? noClaims),
       nextAttempt,
       probeAt: later(at.now, (nextAttempt + 1) * options.deadlockProbeMs),
       round: null,
@@ -194,18 +199,18 @@ export class Claims {
   }
 
   #startTimers(claim: Claim): void {
-    const timeouts = claim.request.patience === 'try' ? this.#tryTimeouts : this.#timeouts;
+    const timeouts = claim.request.patience === 'try' ? this.#nonBlockingTimeouts : this.#timeouts;
     if (claim.deadline !== Infinity) timeouts.add(claim.deadline, claim);
-    else if (claim.request.patience === 'try') this.#unsentTries.push(claim);
+    else if (claim.request.patience === 'try') this.#unsentNonBlocking.push(claim);
     this.deadlocks.add(claim);
   }
 
-  startTries(listened: TimeMs): void {
-    if (this.#unsentTries.length === 0) return;
+  startNonBlockingTimeouts(listened: TimeMs): void {
+    if (this.#unsentNonBlocking.length === 0) return;
     const { prepareTimeoutMs } = this.#context.options;
-    for (const claim of this.#unsentTries.splice(0).filter(isWaiting)) {
+    for (const claim of this.#unsentNonBlocking.splice(0).filter(isWaiting)) {
       claim.deadline = later(listened, Math.min(claim.request.timeoutMs, prepareTimeoutMs));
-      this.#tryTimeouts.add(claim.deadline, claim);
+      this.#nonBlockingTimeouts.add(claim.deadline, claim);
     }
   }
 
@@ -231,7 +236,7 @@ export class Claims {
     if (ahead !== undefined && this.#tryToJoin(claim, ahead)) {
       const head = this.#follow(claim, ahead);
       this.#reportContended(head);
-      return this.failBlockedTries(head);
+      return this.failNonBlockingFollowers(head);
     }
     // Begin the followers ahead first, because they need earlier tickets (rule 8.5).
     for (let place = claim.place; place !== null; place = place.sibling) {
@@ -257,10 +262,10 @@ export class Claims {
     return claim.lingerMs > 0 ? this.#canPassOn(ahead) : this.#batches.join(claim, ahead);
   }
 
-  /** If `member` is a follower, begins a separate round for every follower in its line. */
-  #beginLine(member: Claim | undefined): void {
-    if (!member?.follows) return;
-    for (const follower of followersOf(member.follows.head)) {
+  /** If `claim` is a follower, begins a separate round for every follower in its line. */
+  #beginLine(claim: Claim | undefined): void {
+    if (!claim?.follows) return;
+    for (const follower of followersOf(claim.follows.head)) {
       follower.batchUntil = this.#context.at.now;
       this.#begin(follower);
     }
@@ -279,10 +284,10 @@ export class Claims {
 
   /** Makes `claim` a follower of `ahead`. @returns the claim that owns the round */
   #follow(claim: Claim, ahead: Claim): Claim {
-    const line = ahead.follows ?? { head: ahead, tries: new Set() };
+    const line = ahead.follows ?? { head: ahead, nonBlocking: new Set() };
     claim.state = 'following';
     claim.follows = line;
-    if (claim.request.patience === 'try') line.tries.add(claim);
+    if (claim.request.patience === 'try') line.nonBlocking.add(claim);
     if (isBatched(claim)) this.#batched.add(claim.batchUntil, claim);
     return line.head;
   }
@@ -293,7 +298,7 @@ export class Claims {
     claim.number = round.number;
     if (claim.follows === null) return;
     claim.follows.head = claim;
-    claim.follows.tries.delete(claim);
+    claim.follows.nonBlocking.delete(claim);
     claim.follows = null;
   }
 
@@ -340,7 +345,7 @@ export class Claims {
     const next = followerOf(claim);
     if (next && isBatched(next) && !hasTokenLeft(claim)) this.#begin(next);
     if (hasConflictingWaiter(claim)) round.isContended = true;
-    this.failBlockedTries(claim);
+    this.failNonBlockingFollowers(claim);
   }
 
   /** Releases a held claim, or cancels a waiting claim (rule 5.5). */
@@ -388,7 +393,7 @@ export class Claims {
 
   #stopWaiting(claim: Claim): void {
     this.deadlocks.remove(claim);
-    claim.follows?.tries.delete(claim);
+    claim.follows?.nonBlocking.delete(claim);
     for (const { round } of nextInLine(claim)) if (round !== null) this.#rounds.changed.push(round);
   }
 
@@ -409,7 +414,9 @@ export class Claims {
   fail(claim: Claim, reason: WaitFailure): void {
     let failed = [claim];
     if (claim.state === 'asking' && reason !== 'timeout') {
-      failed = failed.concat(reason === 'busy' ? triesBehind(claim) : followersOf(claim));
+      failed = failed.concat(
+        reason === 'busy' ? nonBlockingFollowersOf(claim) : followersOf(claim),
+      );
     }
     for (const each of failed) {
       const failure = { reason, standing: waitReportOf(each, this.#context, this.#voterStates) };
@@ -420,10 +427,10 @@ export class Claims {
   }
 
   /** Fails the non-blocking followers if `head` is held or waits for other rounds (rule 8.5). */
-  failBlockedTries(head: Claim): void {
+  failNonBlockingFollowers(head: Claim): void {
     if (followerOf(head) === undefined) return;
     if (head.state !== 'held' && !hasOthersAhead(roundOf(head))) return;
-    for (const follower of triesBehind(head)) this.fail(follower, 'busy');
+    for (const follower of nonBlockingFollowersOf(head)) this.fail(follower, 'busy');
   }
 
   /**
@@ -487,7 +494,8 @@ export class Claims {
   expireWaits(): void {
     const { at } = this.#context;
     for (;;) {
-      const claim = this.#timeouts.takeDue(at.now) ?? this.#tryTimeouts.takeDue(at.listened);
+      const claim =
+        this.#timeouts.takeDue(at.now) ?? this.#nonBlockingTimeouts.takeDue(at.listened);
       if (claim === undefined) return;
       const { round } = claim.follows?.head ?? claim;
       if (claim.request.patience !== 'try') this.fail(claim, 'timeout');
@@ -544,8 +552,8 @@ function mayBeGrantedSoon({ round }: Claim): boolean {
   return round === null || !hasOthersAhead(round);
 }
 
-function triesBehind(head: Claim): Claim[] {
-  return [...(followerOf(head)?.follows?.tries ?? [])];
+function nonBlockingFollowersOf(head: Claim): Claim[] {
+  return [...(followerOf(head)?.follows?.nonBlocking ?? [])];
 }
 
 /** Makes a claim's times relative (`sign` -1) or absolute (1). Unused times become 0. */

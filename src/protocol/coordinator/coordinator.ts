@@ -119,10 +119,10 @@ export class Coordinator {
       case 'vote':
         this.rounds.onVote(round, index, message);
         if (isCommitted(round) && !this.rounds.scheduleLossIfValid(round)) return this.#lose(round);
-        return this.claims.failBlockedTries(claim);
+        return this.claims.failNonBlockingFollowers(claim);
       case 'queued':
         this.rounds.onQueued(round, index, message);
-        return this.claims.failBlockedTries(claim);
+        return this.claims.failNonBlockingFollowers(claim);
       case 'refuse': {
         const reason = this.rounds.onRefuse(round, index, message);
         if (reason !== null) this.claims.fail(claim, reason);
@@ -266,7 +266,7 @@ export class Coordinator {
   onSent(): void {
     const { listened } = this.#context.at;
     this.rounds.unanswered.start(listened);
-    this.claims.startTries(listened);
+    this.claims.startNonBlockingTimeouts(listened);
     this.#queries.unanswered.start(listened);
   }
 

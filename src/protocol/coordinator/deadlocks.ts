@@ -120,15 +120,17 @@ export class Deadlocks {
     { origin, ticket: originTicket, attempt }: Chase,
   ): Claim[] {
     const { id } = this.#context.options;
-    const first = partsOf(origin);
-    const back = blockers.filter((it) => it.number === first.number && this.#idOf(it) === origin);
+    const originParts = partsOf(origin);
+    const originClaims = blockers.filter(
+      (it) => it.number === originParts.number && this.#idOf(it) === origin,
+    );
     const older = blockers.filter((claim) => {
       const { ticket, number } = roundOf(claim);
       if (ticket !== originTicket) return ticket < originTicket;
-      return id === first.peer ? number < first.number : id < first.peer;
+      return id === originParts.peer ? number < originParts.number : id < originParts.peer;
     });
     const from = older.length > fanOutMax ? (attempt * fanOutMax) % older.length : 0;
-    return back.concat([...older.slice(from), ...older.slice(0, from)].slice(0, fanOutMax));
+    return originClaims.concat([...older.slice(from), ...older.slice(0, from)].slice(0, fanOutMax));
   }
 
   /** Forwards a probe, or starts the second lap if it has returned to its origin (rule 9.3). */
@@ -162,14 +164,14 @@ export class Deadlocks {
   #probe(claim: Claim, path: ProbePath): void {
     const { voters, options } = this.#context;
     const round = roundOf(claim);
-    const asked = round.voters.groups.flatMap((group) => {
+    const recipients = round.voters.groups.flatMap((group) => {
       return group.indexes
         .filter((index) => round.replies[index]?.current && !isDropped(round.replies[index]))
         .map((index) => voters.voterAt(index))
         .sort((one, other) => Number(other === options.id) - Number(one === options.id))
         .slice(0, path.attempt + 1);
     });
-    for (const voter of new Set(asked)) this.#send(voter, claim, path);
+    for (const voter of new Set(recipients)) this.#send(voter, claim, path);
   }
 
   #send(voter: PeerId, { number }: Claim, path: ProbePath): void {

@@ -45,12 +45,12 @@ export class Endings {
     this.known.set(id, token);
     this.known.keepNewest(this.#knownMax);
     const waiting = this.awaited.delete(id) ?? none;
-    for (const round of waiting) this.pass(round, id, token);
+    for (const round of waiting) this.resolvePending(round, id, token);
     return waiting;
   }
 
   /** Updates the votes for `round` so that they no longer wait for the round `other`. */
-  pass(round: Round, other: RoundId, token: Stamp | null): void {
+  resolvePending(round: Round, other: RoundId, token: Stamp | null): void {
     for (const reply of round.replies) {
       if (reply?.vote?.pending.includes(other))
         reply.vote = withoutPending(reply.vote, other, token);

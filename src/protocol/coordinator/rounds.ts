@@ -47,7 +47,7 @@ import {
   refusal,
   setAnswer,
 } from './round.ts';
-import { mayTakeNextStamp, spanAfter, ticketPlaceOf } from './tickets.ts';
+import { mayTakeNextStamp, spanAfter, ticketOptionsOf } from './tickets.ts';
 import { Unanswered, type UnansweredSnapshot } from './unanswered.ts';
 import {
   type KeptSnapshot,
@@ -94,7 +94,7 @@ export class Rounds {
 
   constructor(context: NodeContext) {
     this.#context = context;
-    this.#tickets = ticketPlaceOf(context);
+    this.#tickets = ticketOptionsOf(context);
     this.leases = new VoteLeases(context);
     this.endings = new Endings(context.options.limits.endingsMax);
     this.unanswered = new Unanswered(context.options.prepareTimeoutMs);
@@ -211,7 +211,7 @@ export class Rounds {
     const id = this.#idOf(round);
     for (const waiting of this.endings.awaited.get(id) ?? none) {
       if (conflicts(waiting.resources, round.resources)) continue;
-      this.endings.pass(waiting, id, round.token);
+      this.endings.resolvePending(waiting, id, round.token);
       this.changed.push(waiting);
     }
   }
@@ -261,7 +261,7 @@ export class Rounds {
     reply.ahead = vote.pending.length;
     reply.holders = none;
     if (isCommitted(round)) return;
-    this.#countAnswers(round);
+    this.#reviewReplies(round);
     // Raise the token early, so that the round trip overlaps the wait for other rounds (rule 5.3).
     if (!isUnconditional(vote) && vote.floor >= firstToken(round)) this.raise(round);
     this.changed.push(round);
@@ -293,7 +293,7 @@ export class Rounds {
     reply.ahead = ahead;
     reply.holders = holders;
     if (isCommitted(round)) return;
-    this.#countAnswers(round);
+    this.#reviewReplies(round);
     // A stealing round needs a greater token than the holder (rule 8.8).
     if (floor >= firstToken(round)) this.raise(round, floor);
   }
@@ -304,7 +304,7 @@ export class Rounds {
     reply.ahead = holders.length;
     reply.holders = holders;
     if (isCommitted(round)) return null;
-    this.#countAnswers(round);
+    this.#reviewReplies(round);
     const why = refusal(round);
     if (why !== null) this.unanswered.answer(round.number, this.#context.at.listened);
     else if (reason === 'overloaded') this.#retryLater(round);
@@ -333,12 +333,12 @@ export class Rounds {
    * Yields a vote, so that two rounds with split votes do not wait for each other (rule 5.4).
    * Ignores an INQUIRE for an older generation, which was already answered.
    */
-  onInquire(round: Round, index: number, asked: Generation): void {
+  onInquire(round: Round, index: number, inquired: Generation): void {
     const reply = round.replies[index];
     const latest = Math.max(reply?.yielded ?? 0, reply?.vote?.generation ?? 0);
-    if (isCommitted(round) || latest > asked) return;
+    if (isCommitted(round) || latest > inquired) return;
     setAnswer(round, index, 'yielded');
-    this.#yield(round, index, asked);
+    this.#yield(round, index, inquired);
   }
 
   /** Yields all of the round's votes, so that a stealing claim can overtake it (rule 8.8). */
@@ -349,20 +349,20 @@ export class Rounds {
     }
   }
 
-  #yield(round: Round, index: number, given: Generation): void {
+  #yield(round: Round, index: number, yielded: Generation): void {
     const reply = round.replies[index];
     assert(reply !== undefined, 'only a voter that has replied gets a vote back');
     if (reply.answer !== 'busy') reply.answer = 'yielded';
-    reply.yielded = given;
+    reply.yielded = yielded;
     this.endings.setVote(round, reply, null);
-    this.#post(index, { type: 'yield', round: round.number, generation: given });
+    this.#post(index, { type: 'yield', round: round.number, generation: yielded });
   }
 
   /**
    * Stops an undecided round's reply timeout if a quorum has replied, and otherwise keeps it
    * running or starts it (rule 5.6).
    */
-  #countAnswers(round: Round): void {
+  #reviewReplies(round: Round): void {
     if (!isAnswered(round)) return this.unanswered.add(round.number);
     this.unanswered.answer(round.number, this.#context.at.listened);
     if (round.patience !== 'steal' || round.isRecorded) return;
@@ -412,7 +412,7 @@ export class Rounds {
       reply.current = false;
       if (isCommitted(round)) continue;
       this.endings.setVote(round, reply, null);
-      this.#countAnswers(round);
+      this.#reviewReplies(round);
     }
   }
 
@@ -432,9 +432,9 @@ export class Rounds {
    */
   onVoterSet(freed: readonly number[]): ReadonlySet<number> {
     const { voters } = this.#context;
-    this.#tickets = ticketPlaceOf(this.#context);
+    this.#tickets = ticketOptionsOf(this.#context);
     this.leases.forgetEchoes(freed);
-    const asked = new Set<number>();
+    const slotsToResend = new Set<number>();
     // Cache the last result, because most rounds share the same `VoterGroups` object.
     let last: { before: VoterGroups; after: VoterGroups } | undefined;
     for (const round of this.#byNumber.values()) {
@@ -444,15 +444,15 @@ export class Rounds {
         // A voter that leaves the groups still receives messages, so that it removes the entry.
         const kept = round.voters.indexes.filter((index) => !freed.includes(index));
         const added = indexes.filter((index) => !kept.includes(index));
-        for (const index of added) asked.add(index);
+        for (const index of added) slotsToResend.add(index);
         const after = { groups, indexes: [...kept, ...added].sort((one, other) => one - other) };
         last = { before: round.voters, after };
       }
       round.voters = last.after;
-      if (!isCommitted(round)) this.#countAnswers(round);
+      if (!isCommitted(round)) this.#reviewReplies(round);
       this.changed.push(round);
     }
-    return asked;
+    return slotsToResend;
   }
 
   #forgetReply(round: Round, index: number): void {

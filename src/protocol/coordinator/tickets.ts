@@ -28,7 +28,7 @@ export function spanAfter(usedSpan: number, { voters }: NodeContext): number {
  * Returns this peer's position in each block of stamps, which keeps its tickets distinct from those
  * of all voters and most members (rule 5.1).
  */
-export function ticketPlaceOf({ options, voters }: NodeContext): TicketOptions {
+export function ticketOptionsOf({ options, voters }: NodeContext): TicketOptions {
   const { id, maxClockAheadMs } = options;
   const index = voters.all.indexOf(id);
   const slot = index < 0 ? (hashOfText(id) >>> 0) % ticketSlots : index * slotsPerVoter(voters);

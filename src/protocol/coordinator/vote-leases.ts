@@ -31,7 +31,7 @@ const none: readonly never[] = [];
 
 export class VoteLeases {
   readonly #context: Pick<NodeContext, 'options' | 'voters'>;
-  #countMs = 0;
+  #validityMs = 0;
   /** Time that a vote must have left before its limit in order to be fresh (rule 5.10). */
   #reserveMs = 0;
   #sessions: SessionLease[][] = [];
@@ -72,7 +72,7 @@ export class VoteLeases {
    * because this peer's session at the bootstrapping peer must outlast that deadline (rule 13.17).
    */
   keepCarried({ number }: Round, validForMs: number, now: number): void {
-    const until = now + Math.min(validForMs, this.#countMs);
+    const until = now + Math.min(validForMs, this.#validityMs);
     this.#kept.set(number, until);
     if (!this.#keptLimits.includes(until)) this.#keptLimits.push(until);
   }
@@ -88,7 +88,8 @@ export class VoteLeases {
   renewOrphans(since: number): void {
     if (this.#orphans.size === 0) return;
     for (const [number, until] of this.#kept) {
-      if (this.#orphans.has(number)) this.#kept.set(number, Math.max(until, since + this.#countMs));
+      if (this.#orphans.has(number))
+        this.#kept.set(number, Math.max(until, since + this.#validityMs));
     }
     this.#keptLimits = [...new Set(this.#kept.values())];
   }
@@ -102,7 +103,7 @@ export class VoteLeases {
     // If the session's limit has passed, the voter may have voted for a conflicting round before it
     // exited.
     if (current === undefined || current.limit <= now) return;
-    current.limit = now + this.#countMs;
+    current.limit = now + this.#validityMs;
     current.hasExited = true;
     this.renewOrphans(now);
   }
@@ -149,8 +150,8 @@ export class VoteLeases {
   /** Discards all echoes when the mesh state changes, because the lease may differ (rule 12.5). */
   forgetEchoes(freed: readonly number[]): void {
     const { options, voters } = this.#context;
-    this.#countMs = voteValidityMs(options);
-    this.#reserveMs = this.#countMs - freshMs(options);
+    this.#validityMs = voteValidityMs(options);
+    this.#reserveMs = this.#validityMs - freshMs(options);
     this.#sessions = voters.slots.map((voter, index) => {
       const current = freed.includes(index) ? undefined : this.currentOf(index);
       if (current === undefined) return [];
@@ -183,7 +184,7 @@ export class VoteLeases {
   /** Extends the current session's limit. Returns whether its stale votes became fresh again. */
   renew(index: number, echo: number, now: number): boolean {
     const current = this.currentOf(index);
-    const limit = echo + this.#countMs;
+    const limit = echo + this.#validityMs;
     if (current === undefined || echo === 0 || limit <= current.limit) return false;
     const isRevived = current.limit <= now + this.#reserveMs && limit > now + this.#reserveMs;
     current.limit = limit;

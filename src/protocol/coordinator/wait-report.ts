@@ -36,8 +36,8 @@ export function waitReportOf(
 ): WaitReport {
   const head = claim.follows?.head ?? claim;
   const replies = head.round?.replies ?? [];
-  const asked = context.voters.groupsOf(claim.resources);
-  const voters = asked.indexes.map((index): VoterAnswer => {
+  const voterGroups = context.voters.groupsOf(claim.resources);
+  const voters = voterGroups.indexes.map((index): VoterAnswer => {
     const voter = context.voters.voterAt(index);
     const state = context.stateOf(voter);
     if (state === 'unlinked') return { voter, answer: 'unlinked' };
@@ -48,7 +48,7 @@ export function waitReportOf(
     context.voters.groupsOf([resource]).groups.some((other) => isSameGroup(group, other));
   // Report a stalled claim like one that waits for the first quorum at startup (rule 13.15).
   const isStalled = claim.state === 'parked' && voterStates.wasSeenFor(claim.resources);
-  const groups = asked.groups.map((group) => ({
+  const groups = voterGroups.groups.map((group) => ({
     names: claim.resources.filter((it) => decides(group, it)).map(({ name }) => name),
     voters: group.indexes.map((index) => context.voters.voterAt(index)),
     seen: !isStalled && voterStates.wasSeenIn(group),

@@ -30,7 +30,7 @@
 
 import { greater, noStamp } from '../model/clock.ts';
 import type { PeerId, Stamp } from '../model/ids.ts';
-import { type Contact, isListed, type Question } from './contacts.ts';
+import { type Contact, isListed, type Query } from './contacts.ts';
 import type { DiscoveryOptions } from './own-state.ts';
 import { byPlaceInLine, type Report, type Result, showsExit, type Wait } from './report.ts';
 import { delayOpeningUntil } from './step-time.ts';
@@ -46,7 +46,7 @@ interface Announcement {
    * State of the final lookup, which must be sent after `serial`. `null` until the earlier steps of
    * the bootstrap are complete.
    */
-  done: {
+  finalLookUp: {
     readonly serial: number;
     /**
      * The latest serial when the final list arrived. In single-host mode, each final query must
@@ -139,7 +139,7 @@ export class Bootstrap {
   ): readonly Contact[] {
     if (!this.#options.platform.carriesLocks || listSerial === 0) return contacts;
     const addresses = contacts.map(({ address }) => address);
-    const done = this.#announcement?.done;
+    const done = this.#announcement?.finalLookUp;
     if (done?.listedSerial === null && listSerial > done.serial) {
       // Final queries must follow the list's arrival, because during a slow lookup, an unlisted
       // voter may pass its vote to a peer that has already responded.
@@ -148,7 +148,7 @@ export class Bootstrap {
       this.#awaited = new Set(addresses);
       // A newly listed peer may have handed off a vote and exited after the list was read.
       const hasExited = contacts.some((it) => this.#isAdded(it) && it.result?.kind === 'refuses');
-      if (hasExited) this.#repeatLastList();
+      if (hasExited) this.#repeatFinalLookUp();
     }
     this.#awaited ??= new Set(addresses);
     // A known holder always counts, because the new mesh needs its lease.
@@ -187,7 +187,7 @@ export class Bootstrap {
   /** Returns whether querying the contact now can advance an announced bootstrap. */
   needsAnswerOf(contact: Contact): boolean {
     if (!this.isCurrent(contact)) return !this.isClear(contact);
-    return mustJoin(contact.result) || (this.#hasLastList && this.#lacksLastAnswer(contact));
+    return mustJoin(contact.result) || (this.#hasFinalList && this.#needsFinalQuery(contact));
   }
 
   /**
@@ -205,25 +205,27 @@ export class Bootstrap {
     const { report, result } = contact;
     const latest = [report, result?.kind === 'answers' ? result.report : null];
     // A peer that has exited cannot report whether it had a quorum just before.
-    const isLost = latest.some((it) => it && mayHaveVote(it, unopened) && showsExit(next, it.id));
-    return this.#begunAt !== null && isLost;
+    const mayBeExitedVoter = latest.some(
+      (it) => it && mayHaveVote(it, unopened) && showsExit(next, it.id),
+    );
+    return this.#begunAt !== null && mayBeExitedVoter;
   }
 
   /**
    * Records a query result. If a peer responded, the caller must then pass its report to `hear`.
    */
-  onResult(contact: Contact, { serial, wasListed }: Question, result: Result): void {
+  onResult(contact: Contact, { serial, wasListed }: Query, result: Result): void {
     const { address } = contact;
     if (wasListed) this.#survivors.takeExited(address, result);
-    const hasEnded = result.kind === 'refuses' && this.#lacksLastAnswer(contact);
+    const hasExited = result.kind === 'refuses' && this.#needsFinalQuery(contact);
     // The peer exited before its final response, and a list from before its exit may omit its
     // successor (rule 13.17).
-    if (hasEnded) this.#repeatLastList();
+    if (hasExited) this.#repeatFinalLookUp();
     // A peer that is new in the final list may have had a vote. Only a response without a clock
     // rules that out.
     const mayHaveVoted =
       result.kind === 'answers' ? result.report.clock !== noStamp : contact.result === null;
-    if (mayHaveVoted && this.#isAdded(contact)) this.#repeatLastList();
+    if (mayHaveVoted && this.#isAdded(contact)) this.#repeatFinalLookUp();
     if (!this.#options.platform.clearsAddresses) return;
     // A query clears an address only if it was sent during this wait, with this peer listed. After
     // an earlier query, a process at that address may have received a vote before the wait began,
@@ -293,13 +295,13 @@ export class Bootstrap {
     // An address that was first listed during the wait may belong to a newly started voter, so it
     // must be queried too.
     if (!contacts.every((it) => this.isClear(it) || this.isCurrent(it))) return asking;
-    const objection = this.#objectionIn(survey);
+    const objection = this.#reasonToWaitIn(survey);
     if (objection !== null) return objection;
     // This peer resigns when it announces, which must not cut a lock's deadline short (rule 13.7).
     const mustWait = holdsLocks && !this.#options.platform.carriesLocks;
     if (mustWait) return waitUntil('old-locks', now + leaseMs, now);
     this.#sinceSerial = serial;
-    this.#announcement = { at: now, resignedAt: null, readyAt: null, done: null };
+    this.#announcement = { at: now, resignedAt: null, readyAt: null, finalLookUp: null };
     // The new mesh needs the holders' longest lease. With a shorter lease, a carried-over lock
     // could expire before a deadline that its holder has already read.
     const leases = contacts.map(({ report }) => (report?.holdsLocks ? report.leaseMs : 0));
@@ -317,19 +319,21 @@ export class Bootstrap {
     if (haveResigned) announcement.resignedAt ??= now;
     // An address that is first listed during the wait of one lease must respond too.
     const objection =
-      this.#oldLocksIn(announcement, survey) ?? (haveResigned ? this.#objectionIn(survey) : asking);
+      this.#oldLocksIn(announcement, survey) ??
+      (haveResigned ? this.#reasonToWaitIn(survey) : asking);
     if (objection !== null) {
       // Do not repeat the final lookup if only newly listed peers are pending, or a stream of short
       // scripts would prevent the opening (rule 13.17).
       const awaited = contacts.filter((it) => !this.hasResigned(it, gathered));
-      if (haveResigned || !awaited.every((it) => this.#isAdded(it))) announcement.done = null;
+      if (haveResigned || !awaited.every((it) => this.#isAdded(it)))
+        announcement.finalLookUp = null;
       return objection;
     }
     // Read the list once more, because an exited peer may have given its vote to a peer that is not
     // yet known.
-    announcement.done ??= { serial: survey.serial, listedSerial: null, added: new Set() };
-    if (survey.listSerial <= announcement.done.serial) return { step: 'list' };
-    if (contacts.some((it) => this.#lacksLastAnswer(it))) return asking;
+    announcement.finalLookUp ??= { serial: survey.serial, listedSerial: null, added: new Set() };
+    if (survey.listSerial <= announcement.finalLookUp.serial) return { step: 'list' };
+    if (contacts.some((it) => this.#needsFinalQuery(it))) return asking;
     // From here on, it is safe to open.
     announcement.readyAt ??= now;
     const times = { announcedAt: announcement.at, readyAt: announcement.readyAt };
@@ -339,12 +343,12 @@ export class Bootstrap {
     return { step: 'open', clock: this.#clock, survivors: this.#survivors };
   }
 
-  #repeatLastList(): void {
-    if (this.#announcement !== null) this.#announcement.done = null;
+  #repeatFinalLookUp(): void {
+    if (this.#announcement !== null) this.#announcement.finalLookUp = null;
   }
 
   #isAdded({ address }: Contact): boolean {
-    return this.#announcement?.done?.added.has(address) === true;
+    return this.#announcement?.finalLookUp?.added.has(address) === true;
   }
 
   /**
@@ -353,13 +357,13 @@ export class Bootstrap {
    * not wait a lease, so only a response from after the last voter left shows that the peer got no
    * lock (rule 13.17).
    */
-  #lacksLastAnswer({ result }: Contact): boolean {
+  #needsFinalQuery({ result }: Contact): boolean {
     if (!this.#options.platform.carriesLocks || result?.kind !== 'answers') return false;
-    return result.serial <= (this.#announcement?.done?.listedSerial ?? Infinity);
+    return result.serial <= (this.#announcement?.finalLookUp?.listedSerial ?? Infinity);
   }
 
-  get #hasLastList(): boolean {
-    return (this.#announcement?.done?.listedSerial ?? null) !== null;
+  get #hasFinalList(): boolean {
+    return (this.#announcement?.finalLookUp?.listedSerial ?? null) !== null;
   }
 
   #watched(contacts: readonly Contact[], now: number): readonly Contact[] {
@@ -374,7 +378,7 @@ export class Bootstrap {
     return now < opensAt ? waitUntil('old-locks', opensAt, now) : null;
   }
 
-  #objectionIn({ booting, contacts, now, stopped }: Survey): Progress | null {
+  #reasonToWaitIn({ booting, contacts, now, stopped }: Survey): Progress | null {
     // Peers announce before their final queries, so at least one of two rivals sees the other
     // (rule 13.4).
     if (contacts.some(({ report }) => report?.isFounding)) return asking;

@@ -86,14 +86,14 @@ function chooseVoters({ members, voters }: Electorate, phase: Note['phase']): re
   const mayBeMany = phase === 'open' && (voters.length > 1 || spare.some((it) => it.isProven));
   const lasting = spare.filter((it) => !isUnprovenCommand(it));
   const size = mayBeMany && staying.length + lasting.length >= manyVoters ? manyVoters : 1;
-  const linked = staying.filter(({ link }) => link === 'up').sort(byNote);
+  const linked = staying.filter(({ link }) => link === 'up').sort(byPeerAge);
   // An unresponsive voter stays linked for a lease, and must not get the only vote (rule 13.10).
   linked.sort((one, other) => Number(one.isUnreachable) - Number(other.isUnreachable));
   const chosen: Chosen[] = size === 1 ? linked.slice(0, 1) : staying;
   // Prefer proven peers, then those in an unused zone or on an unused machine, then the oldest.
   const rank = (it: Member): number => 3 * Number(!it.isProven) + closeness(it, chosen);
   const takeBest = (): Member | undefined =>
-    spare.sort((one, other) => rank(one) - rank(other) || byNote(one, other)).shift();
+    spare.sort((one, other) => rank(one) - rank(other) || byPeerAge(one, other)).shift();
   while (chosen.length < size) {
     const best = takeBest();
     if (best === undefined) break;
@@ -157,7 +157,7 @@ function isCandidate(note: Note, phase: Note['phase']): boolean {
   return note.phase === phase && note.address !== null;
 }
 
-function byNote(one: Chosen, other: Chosen): number {
+function byPeerAge(one: Chosen, other: Chosen): number {
   const ageOf = ({ id, note }: Chosen) => note ?? { id, startedAt: Number.MAX_SAFE_INTEGER };
   return byAge(ageOf(one), ageOf(other));
 }

@@ -8,7 +8,7 @@ export const freshMs = 3_000;
 /** A time earlier than any clock reading. Unlike `-Infinity`, it can be subtracted from itself. */
 export const longAgo: number = Number.MIN_SAFE_INTEGER;
 
-export interface Question {
+export interface Query {
   readonly serial: number;
   readonly wasListed: boolean;
 }
@@ -22,7 +22,7 @@ export interface Contact {
   report: Report | null;
   askedAt: number;
   /** The query in flight. */
-  question: Question | null;
+  question: Query | null;
   result: (Result & { readonly serial: number; readonly since: number }) | null;
 }
 

@@ -33,7 +33,7 @@ export interface PacingView {
   readonly isUnlistable: boolean;
 }
 
-export interface DueQuestions {
+export interface DueQueries {
   readonly due: readonly Contact[];
   /** The times at which more queries may become due. */
   readonly wakeTimes: readonly number[];
@@ -43,7 +43,7 @@ export interface DueQuestions {
  * Returns the queries that are due. Extra addresses have a separate dial limit, because a firewall
  * may drop all dials to them, and that must not delay the listed addresses (rule 13.4).
  */
-export function questionsDue(view: PacingView, contacts: readonly Contact[]): DueQuestions[] {
+export function queriesDue(view: PacingView, contacts: readonly Contact[]): DueQueries[] {
   const { now } = view.own;
   const listed = contacts.filter((it) => !view.contacts.isExtra(it, now));
   const extra = contacts.filter((it) => view.contacts.isExtra(it, now));
@@ -58,11 +58,11 @@ export function questionsDue(view: PacingView, contacts: readonly Contact[]): Du
 }
 
 /** @param isUrgent whether the first dial to each address starts regardless of the dial limit */
-function dueAmong(view: PacingView, contacts: readonly Contact[], isUrgent: boolean): DueQuestions {
+function dueAmong(view: PacingView, contacts: readonly Contact[], isUrgent: boolean): DueQueries {
   const { now } = view.own;
   const idle = contacts.filter(({ question }) => question === null);
-  const wakeTimes = idle.map((contact) => nextQuestionAt(view, contact));
-  const ready = idle.filter((contact) => nextQuestionAt(view, contact) <= now).sort(byUrgency);
+  const wakeTimes = idle.map((contact) => nextQueryAt(view, contact));
+  const ready = idle.filter((contact) => nextQueryAt(view, contact) <= now).sort(byUrgency);
   let dials = freeDials(contacts, now, view.platform.slowDialsMax);
   const due = ready.filter((contact) => {
     return (isUrgent && contact.result === null) || !needsDial(contact) || dials-- > 0;
@@ -79,7 +79,7 @@ function dueAmong(view: PacingView, contacts: readonly Contact[], isUrgent: bool
  * Returns when to query a contact next. A closing voter and an announced bootstrap need new
  * responses, so they query immediately and often.
  */
-function nextQuestionAt(view: PacingView, contact: Contact): number {
+function nextQueryAt(view: PacingView, contact: Contact): number {
   const { bootstrap, leavingSerial, own, survivors } = view;
   const { askedAt, result } = contact;
   if (own.phase === 'leaving') {
@@ -89,9 +89,11 @@ function nextQuestionAt(view: PacingView, contact: Contact): number {
   // Query an unlinked survivor often, because jobs wait for its records until its address refuses
   // (rule 14.7).
   if (own.hasQuorum && survivors.isAt(contact.address)) return askedAt + quickPollMs;
-  if (!bootstrap.isAnnounced) return askedAt + questionMs(view);
+  if (!bootstrap.isAnnounced) return askedAt + queryIntervalMs(view);
   if (bootstrap.needsAnswerOf(contact)) return askedAt;
-  return askedAt + (bootstrap.hasResigned(contact, own.gathered) ? questionMs(view) : quickPollMs);
+  return (
+    askedAt + (bootstrap.hasResigned(contact, own.gathered) ? queryIntervalMs(view) : quickPollMs)
+  );
 }
 
 /**
@@ -99,11 +101,11 @@ function nextQuestionAt(view: PacingView, contact: Contact): number {
  * interval is longer than for other queries, because the guide queries this peer anyway, and a
  * query carries the same report as a response.
  */
-export function askGuideAt(view: PacingView, guide: Contact): number {
-  return guide.heardAt + 1.5 * questionMs(view) + backoffMs(view);
+export function queryGuideAt(view: PacingView, guide: Contact): number {
+  return guide.heardAt + 1.5 * queryIntervalMs(view) + backoffMs(view);
 }
 
-function questionMs(view: PacingView): number {
+function queryIntervalMs(view: PacingView): number {
   return Math.min(pollMs, lookUpMs(view));
 }
 
@@ -116,8 +118,8 @@ export function lookUpMs(view: PacingView): number {
     const msMax = view.isUnlistable ? platform.blockerLookUpMsMax : platform.memberLookUpMsMax;
     return Math.min(msMax, pollMs + Math.floor(ageMs / 8));
   }
-  const asksAll = role === 'bootstrapping' || role === 'searching';
-  const awaitsList = asksAll || !view.knowsAddress || own.phase !== 'open';
+  const queriesAll = role === 'bootstrapping' || role === 'searching';
+  const awaitsList = queriesAll || !view.knowsAddress || own.phase !== 'open';
   const peer = { hasQuorum: own.hasQuorum, awaitsList, listed: contacts.list.length };
   return Math.max(platform.lookUpMs(peer), backoffMs(view));
 }

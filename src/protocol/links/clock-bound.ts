@@ -37,10 +37,10 @@ export class ClockBound {
    */
   check({ peer, theirs, ours, wall }: ClocksSeen): ClockAhead | undefined {
     const { id, maxClockAheadMs } = this.#options;
-    const near = stampAfter(stampAt(wall), maxClockAheadMs);
-    if (greater(theirs, ours) <= near) return undefined;
+    const wallBound = stampAfter(stampAt(wall), maxClockAheadMs);
+    if (greater(theirs, ours) <= wallBound) return undefined;
     const reached = this.#majorityClock(ours);
-    const bound = reached > near ? stampAfter(reached, maxClockAheadMs) : near;
+    const bound = reached > wallBound ? stampAfter(reached, maxClockAheadMs) : wallBound;
     if (theirs > bound) return { type: 'clock-ahead', peer, aheadMs: aheadMs(theirs, wall) };
     if (ours <= bound) return undefined;
     const isWithin = (voter: PeerId): boolean =>

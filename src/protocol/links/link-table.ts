@@ -40,7 +40,7 @@ export class LinkTable {
   /** The links that need a frame at the end of the turn. */
   #unsent: Link[] = [];
   /** The peers that need a frame at the end of this step. */
-  readonly #atOnce: PeerId[] = [];
+  readonly #dueAtStepEnd: PeerId[] = [];
 
   constructor(context: NodeContext, onRemoved: (link: Link) => void) {
     this.#context = context;
@@ -142,13 +142,13 @@ export class LinkTable {
   }
 
   sendAtOnce(to: PeerId): void {
-    if (!this.#atOnce.includes(to)) this.#atOnce.push(to);
+    if (!this.#dueAtStepEnd.includes(to)) this.#dueAtStepEnd.push(to);
   }
 
   /** Sends the frames that must leave before the application continues (rule 5.11). */
   endStep(): void {
-    if (this.#atOnce.length === 0) return;
-    for (let to = this.#atOnce.shift(); to !== undefined; to = this.#atOnce.shift()) {
+    if (this.#dueAtStepEnd.length === 0) return;
+    for (let to = this.#dueAtStepEnd.shift(); to !== undefined; to = this.#dueAtStepEnd.shift()) {
       const link = this.byPeer.get(to);
       if (link?.hasUnsent && !link.isFull) this.#sendEarly(link);
     }

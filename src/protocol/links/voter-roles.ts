@@ -122,10 +122,10 @@ export class VoterRoles {
    * Sends the local rounds to new voters, and resends them to the given voters, which have joined
    * the groups of some rounds (rule 12.6).
    */
-  followSessions(asked: readonly PeerId[]): void {
+  followSessions(addedToGroups: readonly PeerId[]): void {
     const { coordinator, context, links, voter } = this.#parts;
     const resend = (peer: PeerId): void => {
-      if (asked.includes(peer)) coordinator.rounds.resend(context.voters.indexOf(peer));
+      if (addedToGroups.includes(peer)) coordinator.rounds.resend(context.voters.indexOf(peer));
     };
     if (this.isVoter && !voter.sessions.has(this.#self)) this.openOwnSession();
     else if (this.isVoter) resend(this.#self.peer);

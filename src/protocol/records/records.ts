@@ -99,8 +99,8 @@ export class Records {
     for (const slot of call.slots) if (slot.promised <= last) this.table.copy(slot);
   }
 
-  expect(survivors: readonly PeerId[]): void {
-    this.#restoration?.expect(survivors);
+  expectSurvivors(survivors: readonly PeerId[]): void {
+    this.#restoration?.expectSurvivors(survivors);
   }
 
   onSurvivorEnded(peer: PeerId): void {
@@ -220,7 +220,7 @@ export class Records {
     this.isInUse = true;
     if (roles.isRecoveringVoter) context.emit({ type: 'records', state: 'copying', missing: [] });
     // The mesh may have records that no peer reported during recovery, so wait for unlinked peers.
-    else if (!isFirst) this.#restoration?.wait();
+    else if (!isFirst) this.#restoration?.restartWait();
     else if (this.#restoration?.dueAt === Infinity) return this.#complete([], true);
     this.#offer(isFirst);
   }

@@ -210,16 +210,17 @@ export class Requests {
   #failureIn(group: Group, { answers }: Request): 'full' | 'old-voters' | null {
     const { context, version2Peers } = this.#parts;
     const voters = group.indexes.map((index) => context.voters.voterAt(index));
-    const hasOld = voters.some((voter) => version2Peers.has(voter));
+    const hasVersion2Peer = voters.some((voter) => version2Peers.has(voter));
     const isFull = (peer: PeerId): boolean => answers.some((it) => it.voter === peer && it.isFull);
     // Do not count on a recovering voter if the group has a version 2 peer, whose lock could end
     // while the request waits (rule 14.10).
     const mayAnswer = (peer: PeerId): boolean =>
-      this.#parts.links.takesRecords(peer) && !(hasOld && context.stateOf(peer) === 'recovering');
+      this.#parts.links.takesRecords(peer) &&
+      !(hasVersion2Peer && context.stateOf(peer) === 'recovering');
     if (context.voters.hasQuorumIn(group, (voter) => mayAnswer(voter) && !isFull(voter)))
       return null;
     if (voters.some(isFull)) return 'full';
-    return hasOld ? 'old-voters' : null;
+    return hasVersion2Peer ? 'old-voters' : null;
   }
 
   #isQuorum(groups: readonly Group[], answers: readonly CountedAnswer[]): boolean {

@@ -37,12 +37,12 @@ export class Restoration {
   constructor(parts: RecordParts) {
     this.#parts = parts;
     this.#startedAt = parts.context.at.now;
-    this.expect(parts.context.options.discovery?.survivors ?? []);
+    this.expectSurvivors(parts.context.options.discovery?.survivors ?? []);
   }
 
-  expect(survivors: readonly PeerId[]): void {
+  expectSurvivors(survivors: readonly PeerId[]): void {
     this.#survivors = survivors;
-    if (survivors.length > 0) this.wait();
+    if (survivors.length > 0) this.restartWait();
   }
 
   onSurvivorEnded(peer: PeerId): void {
@@ -62,7 +62,7 @@ export class Restoration {
     this.#copies.delete(peer);
     if (!this.#parts.context.voters.has(peer) && !this.#survivors.includes(peer)) return;
     this.#isSecondRound = false;
-    this.wait();
+    this.restartWait();
   }
 
   /**
@@ -136,7 +136,7 @@ export class Restoration {
   }
 
   /** Restarts the wait for unlinked peers, which lasts one lease. */
-  wait(): void {
+  restartWait(): void {
     const { at, options } = this.#parts.context;
     this.#waitsUntil = at.now + options.leaseMs;
   }

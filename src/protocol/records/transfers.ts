@@ -41,8 +41,10 @@ export class Transfers {
    */
   get hasHandedOff(): boolean {
     const { options, voters } = this.#parts.context;
-    const has = (it: PeerId): boolean => this.#served.has(it) && !this.#running.has(it);
-    return voters.target?.hasQuorum((voter) => voter === options.id || has(voter)) ?? false;
+    const hasAllRecords = (it: PeerId): boolean => this.#served.has(it) && !this.#running.has(it);
+    return (
+      voters.target?.hasQuorum((voter) => voter === options.id || hasAllRecords(voter)) ?? false
+    );
   }
 
   /** Sends the records to each of these peers once. Only a complete voter may call this. */

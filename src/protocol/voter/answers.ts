@@ -52,7 +52,7 @@ export class Answers {
   /** Entries whose votes wait for the state file (rule 7.5). */
   readonly uncovered: Set<Entry> = new Set();
   /** Holders, keyed by the time at which they may bypass the stale votes ahead (rule 4.11). */
-  readonly passing: Deadlines<Entry> = new Deadlines(isStillWaiting);
+  readonly bypassDeadlines: Deadlines<Entry> = new Deadlines(isStillWaiting);
   readonly #lookAhead: number;
   readonly #table: QueueTable;
   readonly #context: AnswersContext;
@@ -127,23 +127,25 @@ export class Answers {
   }
 
   /** Schedules a holder's update for when the inquired votes ahead become stale (rule 4.11). */
-  watchHolder(holder: Entry, now: TimeMs): void {
+  scheduleBypass(holder: Entry, now: TimeMs): void {
     let at = now;
     for (const { staleAt } of grantableAhead(holder, now)) {
       if (staleAt !== never && staleAt > at) at = staleAt;
     }
-    if (at > now) this.passing.add(at, holder);
+    if (at > now) this.bypassDeadlines.add(at, holder);
   }
 
   /** Votes for the holders that may now bypass the stale votes ahead. */
-  passStale(now: TimeMs): void {
-    const { passing } = this;
-    for (let due = passing.takeDue(now); due; due = passing.takeDue(now)) this.update(due, now);
+  bypassStale(now: TimeMs): void {
+    const { bypassDeadlines } = this;
+    for (let due = bypassDeadlines.takeDue(now); due; due = bypassDeadlines.takeDue(now))
+      this.update(due, now);
   }
 
   /** Tracks a non-blocking claim that `refuseBehind` may have to refuse later. */
-  watchTry(entry: Entry): void {
-    if (!isTrying(entry) || !entry.isKept || (isRanked(entry) && isFirst(entry))) return;
+  trackNonBlocking(entry: Entry): void {
+    if (!isUndecidedNonBlocking(entry) || !entry.isKept || (isRanked(entry) && isFirst(entry)))
+      return;
     this.#nonBlocking.add(entry);
     for (let place = entry.place; place !== null; place = place.sibling) {
       const queue = queueOf(place);
@@ -152,7 +154,7 @@ export class Answers {
     }
   }
 
-  unwatchTry(entry: Entry): void {
+  untrackNonBlocking(entry: Entry): void {
     if (!this.#nonBlocking.delete(entry)) return;
     for (let place = entry.place; place !== null; place = place.sibling) {
       queueOf(place).nonBlocking?.delete(entry);
@@ -194,14 +196,14 @@ export class Answers {
   }
 
   #mustRefuse(entry: Entry): boolean {
-    if (!isTrying(entry) || this.recovering || isFirst(entry)) return false;
+    if (!isUndecidedNonBlocking(entry) || this.recovering || isFirst(entry)) return false;
     return new WaitGraph().waitsForHolder(entry);
   }
 
   /** Refuses a round as busy. Its vote is not withdrawn, so a ranked entry stays in the queue. */
   #refuse(entry: Entry, now: TimeMs): void {
     entry.notices |= notice.refuse;
-    this.unwatchTry(entry);
+    this.untrackNonBlocking(entry);
     const holders = holdersAhead(entry, now);
     this.#context.post(entry, { type: 'refuse', round: entry.round, reason: 'busy', holders });
     if (!isRanked(entry)) this.review(this.#context.drop(entry), noStamp, now);
@@ -281,7 +283,7 @@ function isStillWaiting({ answer, isKept }: Entry): boolean {
   return isKept && answer !== 'voted';
 }
 
-function isTrying(entry: Entry): boolean {
+function isUndecidedNonBlocking(entry: Entry): boolean {
   return entry.patience === 'try' && !isCommitted(entry);
 }
 

@@ -53,15 +53,15 @@ export function isContended(entry: Entry): boolean {
 export function conflictsAhead(entry: Entry, max: number): readonly Entry[] {
   if (isFirst(entry)) return none;
   const found: Entry[] = [];
-  const isLone = entry.place?.sibling === null;
+  const hasOneResource = entry.place?.sibling === null;
   for (let place = entry.place; place !== null; place = place.sibling) {
     let other = queueOf(place).firstConflicting(place);
     while (other !== null && found.length < max && isAhead(other.item, entry)) {
-      if (isLone || !found.includes(other.item)) found.push(other.item);
+      if (hasOneResource || !found.includes(other.item)) found.push(other.item);
       other = nextConflicting(other, place);
     }
   }
-  return isLone ? found : sortedByPosition(found);
+  return hasOneResource ? found : sortedByPosition(found);
 }
 
 /**

@@ -56,7 +56,8 @@ export class Notices {
    * its lock if another voter crashes (rule 4.5).
    */
   inquireForHolder(holder: Entry): void {
-    for (const other of sortedByPosition(rankedAhead(holder, yieldsToHolder))) this.inquire(other);
+    for (const other of sortedByPosition(rankedAhead(holder, needsInquireForHolder)))
+      this.inquire(other);
   }
 
   inquire(entry: Entry): void {
@@ -143,7 +144,7 @@ function needsInquire(entry: Entry, behind: Entry): boolean {
   return !wasSent(entry, notice.inquire) && isBefore(behind, entry) && !isCommitted(entry);
 }
 
-function yieldsToHolder(entry: Entry): boolean {
+function needsInquireForHolder(entry: Entry): boolean {
   return !wasSent(entry, notice.inquire) && !isCommitted(entry);
 }
 

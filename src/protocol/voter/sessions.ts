@@ -72,7 +72,7 @@ export class Sessions {
    */
   readonly #sessions = new Map<PeerId, Session[]>();
   /** The result of the last lookup, cached because a sender's messages arrive together. */
-  #found: Session | undefined;
+  #lastFound: Session | undefined;
   #lastNumber = 0;
 
   constructor(options: CoreOptions) {
@@ -193,7 +193,7 @@ export class Sessions {
   /** Removes the expired sessions. Returns their peers and their entries. */
   takeExpired(now: TimeMs): { readonly senders: readonly Sender[]; readonly entries: Entry[] } {
     const expired = this.#all().filter(({ expiresAt }) => expiresAt <= now);
-    this.#found = undefined;
+    this.#lastFound = undefined;
     for (const { peer } of expired) {
       const left = (this.#sessions.get(peer) ?? []).filter(({ expiresAt }) => expiresAt > now);
       if (left.length === 0) this.#sessions.delete(peer);
@@ -214,7 +214,7 @@ export class Sessions {
   /** Replaces all sessions. The voter adds the entries afterward. */
   restore(snapshot: SessionsSnapshot, now: TimeMs): void {
     this.#sessions.clear();
-    this.#found = undefined;
+    this.#lastFound = undefined;
     for (const session of snapshot.sessions) this.#add(session, later(now, session.expiresInMs));
     this.#lastNumber = snapshot.lastNumber;
   }
@@ -230,10 +230,10 @@ export class Sessions {
   }
 
   #find(peer: PeerId, of: Incarnation): Session | undefined {
-    const found = this.#found;
+    const found = this.#lastFound;
     if (found?.incarnation === of && found.peer === peer) return found;
-    this.#found = this.#sessions.get(peer)?.find(({ incarnation }) => incarnation === of);
-    return this.#found;
+    this.#lastFound = this.#sessions.get(peer)?.find(({ incarnation }) => incarnation === of);
+    return this.#lastFound;
   }
 
   #add(of: Omit<Session, 'expiresAt' | 'entries' | 'numbers'>, expiresAt: TimeMs): void {

@@ -12,30 +12,30 @@ const viewBytesMax = 64 * 1_024;
 const allBytesMax = 4 * 1_024 * 1_024;
 
 /** Splits the entries into one or more VIEW messages, and truncates the reply at the limits. */
-export function viewsOf(entries: Iterable<Entry>, asked: Look, now: TimeMs): readonly View[] {
+export function viewsOf(entries: Iterable<Entry>, query: Look, now: TimeMs): readonly View[] {
   const batches: RoundInfo[][] = [];
   let names = 0;
   let bytes = 0;
   let room = 0;
   let isCut = false;
   for (const entry of entries) {
-    const info = infoOf(entry, asked, now);
-    const more = bytesOfRoundInfo(info);
+    const info = infoOf(entry, query, now);
+    const infoBytes = bytesOfRoundInfo(info);
     names += info.resources.length;
-    bytes += more;
+    bytes += infoBytes;
     isCut = names > namesMax || bytes > allBytesMax;
     if (isCut) break;
-    if (more > room) {
+    if (infoBytes > room) {
       batches.push([]);
       room = viewBytesMax;
     }
     batches.at(-1)?.push(info);
-    room -= more;
+    room -= infoBytes;
   }
   if (batches.length === 0) batches.push([]);
   return batches.map((sights, at) => {
     const isLast = at === batches.length - 1;
-    return { type: 'view', look: asked.look, sights, isLast, isCut: isLast && isCut };
+    return { type: 'view', look: query.look, sights, isLast, isCut: isLast && isCut };
   });
 }
 

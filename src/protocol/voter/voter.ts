@@ -88,7 +88,7 @@ export class Voter {
   /** When each committed entry with `maxHold` expires (rule 6.6). */
   readonly #holdDeadlines = new Map<Entry, TimeMs>();
   /** Stealing claims that a quorum may not have recorded yet (rule 8.8). */
-  readonly #unrecorded = new Set<Entry>();
+  readonly #unrecordedSteals = new Set<Entry>();
 
   constructor(options: CoreOptions, post: Post) {
     this.#options = options;
@@ -156,14 +156,14 @@ export class Voter {
       this.sessions.entriesOf(held).delete(held.round);
       entries.push(held);
     }
-    for (const entry of this.#unrecorded) {
+    for (const entry of this.#unrecordedSteals) {
       if (entry.recordedBy !== null && entry.recordedBy <= now) this.#startSteal(entry);
     }
     for (const entry of entries) this.leaderReports.onEnd(entry, null);
     const behind = entries.map((entry) => this.#remove(entry, entry.token));
     for (const others of behind) outdateVotes(others);
     for (const others of behind) this.#answers.review(others, noStamp, now);
-    this.#answers.passStale(now);
+    this.#answers.bypassStale(now);
     this.#resetExpiry();
     return senders;
   }
@@ -193,7 +193,7 @@ export class Voter {
     if (isStealing(entry) && !isStealRecorded) this.#delaySteal(entry, now);
     this.#notices.notifyAhead(entry);
     this.#answers.update(entry, now);
-    this.#answers.watchTry(entry);
+    this.#answers.trackNonBlocking(entry);
   }
 
   /**
@@ -212,7 +212,7 @@ export class Voter {
     this.#notices.notifyAhead(entry);
     this.#answers.review(behind, noStamp, now);
     this.#answers.update(entry, now);
-    this.#answers.watchTry(entry);
+    this.#answers.trackNonBlocking(entry);
     this.#answers.refuseBehind(entry, now);
   }
 
@@ -279,11 +279,11 @@ export class Voter {
   }
 
   /** Answers a query in this step, so that the voter keeps no state for it (rule 10.5). */
-  onLook(from: Sender, asked: Look, now: TimeMs): void {
-    const { name } = asked;
+  onLook(from: Sender, query: Look, now: TimeMs): void {
+    const { name } = query;
     const entries =
       name === null ? this.sessions.entries() : (this.table.queues.get(name)?.items() ?? []);
-    for (const view of viewsOf(entries, asked, now)) this.#post(from, view);
+    for (const view of viewsOf(entries, query, now)) this.#post(from, view);
   }
 
   /** Starts or stops reporting an election's leader to the sender (rule 8.7). */
@@ -321,7 +321,7 @@ export class Voter {
     this.#answers.mark.startFrom(floor);
     for (const entry of sortedByPosition([...this.sessions.entries()])) {
       this.#answers.update(entry, now);
-      this.#answers.watchTry(entry);
+      this.#answers.trackNonBlocking(entry);
     }
   }
 
@@ -348,7 +348,7 @@ export class Voter {
     this.#notices.notifyHolder(entry, now);
     this.#notices.revokeAhead(entry);
     this.#answers.update(entry, now);
-    this.#answers.watchTry(entry);
+    this.#answers.trackNonBlocking(entry);
     if (!entry.isKept) return;
     if (isYielding(entry)) this.#notices.inquire(entry);
     if (message.committed) this.#answers.reviewBehind(entry, entry.token, now);
@@ -367,15 +367,15 @@ export class Voter {
   #commit(entry: Entry, now: TimeMs): void {
     if (isCommitted(entry)) return;
     entry.committedAt = now;
-    this.#answers.unwatchTry(entry);
+    this.#answers.untrackNonBlocking(entry);
     this.leaderReports.onCommit(entry);
     this.#limitHold(entry);
     // Other voters have granted the round, so all later votes must come after it (rule 4.5).
     if (!isRanked(entry)) this.table.rank(entry);
     if (!isFirst(entry)) {
       this.#notices.inquireForHolder(entry);
-      this.#answers.watchHolder(entry, now);
-      this.#expireBy(timeMs(this.#answers.passing.nextAt()));
+      this.#answers.scheduleBypass(entry, now);
+      this.#expireBy(timeMs(this.#answers.bypassDeadlines.nextAt()));
     }
     // A REVOKE that was sent before the grant does not end the held lock, so allow a new REVOKE.
     entry.notices &= ~notice.revoke;
@@ -396,13 +396,13 @@ export class Voter {
   #delaySteal(entry: Entry, now: TimeMs): void {
     const isVersion2 = entry.peer !== this.#options.id && this.sessions.isVersion2(entry);
     entry.recordedBy ??= isVersion2 ? later(now, Math.ceil(this.#options.leaseMs / 2)) : never;
-    this.#unrecorded.add(entry);
+    this.#unrecordedSteals.add(entry);
     this.#expireBy(entry.recordedBy);
   }
 
   #startSteal(entry: Entry): void {
     entry.recordedBy = null;
-    if (this.#unrecorded.delete(entry)) this.#notices.revokeAhead(entry);
+    if (this.#unrecordedSteals.delete(entry)) this.#notices.revokeAhead(entry);
   }
 
   /**
@@ -429,9 +429,9 @@ export class Voter {
   }
 
   #remove(entry: Entry, token: Stamp | null): readonly Entry[] {
-    this.#answers.unwatchTry(entry);
+    this.#answers.untrackNonBlocking(entry);
     this.#holdDeadlines.delete(entry);
-    this.#unrecorded.delete(entry);
+    this.#unrecordedSteals.delete(entry);
     this.#answers.uncovered.delete(entry);
     return this.table.remove(entry, token);
   }
@@ -471,9 +471,9 @@ export class Voter {
 
   #resetExpiry(): void {
     this.expiryAt = this.sessions.firstExpiry();
-    this.#expireBy(timeMs(this.#answers.passing.nextAt()));
+    this.#expireBy(timeMs(this.#answers.bypassDeadlines.nextAt()));
     for (const deadline of this.#holdDeadlines.values()) this.#expireBy(deadline);
-    for (const { recordedBy } of this.#unrecorded) this.#expireBy(recordedBy);
+    for (const { recordedBy } of this.#unrecordedSteals) this.#expireBy(recordedBy);
   }
 
   snapshot(now: TimeMs): VoterSnapshot {
@@ -497,8 +497,8 @@ export class Voter {
     for (const entry of entries) {
       this.sessions.add(entry);
       if (isCommitted(entry)) this.#limitHold(entry);
-      else if (!wasSent(entry, notice.refuse)) this.#answers.watchTry(entry);
-      if (isCommitted(entry)) this.#answers.watchHolder(entry, now);
+      else if (!wasSent(entry, notice.refuse)) this.#answers.trackNonBlocking(entry);
+      if (isCommitted(entry)) this.#answers.scheduleBypass(entry, now);
       this.#notices.watchCacheable(entry);
       if (entry.answer === 'queued') this.#answers.uncovered.add(entry);
       if (entry.recordedBy !== null) this.#delaySteal(entry, now);

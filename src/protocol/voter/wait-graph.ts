@@ -27,11 +27,11 @@ const foundMax = 256;
 export class WaitGraph {
   readonly #seen = new Set<Entry>();
   /**
-   * The last visited place in each queue. `#last` tracks the search through all places, and
-   * `#lastExclusive` tracks the search through exclusive places only.
+   * The last visited place in each queue. `#lastVisited` tracks the search through all places, and
+   * `#lastVisitedExclusive` tracks the search through exclusive places only.
    */
-  readonly #last = new Map<EntryQueue, Place<Entry>>();
-  readonly #lastExclusive = new Map<EntryQueue, Place<Entry>>();
+  readonly #lastVisited = new Map<EntryQueue, Place<Entry>>();
+  readonly #lastVisitedExclusive = new Map<EntryQueue, Place<Entry>>();
 
   /**
    * Returns whether `entry` waits for a held lock. Later calls skip the entries from which an
@@ -53,7 +53,8 @@ export class WaitGraph {
       for (const other of this.#unvisited(place, false)) {
         if (!isAhead(other, place.item)) break;
         if (isHeld(other)) {
-          for (const visited of [this.#seen, this.#last, this.#lastExclusive]) visited.clear();
+          for (const visited of [this.#seen, this.#lastVisited, this.#lastVisitedExclusive])
+            visited.clear();
           return true;
         }
         if (!this.#seen.has(other)) open.push(other);
@@ -99,7 +100,7 @@ export class WaitGraph {
   /** Yields the unvisited entries that conflict with `place` and are ranked or ahead of it. */
   *#unvisited(place: EntryPlace, needsAllWaiters: boolean): IterableIterator<Entry> {
     const queue = queueOf(place);
-    const visited = place.isExclusive ? this.#last : this.#lastExclusive;
+    const visited = place.isExclusive ? this.#lastVisited : this.#lastVisitedExclusive;
     const last = visited.get(queue);
     let other = last === undefined ? queue.firstConflicting(place) : nextConflicting(last, place);
     while (other !== null && (isRanked(other.item) || isAhead(other.item, place.item))) {

@@ -23,7 +23,7 @@ function beganLater(older: Claim, { core, askedIn }: Claim): boolean {
 export class Answers extends Checker {
   watch(model: MeshModel): void {
     model.granted.push((claim, { round }) => this.#onGranted(claim, round));
-    model.unexpectedResult.push((core, output) => this.#onUnasked(core, output));
+    model.unexpectedResult.push((core, output) => this.#onUnexpectedResult(core, output));
   }
 
   #onGranted(claim: Claim, round: RoundNumber): void {
@@ -43,7 +43,7 @@ export class Answers extends Checker {
     }
   }
 
-  #onUnasked(core: CoreView, { type, claim }: Granted | Failed | Lost): void {
+  #onUnexpectedResult(core: CoreView, { type, claim }: Granted | Failed | Lost): void {
     const known = core.claims.get(claim);
     const is = known === undefined ? 'is neither waiting nor held' : `is ${known.state}`;
     this.violate(`${describeCore(core)} reported claim ${claim} as ${type}, but that claim ${is}`);

@@ -8,7 +8,7 @@ import { describeClocks } from './wording.ts';
 
 export class Crash extends Checker {
   watch(model: MeshModel): void {
-    model.turned.push(() => {
+    model.turnEndListeners.push(() => {
       for (const { host, error } of model.world.failures) {
         if (!(error instanceof InternalError)) continue;
         const stack = isError(error.cause) ? error.cause.stack : undefined;

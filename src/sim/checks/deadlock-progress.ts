@@ -39,7 +39,7 @@ interface Cycle {
 export function watchDeadlockProgress(setup: ProgressSetup, model: MeshModel): void {
   const { world } = model;
   const { isFaulty, maxClockDrift, onViolation } = setup;
-  const first = [...world.hosts.values()];
+  const initialHosts = [...world.hosts.values()];
   const spans = new ClaimSpans(model);
   /** The current cycles, keyed by their youngest claim. */
   let cycles = new Map<ClaimSpan, Cycle>();
@@ -56,7 +56,7 @@ export function watchDeadlockProgress(setup: ProgressSetup, model: MeshModel): v
     const isBlocked = links.some(({ isHeld, tap }) => isHeld || tap !== null);
     // Ignore hosts that were added later, unless they are instances of a deployment.
     const staying = [...world.hosts.values()].filter((host) => {
-      return !host.isGone && (host.instance !== null || first.includes(host));
+      return !host.isGone && (host.instance !== null || initialHosts.includes(host));
     });
     if (isBlocked || isFaulty() || !areHealthy(staying, model)) return;
     const delayMs = links.reduce((most, link) => Math.max(most, slowestMs(link.latency)), 0);
@@ -105,14 +105,14 @@ function areLinked({ isVoter, links, steps }: CoreView, { core, ...other }: Core
  * cycle includes intermediate waiters that hold no lock.
  */
 function cycleOf(youngest: ClaimSpan, spans: ClaimSpans): readonly ClaimSpan[] | null {
-  const passed = new Set([youngest]);
+  const visited = new Set([youngest]);
   const search = (waiter: ClaimSpan): readonly ClaimSpan[] | null => {
     for (const [held, path] of awaited(waiter, spans)) {
       for (const next of spans.nestedWaiters) {
         if (!isHeldBy(held, next)) continue;
         if (next === youngest) return path;
-        if (passed.has(next) || isOlder(claimAgeOf(next), claimAgeOf(youngest)) !== true) continue;
-        passed.add(next);
+        if (visited.has(next) || isOlder(claimAgeOf(next), claimAgeOf(youngest)) !== true) continue;
+        visited.add(next);
         const rest = search(next);
         if (rest !== null) return [...path, ...rest];
       }

@@ -103,9 +103,9 @@ export class Deadlocks extends Checker {
           `while it was waiting in round ${hop.round}`
         );
       during = intersect(during, waitOf(next));
-      const known = this.#known(hop.voter, searches, during);
-      const kept = blockedSpan(waiter, target, known);
-      during = intersect(during, inBetween ? { ...kept, from: 0 } : kept);
+      const known = this.#waitersKnownTo(hop.voter, searches, during);
+      const blocked = blockedSpan(waiter, target, known);
+      during = intersect(during, inBetween ? { ...blocked, from: 0 } : blocked);
       if (isEmpty(during))
         return (
           'the claims in the cycle were never all blocked at the same time ' +
@@ -117,7 +117,11 @@ export class Deadlocks extends Checker {
   }
 
   /** Returns the waiters known to a voter, either now or during the probe's second lap. */
-  #known(voter: PeerId, searches: readonly Search[], during: Span): readonly IntermediateWaiter[] {
+  #waitersKnownTo(
+    voter: PeerId,
+    searches: readonly Search[],
+    during: Span,
+  ): readonly IntermediateWaiter[] {
     const present = [...this.model.currentCores.values()].filter(
       (each) => each.core.peer === voter,
     );
@@ -160,8 +164,8 @@ function blockedSpan(
   const before = new Set([intermediateOf(waiter)]);
   for (const one of before) {
     if (one.steals) continue;
-    const kept = blockingSpanOf(one.resources, target);
-    if (kept.to > widest.to) widest = kept;
+    const blocking = blockingSpanOf(one.resources, target);
+    if (blocking.to > widest.to) widest = blocking;
     for (const other of known) {
       const isBefore = isOlder(other, one) !== false && !before.has(other);
       if (isBefore && conflicts(other.resources, one.resources)) before.add(other);

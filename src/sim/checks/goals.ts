@@ -137,8 +137,10 @@ export class Goals {
     model.voted.push((core, entry) => {
       if (entry.committedAt === null) return;
       const ahead = core.entries.aheadOf(entry, core.time.now);
-      const hasPassed = ahead.some((it) => it.committedAt === null && !entry.after.includes(it.id));
-      if (!hasPassed) return;
+      const hasBypassed = ahead.some(
+        (it) => it.committedAt === null && !entry.after.includes(it.id),
+      );
+      if (!hasBypassed) return;
       this.#reach('a holder passed a round that had not ended');
       if (core.mesh.leaseMs === core.mesh.ofVoter.leaseMs) return;
       this.#reach('a holder passed a round in a joint with two leases');
@@ -277,7 +279,7 @@ export class Goals {
         if (core.byNumber.get(message.round)?.state !== 'held') return;
         return this.#reach('a held claim gained a vote');
       case 'contended':
-        if (!core.lingering.has(message.round)) return;
+        if (!core.cachedRounds.has(message.round)) return;
         return this.#reach('a lingering lock was let go for another');
       case 'inquire':
         if (core.byNumber.get(message.round)?.state === 'waiting') return;

@@ -39,7 +39,7 @@ export class OneMesh extends Checker {
     model.stepped.push((core) => {
       if (this.#hasTwoOrigins) this.#stale.delete(core);
     });
-    model.turned.push(() => {
+    model.turnEndListeners.push(() => {
       if (this.#hasTwoOrigins) this.#check();
     });
   }

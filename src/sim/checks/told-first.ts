@@ -42,7 +42,7 @@ export class ToldFirst extends Checker {
     });
     model.carried.push(({ core }, token) => this.#pending.get(core.host)?.delete(token));
     model.stepped.push((_core, seen) => this.#onStepped(seen));
-    model.turned.push(() => this.#onTurn());
+    model.turnEndListeners.push(() => this.#onTurn());
   }
 
   #onStepped(seen: SeenStep): void {

@@ -73,8 +73,8 @@ function crash(how: Partial<Pick<Crash, 'network' | 'disk'>>): FaultVariant {
     if (how.disk !== undefined && !mesh.hasDisk) return null;
     const network = random.pick(['reset', 'reset', 'reset, tail lost', 'silent'] as const);
     const last = random.pick(['last write kept', 'last write lost'] as const);
-    const lost = mesh.hasDisk ? last : 'last write kept';
-    return { do: 'crash', host, network, disk: lost, ...how, forMs: sampler.downTime() };
+    const diskOutcome = mesh.hasDisk ? last : 'last write kept';
+    return { do: 'crash', host, network, disk: diskOutcome, ...how, forMs: sampler.downTime() };
   });
 }
 

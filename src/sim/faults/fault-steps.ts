@@ -52,9 +52,9 @@ export class FaultSteps {
       return;
     }
     let left = when.nth;
-    points.listen((passing) => {
+    points.listen((event) => {
       if (this.#isOver) return true;
-      if (passing.point !== when.point || !this.#isAt(place(step)?.when, passing)) return false;
+      if (event.point !== when.point || !this.#isAt(place(step)?.when, event)) return false;
       left -= 1;
       if (left === 0) run();
       return left === 0;

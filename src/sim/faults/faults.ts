@@ -48,25 +48,25 @@ export class Faults {
   /**
    * Begins a fault. Returns an idempotent function that ends it.
    *
-   * @param turn for a `stop` fault, a function that is awaited before the peer closes
+   * @param beforeClose for a `stop` fault, a function that is awaited before the peer closes
    */
-  begin(fault: Fault, turn?: () => Promise<void>): () => void {
+  begin(fault: Fault, beforeClose?: () => Promise<void>): () => void {
     if (this.#isFrozen) {
       throw new Error('Cannot inject a fault after healOnly(). Call heal() first');
     }
     const { kernel } = this.#setup.world;
     kernel.noteMicrotasks();
-    const isOver = this.#report(fault);
-    const end = fault.do === 'stop' ? this.#stop(fault, turn) : this.#begin(fault);
+    const reportEnd = this.#report(fault);
+    const end = fault.do === 'stop' ? this.#stop(fault, beforeClose) : this.#begin(fault);
     this.#lastUntilUs = Math.max(this.#lastUntilUs, kernel.nowUs + activeMinMs * 1_000);
     if (end === null) {
-      isOver();
+      reportEnd();
       return () => {};
     }
     const undo = (): void => {
       if (this.#isFrozen || !this.#active.delete(undo)) return;
       kernel.noteMicrotasks();
-      isOver();
+      reportEnd();
       end();
     };
     this.#active.add(undo);
@@ -197,7 +197,7 @@ export class Faults {
     }
   }
 
-  #stop(fault: Fault & { do: 'stop' }, turn?: () => Promise<void>): (() => void) | null {
+  #stop(fault: Fault & { do: 'stop' }, beforeClose?: () => Promise<void>): (() => void) | null {
     const host = this.#host(fault.host);
     if (!host.isRunning) return null;
     this.#pendingStarts.delete(host);
@@ -206,7 +206,7 @@ export class Faults {
       this.#setup.onDeath(host);
       if (this.#pendingStarts.has(host)) this.start(host);
     };
-    void host.stop(fault.drainMs, turn).then(onStopped);
+    void host.stop(fault.drainMs, beforeClose).then(onStopped);
     return () => this.#startWhenStopped(host);
   }
 

@@ -278,7 +278,7 @@ class RecordedPeer extends CheckedEmitter implements Peer {
 function withOwnLocks<Options extends AcquireOptions | undefined>(options: Options): Options {
   if (!Array.isArray(options?.holding)) return options;
   const holding = options.holding.map((lock: unknown) => {
-    return (lock instanceof RecordedLock ? lock.recorded : lock) as Lock;
+    return (lock instanceof RecordedLock ? lock.wrapped : lock) as Lock;
   });
   return { ...options, holding };
 }

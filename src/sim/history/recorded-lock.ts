@@ -12,7 +12,7 @@ export interface HoldFields {
   readonly hold: string;
 }
 
-interface Asked extends HoldFields {
+interface RequestedHold extends HoldFields {
   /** The time at which the lock was requested. */
   readonly calledAt: number;
 }
@@ -26,7 +26,7 @@ export class RecordedLock implements Lock, RecordedHold {
   #heldAt: number;
   #isOver = false;
 
-  constructor(lock: Lock, { calledAt, ...of }: Asked, recorder: HistoryRecorder) {
+  constructor(lock: Lock, { calledAt, ...of }: RequestedHold, recorder: HistoryRecorder) {
     this.client = of.client;
     this.#lock = lock;
     this.#fields = of;
@@ -43,7 +43,7 @@ export class RecordedLock implements Lock, RecordedHold {
   }
 
   /** The wrapped lock. */
-  get recorded(): Lock {
+  get wrapped(): Lock {
     return this.#lock;
   }
 

@@ -93,7 +93,7 @@ export class HistoryRecorder {
   /** Records the start of an operation. Use the returned object to record its result. */
   call(asked: HistoryAsk): HistoryCall {
     const at = this.#history.length;
-    const call = this.now() - this.#error;
+    const call = this.now() - this.#maxClockSkew;
     const open: HistoryOperation = { ...asked, call, return: null, result: 'unknown' };
     this.#history.push(open);
     let isOpen = true;
@@ -101,7 +101,7 @@ export class HistoryRecorder {
       answer: (result, token) => {
         if (!isOpen) return;
         isOpen = false;
-        const back = { ...open, return: this.now() + this.#error, result };
+        const back = { ...open, return: this.now() + this.#maxClockSkew, result };
         const answered = token === undefined ? back : { ...back, token };
         this.#history[at] = answered;
         this.#options.onOperation?.(answered);
@@ -122,8 +122,8 @@ export class HistoryRecorder {
     const operation: HistoryOperation = {
       ...asked,
       op: 'lost',
-      call: since - this.#error,
-      return: isKnown ? this.now() + this.#error : null,
+      call: since - this.#maxClockSkew,
+      return: isKnown ? this.now() + this.#maxClockSkew : null,
       result: isKnown ? 'ok' : 'unknown',
     };
     this.#history.push(operation);
@@ -162,7 +162,7 @@ export class HistoryRecorder {
     this.#holds.delete(hold);
   }
 
-  get #error(): number {
+  get #maxClockSkew(): number {
     return this.#options.error ?? 0;
   }
 }

@@ -134,7 +134,7 @@ export class CoreView {
    * The rounds that may be cached (rule 8.2), each with its last released claim. A round is removed
    * when the core sends its RELEASE.
    */
-  readonly lingering: Map<RoundNumber, Claim> = new Map();
+  readonly cachedRounds: Map<RoundNumber, Claim> = new Map();
   readonly entries: EntriesKept;
   /** The other voters that have sent SETTLED to this incarnation. */
   readonly settled: Set<PeerId> = new Set();
@@ -234,13 +234,13 @@ export class CoreView {
   open(claim: Claim): void {
     const { number, before } = claim;
     this.byNumber.set(number, claim);
-    this.peakClaims = Math.max(this.peakClaims, this.claims.size + this.lingering.size);
-    if (before !== null) this.lingering.delete(number);
+    this.peakClaims = Math.max(this.peakClaims, this.claims.size + this.cachedRounds.size);
+    if (before !== null) this.cachedRounds.delete(number);
   }
 
   /** Moves a granted follower to the round of the claim that it followed (rule 8.5). */
   giveRound(claim: Claim, round: RoundNumber): void {
-    const before = round === claim.number ? undefined : this.lingering.get(round);
+    const before = round === claim.number ? undefined : this.cachedRounds.get(round);
     if (before === undefined) return;
     this.byNumber.delete(claim.number);
     claim.number = before.number;
@@ -253,12 +253,12 @@ export class CoreView {
   close(claim: Claim, lingers: boolean): void {
     const { number } = claim;
     this.byNumber.delete(number);
-    if (lingers) this.lingering.set(number, claim);
+    if (lingers) this.cachedRounds.set(number, claim);
   }
 
   /** Updates the core's rounds from a message that it sends as their coordinator. */
   noteSent(to: PeerId, message: Message): void {
-    if (message.type === 'release') this.lingering.delete(message.round);
+    if (message.type === 'release') this.cachedRounds.delete(message.round);
     if (message.type === 'live') this.#onLiveSent(to, message);
     if (message.type !== 'prepare') return;
     const claim = this.byNumber.get(message.round);
@@ -270,10 +270,10 @@ export class CoreView {
    * voters omits it, whether or not that LIVE arrives.
    */
   #onLiveSent(voter: PeerId, { first, last, rounds }: Live): void {
-    for (const [number, { asked }] of [...this.lingering]) {
+    for (const [number, { asked }] of [...this.cachedRounds]) {
       if (number < first || number > last || rounds.includes(number)) continue;
       const decides = this.recentMeshes.every((mesh) => decidesOn(mesh, asked.resources, voter));
-      if (decides) this.lingering.delete(number);
+      if (decides) this.cachedRounds.delete(number);
     }
   }
 

@@ -135,8 +135,8 @@ export class EntriesKept {
       }
     }
     if (committed) entry.committedAt ??= now;
-    const isShared = !resources.some(isExclusive) && entry.resources.some(isExclusive);
-    if (committed && isShared) this.#share(entry, resources);
+    const isDowngrade = !resources.some(isExclusive) && entry.resources.some(isExclusive);
+    if (committed && isDowngrade) this.#share(entry, resources);
   }
 
   /** Downgrades an entry (rule 8.9). */

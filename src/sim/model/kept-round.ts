@@ -5,7 +5,7 @@ import type { Output } from '../../protocol/model/output.ts';
 import type { Claim, CoreView } from './core-view.ts';
 
 /** Whether the round of a claim may be cached if the claim is released now (rule 8.2). */
-export function mayLinger({ state, asked }: Claim): boolean {
+export function mayBeCached({ state, asked }: Claim): boolean {
   return state === 'held' && asked.lingerMs > 0 && asked.maxHoldMs === Number.POSITIVE_INFINITY;
 }
 
@@ -21,10 +21,10 @@ export function cachedClaimOf(
   { claim }: Acquire,
   outputs: readonly Output[],
 ): Claim | null {
-  if (core.lingering.size === 0) return null;
+  if (core.cachedRounds.size === 0) return null;
   for (const output of outputs) {
     if (output.type !== 'granted' || output.claim !== claim) continue;
-    return core.lingering.get(output.round) ?? null;
+    return core.cachedRounds.get(output.round) ?? null;
   }
   return null;
 }

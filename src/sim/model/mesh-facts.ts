@@ -120,7 +120,7 @@ function changedAt({ foundedAt = 0, decidedAt = 0, ballot }: KnownState): number
   return Math.max(foundedAt, decidedAt, ballot);
 }
 
-export function isFirst({ epoch, ballot }: KnownState): boolean {
+export function isInitialState({ epoch, ballot }: KnownState): boolean {
   return epoch === 0 && ballot === 0;
 }
 
@@ -130,7 +130,11 @@ export function isFirst({ epoch, ballot }: KnownState): boolean {
  */
 export function isAlike(one: KnownState, other: KnownState): boolean {
   if (compareKnown(one, other) === 0) return true;
-  return isFirst(one) && isFirst(other) && isSameOptions(one.configuration, other.configuration);
+  return (
+    isInitialState(one) &&
+    isInitialState(other) &&
+    isSameOptions(one.configuration, other.configuration)
+  );
 }
 
 /** Whether a peer loses its locks when it moves from one state to the other (rule 16.2). */
@@ -178,15 +182,15 @@ function unionOf(groups: readonly Deciders[]): readonly PeerId[] {
 function decidersOf({ voters, quorum, replicas }: MeshOptions): (name: string) => Deciders {
   const all = { voters, quorum };
   if (replicas >= voters.length) return () => all;
-  const votersOf = chosenOf(voters, replicas);
+  const votersOf = createVoterSelector(voters, replicas);
   return (name) => ({ voters: votersOf(name), quorum });
 }
 
 /** Maximum number of names whose voters are cached. */
-const chosenMax = 1_000;
+const cachedNamesMax = 1_000;
 
 /** Returns a function that selects the voters for a name, exactly as rule 10.1 specifies. */
-function chosenOf(voters: readonly PeerId[], replicas: number): MeshFacts['votersOf'] {
+function createVoterSelector(voters: readonly PeerId[], replicas: number): MeshFacts['votersOf'] {
   const chosen = new Map<string, readonly PeerId[]>();
   return (name) => {
     const known = chosen.get(name);
@@ -194,7 +198,7 @@ function chosenOf(voters: readonly PeerId[], replicas: number): MeshFacts['voter
     const weighed = voters.map((voter) => ({ voter, weight: weightOf(name, voter) }));
     weighed.sort((a, b) => b.weight - a.weight || (a.voter < b.voter ? -1 : 1));
     const first = weighed.slice(0, replicas).map(({ voter }) => voter);
-    if (chosen.size === chosenMax) chosen.clear();
+    if (chosen.size === cachedNamesMax) chosen.clear();
     chosen.set(name, first);
     return first;
   };

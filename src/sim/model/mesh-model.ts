@@ -23,7 +23,7 @@ import type { SeenStep, World, WorldListener } from '../world/world.ts';
 import { ClaimIndex, otherAlternativesOf } from './claim-index.ts';
 import { type Claim, CoreView, type LinkView } from './core-view.ts';
 import type { KeptSession } from './kept-entry.ts';
-import { cachedClaimOf, isHandedOff, mayLinger } from './kept-round.ts';
+import { cachedClaimOf, isHandedOff, mayBeCached } from './kept-round.ts';
 import { compareKnown, factsOf, firstFactsOf, isAlike, type KnownState } from './mesh-facts.ts';
 import { ModelEvents } from './model-events.ts';
 import { isUnlinkOf, receive } from './receiving.ts';
@@ -85,7 +85,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
     for (const core of this.holders) {
       if (!core.host.machine.isPrompt) core.stalledUs = this.world.kernel.nowUs;
     }
-    for (const notify of this.turned) notify();
+    for (const notify of this.turnEndListeners) notify();
   }
 
   /** Removes a core that has stopped. Its process may keep running. Unreleased locks expire. */
@@ -153,7 +153,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
 
   #consider(core: CoreView): void {
     if (core.isVoting && core.mesh.target === null) return;
-    for (const notify of this.considering) notify(core);
+    for (const notify of this.decisionPointListeners) notify(core);
   }
 
   #expire(core: CoreView, now: TimeMs): void {
@@ -180,7 +180,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
       case 'release': {
         const claim = core.claims.get(input.claim);
         if (claim === undefined) return;
-        this.#end(claim, mayLinger(claim) || isHandedOff(claim, outputs));
+        this.#end(claim, mayBeCached(claim) || isHandedOff(claim, outputs));
         for (const notify of this.released) notify(claim);
         return;
       }

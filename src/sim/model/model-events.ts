@@ -45,7 +45,7 @@ export abstract class ModelEvents {
    * several times per step: before and after the input, after each SETTLED, and after each
    * `configuration` or `unlink` output.
    */
-  readonly considering: Listeners<[core: CoreView]> = [];
+  readonly decisionPointListeners: Listeners<[core: CoreView]> = [];
   /** The data of a `save` output is durable (rule 16.9). */
   readonly saved: Listeners<[core: CoreView, number: number]> = [];
   readonly linked: Listeners<[core: CoreView, link: LinkView]> = [];
@@ -66,7 +66,7 @@ export abstract class ModelEvents {
   readonly emitted: Listeners<[core: CoreView, output: Output]> = [];
   readonly stepped: Listeners<[core: CoreView, seen: SeenStep]> = [];
   /** A simulated event-loop turn has ended. */
-  readonly turned: Listeners<[]> = [];
+  readonly turnEndListeners: Listeners<[]> = [];
   /** The scenario declares that all faults and claims have ended. */
   readonly rested: Listeners<[]> = [];
 }

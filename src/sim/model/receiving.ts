@@ -17,12 +17,16 @@ export function receive(core: CoreView, link: LinkView, message: Message): void 
       if (message.incarnation === core.core.incarnation) core.settled.add(link.peer);
       return;
     default:
-      if (link.session !== null) keep(core, link.session, message);
+      if (link.session !== null) updateEntries(core, link.session, message);
   }
 }
 
 /** Updates a voter's entries from a coordinator's message. */
-function keep({ entries, time: { now } }: CoreView, session: KeptSession, message: Message): void {
+function updateEntries(
+  { entries, time: { now } }: CoreView,
+  session: KeptSession,
+  message: Message,
+): void {
   switch (message.type) {
     case 'prepare':
       return entries.prepare(session, message, now);

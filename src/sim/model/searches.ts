@@ -63,12 +63,12 @@ export class Searches {
   #onReceived(core: CoreView, message: Probe | Chase, now: number): void {
     const { type, path, passed, ...of } = message;
     const search = this.#searchOf(of);
-    const isFirst = passed === path.length;
+    const isFirstLap = passed === path.length;
     const isAtOrigin = type === 'chase' && partsOf(of.origin).peer === core.core.peer;
-    if (isFirst) search.first.push({ message, by: core.core.peer, at: now });
+    if (isFirstLap) search.first.push({ message, by: core.core.peer, at: now });
     // Also record the entries when the probe returns to its origin, because the second lap can
     // reach the origin's own voter without a message.
-    if (core.isVoter && (!isFirst || isAtOrigin)) {
+    if (core.isVoter && (!isFirstLap || isAtOrigin)) {
       search.kept.set(core.core.peer, undecidedAt(core));
     }
     if (isAtOrigin) this.#returned.add(search);

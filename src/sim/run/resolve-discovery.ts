@@ -6,16 +6,16 @@ import type { DiscoverySetting } from '../world/discovery.ts';
 import type { SimDiscoveryOptions } from './sim-options.ts';
 
 const act = 'simulate discovery';
-const ofDns = ['cache', 'cachePerZone', 'records'] as const;
-const ofNames = ['cache', 'cachePerZone', 'lag', 'records', 'reuse', 'zones'] as const;
+const dnsOptions = ['cache', 'cachePerZone', 'records'] as const;
+const multiHostOptions = ['cache', 'cachePerZone', 'lag', 'records', 'reuse', 'zones'] as const;
 
 /** @throws `TypeError` for invalid options */
 export function discoveryOf(options: SimDiscoveryOptions): DiscoverySetting {
-  knownOptions(act, options, [...ofNames, 'source']);
+  knownOptions(act, options, [...multiHostOptions, 'source']);
   const sources = { what: 'source', of: ['dns', 'cluster-ip', 'folder', 'kubernetes'] } as const;
   const source = wordOf(act, options.source ?? 'dns', sources);
   const isSingleHost = source === 'folder';
-  const misplaced = ofNames.find((name) => isSingleHost && options[name] !== undefined);
+  const misplaced = multiHostOptions.find((name) => isSingleHost && options[name] !== undefined);
   if (misplaced !== undefined) {
     throw new TypeError(
       `Cannot ${act}: the "${misplaced}" option cannot be used with source: 'folder', which ` +
@@ -23,7 +23,7 @@ export function discoveryOf(options: SimDiscoveryOptions): DiscoverySetting {
     );
   }
   const isExact = isSingleHost || source === 'kubernetes';
-  const unused = ofDns.find((name) => isExact && options[name] !== undefined);
+  const unused = dnsOptions.find((name) => isExact && options[name] !== undefined);
   if (unused !== undefined) {
     throw new TypeError(
       `Cannot ${act}: the "${unused}" option cannot be used with source: 'kubernetes', which ` +

@@ -149,8 +149,8 @@ export function hostOf(node: ResolvedNode, seed: number): HostSetup {
 export function meshOf(sim: ResolvedSim, seed: number): PlanMesh {
   const voters = sim.nodes.filter(({ votes }) => votes);
   const first = sim.nodes[0]?.resolved;
-  const { quorum, leaseMs, replicas } = first?.mesh ?? noMesh;
-  const { endingsMax, idleResourcesMax, lookAhead, waitersMax } = first?.limits ?? noLimits;
+  const { quorum, leaseMs, replicas } = first?.mesh ?? fallbackMesh;
+  const { endingsMax, idleResourcesMax, lookAhead, waitersMax } = first?.limits ?? fallbackLimits;
   return {
     voters: voters.length,
     members: sim.nodes.length - voters.length,
@@ -166,8 +166,8 @@ export function meshOf(sim: ResolvedSim, seed: number): PlanMesh {
   };
 }
 
-const noMesh = { quorum: 1, leaseMs: 10_000, replicas: 1 };
-const noLimits = { endingsMax: 1, idleResourcesMax: 1, lookAhead: 1, waitersMax: 1 };
+const fallbackMesh = { quorum: 1, leaseMs: 10_000, replicas: 1 };
+const fallbackLimits = { endingsMax: 1, idleResourcesMax: 1, lookAhead: 1, waitersMax: 1 };
 
 function nodesOf({ nodes = 3, peer = {} }: SimOptions): readonly ResolvedNode[] {
   const all = typeof nodes === 'number' ? countedNodes(nodes) : listedNodes(nodes);
@@ -271,7 +271,7 @@ export function peerOptionsOf(act: string, own: SimPeerOptions = {}): SimPeerOpt
   if (typeof own !== 'object' || own === null) {
     refuse(act, 'the "peer" option must be an object', own);
   }
-  const set = [
+  const managedOptions = [
     'advertise',
     'id',
     'insecure',
@@ -288,7 +288,7 @@ export function peerOptionsOf(act: string, own: SimPeerOptions = {}): SimPeerOpt
         'Use the "discovery" option instead',
     );
   }
-  const taken = Object.keys(own).find((name) => set.includes(name));
+  const taken = Object.keys(own).find((name) => managedOptions.includes(name));
   if (taken !== undefined) {
     throw new TypeError(
       `Cannot ${act}: peer.${taken} is managed by the simulator. Remove it from the "peer" option`,

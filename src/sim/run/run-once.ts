@@ -59,7 +59,7 @@ export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneR
   const runState = new RunState(sim, setup);
   const { kernel } = runState.world;
   kernel.onTask = onTask ?? null;
-  runState.world.asks.onEndlessLoop = (name, count, site) => {
+  runState.world.callLoopDetector.onEndlessLoop = (name, count, site) => {
     const why =
       `Possible infinite loop: your code made more than ${count} API calls without virtual ` +
       `time advancing. The last call was made on node ${name}, at ${site}. ` +

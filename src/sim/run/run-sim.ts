@@ -104,27 +104,28 @@ export async function runSeeds(
   describeRepeat: DescribeRepeat,
 ): Promise<SimReport> {
   const sim = resolveSim(options);
-  const name = options.replay ? nameOf(options.replay, sim) : null;
+  const replay = options.replay ? parseReplayToken(options.replay, sim) : null;
   const uninstall = installGuards();
   try {
     const seeds = new Seeds(sim, functionOf('simulate', scenario, 'the scenario'), describeRepeat);
-    if (name !== null) await seeds.run(name.seed, name.kept, true);
+    if (replay !== null) await seeds.run(replay.seed, replay.kept, true);
     else for (const seed of sim.seeds) await seeds.run(seed, null, seed === sim.seeds.at(-1));
     seeds.emitTrace();
-    return seeds.report(name === null);
+    return seeds.report(replay === null);
   } finally {
     uninstall();
   }
 }
 
 /** @throws `TypeError` if the replay token comes from a run with different options */
-function nameOf(token: string, { fingerprint }: ResolvedSim): ReplayTokenFields {
-  const name = parseToken(token);
-  if (name.fingerprint === fingerprint) return name;
+function parseReplayToken(token: string, { fingerprint }: ResolvedSim): ReplayTokenFields {
+  const replay = parseToken(token);
+  if (replay.fingerprint === fingerprint) return replay;
   throw new TypeError(
     `Cannot replay: the token ${describeValue(token)} is from a run with different options ` +
-      `(its fingerprint is ${name.fingerprint}, but this run's is ${fingerprint}). These options ` +
-      'must match the original run: nodes, peer, network, faults, cold and discovery',
+      `(its fingerprint is ${replay.fingerprint}, but this run's is ${fingerprint}). ` +
+      'These options must match the original run: nodes, peer, network, faults, cold and ' +
+      'discovery',
   );
 }
 

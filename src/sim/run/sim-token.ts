@@ -25,10 +25,10 @@ export interface ReplayTokenFields {
 }
 
 export function formatToken({ fingerprint, seed, kept }: ReplayTokenFields): string {
-  const name = `sim1-v${tokenVersion}-${fingerprint}-${seed.toString(36)}`;
-  if (kept === null) return name;
+  const token = `sim1-v${tokenVersion}-${fingerprint}-${seed.toString(36)}`;
+  if (kept === null) return token;
   const bits = kept.reduce((sum, index) => sum | (1n << BigInt(index)), 0n);
-  return `${name}-${bits.toString(36)}`;
+  return `${token}-${bits.toString(36)}`;
 }
 
 /** @throws `TypeError` if the token is invalid or is from a different version */

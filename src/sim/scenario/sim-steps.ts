@@ -45,7 +45,7 @@ export class SimSteps {
     for (const link of network.links()) this.#hold(link);
     network.onLink.add(this.#hold);
     runState.onHeal.add(() => network.onLink.delete(this.#hold));
-    runState.points.listen((passing) => this.#note(passing));
+    runState.points.listen((event) => this.#note(event));
   }
 
   /**

@@ -77,10 +77,10 @@ export async function waitAt(runState: RunState, awaited: AwaitedEvent): Promise
   const timeout = timeoutOf(act, awaited.timeout);
   const where = node === null ? '' : ` on ${node}`;
   const what = `waiting for "${point}"${where}${nth === 1 ? '' : ` (occurrence ${nth})`}`;
-  const passing = await withTimeout(runState, { what, timeout }, () =>
+  const event = await withTimeout(runState, { what, timeout }, () =>
     waitForPoint(runState, awaited, nth),
   );
-  return { at: runState.nowMs, node: passing.host.name, other: passing.other };
+  return { at: runState.nowMs, node: event.host.name, other: event.other };
 }
 
 function waitForPoint(
@@ -91,14 +91,14 @@ function waitForPoint(
   let giveUp = (_error: unknown): void => {};
   let left = nth;
   const result = new Promise<PointEvent>((resolve, reject) => {
-    const listener = (passing: PointEvent): boolean => {
-      const isNode = node === null || passing.host.name === node;
-      const isOther = other === null || passing.other === other;
-      if (passing.point !== point || !isNode || !isOther) return false;
+    const listener = (event: PointEvent): boolean => {
+      const isNode = node === null || event.host.name === node;
+      const isOther = other === null || event.other === other;
+      if (event.point !== point || !isNode || !isOther) return false;
       left -= 1;
       if (left > 0) return false;
       runState.world.kernel.noteMicrotasks();
-      resolve(passing);
+      resolve(event);
       return true;
     };
     runState.points.listen(listener);

@@ -126,8 +126,8 @@ export function linesOfEvent(event: TraceEvent): readonly string[] {
   const { input, outputs } = event;
   const messages = input.type === 'frame' ? input.frame.messages : [];
   const received = messages.map((each) => `  ${describeMessage(each, String)}`);
-  const asked = linesOf(outputs).map((line) => `⇒ ${line}`);
-  return [describeInput(input, String), ...received, ...asked];
+  const outputLines = linesOf(outputs).map((line) => `⇒ ${line}`);
+  return [describeInput(input, String), ...received, ...outputLines];
 }
 
 /** Returns a frame's label, which lists its message types and their counts. */
@@ -234,17 +234,17 @@ function outcomeOf(output: Output): readonly string[] {
 /** Describes the first output that differs between the recording and the replay. */
 export function describeDifference(
   { process, input, outputs }: PeerEvent & { readonly type: 'step' },
-  others: readonly Output[],
+  replayedOutputs: readonly Output[],
 ): string {
   const recorded = linesOf(outputs);
-  const again = linesOf(others);
+  const again = linesOf(replayedOutputs);
   const at = recorded.findIndex((line, index) => line !== again[index]);
   const index = at < 0 ? recorded.length : at;
   const was = recorded[index] ?? 'no further output';
   const is = again[index] ?? 'no further output';
-  const asked = describeInput(input, String);
+  const inputText = describeInput(input, String);
   return (
-    `the replay of ${process} differs from the recording. Input: ${asked}. ` +
+    `the replay of ${process} differs from the recording. Input: ${inputText}. ` +
     `Recorded: ${was}. Replayed: ${is}`
   );
 }

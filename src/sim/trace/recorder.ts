@@ -17,7 +17,7 @@ export class TraceRecorder implements WorldListener {
   readonly #latest = new Map<Host, WatchedCore>();
   readonly #open = new Set<TraceFault>();
   #world: World | null = null;
-  #faults = 0;
+  #faultCount = 0;
 
   /** Starts recording. */
   attach(world: World): void {
@@ -62,11 +62,11 @@ export class TraceRecorder implements WorldListener {
   }
 
   onFault({ what, hosts, lasts }: SeenFault): () => void {
-    this.#faults += 1;
+    this.#faultCount += 1;
     const fault: TraceFault = {
       type: 'fault',
       at: this.#atMs,
-      fault: this.#faults,
+      fault: this.#faultCount,
       what,
       hosts: hosts.map(({ name }) => name),
       phase: lasts ? 'begins' : 'once',

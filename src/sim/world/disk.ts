@@ -5,7 +5,7 @@ import type { Kernel } from './kernel.ts';
 import type { Actor } from './schedule.ts';
 
 /** Duration of a read or write. */
-const writeUs = 500;
+const accessUs = 500;
 
 export class Disk {
   readonly #kernel: Kernel;
@@ -57,7 +57,7 @@ export class Disk {
           reject(error);
         }
       };
-      this.#kernel.after(writeUs + this.extraUs, { kind: 'disk', actor, detail, run });
+      this.#kernel.after(accessUs + this.extraUs, { kind: 'disk', actor, detail, run });
     });
   }
 }

@@ -204,16 +204,16 @@ export class Host {
   /**
    * Shuts down gracefully: aborts the programs, closes the peer, and exits.
    *
-   * @param turn a function that is awaited between the abort and the close
+   * @param beforeClose a function that is awaited between the abort and the close
    */
-  async stop(drainMs = 0, turn?: () => Promise<void>): Promise<void> {
+  async stop(drainMs = 0, beforeClose?: () => Promise<void>): Promise<void> {
     const { process } = this;
     this.#stopping = process;
     this.#world.kernel.noteMicrotasks();
     // Let the programs react to the abort before the peer closes.
-    if (turn !== undefined) {
+    if (beforeClose !== undefined) {
       this.abortPrograms();
-      await turn();
+      await beforeClose();
     }
     if (process.isAlive && this.abortPrograms()) await process.turnEnded();
     if (process.isAlive) await process.enter(() => this.#peer?.close({ drain: drainMs }));

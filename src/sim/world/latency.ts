@@ -45,7 +45,7 @@ export function delayUs(latency: Latency, draw: number): number {
     case 'exponential':
       return latency.leastUs + Math.floor((latency.meanUs * Math.LN2 * halvings(draw)) / 65_536);
     case 'log-normal':
-      return doubled(latency.medianUs, normal(draw));
+      return timesPowerOfTwo(latency.medianUs, normal(draw));
     case 'bimodal':
       return scaled(draw, 1_000) === 0 ? latency.rareUs : latency.usualUs;
   }
@@ -73,7 +73,7 @@ function normal(draw: number): number {
 }
 
 /** Returns `us` × 2^(`exponent` / 65,536), interpolating linearly between powers of two. */
-function doubled(us: number, exponent: number): number {
+function timesPowerOfTwo(us: number, exponent: number): number {
   const whole = Math.floor(exponent / 65_536);
   const rest = exponent - whole * 65_536;
   return Math.max(1, Math.floor(us * 2 ** whole * (1 + rest / 65_536)));

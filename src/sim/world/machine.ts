@@ -18,7 +18,7 @@ export class Machine {
   readonly #pauses = new Set<object>();
   readonly #unsent: (() => void)[] = [];
   #busyUntilUs = 0;
-  #isResuming = false;
+  #isResumeScheduled = false;
 
   constructor(kernel: Kernel, name: string, clock: ClockSetting & { readonly startUs: number }) {
     this.#kernel = kernel;
@@ -90,8 +90,8 @@ export class Machine {
   }
 
   #resumeLater(): void {
-    if (this.#isResuming || this.#queue.length === 0 || this.isPaused) return;
-    this.#isResuming = true;
+    if (this.#isResumeScheduled || this.#queue.length === 0 || this.isPaused) return;
+    this.#isResumeScheduled = true;
     const atUs = Math.max(this.#kernel.nowUs, this.#busyUntilUs);
     const detail = this.name;
     const run = (): void => this.#resumeOne();
@@ -110,7 +110,7 @@ export class Machine {
   }
 
   #resumeOne(): void {
-    this.#isResuming = false;
+    this.#isResumeScheduled = false;
     if (!this.#isHeldUp) {
       const next = this.#takeNext();
       // `admits` accepts a task only if the queue is empty, so empty it for this call.

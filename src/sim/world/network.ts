@@ -65,7 +65,7 @@ export class Network {
   readonly #routes = new Map<string, string>();
   /** The inverse of `#routes`: each machine's address, from which its peer's dials originate. */
   readonly #origins = new Map<string, string>();
-  #ports = 40_000;
+  #lastPort = 40_000;
 
   constructor(setup: NetworkSetup) {
     this.#setup = setup;
@@ -237,9 +237,9 @@ export class Network {
       });
       return;
     }
-    this.#ports += 1;
+    this.#lastPort += 1;
     const origin = wire.isProgram ? undefined : this.#origins.get(from.name);
-    const remote = `${origin ?? from.name}:${this.#ports}`;
+    const remote = `${origin ?? from.name}:${this.#lastPort}`;
     const acceptor = new End(wire, listening.actor, { link: back, remote });
     this.#dialing.delete(end);
     end.pairWith(acceptor);

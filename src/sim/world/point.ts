@@ -83,9 +83,9 @@ export const pointNames: readonly Point[] = [
  * a PREPARE in a frame with LIVE, which only resends an existing round (rule 3.4).
  */
 export function typesIn({ messages }: Frame): readonly Message['type'][] {
-  const isRepeated = messages.some(({ type }) => type === 'live');
+  const isResend = messages.some(({ type }) => type === 'live');
   return messages.flatMap((message) => {
-    const commits = message.type === 'prepare' && message.committed && !isRepeated;
+    const commits = message.type === 'prepare' && message.committed && !isResend;
     return commits ? ['prepare', 'commit'] : message.type;
   });
 }
@@ -99,11 +99,11 @@ export interface PointEvent {
 }
 
 /** Called whenever a host reaches a point. The listener is removed when it returns `true`. */
-type PointListener = (passing: PointEvent) => boolean;
+type PointListener = (event: PointEvent) => boolean;
 
 export class Points implements WorldListener {
   readonly #listeners = new Set<PointListener>();
-  #passed: PointEvent[] = [];
+  #reached: PointEvent[] = [];
 
   /** Calls `listener` whenever a host reaches a point, until the listener returns `true`. */
   listen(listener: PointListener): void {
@@ -119,33 +119,33 @@ export class Points implements WorldListener {
   }
 
   onTurn(): void {
-    if (this.#passed.length === 0) return;
-    const passed = this.#passed;
-    this.#passed = [];
-    for (const passing of passed) {
+    if (this.#reached.length === 0) return;
+    const reached = this.#reached;
+    this.#reached = [];
+    for (const event of reached) {
       for (const listener of [...this.#listeners]) {
-        if (listener(passing)) this.#listeners.delete(listener);
+        if (listener(event)) this.#listeners.delete(listener);
       }
     }
   }
 
   #note({ host, step: { input, outputs } }: SeenStep): void {
-    const pass = (point: Point, other: string | null = null): void => {
-      this.#passed.push({ point, host, other: other && nodeOfPeer(other) });
+    const reach = (point: Point, other: string | null = null): void => {
+      this.#reached.push({ point, host, other: other && nodeOfPeer(other) });
     };
-    if (input.type === 'link-up') pass('link up', input.peer);
-    if (input.type === 'link-down') pass('link down', input.peer);
+    if (input.type === 'link-up') reach('link up', input.peer);
+    if (input.type === 'link-down') reach('link down', input.peer);
     if (input.type === 'frame') {
-      for (const type of typesIn(input.frame)) pass(`${type} delivered`, input.peer);
+      for (const type of typesIn(input.frame)) reach(`${type} delivered`, input.peer);
     }
     for (const output of outputs) {
-      if (output.type === 'granted') pass('all votes in');
-      else if (output.type === 'failed') pass('claim failed');
-      else if (output.type === 'lost') pass('claim lost');
-      else if (output.type === 'unlink') pass('link down', output.peer);
-      else if (output.type === 'persist') pass('mark asked');
+      if (output.type === 'granted') reach('all votes in');
+      else if (output.type === 'failed') reach('claim failed');
+      else if (output.type === 'lost') reach('claim lost');
+      else if (output.type === 'unlink') reach('link down', output.peer);
+      else if (output.type === 'persist') reach('mark asked');
       else if (output.type === 'frame') {
-        for (const type of typesIn(output.frame)) pass(`${type} sent`, output.to);
+        for (const type of typesIn(output.frame)) reach(`${type} sent`, output.to);
       }
     }
   }

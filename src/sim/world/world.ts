@@ -48,7 +48,7 @@ export class World {
   readonly seed: number;
   readonly kernel: Kernel = new Kernel();
   readonly effects: Effects = new Effects();
-  readonly asks: CallLoopDetector = new CallLoopDetector();
+  readonly callLoopDetector: CallLoopDetector = new CallLoopDetector();
   readonly network: Network;
   /** The hosts by machine name, in the order they were added. */
   readonly hosts: Map<string, Host> = new Map();
@@ -96,7 +96,7 @@ export class World {
   }
 
   onAsk(name: string, isRefused: boolean): Promise<never> | undefined {
-    return this.asks.note({ name, isRefused }, this.kernel.taskCount);
+    return this.callLoopDetector.note({ name, isRefused }, this.kernel.taskCount);
   }
 
   onKilled(host: Host): void {

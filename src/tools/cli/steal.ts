@@ -37,7 +37,7 @@ export async function steal(
     if (unanswered !== null)
       throw notTaken(`${shown} may be free. ${unanswered}`, inspectHint(name));
     const nothing = { from: [], next: null, token: null, tookMs: 0, reason: null };
-    return answerOf({ name, outcome: 'free', ...nothing });
+    return resultOf({ name, outcome: 'free', ...nothing });
   }
   if (!report.mesh.allowSteal) {
     const lease = formatDuration(report.mesh.lease);
@@ -57,7 +57,7 @@ export async function steal(
   ];
   print(warning, process.stderr);
   if (!isConfirmed) await confirm(observer, lock);
-  return answerOf(await observer.steal(name));
+  return resultOf(await observer.steal(name));
 }
 
 /**
@@ -86,7 +86,7 @@ async function ask(question: string): Promise<string | null> {
   return typed;
 }
 
-function answerOf(json: StealReport): CommandResult {
+function resultOf(json: StealReport): CommandResult {
   const { outcome, from, next, token, tookMs, reason } = json;
   const name = printableName(json.name);
   if (outcome === 'free') {

@@ -110,16 +110,16 @@ export class WatchScreen {
 
   #move(step: number): void {
     if (this.#mode.type === 'lock') this.#mode.top = Math.max(0, this.#mode.top + step);
-    else this.#chosen = this.#rows[this.#index() + step]?.name ?? this.#chosen;
+    else this.#chosen = this.#rows[this.#selectedIndex() + step]?.name ?? this.#chosen;
   }
 
   #enter(): void {
-    const row = this.#rows[this.#index()];
+    const row = this.#rows[this.#selectedIndex()];
     if (this.#mode.type !== 'list' || row === undefined) this.#mode = { type: 'list' };
     else this.#mode = { type: 'lock', name: row.name, lines: [], top: 0 };
   }
 
-  #index(): number {
+  #selectedIndex(): number {
     return Math.max(
       0,
       this.#rows.findIndex(({ name }) => name === this.#chosen),
@@ -156,7 +156,7 @@ export class WatchScreen {
     if (this.#rows.length === 0)
       return [...head, this.#search ? 'No lock matches the search.' : ''];
     const room = Math.max(1, height - head.length - 1);
-    const chosen = this.#index();
+    const chosen = this.#selectedIndex();
     const first = chosen - (chosen % room);
     const table = lockTable(this.#rows.slice(first, first + room), locks.at);
     const marked = table.map(({ text, tone }, index) => {

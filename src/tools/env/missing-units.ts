@@ -3,7 +3,7 @@
 import type { Environment } from './values.ts';
 
 /** The smallest plausible value of each variable, in milliseconds. */
-const likelyMs = {
+const plausibleMsMin = {
   LOCKMESH_DEADLOCK_PROBE_AFTER: 100,
   LOCKMESH_DISCOVERY_DELAY: 1_000,
   LOCKMESH_LEASE: 1_000,
@@ -13,7 +13,7 @@ const likelyMs = {
 };
 
 export function warnOfMissingUnits(env: Environment): void {
-  for (const [variable, min] of Object.entries(likelyMs)) {
+  for (const [variable, min] of Object.entries(plausibleMsMin)) {
     const ms = Number(env[variable]);
     if (ms > 0 && ms < min) {
       const fix = `Use ${ms}s for seconds, or ${ms}ms for milliseconds`;

@@ -149,9 +149,9 @@ export function optionsFromEnv(
   }
   const secrets = secretsFromEnv(env);
   if (secrets !== undefined) options.secret = secrets.length === 1 ? secrets[0] : secrets;
-  const placeFromEnv = options.discover === undefined ? votersFromEnv : discoveryFromEnv;
+  const membershipFromEnv = options.discover === undefined ? votersFromEnv : discoveryFromEnv;
   try {
-    resolveOptions(Object.assign(options, placeFromEnv(env, options)));
+    resolveOptions(Object.assign(options, membershipFromEnv(env, options)));
   } catch (error) {
     blameVariable(error, env);
   }

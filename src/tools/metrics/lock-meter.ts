@@ -159,7 +159,7 @@ export class LockMeter implements Meter {
     this.#handoffs.onInput(input, now);
     if (input.type === 'acquire') {
       const askedAt = this.#seesAllHolders ? now : Infinity;
-      const isUntaken = this.#waiting.get(input.claim)?.isOfLine === true;
+      const isUntaken = this.#waiting.get(input.claim)?.isMadeByLine === true;
       const { resources } = input;
       this.#claims.set(input.claim, { resources, askedAt, grant: null, isUntaken });
     }

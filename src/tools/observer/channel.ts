@@ -60,7 +60,7 @@ const namesHead = /^\{"id":\d+,"question":\{"type":"(claims|locked|named-runs|pe
 const answerHead = /^\{"id":(\d+),"value":/;
 const headBytes = 64;
 
-const kinds = Object.freeze({ part: 0, lastPart: 1, confirmation: 2 });
+const kinds = Object.freeze({ part: 0, lastPart: 1, acknowledgment: 2 });
 
 type Reply = { readonly value: unknown; readonly at: number } | NoAnswer;
 
@@ -70,7 +70,7 @@ type Incoming =
   | {
       readonly state: 'kept';
       /** ID of the query that this message responds to, or `null` if it is not a response. */
-      readonly answers: number | null;
+      readonly respondsTo: number | null;
       readonly gauge: JsonGauge;
       readonly parts: Buffer[];
     };
@@ -83,7 +83,7 @@ export class Channel {
   #lastId = 0;
   #answering = 0;
   #unsent: Buffer[] = [];
-  #isConfirmed = true;
+  #isAcknowledged = true;
   #incoming: Incoming | null = null;
   #isClosed = false;
 
@@ -112,9 +112,9 @@ export class Channel {
   receive(bytes: Uint8Array): void {
     if (this.#isClosed) return;
     const [mark, kind = Number.POSITIVE_INFINITY] = bytes;
-    if (mark !== observerMark || kind > kinds.confirmation) return this.#setup.onMalformed();
-    if (kind === kinds.confirmation) {
-      this.#isConfirmed = true;
+    if (mark !== observerMark || kind > kinds.acknowledgment) return this.#setup.onMalformed();
+    if (kind === kinds.acknowledgment) {
+      this.#isAcknowledged = true;
       return this.#sendPart();
     }
     const part = bytes.subarray(2);
@@ -124,12 +124,12 @@ export class Channel {
       return this.#setup.onMalformed();
     }
     // Acknowledge even a dropped part, or the sender could never send another message.
-    this.#setup.send(Uint8Array.of(observerMark, kinds.confirmation));
+    this.#setup.send(Uint8Array.of(observerMark, kinds.acknowledgment));
     const incoming = this.#keep(this.#incoming ?? this.#begin(part), part);
     this.#incoming = isLast || this.#isClosed ? null : incoming;
     if (!isLast || incoming.state === 'dropped') return;
-    if (incoming.answers === null) this.#onMessage(parse(incoming.parts));
-    else this.#onAnswer(incoming.answers, parse(incoming.parts));
+    if (incoming.respondsTo === null) this.#onMessage(parse(incoming.parts));
+    else this.#onAnswer(incoming.respondsTo, parse(incoming.parts));
   }
 
   close(why: NoAnswer = 'closed'): void {
@@ -142,25 +142,25 @@ export class Channel {
   #begin(part: Uint8Array): Incoming {
     const head = String.fromCharCode(...part.subarray(0, headBytes));
     const id = answerHead.exec(head)?.[1];
-    const answers = id === undefined ? null : Number(id);
+    const respondsTo = id === undefined ? null : Number(id);
     const bytesMax = this.#setup.receivedBytesMax;
     let limits = shortLimits;
-    if (answers !== null) limits = { bytesMax, valuesMax };
+    if (respondsTo !== null) limits = { bytesMax, valuesMax };
     else if (namesHead.test(head)) limits = { bytesMax, valuesMax: limitMax + limits.valuesMax };
-    return { state: 'kept', answers, gauge: new JsonGauge(limits), parts: [] };
+    return { state: 'kept', respondsTo, gauge: new JsonGauge(limits), parts: [] };
   }
 
   #keep(incoming: Incoming, part: Uint8Array): Incoming {
     if (incoming.state === 'dropped') return dropped;
-    const { answers, gauge, parts } = incoming;
+    const { respondsTo, gauge, parts } = incoming;
     // A response may arrive after its query has timed out. That is not an error.
-    if (answers !== null && !this.#asked.has(answers)) return dropped;
+    if (respondsTo !== null && !this.#asked.has(respondsTo)) return dropped;
     if (gauge.add(part)) {
       parts.push(Buffer.from(part));
       return incoming;
     }
-    if (answers === null) this.#setup.onMalformed();
-    else this.#settle(answers, 'declined');
+    if (respondsTo === null) this.#setup.onMalformed();
+    else this.#settle(respondsTo, 'declined');
     return dropped;
   }
 
@@ -212,12 +212,12 @@ export class Channel {
 
   #sendPart(): void {
     const [message] = this.#unsent;
-    if (message === undefined || !this.#isConfirmed) return;
+    if (message === undefined || !this.#isAcknowledged) return;
     const { partBytes, send } = this.#setup;
     const isLast = message.length <= partBytes;
     if (isLast) this.#unsent.shift();
     else this.#unsent[0] = message.subarray(partBytes);
-    this.#isConfirmed = false;
+    this.#isAcknowledged = false;
     const head = Uint8Array.of(observerMark, isLast ? kinds.lastPart : kinds.part);
     send(Buffer.concat([head, message.subarray(0, partBytes)]));
   }

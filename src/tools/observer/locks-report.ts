@@ -23,7 +23,7 @@ import {
   type VoterQueues,
 } from './voter-queues.ts';
 
-interface Chosen {
+interface ChosenQueue {
   readonly queue: ListedQueue;
   readonly shiftMs: number;
   readonly rank: number;
@@ -63,18 +63,18 @@ export async function reportLocks(asker: Asker, selection: Selection): Promise<L
   for (const voter of unresponsive) permitPeers.delete(voter);
   const found = await askSemaphores(asker, [...permitPeers], selection);
   if (found.described.semaphores.length > 0) answers = await askVoters(found.described);
-  const semaphoreOf = permitParserFor(found.described.semaphores);
+  const permitOf = permitParserFor(found.described.semaphores);
   const queues = chooseQueues(answers);
-  const permits = queues.filter(({ queue }) => semaphoreOf(queue.name) !== undefined);
-  const known = queues.filter(({ queue }) => semaphoreOf(queue.name) === undefined);
-  const chosen = firstByRank(known, limit);
+  const permits = queues.filter(({ queue }) => permitOf(queue.name) !== undefined);
+  const plainQueues = queues.filter(({ queue }) => permitOf(queue.name) === undefined);
+  const chosen = firstByRank(plainQueues, limit);
   const explanations = await askCoordinators(asker, [...chosen, ...permits], unresponsive);
-  const describe = (each: Chosen): LockReport => describeLock(each, explanations);
+  const describe = (each: ChosenQueue): LockReport => describeLock(each, explanations);
   const inUse = [...chosen.map(describe), ...wholeSemaphores(found, permits.map(describe))]
     .filter(({ holderCount, waiterCount }) => holderCount + waiterCount > 0)
     .sort((one, other) => rankOf(one) - rankOf(other));
   const locks = inUse.slice(0, limit);
-  const unchosen = Math.max(known.length, totalOf(answers)) - chosen.length;
+  const unchosen = Math.max(plainQueues.length, totalOf(answers)) - chosen.length;
   const unlisted = unchosen + inUse.length - locks.length;
   return {
     at: Math.floor(runtime.wall()),
@@ -98,10 +98,10 @@ function omitDescribedClaims(
   described: DescribedClaims,
 ): Answer<VoterQueues> {
   if (answer.value.permitPeers !== undefined) return answer;
-  const semaphoreOf = permitParserFor(described.semaphores);
+  const permitOf = permitParserFor(described.semaphores);
   const isOther = ({ peer }: ListedRound): boolean => !described.peers.includes(peer);
   const queues = answer.value.queues.flatMap((queue) => {
-    if (semaphoreOf(queue.name) === undefined) return queue;
+    if (permitOf(queue.name) === undefined) return queue;
     const holders = queue.holders.filter(isOther);
     const waiters = queue.waiters.filter(isOther);
     if (holders.length + waiters.length === 0) return [];
@@ -143,8 +143,8 @@ export function totalOf(answers: readonly Answer<Pick<VoterQueues, 'totals'>>[])
   return [...byGroup.values()].reduce((sum, count) => sum + count, 0);
 }
 
-function chooseQueues(answers: readonly Answer<VoterQueues>[]): Chosen[] {
-  const byName = new Map<string, Chosen>();
+function chooseQueues(answers: readonly Answer<VoterQueues>[]): ChosenQueue[] {
+  const byName = new Map<string, ChosenQueue>();
   for (const answer of answers) {
     const shiftMs = clockShiftOf(answer);
     for (const queue of answer.value.queues) {
@@ -171,7 +171,7 @@ function peersIn({ holders, waiters }: ListedQueue): ReadonlySet<string> {
 
 async function askCoordinators(
   asker: Asker,
-  chosen: readonly Chosen[],
+  chosen: readonly ChosenQueue[],
   unresponsive: readonly string[],
 ): Promise<Explanations> {
   const namesByPeer = new Map<string, string[]>();
@@ -199,7 +199,7 @@ async function askCoordinators(
   return explanations;
 }
 
-function describeLock({ queue, shiftMs }: Chosen, explanations: Explanations): LockReport {
+function describeLock({ queue, shiftMs }: ChosenQueue, explanations: Explanations): LockReport {
   const explanationOf = ({ peer, incarnation }: ListedRound): Explanation | undefined => {
     const explanation = explanations.get(peer);
     return explanation?.incarnation === incarnation ? explanation : undefined;

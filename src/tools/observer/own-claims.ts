@@ -132,7 +132,7 @@ function linesOf(parts: PeerParts): (claim: Claim) => Line | undefined {
   }
   return ({ request }) => {
     const call = parts.calls.waiting.get(request.claim);
-    const semaphore = call?.isOfLine ? call.request.semaphore : undefined;
+    const semaphore = call?.isMadeByLine ? call.request.semaphore : undefined;
     return semaphore && lines.get(`${semaphore.permits} ${semaphore.name}`);
   };
 }

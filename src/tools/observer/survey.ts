@@ -39,7 +39,7 @@ export interface QueriedAddress {
  * Delay between batches of dials, in milliseconds. Each batch is twice as large as the previous
  * one, so a healthy mesh receives few connections.
  */
-const waveMs = 50;
+const batchDelayMs = 50;
 
 /** A single-use survey of the addresses. Call only one of its query methods, and only once. */
 export class Survey {
@@ -112,7 +112,7 @@ export class Survey {
     const addresses = await Promise.race([this.#list(), this.#ended]);
     if (addresses === undefined || addresses instanceof ObserverError) return addresses;
     const asking = addresses.map(async (address, index) => {
-      const delayMs = waveMs * Math.floor(Math.log2(index + 1));
+      const delayMs = batchDelayMs * Math.floor(Math.log2(index + 1));
       await new Promise<void>((resolve) => this.#after(delayMs, resolve));
       const result = { address, answer: await this.#ask(address) };
       this.#results.push(result);

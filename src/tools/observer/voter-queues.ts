@@ -111,7 +111,7 @@ export function listQueues(
       ? Math.min(wall, aheadMs(ticket, wallMs(0)))
       : wall - (now - committedAt);
   };
-  const semaphoreOf = permitParserFor(described?.semaphores ?? []);
+  const permitOf = permitParserFor(described?.semaphores ?? []);
   const skipped = new Set(described?.peers);
   const permitPeers = new Set<string>();
   const permits: Candidate[] = [];
@@ -124,7 +124,7 @@ export function listQueues(
   for (const queue of only === null || semaphores ? queues.values() : [queues.get(only)]) {
     if (!queue?.first) continue;
     const { name, item } = queue.first;
-    const isDescribed = semaphoreOf(name) !== undefined;
+    const isDescribed = permitOf(name) !== undefined;
     if (!isDescribed && !matchesSelection(name, only, text)) continue;
     const group = groups?.groupOf(name).mask ?? 0;
     // A voter receives all names in a round, including those of other voter groups. Skip those,

@@ -43,7 +43,7 @@ export function joinParts(name: string, parts: readonly Part[]): LockReport {
   const waiters = parts.flatMap((part) => part.waiters).sort(byAge);
   return {
     name,
-    holders: oldestOfAllPeers(holders.sort(byAge)),
+    holders: truncateHolders(holders.sort(byAge)),
     holderCount: new Set(parts.flatMap(({ slots }) => slots)).size,
     waiters: waiters.slice(0, listedMax),
     waiterCount: parts.reduce((sum, { waiterCount }) => sum + waiterCount, 0),
@@ -55,7 +55,7 @@ export function joinParts(name: string, parts: readonly Part[]): LockReport {
  * Truncates the holder list. Each peer's oldest permit is kept first, so that a row in the lock
  * table can name all peers that hold a permit.
  */
-function oldestOfAllPeers(sorted: readonly HolderReport[]): HolderReport[] {
+function truncateHolders(sorted: readonly HolderReport[]): HolderReport[] {
   const firsts = new Map(sorted.toReversed().map((holder) => [holder.peer, holder]));
   return [...new Set([...[...firsts.values()].sort(byAge), ...sorted])]
     .slice(0, listedMax)

@@ -7,10 +7,10 @@ import type { LocksReport, MeshReport } from '../observer/report.ts';
 import { isActive, isBlocking, type LockRow, lockRows } from '../report/lock-rows.ts';
 import { History } from './history.ts';
 import { JobsFeed } from './jobs-feed.ts';
-import { describeAbsent, describeChosen, describeList, describeRow, rowsMax } from './locks.ts';
+import { describeAbsent, describeChosen, describeRow, lockTableNote, rowsMax } from './locks.ts';
 import { describeMesh } from './overview.ts';
 import { SharedAnswers } from './shared-answers.ts';
-import type { ChosenLock, Overview, Question, Snapshot } from './snapshot.ts';
+import type { ChosenLock, Overview, Snapshot, ViewState } from './snapshot.ts';
 
 /** Maximum number of locks per query. Handoffs are detected only among these locks. */
 const limit = 200;
@@ -35,7 +35,7 @@ export class Feed {
     this.#jobs = new JobsFeed(view);
   }
 
-  async snapshot({ search, lock, job = '' }: Question): Promise<Snapshot> {
+  async snapshot({ search, lock, job = '' }: ViewState): Promise<Snapshot> {
     const sample = await this.#samples.get('', () => this.#sample());
     const [found, jobs] = await Promise.all([
       this.#search(search.toLowerCase(), sample.locks),
@@ -48,7 +48,7 @@ export class Feed {
     return {
       ...sample.overview,
       rows: rows.slice(0, rowsMax).map((row) => describeRow(row, sample.report, found)),
-      note: describeList(found, rows.length, search),
+      note: lockTableNote(found, rows.length, search),
       chosen: key === undefined ? null : await this.#choose(key, found, sample),
       jobs,
     };

@@ -73,14 +73,14 @@ async function answer(request: IncomingMessage, feed: Feed): Promise<Answer> {
     };
   }
   const textOf = (field: string): string => query.get(field) ?? '';
-  const question = { search: textOf('search'), lock: textOf('lock'), job: textOf('job') };
-  if (Object.values(question).some((text) => Buffer.byteLength(text) > nameBytesMax)) {
+  const viewState = { search: textOf('search'), lock: textOf('lock'), job: textOf('job') };
+  if (Object.values(viewState).some((text) => Buffer.byteLength(text) > nameBytesMax)) {
     return {
       status: 400,
       body: `The search text, lock name or job name is too long (maximum: ${nameBytesMax} bytes).`,
     };
   }
-  const body = JSON.stringify(await feed.snapshot(question));
+  const body = JSON.stringify(await feed.snapshot(viewState));
   return { status: 200, body, headers: { 'Content-Type': 'application/json' } };
 }
 

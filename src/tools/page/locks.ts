@@ -37,7 +37,7 @@ export function describeQueue(row: LockRow, { at }: LocksReport): string {
  *
  * @param count the total number of rows, including those that are not shown
  */
-export function describeList(found: LocksReport, count: number, search: string): string {
+export function lockTableNote(found: LocksReport, count: number, search: string): string {
   const unanswered = describeUnanswered(found);
   const note = (text: string): string => (unanswered ? `${text} ${unanswered}` : text);
   if (found.truncated || count > rowsMax) {

@@ -12,7 +12,7 @@ export const refreshMs = 1_000;
 
 export type Health = 'good' | 'warning' | 'bad';
 
-export interface Question {
+export interface ViewState {
   readonly search: string;
   /** Key of the selected lock. If it is empty, the first row is selected. */
   readonly lock: string;

@@ -6,7 +6,7 @@
 import type { EventReport, LockReport, LocksReport, MeshReport } from '../observer/report.ts';
 import { askedStatus } from './findings-model.ts';
 import { rolloutFindingsOf } from './findings-rollout.ts';
-import { countPermits, holderIds, isInUse, nameHolders } from './lock-rows.ts';
+import { formatPermitCount, holderIds, isInUse, nameHolders } from './lock-rows.ts';
 import { describeEpoch, epochLines, verdictOf, voterRows } from './summary.ts';
 import { formatTime } from './text.ts';
 
@@ -153,7 +153,7 @@ export function lockChanges(before: LocksReport, after: LocksReport): Change[] {
 function semaphoreChanges(old: LockReport | undefined, lock: LockReport, at: number): Change[] {
   const textOf = (each: LockReport): string => {
     const verb = holderIds(each).length === 1 ? 'holds' : 'hold';
-    return `${nameHolders(each)} ${verb} ${countPermits(each)}`;
+    return `${nameHolders(each)} ${verb} ${formatPermitCount(each)}`;
   };
   if (old && textOf(old) === textOf(lock)) return [];
   const type = lock.holderCount < (old?.holderCount ?? 0) ? 'released' : 'granted';

@@ -5,7 +5,7 @@ import { describeList } from '../../peer/api/words.ts';
 import type { LockReport, LocksReport, MeshReport } from '../observer/report.ts';
 import { withProcesses } from './findings-model.ts';
 import {
-  countPermits,
+  formatPermitCount,
   holderIds,
   isBlocking,
   isInUse,
@@ -14,7 +14,7 @@ import {
   waitingCalls,
 } from './lock-rows.ts';
 import { purposeOf } from './own-locks.ts';
-import { countWaiters, verdictOf } from './summary.ts';
+import { formatWaiterCount, verdictOf } from './summary.ts';
 import { commandFor, formatCount, formatDuration, formatTime } from './text.ts';
 
 /** All strings are escaped for display. */
@@ -32,7 +32,7 @@ export function explainLock(
   others: LocksReport,
 ): LockExplanation {
   const count = isBlocking(row)
-    ? countWaiters(row.waiterCount)
+    ? formatWaiterCount(row.waiterCount)
     : formatCount(row.waiterCount, 'candidate is waiting', 'candidates are waiting');
   const waiters = row.waiterCount === 0 ? '' : ` ${count}.`;
   const who = describeHolders(row, others.at) + waiters;
@@ -58,7 +58,7 @@ export function describeHolders(lock: LockReport, at: number): string {
   const shown = printableName(lock.name);
   const holder = lock.holders.find(isInUse);
   if (holder === undefined) return `No caller holds ${shown}.`;
-  const name = lock.permits ? `${countPermits(lock)} of ${shown}` : shown;
+  const name = lock.permits ? `${formatPermitCount(lock)} of ${shown}` : shown;
   const held = `${nameHolders(lock)} ${holderIds(lock).length === 1 ? 'has' : 'have'} held ${name}`;
   const age = `${lock.holderCount > 1 ? 'up to ' : ''}${formatDuration(at - holder.since)}`;
   return `${held} for ${age}, since ${formatTime(holder.since)}.`;

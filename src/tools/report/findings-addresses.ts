@@ -56,14 +56,14 @@ export interface Listing {
 
 /** @param source the CLI's discovery source */
 export function addressResultsOf(
-  sightings: readonly QueriedAddress[],
+  queried: readonly QueriedAddress[],
   source: string,
 ): readonly AddressResult[] {
-  const all = sightings.flatMap(({ answer }) => {
+  const all = queried.flatMap(({ answer }) => {
     return 'status' in answer && answer.status.discovery ? answer.status : [];
   });
   const ours = chooseService(all, source);
-  return sightings.map(({ address, answer }): AddressResult => {
+  return queried.map(({ address, answer }): AddressResult => {
     if (!('status' in answer)) {
       const detail = answer.facts?.detail ?? 'no status report was received';
       const cause = answer.fault ?? (answer.code === 'too-old' ? 'mesh' : answer.code);

@@ -79,10 +79,10 @@ export function linkFindingsOf(report: MeshReport): Finding[] {
     const shared = targets === first.target ? first.target : first.witness;
     const { peer = shared, what, why = describeHarm(linkCase), mend } = describers[code](linkCase);
     const urgent = symptoms.some(({ isLinked }) => !isLinked);
-    const other = usesDiscovery(report) ? fixesWithDiscover[code]?.(linkCase) : undefined;
+    const discoveryFix = usesDiscovery(report) ? fixesWithDiscover[code]?.(linkCase) : undefined;
     const harm =
       peer !== null && needRestart.includes(code) ? withProcesses(why, [peer], report) : why;
-    return { code, peer, urgent, what, why: harm, mend: other ?? mend };
+    return { code, peer, urgent, what, why: harm, mend: discoveryFix ?? mend };
   });
 }
 

@@ -27,7 +27,7 @@ export function lockRows({ locks }: LocksReport): LockRow[] {
 }
 
 /** Returns a string such as `2 of 5 permits`. */
-export function countPermits({ holderCount, permits = [] }: LockReport): string {
+export function formatPermitCount({ holderCount, permits = [] }: LockReport): string {
   const all = formatCount(permits.at(-1) ?? holderCount, 'permit');
   return `${holderCount.toLocaleString('en-US')} of ${all}`;
 }
@@ -94,7 +94,7 @@ export function nameHolders(lock: LockReport): string {
 }
 
 function noteOn(lock: LockReport): string {
-  if (lock.permits) return ` (${countPermits(lock)})`;
+  if (lock.permits) return ` (${formatPermitCount(lock)})`;
   const [holder] = lock.holders;
   if (holder === undefined) return '';
   const { kind, mode } = holder;

@@ -15,17 +15,17 @@ export function joinPermits(locks: readonly LockReport[]): LockReport[] {
     const semaphore = parsePermitName(name)?.semaphore;
     if (size && semaphore) sizes.set(semaphore, Math.max(size, sizes.get(semaphore) ?? 0));
   }
-  const members = new Map<string, LockReport[]>();
+  const permitsBySemaphore = new Map<string, LockReport[]>();
   const places = locks.flatMap((lock): (LockReport | string)[] => {
     const permit = lock.permits ? undefined : parsePermitName(lock.name);
     if (permit === undefined || permit.slot >= (sizes.get(permit.semaphore) ?? 0)) return [lock];
-    if (members.get(permit.semaphore)?.push(lock)) return [];
-    members.set(permit.semaphore, [lock]);
+    if (permitsBySemaphore.get(permit.semaphore)?.push(lock)) return [];
+    permitsBySemaphore.set(permit.semaphore, [lock]);
     return [permit.semaphore];
   });
   return places.map((place) => {
     if (typeof place !== 'string') return place;
-    return joinParts(place, [partOfPermits(members.get(place) ?? [])]);
+    return joinParts(place, [partOfPermits(permitsBySemaphore.get(place) ?? [])]);
   });
 }
 

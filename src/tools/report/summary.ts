@@ -133,10 +133,10 @@ export function describeLoad({ peers }: MeshReport): string {
   const held = formatCount(sum('held'), 'lock is held', 'locks are held');
   const isPartial = peers.some(({ report }) => report === null);
   const scope = isPartial ? ' (counting only the peers that responded)' : '';
-  return `${held}, and ${countWaiters(sum('waiting'))}${scope}.`;
+  return `${held}, and ${formatWaiterCount(sum('waiting'))}${scope}.`;
 }
 
-export function countWaiters(count: number): string {
+export function formatWaiterCount(count: number): string {
   return formatCount(count, 'call is waiting', 'calls are waiting');
 }
 

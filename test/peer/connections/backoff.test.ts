@@ -9,7 +9,7 @@ import { type RedialReason, redialDelayMs } from '../../../src/peer/connections/
 const leaseMs = 10_000;
 
 function delay(setback: RedialReason, attempts: number, random = 0.999_999): number {
-  return Math.round(redialDelayMs({ setback, attempts, leaseMs, random }));
+  return Math.round(redialDelayMs({ redialReason: setback, attempts, leaseMs, random }));
 }
 
 describe('redialDelayMs()', () => {
@@ -30,7 +30,7 @@ describe('redialDelayMs()', () => {
   test('lets a suspected duplicate redial several times before refusals become fatal', () => {
     for (const lease of [300, 3_000, 10_000]) {
       const wait = redialDelayMs({
-        setback: 'duplicate',
+        redialReason: 'duplicate',
         attempts: 9,
         leaseMs: lease,
         random: 0.99,
@@ -47,7 +47,7 @@ describe('redialDelayMs()', () => {
         fc.nat(),
         fc.double({ min: 0, max: 0.999, noNaN: true }),
         (setback, count, random) => {
-          const wait = redialDelayMs({ setback, attempts: count, leaseMs, random });
+          const wait = redialDelayMs({ redialReason: setback, attempts: count, leaseMs, random });
           expect(wait).toBeGreaterThan(0);
           expect(wait).toBeLessThanOrEqual(10_000);
         },

@@ -21,7 +21,7 @@ function keptMembers(discovery: object | null): string[] {
     { monotonic: () => nowMs, random: () => 0.5 },
   );
   const link = (id: string) => {
-    const remote = remotes.take(peerId(id));
+    const remote = remotes.getOrAdd(peerId(id));
     remote.linked({} as Connection, { incarnation: incarnation(1) } as never, nowMs);
     return remote;
   };

@@ -127,7 +127,7 @@ export interface Scope {
 
 const ids = 'abcdef';
 
-/** Inside the explorer a peer is an index: 0 is a, 1 is b. */
+/** In the model checker, a peer is an index: 0 is a, 1 is b. */
 export function idOf(peer: number): PeerId {
   return peerId(ids.charAt(peer));
 }
@@ -204,7 +204,7 @@ export function scope(name: string, changes: Partial<Scope> = {}): Scope {
   };
 }
 
-/** A scope in which the search finds a planted bug, and the words of the violation. */
+/** A scope in which the search kills a mutant, and the text of the violation. */
 export interface Mutant {
   /** Has the name of the bug. */
   readonly scope: Scope;

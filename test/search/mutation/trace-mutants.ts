@@ -28,7 +28,7 @@ A restarted voter skips its lease wait although it is linked to a version 2 peer
   },
   {
     wrong: /^a adopts[\s\S]*^run 10000$/m,
-    ...parseMutant(`later-founding-wins-at-once: check later-founding-waits-for-the-lease, rules 16.12
+    ...parseMutant(`later-bootstrap-wins-now: check later-founding-waits-for-the-lease, rules 16.12
 A voter moves to a later bootstrap's mesh although a different voter just skipped its lease wait.
 @ src/protocol/change/fixed-ids.ts
 - this.#staysInMeshUntil = context.at.now + voter.leaseMs;
@@ -241,7 +241,7 @@ A bootstrapping peer opens its mesh before a holder has sent its locks, and can 
     ...parseMutant(`early-answer-is-trusted: check late-report-leads-back, rules 13.17
 A bootstrapping peer opens its mesh although a peer has rejoined the old one and holds a lock there.
 @ src/protocol/discovery/bootstrap.ts
-- if (contacts.some((it) => this.#lacksLastAnswer(it))) return asking;
+- if (contacts.some((it) => this.#needsFinalQuery(it))) return asking;
 + void contacts;`),
   },
   {

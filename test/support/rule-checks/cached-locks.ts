@@ -73,7 +73,7 @@ export class CachedLocks extends Checker {
   #onReceived(core: CoreView, link: LinkView, message: Message): void {
     if (message.type !== 'contended') return;
     const { round } = message;
-    const isIdle = core.lingering.has(round);
+    const isIdle = core.cachedRounds.has(round);
     if (!isIdle && !core.byNumber.has(round)) return;
     const wanted = this.#wanted.get(core) ?? new Set();
     this.#wanted.set(core, wanted.add(round));
@@ -86,7 +86,7 @@ export class CachedLocks extends Checker {
   #onStepped(core: CoreView, { step }: SeenStep): void {
     if (this.#due.size === 0 || !hasSentAll(step.input)) return;
     for (const { link, round } of this.#due.get(core) ?? []) {
-      const claim = core.lingering.get(round);
+      const claim = core.cachedRounds.get(round);
       if (claim === undefined || core.links.get(link.peer) !== link) continue;
       this.violate(`${describeClaim(claim)}, stays cached after CONTENDED from ${link.peer}`);
     }

@@ -117,10 +117,10 @@ export class ReceivedVotes {
   }
 
   /** Forgets the rounds that have ended at the core, once they outnumber its open rounds. */
-  sweep({ byNumber, lingering }: CoreView): void {
-    if (this.#rounds.size <= 2 * (byNumber.size + lingering.size)) return;
+  sweep({ byNumber, cachedRounds }: CoreView): void {
+    if (this.#rounds.size <= 2 * (byNumber.size + cachedRounds.size)) return;
     for (const number of this.#rounds.keys()) {
-      if (!byNumber.has(number) && !lingering.has(number)) this.#rounds.delete(number);
+      if (!byNumber.has(number) && !cachedRounds.has(number)) this.#rounds.delete(number);
     }
   }
 

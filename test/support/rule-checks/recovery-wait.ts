@@ -40,7 +40,7 @@ export class RecoveryWait extends Checker {
       if (core.origin !== null && !this.#founders.has(core.origin))
         this.#founders.set(core.origin, core);
     });
-    model.considering.push((core) => {
+    model.decisionPointListeners.push((core) => {
       if (core.isVoting || this.#mayLeave(core)) return;
       if (!isLeaseOver(core) && whyUnsettled(core) !== null && !areVotesDropped(core)) return;
       this.#mayLeaveIn.set(core, core.isVoter ? core.steps : Infinity);

@@ -36,7 +36,7 @@ export class Rounds extends Checker {
     model.carried.push(({ core, number }) => this.#decide(core, number, 'granted'));
     model.released.push(({ core, number }) => {
       const turn = this.#turns.get(core);
-      if (turn?.granted.has(number) && !core.lingering.has(number)) turn.released.add(number);
+      if (turn?.granted.has(number) && !core.cachedRounds.has(number)) turn.released.add(number);
     });
     model.sent.push((core, _link, message) => this.#onSent(core, message));
     model.stepped.push((core, { step: { input, outputs } }) => {

@@ -8,7 +8,7 @@ import {
   admits,
   compareKnown,
   isAlike,
-  isFirst,
+  isInitialState,
   isOtherMesh,
   type KnownState,
 } from '../../../src/sim/model/mesh-facts.ts';
@@ -98,7 +98,7 @@ function receive(core: CoreView, link: LinkView, message: Message): void {
 /** Held rounds keep their deadlines in a newer state of the same mesh (rules 12.5, 16.2). */
 function keepDeadlines(core: CoreView, state: KnownState): void {
   const losesAll = isOtherMesh(core.mesh, state);
-  for (const claim of [...core.byNumber.values(), ...core.lingering.values()]) {
+  for (const claim of [...core.byNumber.values(), ...core.cachedRounds.values()]) {
     votesOf(core).keep(claim.number, losesAll ? -Infinity : validUntil(claim));
   }
 }
@@ -116,7 +116,8 @@ function followSession(core: CoreView, link: LinkView): void {
 function countEcho(core: CoreView, link: LinkView, echo: number): void {
   const { report, version } = link;
   const tenure = tenures.get(link);
-  const agrees = report === null ? isFirst(core.mesh) || version < 3 : isAlike(report, core.mesh);
+  const agrees =
+    report === null ? isInitialState(core.mesh) || version < 3 : isAlike(report, core.mesh);
   if (tenure !== undefined && agrees) votesOf(core).echo(tenure, echo);
 }
 

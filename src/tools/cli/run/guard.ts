@@ -54,7 +54,7 @@ function start({ file, args, env }: Program, limits: SignalDeadlines): void {
     command = spawn(file, args, { env, stdio: 'inherit' }).on('error', fail);
     if (command.pid === undefined) return;
     command.on('exit', (code, signal) => {
-      awaitRest(code ?? 128 + (signal === null ? 0 : constants.signals[signal]), 0);
+      awaitRemainingProcesses(code ?? 128 + (signal === null ? 0 : constants.signals[signal]), 0);
     });
     watch([command.pid, process.pid]);
     renew(limits);
@@ -94,7 +94,7 @@ function kill(): void {
   setTimeout(kill, pollMs);
 }
 
-function awaitRest(exitCode: number, polls: number): void {
+function awaitRemainingProcesses(exitCode: number, polls: number): void {
   // Stop watching empty sessions, because the OS may reuse their IDs for other processes.
   const rest = sessions.filter((session) => !hasEnded(session));
   if (rest.length < sessions.length) watch(rest);
@@ -102,7 +102,12 @@ function awaitRest(exitCode: number, polls: number): void {
     return finish(isCutShort ? { type: 'cut-short' } : { type: 'exited', exitCode });
   }
   if (polls === quietPolls && !isCutShort) sendToParent({ type: 'outlived' });
-  setTimeout(awaitRest, polls < quietPolls ? pollMs : 5 * pollMs, exitCode, polls + 1);
+  setTimeout(
+    awaitRemainingProcesses,
+    polls < quietPolls ? pollMs : 5 * pollMs,
+    exitCode,
+    polls + 1,
+  );
 }
 
 /** Reports the outcome, then kills the guard's whole group, including any process a scan missed. */

@@ -40,8 +40,8 @@ function offerOnlyListed(source: DiscoverySource): DiscoverySource {
   const listed = new Set<string>();
   return {
     ...source,
-    async list(...asked) {
-      const answer = await source.list(...asked);
+    async list(...args) {
+      const answer = await source.list(...args);
       for (const address of answer.list) listed.add(address);
       return answer;
     },

@@ -13,14 +13,14 @@ export interface Rejection {
   readonly giveUpAfterMs: number;
 }
 
-const aloneMs = 3_000;
+const shortWaitMs = 3_000;
 
 /**
  * How long a rejection must last if some other address has not been queried yet, or belongs to a
  * different `lockmesh run`. This leaves time for a pending query to finish, and for a misconfigured
  * `lockmesh run` to give up before the correctly configured ones that it rejects.
  */
-const unsureMs = 8_000;
+const longWaitMs = 8_000;
 
 export function rejectionOf({ discovery, id, state }: PeerStatus): Rejection | null {
   if (discovery === null || state === 'ready' || discovery.waiting?.code === 'joining') return null;
@@ -29,7 +29,7 @@ export function rejectionOf({ discovery, id, state }: PeerStatus): Rejection | n
     return result !== 'refuses' && detail !== id && !isMismatch(cause);
   });
   if (by === undefined || others.some(mayAccept)) return null;
-  return { by, giveUpAfterMs: others.length === 0 ? aloneMs : unsureMs };
+  return { by, giveUpAfterMs: others.length === 0 ? shortWaitMs : longWaitMs };
 }
 
 /**

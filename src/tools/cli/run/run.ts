@@ -20,9 +20,9 @@ import { printNotice } from './notice.ts';
 import { type RunFlags, readOptions, seeHelp } from './run-options.ts';
 import { takeLock } from './take-lock.ts';
 
-const stopping = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM'] as const;
+const stopSignals = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM'] as const;
 /** Signals forwarded to the command. Without a listener, each would terminate this process. */
-const forwardedSignals = [...stopping, 'SIGUSR1', 'SIGUSR2'] as const;
+const forwardedSignals = [...stopSignals, 'SIGUSR1', 'SIGUSR2'] as const;
 
 /**
  * Window in which a repeated signal is dropped as a duplicate. npm forwards a signal that its whole
@@ -35,7 +35,7 @@ export async function run(name: string, words: readonly string[], flags: RunFlag
   const [file = '', ...args] = words;
   requireUsable(name);
   const options = readOptions(flags);
-  const held = heldWith(name, options);
+  const held = lockHeldValue(name, options);
   const command = new GuardedCommand();
   const wait = new AbortController();
   let lock: Lock | undefined;
@@ -82,7 +82,7 @@ function requireUsable(name: string): void {
  * Returns the command's `LOCK_HELD` value: the locks of enclosing `lockmesh run` processes, plus
  * this one. Throws if one of them already holds this lock, because waiting would deadlock.
  */
-function heldWith(name: string, { discover, mesh = 'lockmesh', voters }: PeerOptions): string {
+function lockHeldValue(name: string, { discover, mesh = 'lockmesh', voters }: PeerOptions): string {
   const text = typeof discover === 'string' ? discover : JSON.stringify(voters);
   const source = isDirectoryPath(text) ? resolveLinks(directoryPathOf(text)) : text;
   const key = JSON.stringify([source, mesh, name]);
@@ -116,7 +116,7 @@ function resolveLinks(path: string): string {
 function listenToSignals(onSignal: (signal: NodeJS.Signals) => void): ReadonlyMap<string, number> {
   const received = new Map<string, number>();
   for (const signal of [...forwardedSignals, 'SIGWINCH'] as const) {
-    const asksToStop = stopping.some((each) => each === signal);
+    const asksToStop = stopSignals.some((each) => each === signal);
     process.on(signal, () => {
       const now = performance.now();
       if (asksToStop && now - (received.get(signal) ?? -Infinity) < duplicateSignalMsMax) return;

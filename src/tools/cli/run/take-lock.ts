@@ -38,7 +38,7 @@ export async function takeLock(peer: Peer, request: LockRequest): Promise<Lock> 
   const abort = (): void => stop.abort();
   const explain = watchMesh(peer, abort);
   const hasMesh = (): boolean => peer.status().state === 'ready';
-  const afterMissing = (ms: number, act: () => void): NodeJS.Timeout => {
+  const afterMsWithoutMesh = (ms: number, act: () => void): NodeJS.Timeout => {
     const timer = setTimeout(() => hasMesh() || act(), ms);
     peer.on('unready', () => timer.refresh());
     return timer;
@@ -48,8 +48,10 @@ export async function takeLock(peer: Peer, request: LockRequest): Promise<Lock> 
   const timeout = ifAvailable ? answerMsMax : request.timeout;
   const timers = [
     watchRejection(peer, abort),
-    afterMissing(quietMs, () => print([`Waiting for the mesh. ${explain()}`], process.stderr)),
-    timeout === undefined ? afterMissing(meshMsMax, abort) : setTimeout(abort, timeout),
+    afterMsWithoutMesh(quietMs, () =>
+      print([`Waiting for the mesh. ${explain()}`], process.stderr),
+    ),
+    timeout === undefined ? afterMsWithoutMesh(meshMsMax, abort) : setTimeout(abort, timeout),
   ];
   try {
     const lock = await claim(peer, { ...request, signal: stop.signal });

@@ -1,21 +1,22 @@
 /** Renders the lock table and its search field, and handles the keyboard shortcuts. */
 
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import type { Question, Row, Snapshot } from '../snapshot.ts';
+import type { Row, Snapshot, ViewState } from '../snapshot.ts';
 import { Search } from './search.tsx';
 
 interface Props {
   readonly snapshot: Snapshot;
-  readonly question: Question;
-  onAsk(question: Question): void;
+  readonly viewState: ViewState;
+  onViewChange(viewState: ViewState): void;
 }
 
-export function LockList({ snapshot: { rows, note, chosen }, question, onAsk }: Props) {
+export function LockList({ snapshot: { rows, note, chosen }, viewState, onViewChange }: Props) {
   const field = useRef<HTMLInputElement>(null);
   const body = useRef<HTMLTableSectionElement>(null);
-  const placeOf = (key?: string): number => rows.findIndex((row) => row.key === key);
-  const place = placeOf(question.lock) >= 0 ? placeOf(question.lock) : placeOf(chosen?.key);
-  const tabStop = Math.max(0, place);
+  const rowIndexOf = (key?: string): number => rows.findIndex((row) => row.key === key);
+  const selectedIndex =
+    rowIndexOf(viewState.lock) >= 0 ? rowIndexOf(viewState.lock) : rowIndexOf(chosen?.key);
+  const tabStop = Math.max(0, selectedIndex);
   const focus = (index: number, preventScroll = false): void => {
     body.current?.rows[index]?.querySelector('button')?.focus({ preventScroll });
   };
@@ -25,11 +26,11 @@ export function LockList({ snapshot: { rows, note, chosen }, question, onAsk }: 
     // Ignore keys in the job search field, where Escape must clear only that search.
     if (!isTyping && event.target instanceof HTMLInputElement) return;
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    const next = isTyping ? 0 : place + (step ?? 0);
+    const next = isTyping ? 0 : selectedIndex + (step ?? 0);
     if (event.key === '/' && !isTyping) field.current?.focus();
-    else if (event.key === 'Escape') onAsk({ search: '', lock: '' });
+    else if (event.key === 'Escape') onViewChange({ search: '', lock: '' });
     else if (step && rows[next]) {
-      onAsk({ ...question, lock: rows[next].key });
+      onViewChange({ ...viewState, lock: rows[next].key });
       focus(next);
     } else return;
     event.preventDefault();
@@ -45,8 +46,8 @@ export function LockList({ snapshot: { rows, note, chosen }, question, onAsk }: 
       <Search
         what="lock"
         field={field}
-        value={question.search}
-        onSearch={(search) => onAsk({ ...question, search, lock: '' })}
+        value={viewState.search}
+        onSearch={(search) => onViewChange({ ...viewState, search, lock: '' })}
       />
       <table aria-label="Locks" hidden={rows.length === 0}>
         <Head />
@@ -55,9 +56,9 @@ export function LockList({ snapshot: { rows, note, chosen }, question, onAsk }: 
             <LockRow
               key={row.key}
               row={row}
-              isChosen={index === place}
+              isChosen={index === selectedIndex}
               isTabStop={index === tabStop}
-              onChoose={() => onAsk({ ...question, lock: row.key })}
+              onChoose={() => onViewChange({ ...viewState, lock: row.key })}
             />
           ))}
         </tbody>

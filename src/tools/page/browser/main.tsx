@@ -2,7 +2,7 @@
 
 import { render } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { Question } from '../snapshot.ts';
+import type { ViewState } from '../snapshot.ts';
 import { Addresses } from './addresses.tsx';
 import { Handoffs, Incidents } from './events.tsx';
 import { Failure, Header, titleOf } from './header.tsx';
@@ -15,18 +15,18 @@ import { useSnapshot } from './use-snapshot.ts';
 import { Voters } from './voters.tsx';
 
 function Page() {
-  const [question, setQuestion] = useState(questionFromUrl);
+  const [viewState, setViewState] = useState(viewStateFromUrl);
   const [isPaused, setPaused] = useState(false);
-  const latest = useSnapshot(question, isPaused);
+  const latest = useSnapshot(viewState, isPaused);
   const { snapshot, failure } = latest;
   useEffect(() => {
-    window.onhashchange = () => setQuestion(questionFromUrl());
+    window.onhashchange = () => setViewState(viewStateFromUrl());
   }, []);
   useEffect(() => {
     document.title = titleOf(latest, isPaused);
   }, [latest, isPaused]);
-  function ask(next: Question): void {
-    setQuestion(next);
+  function changeView(next: ViewState): void {
+    setViewState(next);
     const given = Object.entries(next).filter(([, value]) => value !== '');
     history.replaceState(null, '', `#${new URLSearchParams(given)}`);
   }
@@ -48,15 +48,15 @@ function Page() {
                 </section>
               </div>
               <div class="column">
-                <LockList snapshot={snapshot} question={question} onAsk={ask} />
+                <LockList snapshot={snapshot} viewState={viewState} onViewChange={changeView} />
                 {snapshot.voters.length > 0 && <Voters {...snapshot} />}
                 {snapshot.discovery && <Addresses {...snapshot.discovery} />}
               </div>
               {snapshot.jobs && (
                 <JobList
                   jobs={snapshot.jobs}
-                  search={question.job ?? ''}
-                  onSearch={(job) => ask({ ...question, job })}
+                  search={viewState.job ?? ''}
+                  onSearch={(job) => changeView({ ...viewState, job })}
                 />
               )}
               <Handoffs {...snapshot} />
@@ -78,7 +78,7 @@ function Page() {
 }
 
 /** Reads the searches and the selected lock from the URL, so that links can be shared. */
-function questionFromUrl(): Question {
+function viewStateFromUrl(): ViewState {
   const fields = new URLSearchParams(location.hash.slice(1));
   const textOf = (field: string): string => fields.get(field) ?? '';
   return { search: textOf('search'), lock: textOf('lock'), job: textOf('job') };

@@ -5,7 +5,7 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { printable } from '../../../peer/api/printable.ts';
-import { type Question, refreshMs, type Snapshot } from '../snapshot.ts';
+import { refreshMs, type Snapshot, type ViewState } from '../snapshot.ts';
 
 const timeoutMs = 10_000;
 const typingMs = 200;
@@ -18,23 +18,25 @@ export interface Latest {
   readonly failure: string | null;
 }
 
-export function useSnapshot(question: Question, isPaused: boolean): Latest {
+export function useSnapshot(viewState: ViewState, isPaused: boolean): Latest {
   const [latest, setLatest] = useState<Latest>({ snapshot: null, failure: null });
   const [isHidden, setHidden] = useState(document.hidden);
-  const asked = useRef(question);
+  const fetchedViewState = useRef(viewState);
   useEffect(() => {
     document.onvisibilitychange = () => setHidden(document.hidden);
   }, []);
   useEffect(() => {
     // While paused, fetch only if the user changes a search or selects a different lock.
-    if (isPaused && question === asked.current) return;
+    if (isPaused && viewState === fetchedViewState.current) return;
     let isCurrent = true;
-    const isTyping = question.search !== asked.current.search || question.job !== asked.current.job;
+    const isTyping =
+      viewState.search !== fetchedViewState.current.search ||
+      viewState.job !== fetchedViewState.current.job;
     let timer = setTimeout(refresh, isTyping ? typingMs : 0);
     async function refresh(): Promise<void> {
-      const change = await ask(question);
+      const change = await fetchSnapshot(viewState);
       if (!isCurrent) return;
-      asked.current = question;
+      fetchedViewState.current = viewState;
       setLatest((old) => ({ ...old, ...change }));
       if (!isPaused) timer = setTimeout(refresh, isHidden ? hiddenRefreshMs : refreshMs);
     }
@@ -42,12 +44,13 @@ export function useSnapshot(question: Question, isPaused: boolean): Latest {
       isCurrent = false;
       clearTimeout(timer);
     };
-  }, [question, isPaused, isHidden]);
+  }, [viewState, isPaused, isHidden]);
   return latest;
 }
 
-async function ask(question: Question): Promise<Partial<Latest>> {
-  const url = `${location.origin}${location.pathname}?data&${new URLSearchParams({ ...question })}`;
+async function fetchSnapshot(viewState: ViewState): Promise<Partial<Latest>> {
+  const query = new URLSearchParams({ ...viewState });
+  const url = `${location.origin}${location.pathname}?data&${query}`;
   try {
     const response = await fetch(url, { signal: AbortSignal.timeout(timeoutMs) });
     if (response.ok) return { snapshot: await response.json(), failure: null };

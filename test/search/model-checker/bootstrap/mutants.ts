@@ -45,13 +45,13 @@ A peer carries its locks into every mesh that it joins.
 const lateExitIsIgnored = parseMutant(`late-exit-is-ignored: check model-checker, rules 13.17
 A new peer passes a vote on and exits during the last lookup, which is not repeated.
 @ src/protocol/discovery/bootstrap.ts
-- if (hasExited) this.#repeatLastList();
+- if (hasExited) this.#repeatFinalLookUp();
 + void hasExited;`);
 
 const lateVoteIsIgnored = parseMutant(`late-vote-is-ignored: check model-checker, rules 13.17
 A peer that is new in the last list passes a vote on afterwards, and the lookup is not repeated.
 @ src/protocol/discovery/bootstrap.ts
-- if (mayHaveVoted && this.#isAdded(contact)) this.#repeatLastList();
+- if (mayHaveVoted && this.#isAdded(contact)) this.#repeatFinalLookUp();
 + void mayHaveVoted;`);
 
 export const bootstrapMutants: readonly BootstrapMutant[] = [

@@ -15,7 +15,7 @@ import type { CoreView } from '../../../../src/sim/model/core-view.ts';
 import {
   compareBootstraps,
   compareKnown,
-  isFirst,
+  isInitialState,
   isOtherMesh,
   isQuorumOf,
   type KnownState,
@@ -44,7 +44,7 @@ export class Wishes extends Checker {
       latest.set(core.host, watched);
       this.#cores.set(core, watched);
     });
-    model.considering.push((core) => of(core)?.consider());
+    model.decisionPointListeners.push((core) => of(core)?.consider());
     model.adopting.push((core, state) => of(core)?.onAdopting(state));
     model.saved.push((core, number) => of(core)?.saves.onSaved(number));
     model.received.push((core, { peer, incarnation }, message) => {
@@ -104,7 +104,7 @@ class WishingCore {
     if (mesh.target === null)
       this.#allowed = time.now < this.#pausedUntil ? [] : allowedTargets(core);
     if (isOwnState(core, state)) {
-      if (isFirst(state)) this.start.onFounding(state.configuration);
+      if (isInitialState(state)) this.start.onFounding(state.configuration);
       else if (state.epoch > mesh.epoch) this.#onDecision();
       else this.#onProposal(state);
     } else if (mesh.foundedAt !== 0 && compareBootstraps(mesh, state) !== 0) this.#onMove(state);

@@ -35,13 +35,13 @@ import {
   zoomToFit,
 } from './model.ts';
 
-let isDrawing = false;
+let isRedrawScheduled = false;
 
 function redraw(): void {
-  if (isDrawing) return;
-  isDrawing = true;
+  if (isRedrawScheduled) return;
+  isRedrawScheduled = true;
   requestAnimationFrame(() => {
-    isDrawing = false;
+    isRedrawScheduled = false;
     drawAll();
   });
 }
@@ -58,8 +58,8 @@ function step(by: number, isOnLane: boolean): void {
   if (shown.length === 0) return;
   const lane = view.selected >= 0 ? eventAt(view.selected).lane : -1;
   const found = positionOf(view.selected);
-  const isOn = view.selected >= 0 && shown[found] === view.selected;
-  let position = isOn ? found + by : by > 0 ? found : found - 1;
+  const isSelectedShown = view.selected >= 0 && shown[found] === view.selected;
+  let position = isSelectedShown ? found + by : by > 0 ? found : found - 1;
   if (view.selected < 0) position = firstShownAt(placeAt(gutter));
   const isElsewhere = (index: number | undefined) =>
     index !== undefined && eventAt(index).lane !== lane;
@@ -113,10 +113,10 @@ function filter(change: Partial<Settings>): void {
   const middle = placeAt(gutter + (view.width - gutter) / 2);
   const seen = shown[Math.min(shown.length - 1, firstShownAt(middle))] ?? 0;
   const near = view.selected >= 0 ? view.selected : seen;
-  const share = view.scale * lastPlace();
+  const traceWidth = view.scale * lastPlace();
   Object.assign(settings, change);
   arrange();
-  view.scale = share / lastPlace();
+  view.scale = traceWidth / lastPlace();
   clampView();
   view.from = placeOf(near) - (view.width - gutter) / 2 / view.scale;
   clampView();
@@ -280,8 +280,8 @@ drawAll();
 filter({});
 if (shown.length > 160) {
   view.scale = (view.width - gutter) / 120;
-  const end = violations[0] ?? holds[0]?.from ?? 0;
-  view.from = placeOf(end) - (violations[0] !== undefined ? 100 : 30);
+  const focusIndex = violations[0] ?? holds[0]?.from ?? 0;
+  view.from = placeOf(focusIndex) - (violations[0] !== undefined ? 100 : 30);
   clampView();
 } else zoomToFit();
 if (violations[0] !== undefined) select(violations[0]);
