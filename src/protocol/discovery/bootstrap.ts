@@ -217,10 +217,10 @@ export class Bootstrap {
   onResult(contact: Contact, { serial, wasListed }: Query, result: Result): void {
     const { address } = contact;
     if (wasListed) this.#survivors.takeExited(address, result);
-    const hasExited = result.kind === 'refuses' && this.#needsFinalQuery(contact);
+    const hasJustExited = result.kind === 'refuses' && this.#needsFinalQuery(contact);
     // The peer exited before its final response, and a list from before its exit may omit its
     // successor (rule 13.17).
-    if (hasExited) this.#repeatFinalLookUp();
+    if (hasJustExited) this.#repeatFinalLookUp();
     // A peer that is new in the final list may have had a vote. Only a response without a clock
     // rules that out.
     const mayHaveVoted =
