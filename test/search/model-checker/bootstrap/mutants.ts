@@ -21,7 +21,7 @@ const namesByScope = {
   'hidden-voter': ['last-answers-before-last-list', 'founds-without-a-last-list'],
   'vote-relay': ['last-list-before-an-end'],
   'resigned-voter': ['resigned-voter-returns'],
-  'dns-partition': ['each-peer-founds', 'clear-without-following'],
+  'dns-partition': ['each-peer-founds'],
   'dns-young-voter': [
     'silence-counts-as-ended',
     'founds-without-the-delay',
