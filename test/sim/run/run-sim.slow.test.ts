@@ -229,7 +229,7 @@ describe('access to real time and randomness', () => {
       process.hrtime();
     });
     expect(failure.message).toMatch(
-      /Cannot call process\.hrtime in a simulation: .+run-sim\.long\.test\.ts:\d+/,
+      /Cannot call process\.hrtime in a simulation: .+run-sim\.slow\.test\.ts:\d+/,
     );
   });
 

@@ -26,7 +26,7 @@ function codeIn(page: string, pattern: RegExp): string[] {
 }
 
 export function fenceInPostgres(): Promise<void> {
-  const [mark = '', write = ''] = sqlAfter('While you hold the lock, store');
+  const [mark = '', write = ''] = sqlAfter('While you hold the lock, read the row');
   const [limit = '', fence = ''] = sqlAfter('If no row changes');
   const onRow = (sql: string): Fenced => {
     return async (query, token) => (await query(sql, [1, token])).count === 1;

@@ -41,7 +41,7 @@ export const badInput: MachineCases = {
     });
     await refuses(folder, /does not support exclusive file access.* local NTFS disk/);
 
-    const denied = /is not accessible to this user.* Choose a directory such as ~\//;
+    const denied = /is not accessible to this user.* Choose a directory inside .*, such as ~\//;
     mock.method(fs, 'openSync', deny);
     await refuses(folder, denied);
     mock.method(fs, 'mkdirSync', deny);

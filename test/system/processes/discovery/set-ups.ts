@@ -130,7 +130,8 @@ const cases: Readonly<Record<string, (lab: Lab) => Promise<unknown>>> = {
 
   'a variable for discover that is not set': async (lab) => {
     const taker = await lab.start({ secret, listen: network.listen }).then(holds);
-    await lab.explains(taker, /"discover" option is undefined/, ownPort);
+    // The log is JSON, so its quotes are escaped.
+    await lab.explains(taker, /"discover\\?" option is undefined/, ownPort);
   },
 
   'a path of Windows': async (lab) => {
