@@ -392,10 +392,11 @@ export interface PeerOptions {
    */
   readonly insecure?: boolean | undefined;
   /**
-   * *Mesh-wide.* How long an unresponsive peer keeps its locks, in milliseconds (100 to 3,600,000).
-   * When a holder crashes, the next waiter gets the lock about one lease period later. A shorter
-   * lease speeds up this failover, while a longer lease tolerates longer event loop pauses and
-   * network interruptions. The lease period must be more than twice `prepareTimeout`.
+   * *Mesh-wide.* The lease period: how long an unresponsive peer keeps its locks, in milliseconds
+   * (100 to 3,600,000). When a holder crashes, the next waiter gets the lock about one lease period
+   * later. A shorter lease speeds up this failover, while a longer lease tolerates longer event
+   * loop pauses and network interruptions. The lease period must be more than twice
+   * `prepareTimeout`.
    *
    * The following rules apply if `lease` is at least 1 s and you use the default `maxClockDrift`:
    *
@@ -466,17 +467,18 @@ export interface PeerOptions {
    * members do not need an address, and you can add or remove them at any time.
    *
    * If you allow members, a newly started voter waits for one lease period before it votes. It can
-   * only skip this wait if it hears from every peer that holds locks, and the other active voters
-   * form a quorum. A voter that crashed while holding or waiting for a lock cannot skip the wait,
-   * because it never hears from its old process.
+   * only skip this wait if the other active voters form a quorum, and every peer that is holding or
+   * waiting for a lock responds. For example, a voter has to wait in the following cases:
    *
-   * Voters cannot skip the wait in three cases: after a cold start, if the mesh has only one or two
-   * voters, and if it uses a unanimous quorum.
+   * - The whole mesh is starting (a cold start).
+   * - The mesh has only one or two voters, or uses a unanimous quorum.
+   * - The voter crashed while holding or waiting for a lock, so its old process cannot respond.
    *
-   * Do not rely on `members: false` for access control. When you change the set of voters, the mesh
-   * allows members regardless of this option for as long as a peer is running before it has been
-   * added as a voter, or after it has been removed. In addition, changing this option to `false`
-   * only takes effect one lease period after the last member has stopped.
+   * Do not rely on `members: false` for access control. When you change the set of voters, a new
+   * voter runs as a member until the mesh has added it, and a removed voter runs as a member until
+   * you stop it. While such a peer is connected, the mesh allows members regardless of this option.
+   * In addition, changing this option to `false` only takes effect one lease period after the last
+   * member has stopped.
    *
    * @default false (always true with `discover`)
    */

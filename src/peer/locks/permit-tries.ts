@@ -1,6 +1,7 @@
 /**
- * Handles one peer's non-blocking calls for a permit from one semaphore. A call first tries the
- * slot that is most likely to be free, and then searches all other slots.
+ * Handles one peer's non-blocking calls for a permit from one semaphore. Each permit is backed by a
+ * lock, called a slot. A call first tries the slot that is most likely to be free. If that fails,
+ * it searches the other slots in batches.
  *
  * Only one search runs at a time. If it finds no free slot, its result also applies to all calls
  * made before it started. Many calls for a full semaphore are therefore nearly as cheap as one.
@@ -52,7 +53,8 @@ export class PermitTries {
     const untried = [...this.#slots.all()].filter((slot) => !this.#slots.held.has(slot));
     const failures: Failure[] = [];
     for (let round = 0; untried.length > 0 && !this.#isOutage(failures); round++) {
-      // A batch takes a full `prepareTimeout` if any slot has no quorum, so use a single batch.
+      // A batch can take a full `prepareTimeout` if any of its slots has no quorum. Once a slot
+      // has failed that way, try all remaining slots in one batch, to wait only once more.
       const isSlow = this.#lacksQuorum(first) || this.#lacksQuorum(failures);
       const size = isSlow ? untried.length : (batchSizes[round] ?? Math.max(...batchSizes));
       const outcome = await this.#tryAny(request, untried.splice(0, size));
@@ -65,8 +67,9 @@ export class PermitTries {
   }
 
   /**
-   * Tries `slots` concurrently. The core grants only one of them, so a search never causes a
-   * different non-blocking call to fail (protocol section 8).
+   * Tries `slots` concurrently. The core grants at most one of them, and ends the other claims in
+   * the same step. A search therefore never holds a surplus slot, even briefly, which would cause a
+   * different non-blocking call to fail on that slot (protocol section 8).
    */
   async #tryAny(request: ClaimRequest, slots: readonly number[]): Promise<Outcome> {
     let granted: number | undefined;
@@ -83,7 +86,10 @@ export class PermitTries {
     }
   }
 
-  /** Returns whether the quorum is missing for all slots, so that trying others is pointless. */
+  /**
+   * Returns whether no slot has a quorum, so that trying more slots is pointless. One slot's
+   * failure shows this only if all slots have the same voters.
+   */
   #isOutage(failures: readonly Failure[]): boolean {
     return !this.#context.mesh.isDivided && this.#lacksQuorum(failures);
   }

@@ -34,7 +34,7 @@ export interface ResolvedDiscovery {
   readonly platform: Platform;
   readonly delayMs: number;
   readonly zone: string;
-  /** Whether `zone` was set as an option. Otherwise, it identifies the host. */
+  /** Whether `zone` was set as an option. If not, `zone` identifies the host. */
   readonly isZoneSet: boolean;
   /** The address at which other peers reach this peer, if no local interface has it (rule 13.2). */
   readonly advertise?: string | undefined;
@@ -53,13 +53,14 @@ export interface Identity {
   readonly zone: string;
 }
 
-/** A running peer restores its deleted socket file within this time (rule 13.13). */
+/** A running voter restores its deleted socket file within this time (rule 13.13). */
 const singleHostDelayMs = 250;
 
-/** The platform and the default `discoveryDelay` for each kind of discovery source. */
+/** The discovery rules (`Platform`) and default `discoveryDelay` for each kind of source. */
 const kinds: Readonly<Record<Source['kind'], { platform: Platform; defaultMs: number }>> = {
-  // CoreDNS and NodeLocal DNS may cache a result for this entire delay of 30 s. The lease is then
-  // the only safety margin.
+  // CoreDNS and NodeLocal DNS may cache a result for this entire delay of 30 s. If a new instance
+  // takes any longer to be listed, the only margin against split brain is the additional lease
+  // period that a bootstrapping peer waits (rule 13.7).
   name: { platform: network, defaultMs: 30_000 },
   function: { platform: network, defaultMs: 30_000 },
   // The delay is short because no cache can hide a pod, and a peer votes only once it is listed.
@@ -102,7 +103,8 @@ export function discoveryOf(
   return {
     source,
     platform,
-    // A voter needs this long to restore a deleted socket file. A shorter delay risks split brain.
+    // A voter needs this long to restore a deleted socket file. With a shorter delay, a peer could
+    // miss that voter and bootstrap, which would cause split brain.
     delayMs: source.kind === 'folder' ? Math.max(delayMs, singleHostDelayMs) : delayMs,
     zone: zoneOf(raw.zone ?? zone),
     isZoneSet: (raw.zone ?? null) !== null,
@@ -210,7 +212,7 @@ export function listenFor(source: Source, raw: RawOptions): ResolvedListen | nul
     return refuseUse('listen.server', why);
   }
   if (source.kind === 'function' || listen.port === source.port) return listen;
-  // The platform maps the advertised port to this one.
+  // With `advertise`, NAT or a port mapping may forward the advertised port to `listen.port`.
   if (raw.advertise !== undefined) return listen;
   return refuseOption(
     'listen.port',

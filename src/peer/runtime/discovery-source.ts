@@ -39,7 +39,7 @@ export interface DiscoverySource {
   readonly namespace?: string;
   /** Whether this peer's file is missing and cannot be restored. */
   readonly isHidden?: boolean;
-  /** Whether other peers can rely on `showsEndOf` as proof that this peer's process has exited. */
+  /** Whether other peers can rely on `showsEndOf` to detect this process's exit. */
   readonly showsOwnEnd?: boolean;
   /**
    * Resolves to whether the socket file refuses connections and its owner has left no work running.

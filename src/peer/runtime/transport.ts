@@ -28,7 +28,10 @@ export interface Transport {
 }
 
 export interface Listener {
-  /** Sets the certificates for new inbound connections. Absent on a shared server. */
+  /**
+   * Sets the certificates for new inbound connections. Absent on a shared server, which is the
+   * application's own HTTP server (`listen.server`).
+   */
   setSecureContext?(tls: TlsOptions): void;
   /** The URL, such as `ws://127.0.0.1:7400`, or `''` while a shared server is not listening. */
   readonly url: string;
@@ -41,9 +44,15 @@ export interface Listener {
  * synchronously. After `close` or `destroy`, only `onClose` is called.
  */
 export interface Connection {
-  /** The address of the other end, for messages: `10.0.0.2:51234`. */
+  /**
+   * The address of the other end, such as `10.0.0.2:51234`. It appears in logs and errors, and
+   * supplies the IP address of a peer that reports only its port (discovery/messages.ts).
+   */
   readonly remote: string;
-  /** Whether others may read or alter the messages: this end sees neither TLS nor loopback. */
+  /**
+   * Whether third parties might read or alter the messages, because as far as this end can tell,
+   * the connection does not use TLS, a loopback address or a socket file.
+   */
   readonly isExposed: boolean;
   /**
    * Whether this is a TLS socket, which finishes a write only in the next event loop turn and
@@ -52,7 +61,7 @@ export interface Connection {
   readonly isTls: boolean;
   /** Number of bytes that `send` has accepted but not yet sent. */
   readonly backlog: number;
-  /** A hook that `Port` sets. Called before `onClose`, whichever handlers are attached. */
+  /** Set by the `Port` class. Called before `onClose`, whichever handlers are attached. */
   onGone?: () => void;
   /** Replaces the previous handlers. */
   attach(handlers: ConnectionHandlers): void;
@@ -72,7 +81,10 @@ export interface ConnectionHandlers {
   onOpen(): void;
   /** The bytes are valid only during the call. */
   onMessage(bytes: Uint8Array): void;
-  /** Called when a backlog of 64 KiB or more has been sent. Optional for a smaller backlog. */
+  /**
+   * Called when the backlog has been sent. A connection must call it if the backlog had reached
+   * 64 KiB, and may also call it after a smaller backlog.
+   */
   onDrain?(): void;
   /**
    * Called once, as the last event, when the connection has closed or failed to open.
@@ -89,8 +101,8 @@ const endCodes = ['EPIPE', 'ECONNRESET', 'ECONNABORTED', 'ENOTCONN', 'EPROTOTYPE
 
 /**
  * Returns whether a connection still delivers received data after a write has failed with `code`.
- * This matters because a voter's last message may be the record of a job run (rule 14.7). Both real
- * and simulated sockets use this function.
+ * This matters because the last message from a voter that has exited may still be unread, and may
+ * contain the record of a job run (rule 14.7). Both real and simulated sockets use this function.
  */
 export function keepsReadingAfter(code: unknown): boolean {
   return endCodes.includes(String(code));

@@ -3,6 +3,9 @@
  * (rule 13.13). A peer's address is the name of its file. All file operations are synchronous: they
  * are fast on a local disk, and a busy thread pool must not delay restoring a deleted file.
  *
+ * A file's owner is the peer that listens on it. A file that refuses connections can serve as proof
+ * that its owner's process has exited, which lets the voters free its locks early (rule 13.16).
+ *
  * Every stat call uses `bigint: true`. After a stat call on a socket without that option, Node's
  * module loader stops following symbolic links (nodejs/node#51142).
  */
@@ -46,9 +49,13 @@ import type { ExitProof } from './exit-proof.ts';
 import { nextTurn } from './lookup-timing.ts';
 import { privateDirectoryWarning } from './private-directory.ts';
 
+/** A socket file is created under a temporary name, and renamed once it accepts connections. */
 const temporaryName = /^[\da-f]{10}\.temp$/;
 
-/** Interval at which a voter checks its own file. A bootstrapping peer waits longer than this. */
+/**
+ * Interval at which a voter checks its own file, and restores it if it was deleted. A bootstrapping
+ * peer waits longer than this, so that it finds the restored file.
+ */
 const checkMs = 100;
 
 /** Age at which a temporary file is deleted. A running peer renames it within milliseconds. */
@@ -62,7 +69,10 @@ const triesMax = 3;
 
 const fileMode = 0o600;
 
-/** The file mode that shows that the owner's work may outlast its listener (rule 13.16). */
+/**
+ * The mode of a marked file. The mark tells other peers that a refused connection does not prove an
+ * exit, because the owner's work may continue after its listener has closed (rule 13.16).
+ */
 const busyMode = 0o700;
 
 type Open = (path: string) => Promise<Listener>;
@@ -81,7 +91,7 @@ export class SocketDirectory implements DiscoverySource, SocketFiles {
   #warning: string | undefined;
   /** Cached result of the last PID search, which is slow and needed by each `status()` call. */
   #lastSearch: { readonly name: string; readonly pid: number | undefined } | undefined;
-  /** Files that have refused a connection. They are kept a while as proof for other voters. */
+  /** Files that have refused a connection. Other voters still need them as proof of exit. */
   readonly #refusing = new Map<string, { readonly identity: string; readonly since: number }>();
 
   constructor(path: string, proof: ExitProof) {
@@ -98,8 +108,9 @@ export class SocketDirectory implements DiscoverySource, SocketFiles {
   }
 
   /**
-   * False in a worker thread, whose listener closes before the process exits. Also false after
-   * dropping root privileges, because the process can then neither mark nor delete its file.
+   * Whether other peers may treat a refusal from this peer's file as proof that this process has
+   * exited. False in a worker thread, whose listener closes before the process exits. Also false
+   * after dropping root privileges, because the process can then neither mark nor delete its file.
    */
   get showsOwnEnd(): boolean {
     return isMainThread && this.#proof.isOffered && this.#own?.isOwner === true;
@@ -107,7 +118,7 @@ export class SocketDirectory implements DiscoverySource, SocketFiles {
 
   /**
    * Returns whether the file's owner has provably exited. Only ECONNREFUSED counts: a missing file
-   * and a full backlog cause other errors, and a paused process still accepts connections.
+   * and a full listen backlog cause other errors, and a paused process still accepts connections.
    */
   async showsEndOf(name: string): Promise<boolean> {
     if (!socketName.test(name)) return false;
@@ -164,8 +175,9 @@ export class SocketDirectory implements DiscoverySource, SocketFiles {
     if (before.length > 0 && !existsSync(this.#path)) return { list: [], blocker };
     const files = this.#sockets(/./);
     const list = files.filter((name) => socketName.test(name));
-    // An exited peer's file in `list` can mask a listener without a file. However, a bootstrapping
-    // peer dials that file, and its next list omits it.
+    // Only the counts are compared, so an exited peer's file in `list` can make up for a listener
+    // that has no file. However, a bootstrapping peer dials every listed file. The exited peer's
+    // file then refuses, so the next list omits it and the counts differ.
     if (before.length <= list.length) return { list };
     // Ignore listeners that have just opened or closed, or whose temporary file still exists.
     const lasting = listenersUnder(this.#path).filter(
@@ -222,7 +234,8 @@ export class SocketDirectory implements DiscoverySource, SocketFiles {
       // A file gets its final name only after `listen`, so a refusal means that its listener
       // closed.
       if (error.code !== 'ECONNREFUSED' || this.#hasRefused(name)) return;
-      // Delete a file that cannot prove an exit. If its owner is merely busy, it restores the file.
+      // If the owner's state is unknown, the file cannot prove an exit, so there is no reason to
+      // keep it. An owner that is still running (with a full listen backlog) will restore it.
       if (owner === 'unknown') removeSocket(path);
       else this.#refusing.set(name, { identity, since: monotonicNow() });
     });
@@ -254,7 +267,10 @@ export class SocketDirectory implements DiscoverySource, SocketFiles {
   }
 }
 
-/** This peer's socket file. A deleted file cannot be relinked, so it needs a new listener. */
+/**
+ * This peer's socket file. A listener cannot be bound to a new file, so restoring a deleted file
+ * requires a new listener.
+ */
 class OwnFile {
   onHidden = (): void => {};
   readonly #directory: string;
@@ -278,13 +294,14 @@ class OwnFile {
     return this.#placed !== null;
   }
 
+  /** Whether the process still runs as the user that created the file. */
   get isOwner(): boolean {
     return process.geteuid?.() === this.#user;
   }
 
   /**
-   * Marks the file instead of deleting it, so that a bootstrap still waits for this process to
-   * exit.
+   * Marks the file, so that it cannot prove an exit. A deleted file proves nothing either, but a
+   * marked file stays listed, so a bootstrap still waits for this process to exit.
    */
   markBusy(): void {
     try {
@@ -307,13 +324,13 @@ class OwnFile {
     try {
       return lstatSync(this.#path, { bigint: true }).ino === this.#placed?.inode;
     } catch (error) {
-      // After dropping root privileges, the process cannot see its file. Count the file as present,
-      // because the next instance can still see it.
+      // After dropping root privileges, the process may no longer have access to the directory.
+      // Assume that the file is still there, because a new instance that starts as root can see it.
       return this.isPlaced && codeOf(error) === 'EACCES' && !this.isOwner;
     }
   }
 
-  /** Retries without delay, because a bootstrapping peer waits only 250 ms. */
+  /** Retries without delay, because a bootstrapping peer waits only 250 ms for the file. */
   async #restore(): Promise<void> {
     for (let tries = 1; ; tries++) {
       try {
@@ -327,15 +344,15 @@ class OwnFile {
   }
 
   /**
-   * Makes the peer resign, and only then closes its listener, because the open listener is what
-   * keeps other peers from bootstrapping.
+   * Makes the peer resign (leave its mesh), and only then closes its listener. While the file is
+   * missing, only the open listener keeps other peers from bootstrapping (`#listForBootstrap`).
    */
   async #giveUp(): Promise<void> {
     const placed = this.#placed;
     if (placed === null) return;
     this.#placed = null;
-    // `onHidden` must not run during a step of the peer. `keep` may be called in such a step, but
-    // `#restore` reaches this line only after an `await`.
+    // `onHidden` must not run during one of the peer's protocol steps. `#restore` may start in such
+    // a step, but it reaches this line only after an `await`.
     this.onHidden();
     this.markBusy();
     this.#proof.release?.(this.#path);
@@ -366,7 +383,8 @@ class OwnFile {
 
   async close(): Promise<void> {
     if (this.#placing !== null) await this.#placing.catch(() => {});
-    // The process keeps running and the deletion may fail, so the file must not prove an exit.
+    // Mark the file first, in case the deletion fails. Once the listener closes, an unmarked file
+    // would look like proof of an exit, although this process keeps running.
     this.markBusy();
     removeSocket(this.#path);
     this.#proof.release?.(this.#path);
