@@ -1,10 +1,13 @@
-/** Tracks the peers of earlier meshes, which may have records for a new mesh (rule 14.7). */
+/**
+ * Tracks survivors: peers of earlier meshes, which may have records that a new mesh needs to copy
+ * (rule 14.7).
+ */
 
 import type { PeerId } from '../model/ids.ts';
 import { type Result, showsExit } from './report.ts';
 
 export class Survivors {
-  /** Each survivor's address, or `null` if its port is in use. */
+  /** Each survivor's address, or `null` if it has none, as when another process has its port. */
   readonly #addresses = new Map<PeerId, string | null>();
 
   get ids(): readonly PeerId[] {
@@ -20,8 +23,8 @@ export class Survivors {
   }
 
   /**
-   * Removes and returns the survivors that a query result shows to have exited. The new mesh would
-   * otherwise wait a lease for their records.
+   * Removes and returns the survivors that have exited, according to the result of a discovery
+   * query to `address`. The new mesh would otherwise wait one lease period for their records.
    */
   takeExited(address: string, result: Result): readonly PeerId[] {
     const exited = this.ids.filter(

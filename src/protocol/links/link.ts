@@ -2,6 +2,10 @@
  * One end of a link to another peer: the outbox of unsent messages, and the timestamps and echoes
  * that show whether frames arrive in both directions (rules 3.1 to 3.6, 6.2). The driver owns the
  * underlying connection.
+ *
+ * Each frame carries a `stamp`, which is a timestamp from the sender's lease clock, and an `echo`,
+ * which returns a stamp that the sender has received. The frame's `clock` field, of type `Stamp`,
+ * is unrelated: it comes from the hybrid logical clock.
  */
 
 import { Table } from '../collections/table.ts';
@@ -35,11 +39,11 @@ export const frameBytesMax: number = 256 * 1_024;
 export class LinkState {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
-  /** Whether the peer's HELLO has arrived (rule 3.1). */
+  /** Whether the remote peer's HELLO has arrived (rule 3.1). */
   greeted = false;
   /** The wire version used on this link. */
   version = 2;
-  /** The peer's latest STATE; `null` if it has sent none (rule 12.2). */
+  /** The remote peer's latest STATE; `null` if it has sent none (rule 12.2). */
   report: State | null = null;
   /** This peer's session at the remote peer, or 0 if the remote peer is a member. */
   session: SessionNumber = sessionNumber(0);
@@ -48,11 +52,12 @@ export class LinkState {
   /** The session whose votes the coordinator counts on this link, or 0 for none (rule 12.14). */
   countedSession: SessionNumber = sessionNumber(0);
   /**
-   * The longest lease period that a configuration change has replaced since `echoReceived` last
-   * advanced. The remote peer may still be using it (rule 12.8).
+   * The lease period before a configuration change (the longest, after several changes), or 0. The
+   * remote peer may not know of the change yet, so the link's timeout is at least this long until
+   * the next new echo arrives (rule 12.8).
    */
   oldLeaseMs = 0;
-  /** Whether the peer is a voter in recovery. */
+  /** Whether the remote peer is a voter in recovery. */
   recovering = false;
   /** Whether this peer's HELLO reported that it was in recovery. */
   sentRecovering = false;
@@ -66,7 +71,7 @@ export class LinkState {
   sequenceSent = 0;
   sequenceReceived = 0;
   stampReceived: LeaseTimeMs = leaseTimeMs(0);
-  /** For each INQUIRE in the outbox, the newest stamp that had arrived before it (rule 4.11). */
+  /** For each INQUIRE in the outbox, the value of `stampReceived` when queued (rule 4.11). */
   echoLimits: LeaseTimeMs[] = [];
   /** For each outbox message that carries records, the time at which it was queued. */
   recordsQueuedAt: number[] = [];
@@ -173,10 +178,15 @@ export class Link extends LinkState {
     this.oldLeaseMs = 0;
   }
 
-  /** Builds the next frame. On a full connection it has no messages, but still renews leases. */
+  /**
+   * Builds the next frame. If the send buffer is full, the frame contains no messages, but its
+   * stamp and echo still renew leases.
+   */
   takeFrame(clock: Stamp, { now, lease }: Now): Frame {
-    // Echo no stamp that arrived after an unsent INQUIRE was queued. Such an echo would keep the
-    // vote fresh after this voter has requested it back (rule 4.11).
+    // An INQUIRE asks the remote coordinator to yield a vote that this voter cast for one of its
+    // rounds. While an INQUIRE is in the outbox, echo only stamps that arrived before it was
+    // queued. A newer echo would keep that vote fresh (usable for a grant), although this voter may
+    // already be waiting for it to become stale in order to bypass it (rule 4.11).
     const echo = this.echoLimits[0] ?? this.stampReceived;
     this.sentAt = now;
     this.echoSent = echo;
