@@ -17,7 +17,10 @@ import { Takeover } from './takeover.ts';
 import { Tokens } from './tokens.ts';
 import { ToldFirst } from './told-first.ts';
 
-/** The checkers by name, in the order in which they receive events. `circles` starts separately. */
+/**
+ * The checkers by name, in the order in which they receive events. The `circles` check, which
+ * verifies that deadlocks are resolved in time, is started separately (deadlock-progress.ts).
+ */
 const checkers = {
   exclusion: Exclusion,
   'told-first': ToldFirst,
@@ -55,12 +58,15 @@ export function moreChecksOf(options: object): StartChecks | undefined {
   return Reflect.get(options, moreChecks);
 }
 
-/** Every check name from any release, because programs may still pass any of them. */
+/**
+ * The names that `checkTrace` accepts in its `without` option, which lists the checks to skip. This
+ * includes every check name from any release, because programs may still pass any of them.
+ */
 export const checkNames: readonly string[] = [
   ...Object.keys(checkers),
   'circles',
   'replay',
-  // These per-rule checks are not part of the package.
+  // These checks of individual protocol rules are not part of the package.
   'contention',
   'epochs',
   'floors',

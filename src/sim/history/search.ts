@@ -3,12 +3,21 @@
  * and Gong, "Testing and verifying concurrent objects" (1993), and Lowe, "Testing for
  * linearizability" (2017).
  *
- * The search reads the history in time order, and tracks every possible configuration (a state of
- * the lock table). When a move returns, the search extends each configuration with every sequence
- * that ends in this move. If no configuration remains, the history is illegal.
+ * A move is one operation's effect on the lock table, such as a grant or a release (see moves.ts).
+ * It happens at some instant between the operation's call and its return. A move is a read if it
+ * leaves the table unchanged, as a denied request or a `look` does. All other moves are writes.
+ *
+ * The search processes the history in time order, and tracks every possible configuration (here, a
+ * state of the lock table). A move becomes open when its operation is called, and may then have
+ * happened in some configurations but not in others. Once it has happened in all of them, it is
+ * settled, and is no longer open.
+ *
+ * When an operation returns, its move must have happened. The search therefore extends each
+ * configuration with every legal sequence of open moves that ends in this move. If no configuration
+ * remains, the history is illegal.
  *
  * Two rules reduce the work without missing any legal order. A move is postponed if it could
- * equally happen later. A read (a denied request or a `look`) happens as soon as it is legal.
+ * equally happen later. A read happens as soon as it is legal.
  */
 
 import type { LockRules } from './lock-rules.ts';
@@ -33,7 +42,7 @@ export interface Budget {
   left: number;
 }
 
-/** One possible state after the part of the history that has been read so far. */
+/** One possible state after the part of the history that has been processed so far. */
 interface Configuration {
   /** The open moves that have already happened in this configuration. */
   readonly done: readonly Move[];
@@ -45,7 +54,7 @@ export class Search {
   readonly #rules: LockRules;
   readonly #budget: Budget;
   readonly #table: LockTable;
-  /** A move is open from its call until it is settled: it has happened in every configuration. */
+  /** The writes that have been called, but are not settled yet. */
   readonly #openWrites = new Set<Move>();
   readonly #openReads = new Set<Move>();
   #configurations: readonly Configuration[] = [{ done: [], held: [] }];
@@ -71,7 +80,8 @@ export class Search {
       if (placed.length === 0) return this.#stuckAt(move);
       this.#configurations = placed;
       this.#settle(move);
-      // A move without a return is settled once it has happened in every configuration.
+      // A move with an unknown result has no return, so the outer loop never settles it. Settle it
+      // here once it has happened in every configuration.
       for (const each of placed[0]?.done ?? []) {
         if (!isCertain(each) && placed.every(({ done }) => done.includes(each))) this.#settle(each);
       }
