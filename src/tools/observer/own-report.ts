@@ -44,8 +44,10 @@ export function ownReport(parts: PeerParts): PeerReport {
 }
 
 /**
- * Returns whether to list a link. During and just after a configuration change, a missing link is a
- * fault only if a dial has failed.
+ * Returns whether to list a link. A link that is up is always listed. A link that is down is listed
+ * only if that indicates a fault, which normally means that it leads to a voter. However, this peer
+ * may still be dialing a voter that a configuration change is adding, or any voter just after a
+ * change. Such a link is listed only once a connection attempt has failed.
  */
 function isWorthReporting(link: LinkStatus, { changes, mesh }: PeerParts): boolean {
   if (link.state === 'up') return true;

@@ -1,7 +1,9 @@
 /**
- * Throttles password guessing on the dashboard. After a wrong password, the next response to that
- * address is delayed by a second. Correct passwords wait in the same queue, because a delay would
- * otherwise reveal that a password is wrong.
+ * Throttles password guessing on the dashboard. After a wrong password, further attempts from the
+ * same IP address wait in a queue, which pauses for a second after each wrong password.
+ *
+ * Correct passwords wait in the same queue. If they skipped it, a client would know that any
+ * delayed attempt is wrong, and could keep guessing without waiting for the responses.
  */
 
 export const pauseMs = 1_000;
