@@ -14,7 +14,7 @@ export function isMissingFromPath(command: string, path: string | undefined): bo
 
 function isFile(path: string): boolean {
   try {
-    return statSync(path).isFile();
+    return statSync(path, { bigint: true }).isFile();
   } catch {
     return false;
   }
