@@ -29,8 +29,8 @@ export function describeValue(value: unknown): string {
 }
 
 /**
- * Returns whether `value` has the fields of an error. Under Jest, errors created by Node fail
- * `instanceof Error`.
+ * Returns whether `value` has the fields of an error. Under Jest, errors created by Node are
+ * not instances of the global `Error` class.
  */
 export function isError(value: unknown): value is Error {
   if (typeof value !== 'object' || value === null) return false;
