@@ -67,7 +67,7 @@ export class Takeovers {
     const { core, mesh, runtime } = this.#context;
     // The suspect's exit matters only if it is a voter or has entries at this peer.
     if (!mesh.voters.includes(id) && !core.driver.node.hasEntriesOf(id)) return this.#forget(id);
-    const refuses = (await runtime.discovery?.showsEndOf?.(address)) === true;
+    const refuses = (await runtime.discovery?.hasProvablyExited?.(address)) === true;
     if (this.#suspects.get(id) !== suspect) return;
     if (refuses && hasRefused) {
       this.#forget(id);

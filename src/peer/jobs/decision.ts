@@ -11,7 +11,7 @@
 
 import type { Recorded } from '../../protocol/model/output.ts';
 import type { StoredRecord } from '../../protocol/model/record.ts';
-import { sharedOnly } from '../../protocol/model/resources.ts';
+import { downgradeToShared } from '../../protocol/model/resources.ts';
 import { LockLostError, NoQuorumError, PeerClosedError } from '../api/errors.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
@@ -269,7 +269,7 @@ export class Decision {
 }
 
 function shared(claim: ClaimRequest): ClaimRequest {
-  return { ...claim, resources: sharedOnly(claim.resources) };
+  return { ...claim, resources: downgradeToShared(claim.resources) };
 }
 
 /** Returns whether the error may be temporary, so that the next claim could succeed. */

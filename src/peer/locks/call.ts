@@ -24,7 +24,7 @@ export interface CallHandler {
 /** The handler that submits claims to the core. Semaphores submit their claims through it. */
 export interface CoreCallHandler extends CallHandler {
   withdraw(...calls: readonly Call[]): void;
-  claimAgain(request: ClaimRequest): Promise<Outcome>;
+  claimForAcceptedCall(request: ClaimRequest): Promise<Outcome>;
   /** Calls back once, at the end of this event-loop turn, before its last frame is sent. */
   atTurnEnd(callback: () => void): void;
 }

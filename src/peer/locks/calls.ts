@@ -165,7 +165,7 @@ export class Calls implements CoreCallHandler {
   }
 
   /** Makes a follow-up claim for an accepted call. Rejects if the peer has closed. */
-  claimAgain(request: ClaimRequest): Promise<Outcome> {
+  claimForAcceptedCall(request: ClaimRequest): Promise<Outcome> {
     const { life } = this.#context;
     if (life.state === 'open' || life.state === 'draining') return this.#dispatch(request);
     return Promise.reject(life.failure ?? life.closedError('Cannot acquire'));

@@ -53,7 +53,7 @@ export class Drain {
         if (nameHeldBy(exempt, call.resourcesOf(id)) === undefined) return false;
       }
       for (const grant of this.#grants.held.values()) {
-        if (!grant.isRemembered && !exempt.includes(grant)) return false;
+        if (!grant.isKeptAfterWork && !exempt.includes(grant)) return false;
       }
       return this.#multiClaimCalls === 0;
     });
@@ -69,7 +69,7 @@ export class Drain {
       // Abort the holder's signal first: the holder must stop before the next one may start.
       grant.end(context.life.closedError(`Cannot keep ${describeNames(grant.names)}`));
       // Do not release a lock kept for `remember`. The voters then keep it for one more lease.
-      if (!grant.isRemembered) this.#grants.releaseAfterWork(grant);
+      if (!grant.isKeptAfterWork) this.#grants.releaseAfterWork(grant);
     }
     if (unfinished.size > 0) await this.#until(workMsMax, () => unfinished.size === 0);
     const names = [...unfinished].flatMap((grant) => grant.names);
@@ -86,7 +86,7 @@ export class Drain {
   /** Releases locks at process exit, except job locks: a version 2 peer would repeat the run. */
   releaseAtExit(): void {
     for (const grant of [...this.#grants.held.values(), ...this.#grants.unfinished]) {
-      if (!grant.isJobLock && !grant.isRemembered) this.#grants.release(grant);
+      if (!grant.isJobLock && !grant.isKeptAfterWork) this.#grants.release(grant);
     }
   }
 

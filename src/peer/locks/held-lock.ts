@@ -9,7 +9,7 @@
 import { Table } from '../../protocol/collections/table.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Resource } from '../../protocol/model/message.ts';
-import { sharedOnly } from '../../protocol/model/resources.ts';
+import { downgradeToShared } from '../../protocol/model/resources.ts';
 import type { LockLostError, LostReason, PeerClosedError } from '../api/errors.ts';
 import type { Lock, LockMode } from '../api/lock.ts';
 import { describeNames } from '../api/words.ts';
@@ -97,7 +97,7 @@ export class HeldLock implements Lock {
       const message = `Cannot downgrade ${describeNames(this.names)}: ${why}`;
       throw new DOMException(message, 'InvalidStateError');
     }
-    grant.resources = sharedOnly(grant.resources);
+    grant.resources = downgradeToShared(grant.resources);
     grant.owner.context.core.driver.tell({ type: 'downgrade', claim: grant.claim });
   }
 
@@ -160,7 +160,7 @@ export class Grant implements HeldByCaller {
   /** Number of `watchUnreleased` scans that have seen this lock. */
   scans = 0;
   /** Whether the work has finished, and the lock is only kept to block other claims for a while. */
-  isRemembered = false;
+  isKeptAfterWork = false;
   /** The lock on a job's occurrence, if the work also holds that lock (rules 15.1 and 15.6). */
   occurrenceGrant: Grant | null = null;
   /**
@@ -219,7 +219,7 @@ export class Grant implements HeldByCaller {
 
   /** Whether the application is responsible for releasing this lock, rather than the peer. */
   get needsCallerRelease(): boolean {
-    return !this.isRemembered && !this.#onEnds?.size && !this.isLeaderLock;
+    return !this.isKeptAfterWork && !this.#onEnds?.size && !this.isLeaderLock;
   }
 
   beginWork(): void {
@@ -231,7 +231,7 @@ export class Grant implements HeldByCaller {
   }
 
   remember(): void {
-    this.isRemembered = true;
+    this.isKeptAfterWork = true;
     this.owner.onChange?.();
   }
 

@@ -35,11 +35,11 @@ export class PermitTries {
   }
 
   async try(request: ClaimRequest): Promise<Outcome> {
-    const begunBefore = this.#searchCount;
+    const searchCountAtCall = this.#searchCount;
     const first = await this.#tryAny(request, [this.#slots.pickFree() ?? 0]);
     if (first instanceof HeldLock || this.#isOutage(first)) return first;
     const searched = this.#searching.then(() => {
-      return this.#lastFailedSearch.number > begunBefore
+      return this.#lastFailedSearch.number > searchCountAtCall
         ? this.#lastFailedSearch.failures
         : this.#search(request, first);
     });
@@ -75,7 +75,7 @@ export class PermitTries {
     let granted: number | undefined;
     for (const slot of slots) this.#slots.enter(slot);
     try {
-      const outcome = await this.#coreHandler.claimAgain(slotsRequestOf(request, slots));
+      const outcome = await this.#coreHandler.claimForAcceptedCall(slotsRequestOf(request, slots));
       if (outcome instanceof HeldLock) {
         granted = slotOf(outcome.name);
         this.#slots.hold(granted, outcome);

@@ -193,7 +193,7 @@ function zoneOf(value: unknown): string {
  * Returns where the peer listens (rule 13.2), or `null` in single-host mode, which uses a socket
  * file instead.
  */
-export function listenFor(source: Source, raw: RawOptions): ResolvedListen | null {
+export function resolveDiscoveryListen(source: Source, raw: RawOptions): ResolvedListen | null {
   if (source.kind === 'folder') {
     for (const name of ['listen', 'tls']) {
       if (raw[name] !== undefined) refuseUse(name, notInSingleHost);

@@ -34,9 +34,9 @@ import {
 import {
   discoveryOf,
   type Identity,
-  listenFor,
   type ResolvedDiscovery,
   requireNoDiscovery,
+  resolveDiscoveryListen,
 } from './resolve-discovery.ts';
 import { type MeshFingerprint, meshOf } from './resolve-mesh.ts';
 import { describeUrl, voterUrlOf } from './voter-url.ts';
@@ -169,7 +169,7 @@ function fixedPlaceOf(raw: RawOptions): Place {
 function discoveryPlaceOf(raw: RawOptions, { id, zone }: Identity): Place {
   const discovery = discoveryOf(raw, zone);
   const mesh = meshOf({ ...raw, members: raw.members ?? true }, []);
-  const listen = listenFor(discovery.source, raw);
+  const listen = resolveDiscoveryListen(discovery.source, raw);
   return { id, urls: new Map(), mesh, discovery: { ...discovery, desiredOptions: mesh }, listen };
 }
 

@@ -39,13 +39,13 @@ export interface DiscoverySource {
   readonly namespace?: string;
   /** Whether this peer's file is missing and cannot be restored. */
   readonly isHidden?: boolean;
-  /** Whether other peers can rely on `showsEndOf` to detect this process's exit. */
-  readonly showsOwnEnd?: boolean;
+  /** Whether other peers can rely on `hasProvablyExited` to detect this process's exit. */
+  readonly offersExitProof?: boolean;
   /**
    * Resolves to whether the socket file refuses connections and its owner has left no work running.
    * Never rejects.
    */
-  showsEndOf?(address: string): Promise<boolean>;
+  hasProvablyExited?(address: string): Promise<boolean>;
   /** Returns the id of the process that listens on the socket file, if the system exposes it. */
   pidAt?(address: string): number | undefined;
   /** Deletes the socket files that have refused connections for at least `ageMs`. */

@@ -44,7 +44,7 @@ type FileState = 'held' | 'free' | 'marked' | 'missing';
 
 export class PipeDirectory implements DiscoverySource, SocketFiles {
   /** False in a worker thread, whose file closes before the process exits. */
-  readonly showsOwnEnd: boolean = isMainThread;
+  readonly offersExitProof: boolean = isMainThread;
   readonly #path: string;
   /** When each file was first seen unlocked. The file is kept a while as proof for other voters. */
   readonly #refusing = new Map<string, number>();
@@ -57,7 +57,7 @@ export class PipeDirectory implements DiscoverySource, SocketFiles {
     return [url.slice('ws://'.length)];
   }
 
-  async showsEndOf(name: string): Promise<boolean> {
+  async hasProvablyExited(name: string): Promise<boolean> {
     try {
       return this.#probe(name) === 'free';
     } catch {

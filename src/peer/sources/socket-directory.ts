@@ -73,7 +73,7 @@ const fileMode = 0o600;
  * The mode of a marked file. The mark tells other peers that a refused connection does not prove an
  * exit, because the owner's work may continue after its listener has closed (rule 13.16).
  */
-const busyMode = 0o700;
+const noExitProofMode = 0o700;
 
 type Open = (path: string) => Promise<Listener>;
 
@@ -112,7 +112,7 @@ export class SocketDirectory implements DiscoverySource, SocketFiles {
    * exited. False in a worker thread, whose listener closes before the process exits. Also false
    * after dropping root privileges, because the process can then neither mark nor delete its file.
    */
-  get showsOwnEnd(): boolean {
+  get offersExitProof(): boolean {
     return isMainThread && this.#proof.isOffered && this.#own?.isOwner === true;
   }
 
@@ -120,7 +120,7 @@ export class SocketDirectory implements DiscoverySource, SocketFiles {
    * Returns whether the file's owner has provably exited. Only ECONNREFUSED counts: a missing file
    * and a full listen backlog cause other errors, and a paused process still accepts connections.
    */
-  async showsEndOf(name: string): Promise<boolean> {
+  async hasProvablyExited(name: string): Promise<boolean> {
     if (!socketName.test(name)) return false;
     const socket = this.connect(name);
     const code = await new Promise((resolve) => {
@@ -189,9 +189,9 @@ export class SocketDirectory implements DiscoverySource, SocketFiles {
   stayListed(isVoter: boolean, onHidden = (): void => {}): void {
     if (this.#own !== null) this.#own.onHidden = onHidden;
     // Ignore errors here, because the next `list` call reports them.
-    const keep = (): void => void this.#own?.keep().catch(() => {});
-    keep();
-    if (isVoter) this.#timer ??= nodeTimers.setInterval(keep, checkMs).unref();
+    const ensurePlaced = (): void => void this.#own?.keep().catch(() => {});
+    ensurePlaced();
+    if (isVoter) this.#timer ??= nodeTimers.setInterval(ensurePlaced, checkMs).unref();
     else {
       nodeTimers.clearInterval(this.#timer);
       this.#timer = undefined;
@@ -211,7 +211,7 @@ export class SocketDirectory implements DiscoverySource, SocketFiles {
       throw startErrorOf(this.#path, error);
     }
     this.#own = own;
-    const stopExitHook = atExit(({ leavesWork }) => leavesWork && own.markBusy());
+    const stopExitHook = atExit(({ leavesWork }) => leavesWork && own.disableExitProof());
     return {
       url: `ws://${this.#name}`,
       close: () => {
@@ -303,9 +303,9 @@ class OwnFile {
    * Marks the file, so that it cannot prove an exit. A deleted file proves nothing either, but a
    * marked file stays listed, so a bootstrap still waits for this process to exit.
    */
-  markBusy(): void {
+  disableExitProof(): void {
     try {
-      chmodSync(this.#path, busyMode);
+      chmodSync(this.#path, noExitProofMode);
     } catch {
       // The file is missing, so it cannot serve as proof of exit anyway.
     }
@@ -354,7 +354,7 @@ class OwnFile {
     // `onHidden` must not run during one of the peer's protocol steps. `#restore` may start in such
     // a step, but it reaches this line only after an `await`.
     this.onHidden();
-    this.markBusy();
+    this.disableExitProof();
     this.#proof.release?.(this.#path);
     await placed.listener.close();
   }
@@ -385,7 +385,7 @@ class OwnFile {
     if (this.#placing !== null) await this.#placing.catch(() => {});
     // Mark the file first, in case the deletion fails. Once the listener closes, an unmarked file
     // would look like proof of an exit, although this process keeps running.
-    this.markBusy();
+    this.disableExitProof();
     removeSocket(this.#path);
     this.#proof.release?.(this.#path);
     await this.#placed?.listener.close();

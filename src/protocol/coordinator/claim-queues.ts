@@ -7,7 +7,7 @@
 
 import { Table } from '../collections/table.ts';
 import type { Resource } from '../model/message.ts';
-import { sharedOnly } from '../model/resources.ts';
+import { downgradeToShared } from '../model/resources.ts';
 import { nextConflicting, Place, Queue, queueOf } from '../queue/queue.ts';
 import { type Claim, type ClaimData, isWaiting } from './claim.ts';
 
@@ -43,7 +43,7 @@ export class ClaimQueues {
   }
 
   share(claim: Claim): void {
-    claim.resources = sharedOnly(claim.resources);
+    claim.resources = downgradeToShared(claim.resources);
     for (let place = claim.place; place !== null; place = place.sibling) {
       if (place.isExclusive) queueOf(place).share(place);
       // Unmark this claim and the readers behind it, so that the next writer contends them again

@@ -28,7 +28,7 @@ import {
   type Stamp,
 } from '../model/ids.ts';
 import type { Live, Message, Queued, Refuse, Vote } from '../model/message.ts';
-import { conflicts, sharedOnly } from '../model/resources.ts';
+import { conflicts, downgradeToShared } from '../model/resources.ts';
 import type { Claim } from './claim.ts';
 import { Endings } from './endings.ts';
 import type { NodeContext } from './node-context.ts';
@@ -206,7 +206,7 @@ export class Rounds {
    * needing new votes (rule 8.9).
    */
   downgrade(round: Round): void {
-    round.resources = sharedOnly(round.resources);
+    round.resources = downgradeToShared(round.resources);
     this.prepare(round);
     const id = this.#idOf(round);
     for (const waiting of this.endings.awaited.get(id) ?? none) {

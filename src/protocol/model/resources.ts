@@ -27,7 +27,7 @@ export function excludes(a: Resource, b: Resource): boolean {
   return a.mode === 'exclusive' || b.mode === 'exclusive';
 }
 
-export function sharedOnly(resources: readonly Resource[]): readonly Resource[] {
+export function downgradeToShared(resources: readonly Resource[]): readonly Resource[] {
   return resources.map(({ name }) => ({ name, mode: 'shared' }));
 }
 

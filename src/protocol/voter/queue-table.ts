@@ -4,7 +4,7 @@ import { Table } from '../collections/table.ts';
 import { greater, noStamp } from '../model/clock.ts';
 import { generation, type Stamp } from '../model/ids.ts';
 import type { Limits } from '../model/options.ts';
-import { sharedOnly } from '../model/resources.ts';
+import { downgradeToShared } from '../model/resources.ts';
 import { queueOf } from '../queue/queue.ts';
 import { addBehindExclusive, conflictsBehind } from './conflicts.ts';
 import { type EndedBucket, EndedFloors } from './ended-floors.ts';
@@ -86,7 +86,7 @@ export class QueueTable {
       queueOf(place).share(place);
       addBehindExclusive(place, this.#lookAhead, found);
     }
-    entry.resources = sharedOnly(entry.resources);
+    entry.resources = downgradeToShared(entry.resources);
     return sortedByPosition([...new Set(found)]);
   }
 

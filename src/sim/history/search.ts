@@ -107,12 +107,12 @@ export class Search {
     const seenKeys = new Set<string>();
     const stack = this.#configurations.map((each) => this.#applyReads(each)).reverse();
     for (let at = stack.pop(); at !== undefined; at = stack.pop()) {
-      const last = this.#apply(move, at);
-      if (last !== null && addNew(placedKeys, last)) {
+      const afterMove = this.#apply(move, at);
+      if (afterMove !== null && addNew(placedKeys, afterMove)) {
         if (!this.#spend()) return null;
-        placed.push(last);
+        placed.push(afterMove);
       }
-      if (last === at) continue;
+      if (afterMove === at) continue;
       for (const predecessor of predecessors) {
         const after = this.#apply(predecessor, at);
         if (after === null || after === at) continue;

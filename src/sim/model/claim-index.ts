@@ -1,7 +1,7 @@
 /** Indexes all waiting and held claims by name and mode, so that conflicts can be found quickly. */
 
 import type { Mode, Resource } from '../../protocol/model/message.ts';
-import { sharedOnly } from '../../protocol/model/resources.ts';
+import { downgradeToShared } from '../../protocol/model/resources.ts';
 import type { Claim } from './core-view.ts';
 
 /** Claims by state. Waiting claims are in request order, and held claims in grant order. */
@@ -58,7 +58,7 @@ export class ClaimIndex {
       on.exclusive.held.delete(claim);
       on.shared.held.add(claim);
     }
-    claim.asked = { ...claim.asked, resources: sharedOnly(claim.asked.resources) };
+    claim.asked = { ...claim.asked, resources: downgradeToShared(claim.asked.resources) };
     return claim;
   }
 

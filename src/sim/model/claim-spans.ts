@@ -6,7 +6,12 @@
 
 import type { PeerId, Stamp } from '../../protocol/model/ids.ts';
 import type { Resource } from '../../protocol/model/message.ts';
-import { conflicts, isBefore, isExclusive, sharedOnly } from '../../protocol/model/resources.ts';
+import {
+  conflicts,
+  downgradeToShared,
+  isBefore,
+  isExclusive,
+} from '../../protocol/model/resources.ts';
 import type { Claim } from './core-view.ts';
 import type { MeshModel } from './mesh-model.ts';
 
@@ -131,7 +136,7 @@ export function waitOf({ askedAt, grantedAt, endedAt }: ClaimSpan): Span {
  */
 export function blockingSpanOf(resources: readonly Resource[], held: ClaimSpan): Span {
   const { grantedAt: from, sharedAt, endedAt } = held;
-  if (conflicts(resources, sharedOnly(held.resources))) return { from, to: endedAt };
+  if (conflicts(resources, downgradeToShared(held.resources))) return { from, to: endedAt };
   const isExclusiveConflict = conflicts(resources, held.resources);
   return { from, to: isExclusiveConflict ? Math.min(sharedAt, endedAt) : -1 };
 }

@@ -163,8 +163,8 @@ export class Discovery {
         return this.#deliver(process, list ? { list } : null);
       },
       removeRefusing: (ageMs) => directory.removeRefusing(ageMs),
-      showsEndOf: (other) => this.#deliver(process, directory.refuses(other)),
-      showsOwnEnd: true,
+      hasProvablyExited: (other) => this.#deliver(process, directory.refuses(other)),
+      offersExitProof: true,
     };
     const inner = network.transport(process, `ws://${file}`);
     const runDirectory = this.runFiles.directoryOf(process);

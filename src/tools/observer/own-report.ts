@@ -68,7 +68,7 @@ function describeLink(link: LinkStatus, { mesh, runtime }: PeerParts): LinkRepor
 
 function countsOf({ journal, calls }: PeerParts): PeerCounts {
   let held = 0;
-  for (const lock of calls.grants.held.values()) if (!lock.isRemembered) held += 1;
+  for (const lock of calls.grants.held.values()) if (!lock.isKeptAfterWork) held += 1;
   return {
     held,
     waiting: calls.waitingCalls().filter(({ request }) => !request.isCampaign).length,

@@ -4,7 +4,11 @@
 
 import { expect, test } from 'vitest';
 import { compareServices, serviceOf } from '../../../src/peer/discovery/service.ts';
-import { discoveryOf, listenFor, sourceOf } from '../../../src/peer/options/resolve-discovery.ts';
+import {
+  discoveryOf,
+  resolveDiscoveryListen,
+  sourceOf,
+} from '../../../src/peer/options/resolve-discovery.ts';
 import { optionsFromEnv } from '../../../src/tools/env/options-from-env.ts';
 import { isDirectorySource } from '../../../src/tools/report/findings-discovery.ts';
 
@@ -14,7 +18,7 @@ test.each(['app=Billing', 'app.kubernetes.io/name=a', 'tier in (a, b),!job-name'
     const discover = `kubernetes:${selector}:7400`;
     const { delayMs, source } = discoveryOf({ discover }, 'zone');
     expect(source).toEqual({ kind: 'kubernetes', selector, port: 7400 });
-    expect([delayMs, listenFor(source, {})]).toEqual([2_000, { port: 7400 }]);
+    expect([delayMs, resolveDiscoveryListen(source, {})]).toEqual([2_000, { port: 7400 }]);
     expect(isDirectorySource(discover)).toBe(false);
     const env = { LOCKMESH_DISCOVER: discover, LOCKMESH_LISTEN_HOST: '127.0.0.1' };
     expect(optionsFromEnv({}, env)).toMatchObject({ discover, listen: { port: 7400 } });

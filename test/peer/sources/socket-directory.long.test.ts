@@ -133,7 +133,7 @@ test('the file of an exited peer is unlisted immediately, and deleted later', as
   await dial(transport, `ws://${plain}`);
   expect((await discovery.list()).list).toEqual([]);
   discovery.removeRefusing?.(3_600_000);
-  expect(await discovery.showsEndOf?.(ended)).toBe(process.platform === 'linux');
+  expect(await discovery.hasProvablyExited?.(ended)).toBe(process.platform === 'linux');
   discovery.removeRefusing?.(0);
   expect(readdirSync(folder).sort()).toEqual([plain, foreign]);
 });
@@ -155,7 +155,7 @@ test('a peer that cannot delete its file on close does not appear to have exited
   fs.linkSync(file, `${file}.kept`);
   await listener.close();
   fs.renameSync(`${file}.kept`, file);
-  expect(await discovery.showsEndOf?.(name)).toBe(false);
+  expect(await discovery.hasProvablyExited?.(name)).toBe(false);
 });
 
 test('a new listener deletes old temporary files, but not one that may be in use', async () => {

@@ -8,10 +8,10 @@ import { stamp } from '../../../src/protocol/model/ids.ts';
 import type { Patience, Resource } from '../../../src/protocol/model/message.ts';
 import {
   conflicts,
+  downgradeToShared,
   excludes,
   isBefore,
   isExclusive,
-  sharedOnly,
 } from '../../../src/protocol/model/resources.ts';
 
 export interface NaiveEntry {
@@ -126,7 +126,7 @@ export class NaiveVoter {
     const untold = new Set(entries.slice(0, entries.indexOf(entry)));
     const resources = entry.resources.filter(isExclusive);
     if (resources.length === 0) return;
-    entry.resources = sharedOnly(entry.resources);
+    entry.resources = downgradeToShared(entry.resources);
     this.#endings.push({ resources, token: entry.token, untold, left: entry.resources });
     this.#settle();
   }

@@ -1,7 +1,7 @@
 /** Tracks the callers' view of their claims, and checks the guarantees whenever it changes. */
 
 import type { Resource } from '../../../src/protocol/index.ts';
-import { conflicts, sharedOnly } from '../../../src/protocol/model/resources.ts';
+import { conflicts, downgradeToShared } from '../../../src/protocol/model/resources.ts';
 import { Numbering } from './numbering.ts';
 import type { Scope } from './scope.ts';
 import type { State } from './state.ts';
@@ -135,7 +135,7 @@ export class Callers {
 
   #resourcesOf(claim: number): readonly Resource[] {
     const resources = this.#scope.claims[claim]?.resources ?? [];
-    return this.isDowngraded(claim) ? sharedOnly(resources) : resources;
+    return this.isDowngraded(claim) ? downgradeToShared(resources) : resources;
   }
 }
 
