@@ -63,6 +63,9 @@ async function compile(
       strict: true,
       comments: false,
       minify: false,
+      dynamicImportInCjs: false,
+      // Each build has only the compiler helpers that it needs, so they must not share a path.
+      virtualDirname: changes.size === 0 ? '_virtual' : '_mutant',
       preserveModules: true,
       preserveModulesRoot: root,
     },
