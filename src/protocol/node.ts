@@ -285,7 +285,8 @@ export class Node {
 
   /**
    * Checks whether a claim (a lock request) is still held at `time`. The result is accurate even if
-   * you have not called `step` with that time yet. See rule 6.7 in docs/internals/protocol.md.
+   * you have not called `step` with that time yet. See rule 6.7 in
+   * docs/internals/protocol/06-leases.md.
    */
   holds(claim: ClaimId, time: Time): boolean {
     return this.validForMs(claim, time) > 0;
@@ -342,7 +343,8 @@ export class Node {
 
   /**
    * The desired configuration of this peer, and what the peer is waiting for. The value is `null`
-   * if the `fixedIds` option is not set. See section 16 of docs/internals/protocol.md.
+   * if the `fixedIds` option is not set. See section 16 of
+   * docs/internals/protocol/16-fixed-voters.md.
    */
   get wishView(): WishView | null {
     return this.#changes.ids.view;
@@ -350,7 +352,7 @@ export class Node {
 
   /**
    * State to carry over if you replace this node within the same process. Pass it to the new node
-   * as the `kept` option. See rule 12.16 in docs/internals/protocol.md.
+   * as the `kept` option. See rule 12.16 in docs/internals/protocol/12-reconfiguration.md.
    */
   get kept(): AgreementState | undefined {
     return this.#changes.kept;

@@ -31,7 +31,7 @@ export interface Release {
   readonly model: string;
   /** The folder of events.ts. */
   readonly api: string;
-  /** The tests of its examples that main.ts leaves to promises.ts, as patterns. */
+  /** The tests of its examples that main.ts leaves to compat.ts, as patterns. */
   readonly skipped: readonly string[];
 }
 

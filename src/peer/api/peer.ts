@@ -107,7 +107,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * single place in the queue. As a result, a call in a batch can overtake a call that another peer
    * made up to 10 ms earlier. In a mesh with three voters, at most ten callers from one batch get
    * the lock in a row. With five voters, the limit is six. See rule 5.9 in
-   * docs/internals/protocol.md.
+   * docs/internals/protocol/05-coordinator.md.
    *
    * @returns the acquired lock. Call `release()` when you are done, or declare it with
    * `await using`

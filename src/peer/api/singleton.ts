@@ -83,7 +83,7 @@ export interface RunOnceOptions {
    * - A result that is already cached on this peer can be returned without a quorum. The peer may
    *   first ask the voters for a newer result, and wait up to 250 ms for a response. If the voters
    *   are too busy to respond in time or are unreachable, the call may return this peer's cached
-   *   result even though a newer one exists. See rule 15.9 in docs/internals/protocol.md.
+   *   result even though a newer one exists. See rule 15.9 in docs/internals/protocol/15-jobs.md.
    * - In total, cached results can use up to half of `limits.recordsMax` and half of
    *   `limits.recordBytesMax`.
    *
@@ -161,7 +161,7 @@ export type UntimedFire = { currentRun(): DateLike | null } | ((...args: never[]
  * occurrence may be skipped during a deployment, because a new instance cannot determine which
  * occurrence the last run belonged to. For example, a job that runs every 10 s can miss an
  * occurrence if you keep the default `remember` of 10 s. See rule 15.4 in
- * docs/internals/protocol.md.
+ * docs/internals/protocol/15-jobs.md.
  *
  * **Backfills.** You can pass past scheduled times in any order, even while the regular schedule is
  * running. To detect duplicates, the mesh stores the scheduled time of each run. The voters keep

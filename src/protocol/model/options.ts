@@ -15,51 +15,53 @@ export interface NodeOptions extends MeshOptions {
   readonly incarnation: Incarnation;
   /**
    * How long a claim (a lock request) waits for a quorum to respond before it fails, in
-   * milliseconds. See rule 5.6 in docs/internals/protocol.md. For an exception, see `discovery`.
+   * milliseconds. See rule 5.6 in docs/internals/protocol/05-coordinator.md. For an exception, see
+   * `discovery`.
    */
   readonly prepareTimeoutMs: number;
   /**
    * How long a claim waits before checking for a deadlock, in milliseconds. Applies only to claims
-   * that set `holding`. See rule 9.1 in docs/internals/protocol.md.
+   * that set `holding`. See rule 9.1 in docs/internals/protocol/09-deadlocks.md.
    */
   readonly deadlockProbeMs: number;
   /**
    * How far a hybrid logical clock may run ahead of the wall clock, in milliseconds. See rule 2.1
-   * in docs/internals/protocol.md.
+   * in docs/internals/protocol/02-terms.md.
    */
   readonly maxClockAheadMs: number;
   /**
    * The hybrid clock value that was read from the state file at startup. Use 0 for a new file, and
-   * `null` if there is no state file. See rule 7.5 in docs/internals/protocol.md.
+   * `null` if there is no state file. See rule 7.5 in docs/internals/protocol/07-recovery.md.
    */
   readonly durableMark: Stamp | null;
   /**
    * The previous value of the hybrid clock, if the clock ran too far ahead and had to be set back.
-   * See rule 7.6 in docs/internals/protocol.md.
+   * See rule 7.6 in docs/internals/protocol/07-recovery.md.
    */
   readonly setBackFrom?: Stamp;
   /**
    * Settings for a peer that keeps the same ID across restarts. When this is set, the mesh-wide
    * options describe the configuration that this peer wants the mesh to adopt. See section 16 of
-   * docs/internals/protocol.md.
+   * docs/internals/protocol/16-fixed-voters.md.
    */
   readonly fixedIds?: FixedIdsOptions;
   /**
    * Saved state of the mesh configuration. It comes from the state file, or from the `Node` that
-   * this one replaces after an internal restart. See rules 12.16 and 16.9 in
-   * docs/internals/protocol.md.
+   * this one replaces after an internal restart. See rule 12.16 in
+   * docs/internals/protocol/12-reconfiguration.md and rule 16.9 in
+   * docs/internals/protocol/16-fixed-voters.md.
    */
   readonly kept?: AgreementState;
   /**
    * Settings for a peer that uses `discover`. When this is set, the driver must resubmit any `wait`
-   * claim that fails with `no-quorum`. See rule 13.15 in docs/internals/protocol.md.
+   * claim that fails with `no-quorum`. See rule 13.15 in docs/internals/protocol/13-discovery.md.
    */
   readonly discovery?: DiscoveryStart;
   readonly limits: Limits;
   /**
    * Name prefix that identifies `runOnce` results among the stored records. These results can use
    * at most half of `limits.recordsMax` and half of `limits.recordBytesMax` (see rule 14.9 in
-   * docs/internals/protocol.md). Older traces do not include this option.
+   * docs/internals/protocol/14-records.md). Older traces do not include this option.
    */
   readonly resultPrefix?: string;
 }

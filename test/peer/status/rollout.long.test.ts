@@ -1,4 +1,4 @@
-/** Fixed voters change when an operator rolls out different options (protocol.md, section 16). */
+/** Fixed voters change when an operator rolls out different options (protocol section 16). */
 
 import { describe, expect, test } from 'vitest';
 import { urlOf } from '../../support/manual-network.ts';

@@ -1,4 +1,4 @@
-/** Stories in which the mesh changes its configuration (protocol.md, section 12). */
+/** Stories in which the mesh changes its configuration (protocol section 12). */
 
 import type { Goal } from '../../../src/sim/checks/goals.ts';
 import type { SimNode, SwarmOptions } from '../../../src/sim/index.ts';

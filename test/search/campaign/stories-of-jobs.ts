@@ -1,4 +1,4 @@
-/** Stories of jobs and `runOnce` with fixed voters (protocol.md, sections 14 and 15). */
+/** Stories of jobs and `runOnce` with fixed voters (protocol sections 14 and 15). */
 
 import type { PlanMesh, SimNode } from '../../../src/sim/index.ts';
 import { reach, type Terms } from './job-terms.ts';

@@ -1,4 +1,4 @@
-/** Stories in which an operator changes a mesh with fixed voters (protocol.md, section 16). */
+/** Stories in which an operator changes a mesh with fixed voters (protocol section 16). */
 
 import type { PlanMesh, SimNode } from '../../../src/sim/index.ts';
 import { stateOf } from './assumptions.ts';
