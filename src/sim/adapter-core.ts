@@ -11,7 +11,7 @@ export {
   type LockSubject,
   type One,
   Player,
-  peerSubject as peers,
+  peerSubject,
 } from './commands/lock-player.ts';
 export type { DrawOptions, StrategyName } from './deprecated/draw-plan.ts';
 export { drawPlan } from './deprecated/draw-plan.ts';

@@ -3,6 +3,7 @@
  * installs it.
  */
 
+import { spawnSync } from 'node:child_process';
 import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { exists, filesIn, textOf } from '../support/sources.ts';
@@ -13,6 +14,16 @@ describe('dist/package', () => {
   test('has no empty file, and none with a number in its name', () => {
     expect(files).toContain('dist/package/parts/mesh.cjs');
     expect(files.filter((path) => /\d/.test(path) || textOf(path).trim() === '')).toEqual([]);
+  });
+
+  // Other tests import the sources, so they miss a name that adapter-core.cjs does not export.
+  test('has entry points that Node can import', () => {
+    const program = Object.keys(JSON.parse(textOf('package.json')).exports)
+      .filter((path) => path !== './package.json')
+      .map((path) => `import '${posix.join('lockmesh', path)}';`);
+    const args = ['--input-type=module', '-e', program.join('\n')];
+    const { status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
+    expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
   });
 
   test('lists each bundled package with its version in NOTICE', () => {
