@@ -9,7 +9,7 @@ import { expect, test } from 'vitest';
 import { playTrace } from '../support/trace.ts';
 import { TraceMesh } from '../support/trace-mesh.ts';
 
-const folder = new URL('./traces', import.meta.url);
+const folder = new URL('./traces/', import.meta.url);
 const names = readdirSync(folder).filter((name) => name.endsWith('.txt'));
 
 test.each(names)('restored cores play %s in the same way', (name) => {
