@@ -57,7 +57,7 @@ export class Budget {
     this.dueAtMs = run.sim.now + promptMs;
   }
 
-  /** Adds what the present faults may cost. Call it every `searchIntervalMs`. */
+  /** Adds what the present faults may cost. Call it every `lookMs`. */
   look(): void {
     const { leaseMs, lives, pausedMs } = this.#effects;
     const views = lives.flatMap(viewOf);
