@@ -247,7 +247,7 @@ export type Failure =
   | { readonly reason: 'busy'; readonly standing: WaitReport }
   /** In some group, fewer than a quorum of voters replied for `prepareTimeoutMs`. */
   | { readonly reason: 'no-quorum'; readonly standing: WaitReport }
-  /** In some group, so many voters are full that no quorum remains. */
+  /** A voter group has no quorum because too many of its voters are at capacity. */
   | { readonly reason: 'overloaded'; readonly standing: WaitReport }
   /** The claim is the youngest in a deadlock cycle, and is listed last in `cycle` (rule 9.4). */
   | { readonly reason: 'deadlock'; readonly cycle: readonly Hop[] }
