@@ -49,6 +49,8 @@ export class Budget {
   readonly #soundSince = new Map<Host, number>();
   readonly #silentSince = new Map<Host, number>();
   readonly #clear = new Set<Host>();
+  /** The machines that were powered off and unlisted at the last look. */
+  #offAndUnlisted: readonly Host[] = [];
 
   constructor(run: DeployedRun) {
     this.#run = run;
@@ -66,6 +68,8 @@ export class Budget {
     if (this.#run.hasOnlyProvenEnds) this.#lookAtEnds();
     else if (hasQuorum(views, () => true)) this.#lookAtMesh(views);
     else if (this.#run.mayFound) this.#lookAtFounding(views);
+    const { listed, poweredOff } = this.#effects;
+    this.#offAndUnlisted = poweredOff.filter((host) => !listed.has(host));
   }
 
   /** A proven end costs no lease, whatever the survivors hold (rules 13.16, 13.17). */
@@ -107,6 +111,7 @@ export class Budget {
     const line = lives.filter(({ host }) => listed.has(host) && !host.isStopping);
     this.#lookAtFounder(line.filter(({ awaitsStatus }) => !awaitsStatus));
     for (const host of listed) this.#lookAtAddress(host);
+    this.#lookAtNewlyListed(listed);
     const refusing = [...listed].filter((host) => !host.isUp).length;
     // The answer of a pod that counts as stopped outnumbers no refusal (rule 13.19).
     const counted = listed.size - line.filter(({ awaitsStatus }) => awaitsStatus).length;
@@ -155,6 +160,17 @@ export class Budget {
       const since = mayClear ? (this.#soundSince.get(host) ?? now) : now;
       this.#soundSince.set(host, since);
       if (now - Math.max(since, this.#waitAtMs ?? now) >= followMs) this.#clear.add(host);
+    }
+  }
+
+  /**
+   * A machine can be listed, drop a query and power on, all between two looks. `#lookAtAddress`
+   * then never finds it unresponsive, but the query still times out (rule 13.5).
+   */
+  #lookAtNewlyListed(listed: ReadonlySet<Host>): void {
+    for (const host of this.#offAndUnlisted) {
+      if (!listed.has(host) || !host.isUp || this.#clear.has(host)) continue;
+      this.#restart(askAgainMs, `${host.name} was powered off`);
     }
   }
 

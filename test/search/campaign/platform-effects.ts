@@ -81,6 +81,12 @@ export class PlatformEffects {
     return new Set(fresh.flatMap(([name]) => hosts.get(network.machineAt(name)) ?? []));
   }
 
+  /** The machines that are powered off, whether or not they are listed. */
+  get poweredOff(): readonly Host[] {
+    const { hosts, network } = this.#world;
+    return [...hosts.values()].filter(({ name }) => network.isPoweredOff(name));
+  }
+
   /** The longest lease that any instance has had. */
   get leaseMs(): number {
     return Math.max(...[...this.#world.hosts.values()].map((it) => it.options.lease ?? 10_000));
