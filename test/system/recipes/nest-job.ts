@@ -4,6 +4,8 @@
  */
 
 import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { until } from '../../support/until.ts';
 import { type Database, postgres, type Query, withDatabase } from './databases.ts';
 import { sqlAfter } from './fencing.ts';
@@ -158,7 +160,10 @@ async function meetRun(recipes: Recipes, fault: Fault): Promise<void> {
   assert.equal(attempt, fault === 'reload' ? 1 : 2);
 }
 
-/** The first stop misses a due time. After the second one, the table prevents a repetition. */
+/**
+ * The first stop misses a due time. The second one also loses the job history, as a full shutdown
+ * across hosts does, so only the table prevents a repetition.
+ */
 async function stopFully(recipes: Recipes): Promise<void> {
   await recipes.run(pm2, 'stop', 'billing');
   const missed = (notesOf(recipes, 'completed').at(-1)?.due ?? assert.fail()) + periodMs;
@@ -168,6 +173,7 @@ async function stopFully(recipes: Recipes): Promise<void> {
   // Right after a run, the restart has a whole period.
   const { due } = await noted(recipes, 'completed', missed + periodMs);
   await recipes.run(pm2, 'stop', 'billing');
+  rmSync(join(recipes.folder, '.billing-locks/runs'), { recursive: true });
   await recipes.run(pm2, 'start', 'billing');
   await until('catchUp calls the finished run again', () => {
     return notesOf(recipes, 'called').filter((note) => note.due === due).length === 2;
