@@ -1,5 +1,6 @@
 /** Public error classes. `npm run docs` generates docs/api/errors.md from their doc comments. */
 
+import { recognizeAcrossCopies } from './across-copies.ts';
 import { printable } from './printable.ts';
 
 /**
@@ -26,7 +27,10 @@ export type ErrorCode =
   | 'ERR_PEER_CLOSED'
   | 'ERR_REENTRANT';
 
-/** Base class for all errors that have an {@link ErrorCode}. See docs/api/errors.md for a list. */
+/**
+ * Base class for all errors that have an {@link ErrorCode}. See docs/api/errors.md for a list.
+ * `instanceof` also recognizes errors from a different copy of lockmesh, as in a monorepo.
+ */
 export abstract class LockmeshError extends Error {
   /** Stable error code. Use it to identify the error instead of matching on the message. */
   abstract readonly code: ErrorCode;
@@ -226,7 +230,7 @@ export type LostReason = 'lease' | 'max-hold' | 'restarted' | 'stolen' | 'failed
  * property identifies the cause, and the message explains how to prevent it from happening again.
  *
  * When a lock is lost, its `signal` aborts with this error, and `throwIfLost()` throws it. If
- * `locks.request()` rejects with this error, do not assume that your callback failed. It may keep
+ * `withLock()` rejects with this error, do not assume that your callback failed. It may keep
  * running and commit its changes.
  */
 export class LockLostError extends LockmeshError implements LockLostDetails {
@@ -279,7 +283,7 @@ export interface DeadlockedClaim {
  * locks in a single call, or always acquire them in the same order.
  *
  * Deadlock detection works only if lockmesh knows which locks the caller already holds. The call
- * must either list them in the `holding` option or run inside a `locks.request` callback. Deadlocks
+ * must either list them in the `holding` option or run inside a `withLock` callback. Deadlocks
  * between an `acquireAny` call and other callers are not detected. Set a `timeout` on any call that
  * deadlock detection does not cover.
  */
@@ -339,7 +343,7 @@ export class PeerClosedError extends LockmeshError {
  * lock object instead. The error occurs in two cases:
  *
  * - The requested lock is listed in the call's `holding` option.
- * - The call has waited for one lease period inside a `locks.request` callback that holds the same
+ * - The call has waited for one lease period inside a `withLock` callback that holds the same
  *   lock. If the callback does not await this call, there is no real deadlock, and you can pass
  *   `{ holding: [] }` to let the call keep waiting.
  */
@@ -386,3 +390,17 @@ export class ConfigError extends LockmeshError {
     this.field = details.field;
   }
 }
+
+recognizeAcrossCopies({
+  ConfigError,
+  DeadlockError,
+  InternalError,
+  LockLostError,
+  LockmeshError,
+  LockStolenError,
+  LockTimeoutError,
+  NoQuorumError,
+  OverloadedError,
+  PeerClosedError,
+  ReentrantError,
+});

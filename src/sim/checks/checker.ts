@@ -1,5 +1,6 @@
 /** The base class for checkers, which each watch the mesh model for violations of one guarantee. */
 
+import { recognizeAcrossCopies } from '../../peer/api/across-copies.ts';
 import { printable } from '../../peer/api/printable.ts';
 import type { MeshModel } from '../model/mesh-model.ts';
 
@@ -39,3 +40,5 @@ export abstract class Checker {
     this.#onViolation(new Violation(this.#name, `At ${nowMs} ms: ${printable(message)}`, nowMs));
   }
 }
+
+recognizeAcrossCopies({ Violation });

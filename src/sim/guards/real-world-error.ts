@@ -1,5 +1,6 @@
 /** The error for a call that uses real time, randomness or I/O in a simulated run. */
 
+import { recognizeAcrossCopies } from '../../peer/api/across-copies.ts';
 import { firstLocation } from '../call-site.ts';
 
 /** A blocked call, and what to use instead. */
@@ -56,3 +57,5 @@ function callSiteOf(callee: (...args: never[]) => unknown): string | null {
   Error.stackTraceLimit = before;
   return firstLocation(trace.stack);
 }
+
+recognizeAcrossCopies({ RealWorldError });

@@ -1,5 +1,6 @@
 /** Defines the error for a history that cannot be read, checked or exported. */
 
+import { recognizeAcrossCopies } from '../../peer/api/across-copies.ts';
 import { printable } from '../../peer/api/printable.ts';
 
 /**
@@ -14,3 +15,5 @@ export class HistoryError extends Error {
     super(printable(message), options);
   }
 }
+
+recognizeAcrossCopies({ HistoryError });

@@ -1,5 +1,6 @@
 /** The error classes that a simulation throws or reports. */
 
+import { recognizeAcrossCopies } from '../../peer/api/across-copies.ts';
 import { isError } from '../../peer/api/words.ts';
 import { formatMs } from './waits.ts';
 
@@ -152,3 +153,11 @@ function messageOf({ at, cause, events, faults, repeat, seed, source }: SimFailu
 function indented(lines: readonly string[]): readonly string[] {
   return lines.map((line) => `  ${line}`);
 }
+
+recognizeAcrossCopies({
+  SimDifferenceError,
+  SimFailure,
+  SimGoalsError,
+  SimHangError,
+  SimTimeoutError,
+});

@@ -1,5 +1,6 @@
 /** Parses traces from newline-delimited JSON. */
 
+import { recognizeAcrossCopies } from '../../peer/api/across-copies.ts';
 import { printable } from '../../peer/api/printable.ts';
 import { type JsonLine, linesOf, parseLine } from '../json-lines.ts';
 import { mergeTraces } from './merge.ts';
@@ -75,3 +76,5 @@ function isUnfinished(lines: readonly JsonLine[], index: number): boolean {
   const isMarked = lines[index + 1]?.text === '' && index + 2 < lines.length;
   return (isMarked || index + 1 === lines.length) && /^[{\0]/.test(lines[index]?.text ?? '');
 }
+
+recognizeAcrossCopies({ TraceSyntaxError });

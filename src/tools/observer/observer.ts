@@ -2,6 +2,7 @@
  * Defines the public observer API: its methods, options and errors.
  */
 
+import { recognizeAcrossCopies } from '../../peer/api/across-copies.ts';
 import type { ListAddresses, TlsOptions } from '../../peer/api/options.ts';
 import type {
   ClockReport,
@@ -241,3 +242,5 @@ export class ObserverError extends Error implements ObserverErrorDetails {
     this.fault = details.fault;
   }
 }
+
+recognizeAcrossCopies({ ObserverError });
