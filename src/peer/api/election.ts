@@ -32,16 +32,39 @@ export interface CampaignOptions {
 }
 
 /**
+ * The first argument of the work that a leader or a singleton with `per: 'always'` runs.
+ * Destructure it as `({ signal, token })`. The object is also the signal itself, so a function that
+ * takes `(signal, lock)` works too.
+ */
+export interface LeaderTerm extends AbortSignal {
+  /**
+   * Signal that aborts before another peer can become the leader, even if the work has returned or
+   * thrown. If this process is paused, however, the signal may abort late. The abort reason is:
+   *
+   * - A {@link LockLostError} if the lock is lost.
+   * - A {@link PeerClosedError} if the peer closes.
+   * - An `AbortError` after `resign()`, `close()` or `stop()`, or when the work returns or throws.
+   *   If the work throws, its error is the reason's `cause`.
+   * - The reason of your own signal, if you use one to cancel `run`.
+   */
+  readonly signal: AbortSignal;
+  /** The fencing token for the leader's writes. Each new leader has a higher token. */
+  readonly token: number;
+}
+
+/**
  * The function that a peer runs while it is the leader.
  *
- * @param signal aborts before another peer can become the leader. If this process is paused,
- * however, the signal may abort late. The abort reason is a {@link LockLostError} if the lock is
- * lost, a {@link PeerClosedError} if the peer closes, or an `AbortError` after `resign()`,
- * `close()` or `stop()`. If you cancel `run` with your own signal, that signal's reason is used
- * @param lock the leader's lock, which is held while the work runs and released afterward. Use its
- * `token` as the fencing token for the leader's writes. If you call `release()` early, the peer
- * steps down: `signal` aborts and the result of the work is discarded. Calling `downgrade()`
- * rejects with an `InvalidStateError`
+ * @param term the leader's `signal` and `token`
+ * @param lock the leader's lock, which is held while the work runs and released afterward. If you
+ * call `release()` early, the peer steps down: `signal` aborts and the result of the work is
+ * discarded. Calling `downgrade()` rejects with an `InvalidStateError`
+ */
+export type LeaderCallback<T> = (term: LeaderTerm, lock: Lock) => T;
+
+/**
+ * A {@link LeaderCallback} that uses its first argument only as a signal, so you can also call it
+ * with a plain `AbortSignal`.
  */
 export type LeaderWork<T> = (signal: AbortSignal, lock: Lock) => T;
 
@@ -61,7 +84,7 @@ export type LeaderListener = (leader: Leader | null) => void;
  * import { once } from 'node:events';
  *
  * const election = peer.elect('scheduler');
- * void election.run((signal) => once(signal, 'abort')); // only on candidate instances
+ * void election.run(({ signal }) => once(signal, 'abort')); // only on candidate instances
  *
  * const signal = AbortSignal.timeout(10_000); // limits the wait for a leader
  * while (election.current === null) await once(election, 'change', { signal });
@@ -93,15 +116,17 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * Campaigns until this peer becomes the leader, and then runs `work`. The campaign continues even
    * while the mesh is overloaded or has no quorum.
    *
-   * If the peer loses leadership, the signal passed to `work` aborts. `run` then waits for `work`
-   * to settle, discards its result, and campaigns again. However, if `work` blocks the event loop
-   * and then returns without yielding, the peer has no chance to abort the signal. In that case,
-   * `run` returns the result even though leadership was lost.
+   * When `work` returns or throws, its signal aborts and the peer steps down. If the peer loses
+   * leadership before that, the signal aborts too. `run` then waits for `work` to settle, discards
+   * its result, and campaigns again. However, if `work` blocks the event loop and then returns
+   * without yielding, the peer has no chance to notice the loss first. In that case, `run` returns
+   * the result even though leadership was lost.
    *
    * If the work is still running one second after its signal aborted, the peer emits an
-   * `ignored-signal` warning. Until the work settles, this peer does not campaign, and the
-   * election's `resign()` and `close()` methods do not resolve (`peer.close()` still does). If this
-   * peer still holds the lock, other peers must also wait for the work before they can lead.
+   * `ignored-signal` warning, except during the `drain` period of `peer.close()`. Until the work
+   * settles, this peer does not campaign, and the election's `resign()` and `close()` methods do
+   * not resolve (`peer.close()` still does). If this peer still holds the lock, other peers must
+   * also wait for the work before they can lead.
    *
    * If you create two elections with the same name on this peer, the second election's `work`
    * normally does not start until the first election's `work` has settled. However, the two
@@ -126,13 +151,13 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * @example
    * ```ts
    * const election = peer.elect('compaction');
-   * await election.run(async (signal, lock) => {
+   * await election.run(async ({ signal, token }) => {
    *   console.log(election.isLeader); // => true
-   *   await work({ signal, fence: lock.token });
+   *   await work({ signal, fence: token });
    * }); // the work has returned, so another peer may lead
    * ```
    */
-  run<T>(work: LeaderWork<T>, options?: CampaignOptions): Promise<Awaited<T>>;
+  run<T>(work: LeaderCallback<T>, options?: CampaignOptions): Promise<Awaited<T>>;
 
   /**
    * Steps down if this peer is the leader, and campaigns again from the back of the queue. If no
@@ -145,7 +170,7 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * import { once } from 'node:events';
    *
    * const election = peer.elect('scheduler');
-   * void election.run((signal) => once(signal, 'abort'));
+   * void election.run(({ signal }) => once(signal, 'abort'));
    * // Later, for example if this instance is overloaded:
    * await election.resign(); // does nothing if another instance leads
    * ```

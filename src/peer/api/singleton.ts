@@ -258,7 +258,9 @@ export interface RunningSingleton extends AsyncDisposable {
    * ```ts
    * import { once } from 'node:events';
    *
-   * const standby = peer.singleton('queue', (signal) => once(signal, 'abort'), { per: 'always' });
+   * const standby = peer.singleton('queue', ({ signal }) => once(signal, 'abort'), {
+   *   per: 'always',
+   * });
    * await standby.stop(); // only the other instances run it from now on
    * ```
    */

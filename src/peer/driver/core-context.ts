@@ -83,6 +83,8 @@ export interface DiscoveryHooks {
  */
 export class Life {
   state: 'open' | 'draining' | 'closing' | 'closed' = 'open';
+  /** The grace period that `close` was given. */
+  drainMs = 0;
   /** The fatal error that closed the peer, if any. */
   failure: LockmeshError | undefined;
 

@@ -1,14 +1,14 @@
 /**
  * Acquires an election's lock, and runs the leader's work while holding it, one term at a time.
  *
- *     lead ──▶ waits for the lock ──▶ works ──returned, threw──▶ released
+ *     lead ──▶ waits for the lock ──▶ works ──returned, threw──▶ signal ──▶ released
  *                   ▲      │            │
  *                   └pause─┘            └──lost, resigned, stopped: signal──▶ finished ──▶ released
  *
  * If the work releases the lock, the leader resigns.
  */
 
-import type { LeaderWork } from '../api/election.ts';
+import type { LeaderCallback } from '../api/election.ts';
 import { NoQuorumError, OverloadedError } from '../api/errors.ts';
 import { type BackoffRange, delayMs } from '../connections/backoff.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
@@ -16,14 +16,17 @@ import { captureCallSite } from '../locks/call-site.ts';
 import type { Calls } from '../locks/calls.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
+import { workReturned, workThrew } from '../locks/work-ended.ts';
 import { isWithin, runHoldingNothing } from '../runtime/reentrancy.ts';
 import { wait } from '../runtime/wait.ts';
 import type { DuplicateCampaigns } from './duplicate-campaigns.ts';
+import type { EarlyReturns } from './early-returns.ts';
 import { type CampaignKind, Term } from './term.ts';
 
 export interface CampaignContext extends PeerContext {
   readonly calls: Calls;
   readonly duplicates: DuplicateCampaigns;
+  readonly earlyReturns: EarlyReturns;
   /**
    * This peer's terms whose work has not settled, by name. Work can outlast its lock, so the lock
    * alone does not stop two campaigns for the same name from overlapping.
@@ -66,7 +69,7 @@ export class Campaign {
   }
 
   /** Leads for one term. Rejects with the reason passed to `stop`, or if the peer has closed. */
-  async lead<T>(work: LeaderWork<T>): Promise<Outcome<Awaited<T>>> {
+  async lead<T>(work: LeaderCallback<T>): Promise<Outcome<Awaited<T>>> {
     const term = new Term(this.#context, await this.#obtain(), this.#kind);
     term.lock.grant.callSite = this.#callSite;
     const { signal } = this.#stop;
@@ -129,17 +132,25 @@ export class Campaign {
   }
 
   /** Runs the work, and then releases the lock. Never rejects. */
-  async #work<T>(term: Term, work: LeaderWork<T>): Promise<Outcome<Awaited<T>>> {
+  async #work<T>(term: Term, work: LeaderCallback<T>): Promise<Outcome<Awaited<T>>> {
     const { lock, signal } = term;
-    const { calls, working } = this.#context;
+    const { calls, earlyReturns, runtime, working } = this.#context;
+    const startedAt = runtime.monotonic();
     const terms = working.get(lock.name) ?? new Set();
     working.set(lock.name, terms.add(term));
     try {
       if (signal.aborted) return { state: 'over' };
       const value = await calls.scope.work(lock, () => work(signal, lock));
-      return signal.aborted ? abortedOutcome(lock) : { state: 'returned', value };
+      if (signal.aborted) return abortedOutcome(lock);
+      // Tasks that the work has left running must stop before the next leader starts (rule 15.25).
+      term.abort(workReturned(lock.names));
+      earlyReturns.onReturned(lock.name, this.#kind, startedAt);
+      return { state: 'returned', value };
     } catch (error) {
-      if (!signal.aborted) return { state: 'threw', error };
+      if (!signal.aborted) {
+        term.abort(workThrew(lock.names, error));
+        return { state: 'threw', error };
+      }
       if (error !== signal.reason) calls.scope.onLateFailure(lock, error);
       return abortedOutcome(lock);
     } finally {

@@ -5,7 +5,7 @@
 
 import { stamp } from '../../protocol/model/ids.ts';
 import { isValue, valueBytesMax } from '../../protocol/model/resources.ts';
-import type { Election, ElectOptions, Leader, LeaderWork } from '../api/election.ts';
+import type { Election, ElectOptions, Leader, LeaderCallback } from '../api/election.ts';
 import { type LockmeshError, OverloadedError } from '../api/errors.ts';
 import type { RunningSingleton } from '../api/singleton.ts';
 import { describeNames, describeValue } from '../api/words.ts';
@@ -15,6 +15,7 @@ import { acquireRequestOf } from '../locks/lock-request.ts';
 import { byteOrderMark, lockName, nameOf, optionsOf, refuse } from '../options/checks.ts';
 import type { CampaignContext } from './campaign.ts';
 import { DuplicateCampaigns } from './duplicate-campaigns.ts';
+import { EarlyReturns } from './early-returns.ts';
 import { MeshElection } from './mesh-election.ts';
 import { StandingSingleton } from './standing-singleton.ts';
 
@@ -38,6 +39,7 @@ export class Elections {
       ...context,
       calls,
       duplicates: new DuplicateCampaigns(context.warner),
+      earlyReturns: new EarlyReturns(context),
       working: new Map(),
     };
   }
@@ -64,7 +66,7 @@ export class Elections {
    *
    * @throws `TypeError` for an invalid name or option
    */
-  singleton(name: string, work: LeaderWork<unknown>, options: object): RunningSingleton {
+  singleton(name: string, work: LeaderCallback<unknown>, options: object): RunningSingleton {
     const act = 'create a singleton';
     const given = Object.entries(options).filter(([, value]) => value !== undefined);
     const unknown = given.map(([option]) => option).find((option) => option !== 'per');

@@ -3,7 +3,7 @@
  * leadership during `run`.
  */
 
-import type { CampaignOptions, Election, Leader, LeaderWork } from '../api/election.ts';
+import type { CampaignOptions, Election, Leader, LeaderCallback } from '../api/election.ts';
 import type { LockmeshError } from '../api/errors.ts';
 import { describeNames, isDomException } from '../api/words.ts';
 import { CheckedEmitter } from '../events/checked-emitter.ts';
@@ -57,14 +57,14 @@ export class MeshElection extends CheckedEmitter implements Election {
     return this.#campaign?.leads ?? false;
   }
 
-  run<T>(work: LeaderWork<T>, options?: CampaignOptions): Promise<Awaited<T>> {
+  run<T>(work: LeaderCallback<T>, options?: CampaignOptions): Promise<Awaited<T>> {
     const isExpected = (error: unknown): boolean => {
       return isDeliberateClose(error) && isDeliberateClose(this.#closeReason);
     };
     return unawaited(() => this.#start(work, options), isExpected);
   }
 
-  async #start<T>(work: LeaderWork<T>, options?: CampaignOptions): Promise<Awaited<T>> {
+  async #start<T>(work: LeaderCallback<T>, options?: CampaignOptions): Promise<Awaited<T>> {
     requireWork(work, 'run');
     const signal = signalIn(options, 'run');
     signal?.throwIfAborted();
@@ -127,15 +127,15 @@ export class MeshElection extends CheckedEmitter implements Election {
 
   async #run<T>(
     campaign: Campaign,
-    work: LeaderWork<T>,
+    work: LeaderCallback<T>,
     signal: AbortSignal | undefined,
   ): Promise<Awaited<T>> {
     const stopListening = listen(signal, (reason) => campaign.stop(reason));
-    const announced: LeaderWork<T> = (ended, lock) => {
+    const announced: LeaderCallback<T> = (term, lock) => {
       // A single-peer mesh grants the lock in the same turn as `elect`, with changes still queued.
       this.#emitChanges();
-      ended.throwIfAborted();
-      return work(ended, lock);
+      term.signal.throwIfAborted();
+      return work(term, lock);
     };
     try {
       for (;;) {

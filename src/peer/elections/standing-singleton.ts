@@ -3,7 +3,7 @@
  * which is restarted whenever it finishes.
  */
 
-import type { LeaderWork } from '../api/election.ts';
+import type { LeaderCallback } from '../api/election.ts';
 import type { RunningSingleton } from '../api/singleton.ts';
 import { describeNames } from '../api/words.ts';
 import type { BackoffRange } from '../connections/backoff.ts';
@@ -23,7 +23,7 @@ export class StandingSingleton implements RunningSingleton {
   /** Resolves once the work has stopped permanently on this instance. Never rejects. */
   readonly ended: Promise<void>;
 
-  constructor(context: CampaignContext, claim: ClaimRequest, work: LeaderWork<unknown>) {
+  constructor(context: CampaignContext, claim: ClaimRequest, work: LeaderCallback<unknown>) {
     this.name = claim.resources[0]?.name ?? '';
     bindMethods<RunningSingleton>(this, ['stop']);
     this.#context = context;
@@ -44,12 +44,12 @@ export class StandingSingleton implements RunningSingleton {
     this.#campaign.stop(reason);
   }
 
-  async #run(work: LeaderWork<unknown>): Promise<void> {
+  async #run(work: LeaderCallback<unknown>): Promise<void> {
     const { runtime, warner } = this.#context;
     let startedAt = 0;
-    const timed: LeaderWork<unknown> = (signal, lock) => {
+    const timed: LeaderCallback<unknown> = (term, lock) => {
       startedAt = runtime.monotonic();
-      return work(signal, lock);
+      return work(term, lock);
     };
     let attempts = 0;
     try {

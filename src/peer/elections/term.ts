@@ -3,6 +3,7 @@
  * twice concurrently, so it waits for work that ignores its abort signal, and warns about it.
  */
 
+import type { LeaderTerm } from '../api/election.ts';
 import { LockLostError } from '../api/errors.ts';
 import { describeMs, describeNames, messageOf } from '../api/words.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
@@ -17,6 +18,9 @@ export type CampaignKind = 'election' | 'singleton';
 /** Delays before the first warnings about an ignored signal. */
 const warnAfterMs = [1_000, 60_000, 600_000];
 
+/** The same delays for `drain: Infinity`, which never expires and would otherwise hide a hang. */
+const warnInEndlessDrainMs = [600_000];
+
 /** The calls that wait for the work, as named in the warning. `peer.close()` does not wait. */
 const blockedCalls: Readonly<Record<CampaignKind, string>> = {
   election: "the election's current run() call and any outside call to resign() or close()",
@@ -25,6 +29,8 @@ const blockedCalls: Readonly<Record<CampaignKind, string>> = {
 
 export class Term {
   readonly lock: HeldLock;
+  /** The work's first argument: a signal that aborts when the term ends or the work settles. */
+  readonly signal: LeaderTerm;
   /** Resolves once the work has finished and the lock is released. */
   finished: Promise<unknown> = Promise.resolve();
   /** Campaigns for this name that are waiting for the work, because it has outlasted its lock. */
@@ -38,42 +44,43 @@ export class Term {
 
   constructor(context: PeerContext, lock: HeldLock, kind: CampaignKind) {
     this.lock = lock;
+    // The properties are not enumerable, so that serializing the signal does not hit a cycle.
+    const { signal } = this.#end;
+    const properties = { signal: { value: signal }, token: { value: lock.token } };
+    this.signal = Object.defineProperties(signal, properties) as LeaderTerm;
     this.#context = context;
     this.#kind = kind;
     this.#title = `the ${kind} ${describeNames(lock.names)}`;
     lock.grant.whenEnded((error) => {
       this.abort(error);
       if (!(error instanceof LockLostError)) return;
-      context.log.write(
-        'warn',
-        `This peer is no longer the leader for ${this.#title}. ${error.message}`,
-      );
+      const message = `This peer is no longer the leader for ${this.#title}. ${error.message}`;
+      const job = kind === 'singleton' && { job: lock.name };
+      context.warner.warn({ type: 'lost-leadership', message, cause: error, ...job });
     });
     lock.grant.onReleased = () => this.abort(resignedFrom(lock.name));
   }
 
-  /** Signal that aborts if the term ends before the work finishes. */
-  get signal(): AbortSignal {
-    return this.#end.signal;
-  }
-
   /**
    * Aborts the work's signal. Call this again when the peer closes. That call cancels the warning
-   * timer, which would keep the process alive.
+   * timer, because the work may use the whole drain, and `Drain` warns if it takes longer.
    */
   abort(reason: unknown): void {
     if (!this.#isWorking) return;
     const { life, runtime } = this.#context;
-    const isBlocking = life.state === 'open' || (life.state === 'draining' && this.lock.held);
-    if (!isBlocking) this.#reminder?.cancel();
-    else if (!this.signal.aborted) {
-      this.#reminder = new Reminder(runtime, warnAfterMs, (ms) => this.#warn(ms));
+    const warn = (ms: number): void => this.#warn(ms);
+    if (life.state !== 'open') {
+      this.#reminder?.cancel();
+      const canHang = life.state === 'draining' && life.drainMs === Infinity && this.lock.held;
+      if (canHang) this.#reminder = new Reminder(runtime, warnInEndlessDrainMs, warn);
+    } else if (!this.signal.aborted) {
+      this.#reminder = new Reminder(runtime, warnAfterMs, warn);
     }
     // The signal's listeners must not count as holders of the caller's locks.
     runHoldingNothing(() => this.#end.abort(reason));
   }
 
-  /** Records that the work has settled. Its signal no longer aborts after this. */
+  /** Records that the work has settled, and stops warning about it. */
   onSettled(): void {
     this.#isWorking = false;
     this.settled.resolve();

@@ -12,7 +12,7 @@
 import { Table } from '../../protocol/collections/table.ts';
 import { hashOfText } from '../../protocol/model/hash.ts';
 import { nameBytesMax } from '../../protocol/model/resources.ts';
-import type { LeaderWork } from '../api/election.ts';
+import type { LeaderCallback } from '../api/election.ts';
 import { LockLostError } from '../api/errors.ts';
 import type { Lock } from '../api/lock.ts';
 import type { SingletonFire } from '../api/singleton.ts';
@@ -227,7 +227,7 @@ export class Jobs {
 }
 
 /** Returns whether `per` is `always`. @throws `TypeError` for an invalid `work` or `per` */
-export function isPerAlways(work: unknown, options: unknown): work is LeaderWork<unknown> {
+export function isPerAlways(work: unknown, options: unknown): work is LeaderCallback<unknown> {
   requireWork(work, act);
   const per = isRecord(options) ? options.per : options;
   if (per !== 'fire' && per !== 'always') {

@@ -80,7 +80,7 @@ export class Drain {
       `${workMsMax} ms after its signal was aborted. Other callers will have to wait for about ` +
       'one lease period. Make sure that your callback returns when the signal is aborted, or ' +
       'increase the "drain" option of close().';
-    context.log.write('warn', message);
+    context.warner.warn({ type: 'ignored-signal', message });
   }
 
   /** Releases locks at process exit, except job locks: a version 2 peer would repeat the run. */
