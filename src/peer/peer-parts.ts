@@ -19,6 +19,7 @@ export const peerParts: WeakMap<Peer, PeerParts> = new WeakMap();
 
 /** The methods that are bound to their peer, so that `.finally(peer.close)` works. */
 export const peerMethods: readonly (keyof Peer)[] = [
+  'withLock',
   'acquire',
   'tryAcquire',
   'acquireAny',

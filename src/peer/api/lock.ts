@@ -144,6 +144,9 @@ export interface Lock extends AsyncDisposable {
    * {@link LockLostError} if the lock was lost, or a {@link PeerClosedError} if it was revoked.
    * Pass the signal to the code that the lock protects. The signal does not abort when you release
    * the lock.
+   *
+   * In a `withLock` callback, the signal also aborts if the callback throws. Its `reason` is then
+   * an `AbortError` whose `cause` is the thrown error.
    */
   readonly signal: AbortSignal;
   /**
@@ -202,6 +205,7 @@ export interface Lock extends AsyncDisposable {
    *
    * @throws {LockLostError} if the lock has been lost
    * @throws {PeerClosedError} if `peer.close()` has revoked the lock
+   * @throws `AbortError` if `withLock` has released the lock because its callback threw
    * @example
    * ```ts
    * await using lock = await peer.acquire('invoice:42');

@@ -1,7 +1,7 @@
 /** The public `Peer` interface. mesh-peer.ts implements it. */
 
 import type { EventEmitter } from 'node:events';
-import type { Election, ElectOptions, LeaderWork } from './election.ts';
+import type { Election, ElectOptions, LeaderCallback } from './election.ts';
 import type { PeerEvents, PeerListener } from './events.ts';
 import type {
   AcquireAnyOptions,
@@ -37,7 +37,7 @@ export interface CloseOptions {
    *
    * Code that already holds a lock can still acquire more locks and permits, run singleton jobs,
    * and call `runOnce`. For such a call to be accepted, make it from a callback that holds a lock
-   * (such as a `locks.request` callback or a job), or pass a held lock in its `holding` option. All
+   * (such as a `withLock` callback or a job), or pass a held lock in its `holding` option. All
    * other new calls, including mesh-wide queries, reject immediately.
    *
    * The peer does not become the leader of any election during the grace period. If it is already a
@@ -69,7 +69,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * suffix.
    */
   readonly id: string;
-  /** Callback-based locking, compatible with the W3C Web Locks API. */
+  /** The W3C Web Locks API, for code written against `navigator.locks`. Prefer `withLock`. */
   readonly locks: Locks;
   /**
    * URL on which this peer listens, such as `ws://127.0.0.1:7400`, or `null` if it does not listen.
@@ -85,13 +85,73 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * @example
    * ```ts
-   * await peer.locks.request('import', { signal: peer.closing }, async (lock) => {
+   * await peer.withLock('import', async ({ signal }) => {
    *   void peer.close({ drain: 10_000 }); // as a SIGTERM handler would
-   *   console.log([peer.closing.aborted, lock.held]); // => [true, true]
+   *   console.log([peer.closing.aborted, signal.aborted]); // => [true, false]
    * });
    * ```
    */
   readonly closing: AbortSignal;
+
+  /**
+   * Acquires one or more locks, runs `work`, and releases the locks when its promise settles. It
+   * takes the same names and options as {@link Peer.acquire}.
+   *
+   * If `work` throws, its `signal` aborts before the lock is released, so that any tasks that it
+   * has left running can stop. The reason is an `AbortError` whose `cause` is the thrown error. The
+   * call does not wait for those tasks. If `work` succeeds, the signal does not abort, because the
+   * result may be a stream that is still being read.
+   *
+   * If the lock is lost (or revoked by `close()`) while the callback is running, its `signal`
+   * aborts and the call rejects immediately. The callback may keep running and commit its changes,
+   * even if you use fencing tokens, so a rejection does not mean that the operation failed. Retry
+   * only if the operation is safe to repeat, for example because it uses an idempotency key.
+   *
+   * Locks are not reentrant. A request for the same name from inside the callback waits for the
+   * callback to finish, and causes a `reentrant` warning. After waiting for at least one lease
+   * period, the inner request fails with a {@link ReentrantError}. To let it keep waiting instead,
+   * pass `holding: []` to the inner request, or create the peer with
+   * `deadlockProbeAfter: Infinity`.
+   *
+   * Nested readers are allowed, however. A *nested reader* is a shared request made from a callback
+   * that already holds a shared lock on all of the requested names. (Calls to `acquireAny` and
+   * `tryAcquireAny` never count as nested readers.) If an exclusive request (a *writer*) is
+   * waiting, the nested reader skips ahead of it, because the writer is itself waiting for the
+   * callback to finish. The following rules apply while a writer is waiting:
+   *
+   * - The nested reader gets the same `token` as the outer lock. If the outer lock is lost, for
+   *   example because its `maxHold` expires, the nested reader's lock is lost too.
+   * - If the outer lock covers several names, all of them remain held until both the outer lock and
+   *   the nested reader's lock are released.
+   * - A nested reader can outlive the outermost lock and start nested readers of its own. To keep
+   *   the writer from being starved, only three more levels of nested readers can skip the queue
+   *   after the outermost lock is released. Requests that are nested more deeply wait in the queue.
+   *
+   * @param names a name, a name with a mode, or an array of these. All are acquired atomically
+   * @param work the function to run. It receives the lock, which you can destructure as
+   * `({ signal, token })`
+   * @returns the result of `work`
+   * @throws any error thrown by `work`
+   * @throws {LockLostError} immediately if the lock is lost while the work is running
+   * @throws the same errors as `acquire`
+   * @example
+   * ```ts
+   * const result = await peer.withLock(
+   *   'invoice:42',
+   *   async ({ signal, token }) => {
+   *     await work({ signal, fence: token });
+   *     return 'paid';
+   *   },
+   *   { timeout: 5_000 },
+   * );
+   * console.log(result); // => 'paid'
+   * ```
+   */
+  withLock<T>(
+    names: LockRequest,
+    work: (lock: Lock) => T,
+    options?: AcquireOptions,
+  ): Promise<Awaited<T>>;
 
   /**
    * Acquires one or more locks, waiting until they are available. If you request several locks in
@@ -101,7 +161,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Conflicting calls on the same peer are granted in the order in which they were made. Across
    * peers, the order is approximately first come, first served, and no caller is starved. Two kinds
    * of calls can skip the queue: calls that use `steal`, and shared requests made from a callback
-   * that already holds the shared lock (see {@link Locks.request}).
+   * that already holds the shared lock (see {@link Peer.withLock}).
    *
    * When a lock is contended, a peer can group several of its callers into a *batch* that takes a
    * single place in the queue. As a result, a call in a batch can overtake a call that another peer
@@ -120,7 +180,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @throws {PeerClosedError} if the peer is closed before or during the call
    * @throws {DeadlockError} if the call is part of a deadlock
    * @throws {ReentrantError} if the call would wait for a lock listed in `options.holding`. A call
-   * made inside a `locks.request` callback that holds the same lock also throws this error, after
+   * made inside a `withLock` callback that holds the same lock also throws this error, after
    * waiting for one lease period. See {@link AcquireOptions.holding}
    * @throws {InternalError} if lockmesh detects an internal bug
    * @throws the abort reason if `options.signal` aborts
@@ -222,7 +282,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * import { once } from 'node:events';
    *
    * const election = peer.elect('scheduler', { value: 'http://10.0.0.1:3000' });
-   * void election.run((signal) => once(signal, 'abort')); // the winner leads until it closes
+   * void election.run(({ signal }) => once(signal, 'abort')); // the winner leads until it closes
    * const [leader] = await once(election, 'change');
    * console.log(leader.value); // => 'http://10.0.0.1:3000'
    * ```
@@ -302,11 +362,11 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Keeps long-running work, such as a queue consumer, running on one instance at a time. The work
    * can run on any peer that has made this call and has not been closed.
    *
-   * When the work returns or throws, the lock is released and a waiting instance starts the work
-   * immediately. The instance that released the lock requests it again after a backoff of up to
-   * 10 s. Errors thrown by the work are reported as `warning` events. If the lock is lost, another
-   * instance takes over. The instance that lost the lock does not request it again until its own
-   * work has settled.
+   * When the work returns or throws, its signal aborts, the lock is released, and a waiting
+   * instance starts the work immediately. The instance that released the lock requests it again
+   * after a backoff of up to 10 s. Errors thrown by the work are reported as `warning` events, and
+   * so is work that keeps returning immediately. If the lock is lost, another instance takes over.
+   * The instance that lost the lock does not request it again until its own work has settled.
    *
    * The peer waits for the work to settle even if the work ignores its abort signal. See
    * {@link Election.run} for details.
@@ -315,7 +375,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @throws `TypeError` if the name, the function or an option is invalid
    * @example
    * ```ts
-   * async function consume(signal: AbortSignal) {
+   * async function consume({ signal }: { signal: AbortSignal }) {
    *   while (!signal.aborted) await work({ signal });
    * }
    * peer.singleton('queue', consume, { per: 'always' }); // runs until stop() or peer.close()
@@ -323,7 +383,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    */
   singleton(
     name: string,
-    work: LeaderWork<unknown>,
+    work: LeaderCallback<unknown>,
     options: StandingSingletonOptions,
   ): RunningSingleton;
 
@@ -563,7 +623,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * any remaining locks. Locks obtained with `acquire` are released at that point, even if your
    * code is still using them.
    *
-   * Locks that are held by a callback (a `locks.request` or semaphore callback, a job, or a
+   * Locks that are held by a callback (a `withLock` or semaphore callback, a job, or a
    * leader's work) are only released after that callback and any nested callbacks have finished. If
    * the callbacks take more than a second to stop, the peer closes without releasing their locks,
    * which then expire after about one lease period.
@@ -585,12 +645,12 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * - A DNS lookup is still pending, which can delay the process exit.
    *
    * To close the peer from inside a lock callback, call `void peer.close({ drain: 10_000 })` and
-   * return. If you omit `drain`, the callback's lock is revoked, and the `request` call rejects
+   * return. If you omit `drain`, the callback's lock is revoked, and the `withLock` call rejects
    * with {@link PeerClosedError}.
    *
    * Do not await `close()` inside a lock callback. If you do, the peer and the callback wait for
    * each other, and closing takes the full `drain` period plus one second. The lock is then left to
-   * expire, and the `request` call rejects with {@link PeerClosedError}. With `drain: Infinity`,
+   * expire, and the `withLock` call rejects with {@link PeerClosedError}. With `drain: Infinity`,
    * the peer avoids a permanent deadlock by waiting for every lock holder except the callback that
    * called `close()`.
    *

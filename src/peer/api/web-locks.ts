@@ -117,30 +117,12 @@ export interface Locks {
    * Acquires the lock, passes it to `callback`, and releases it when the callback's promise
    * settles.
    *
-   * If the lock is lost (or revoked by `close()`) while the callback is running, `lock.signal`
-   * aborts and the call rejects immediately. The callback may keep running and commit its changes,
-   * even if you use fencing tokens, so a rejection does not mean that the operation failed. Retry
-   * only if the operation is safe to repeat, for example because it uses an idempotency key.
+   * The call behaves like {@link Peer.withLock}, except where the Web Locks standard differs:
    *
-   * Locks are not reentrant. A request for the same name from inside the callback waits for the
-   * callback to finish, and causes a `reentrant` warning. After waiting for at least one lease
-   * period, the inner request fails with a {@link ReentrantError}. To let it keep waiting instead,
-   * pass `holding: []` to the inner request, or create the peer with
-   * `deadlockProbeAfter: Infinity`.
-   *
-   * Nested readers are allowed, however. A *nested reader* is a shared request made from a callback
-   * that already holds a shared lock on all of the requested names. (Calls to `acquireAny` and
-   * `tryAcquireAny` never count as nested readers.) If an exclusive request (a *writer*) is
-   * waiting, the nested reader skips ahead of it, because the writer is itself waiting for the
-   * callback to finish. The following rules apply while a writer is waiting:
-   *
-   * - The nested reader gets the same `token` as the outer lock. If the outer lock is lost, for
-   *   example because its `maxHold` expires, the nested reader's lock is lost too.
-   * - If the outer lock covers several names, all of them remain held until both the outer lock and
-   *   the nested reader's lock are released.
-   * - A nested reader can outlive the outermost lock and start nested readers of its own. To keep
-   *   the writer from being starved, only three more levels of nested readers can skip the queue
-   *   after the outermost lock is released. Requests that are nested more deeply wait in the queue.
+   * - It takes a single name, which must not start with `-`.
+   * - It ignores unknown options, and emits an `unknown-option` warning.
+   * - `lock.signal` does not abort when the callback throws, so tasks that the callback has started
+   *   keep running after the lock is released.
    *
    * @returns the callback's return value
    * @throws any error thrown by the callback, or the abort reason if `options.signal` aborts
@@ -151,8 +133,8 @@ export interface Locks {
    * @throws `NotSupportedError` if the name starts with `-`
    * @example
    * ```ts
-   * const result = await peer.locks.request('invoice:42', async (lock) => {
-   *   await work({ signal: lock.signal, fence: lock.token });
+   * const result = await peer.locks.request('invoice:42', async ({ signal, token }) => {
+   *   await work({ signal, fence: token });
    *   return 'paid';
    * });
    * console.log(result); // => 'paid'

@@ -258,7 +258,7 @@ export function unreleasedWarning(names: readonly string[], where: string | null
     `The lock on ${describeNames(names)} can no longer be released because its lock object was ` +
     'garbage-collected. The protected work may still be running, so the lock stays held until ' +
     `this peer closes or maxHold expires. ${place} Call release() in a finally block, or use ` +
-    'locks.request().';
+    'peer.withLock().';
   return { type: 'unreleased', message };
 }
 

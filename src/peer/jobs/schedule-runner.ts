@@ -5,6 +5,7 @@
  */
 
 import { unreachable } from '../../protocol/model/assert.ts';
+import type { Lock } from '../api/lock.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import { dateOf } from '../runtime/iso-time.ts';
 import type { LastRun } from './last-run.ts';
@@ -154,9 +155,10 @@ export class ScheduleRunner {
     const { attempt, fire, next } = run;
     const startedMs = runtime.monotonic();
     const tookMs = (): number => Math.round(runtime.monotonic() - startedMs);
-    const result = calls.scope.run(stepContext.lock, ({ signal, token }) => {
+    const start = ({ signal, token }: Lock): unknown => {
       return work({ due: dateOf(fire), attempt, signal, token });
-    });
+    };
+    const result = calls.scope.run(stepContext.lock, start, { abortsOnError: true });
     const reminder = whileOverdue(runtime, next, () => warner.warn(hungWarning(run)));
     try {
       await result;

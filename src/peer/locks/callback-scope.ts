@@ -12,12 +12,22 @@ import { type CallSite, captureCallSite } from './call-site.ts';
 import { reentrantError } from './failures.ts';
 import { type Grant, HeldLock, type LockEnd } from './held-lock.ts';
 import { type ClaimRequest, slotsRequestOf } from './lock-request.ts';
+import { workThrew } from './work-ended.ts';
 
 /** Maximum call sites captured per second. Each adds about a quarter to the cost of a lock. */
 const sampledMax = 1_000;
 
 /** Stack depth of a sample: three frames in this library, and two in the caller. */
 const sampledFrames = 5;
+
+export interface RunOptions {
+  /**
+   * Whether the lock's signal aborts if the callback throws, so that the tasks that it has left
+   * running stop before the next holder starts (rule 15.25).
+   */
+  readonly abortsOnError?: boolean;
+  readonly callSite?: CallSite | null;
+}
 
 export class CallbackScope {
   readonly #context: PeerContext;
@@ -42,11 +52,11 @@ export class CallbackScope {
   async runAndRelease<T>(
     lock: HeldLock,
     callback: (lock: Lock) => T,
-    callSite: CallSite | null = null,
+    options: RunOptions,
   ): Promise<Awaited<T>> {
-    lock.grant.callSite = callSite;
+    lock.grant.callSite = options.callSite ?? null;
     try {
-      return await this.run(lock, callback);
+      return await this.run(lock, callback, options);
     } finally {
       lock.grant.callSite = null;
       await lock.release();
@@ -54,7 +64,7 @@ export class CallbackScope {
   }
 
   /** Returns the callback's result. Rejects immediately if the lock is lost or the peer closes. */
-  run<T>(lock: HeldLock, callback: (lock: Lock) => T): Promise<Awaited<T>> {
+  run<T>(lock: HeldLock, callback: (lock: Lock) => T, options?: RunOptions): Promise<Awaited<T>> {
     return new Promise<Awaited<T>>((resolve, reject) => {
       let end: LockEnd | undefined;
       const stopListening = lock.grant.whenEnded((error) => {
@@ -68,6 +78,7 @@ export class CallbackScope {
       };
       const onFailure = (error: unknown): void => {
         stopListening();
+        if (options?.abortsOnError) lock.grant.abortSignal(workThrew(lock.names, error));
         if (end === undefined) reject(error);
         else if (error !== end) this.onLateFailure(lock, error);
       };

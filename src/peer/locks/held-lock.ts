@@ -113,8 +113,11 @@ export class HeldLock implements Lock {
 
   throwIfLost(): void {
     requireLock(this, 'throwIfLost');
-    this.#grant.endIfExpired();
-    if (typeof this.#grant.state === 'object') throw this.#grant.state;
+    const grant = this.#grant;
+    grant.endIfExpired();
+    if (typeof grant.state === 'object') throw grant.state;
+    // Stop the remaining tasks of failed work, which did not choose to release the lock.
+    if (grant.state === 'released' && grant.controller?.signal.aborted) throw this.signal.reason;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -259,6 +262,13 @@ export class Grant implements HeldByCaller {
     if (!owner.held.has(id) || core.driver.holds(claim)) return;
     core.driver.tell({ type: 'release', claim }, false);
     owner.onLost(claim, 'lease');
+  }
+
+  /** Aborts the lock's signal without ending the lock. An earlier reason takes precedence. */
+  abortSignal(reason: unknown): void {
+    if (typeof this.state === 'object') return;
+    this.controller ??= createController();
+    runHoldingNothing(() => this.controller?.abort(reason));
   }
 
   /** Notifies the holder that the lock was lost, or taken back by `close`. */

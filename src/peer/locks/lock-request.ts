@@ -18,6 +18,7 @@ import {
   type RecordKind,
   recordOf,
   refuse,
+  requireWork,
   signalOf,
 } from '../options/checks.ts';
 import type { HeldByCaller } from '../runtime/reentrancy.ts';
@@ -79,6 +80,7 @@ const anyOptions: readonly string[] = ['holding', ...tryOptions, 'timeout'];
 const permitOptions: readonly string[] = ['holding', 'linger', 'maxHold', 'signal', 'timeout'];
 const tryPermitOptions: readonly string[] = ['linger', 'maxHold', 'signal'];
 const acquireOptions: readonly string[] = ['holding', ...tryOptions, 'steal', 'timeout'];
+export const webLocksOptions: readonly string[] = [...acquireOptions, 'ifAvailable'].sort();
 /** Maximum number of names in one `acquireAny` call. Each name needs an entry at every voter. */
 const alternativesMax = 32;
 
@@ -96,7 +98,7 @@ const namedLock: RecordKind = Object.freeze({
   options: acquireOptions,
 });
 
-/** Checks the arguments of `acquire`. */
+/** Checks the arguments of `acquire`, and the names and options of `withLock`. */
 export function acquireRequestOf(
   request: unknown,
   options: unknown,
@@ -108,6 +110,15 @@ export function acquireRequestOf(
   const why = whyNotStolen(claim, allowSteal);
   if (why === null) return { ...claim, patience: 'steal' };
   throw new TypeError(`Cannot acquire: ${why}`);
+}
+
+/** Checks the callback of `withLock`, whose argument order differs from that of `locks.request`. */
+export function requireLockWork(work: unknown, options: unknown): void {
+  if (typeof work === 'function' || typeof options !== 'function') return requireWork(work, act);
+  throw new TypeError(
+    `Cannot acquire: the "work" argument must be a function, received ${describeValue(work)}. ` +
+      'Pass the options last: withLock(names, work, options)',
+  );
 }
 
 /** Returns the reason why the claim cannot steal, or `null` if it can. */

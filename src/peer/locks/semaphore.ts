@@ -55,7 +55,7 @@ export class MeshSemaphore implements Semaphore {
         (options as PermitOptions | undefined)?.signal?.throwIfAborted();
         return callback(permitOf(lock));
       };
-      return await scope.runAndRelease(lock, run, callSite);
+      return await scope.runAndRelease(lock, run, { callSite });
     });
   };
 

@@ -5,52 +5,67 @@
 import type { Lock } from '../api/lock.ts';
 import type { Locks, LocksSnapshot, QueryOptions } from '../api/web-locks.ts';
 import { describeValue } from '../api/words.ts';
+import type { PeerContext } from '../driver/peer-context.ts';
 import { unawaited } from '../events/unawaited.ts';
-import { callbackOf } from '../options/checks.ts';
-import type { CurrentMesh } from '../options/current-mesh.ts';
+import { callbackOf, type RawOptions, suggestOption } from '../options/checks.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
-import type { CallSite } from './call-site.ts';
-import { type Calls, unlessAborted } from './calls.ts';
+import { callWithLock } from './callback-call.ts';
+import type { Calls } from './calls.ts';
 import {
   type ClaimRequest,
   type WebLocksRequest,
+  webLocksOptions,
   webLocksRequestOf,
   whyNotStolen,
 } from './lock-request.ts';
 import type { Queries } from './queries.ts';
 
+/** Maximum number of unknown options to warn about, in case a program generates their names. */
+const unknownOptionsMax = 100;
+
 export class WebLocks implements Locks {
   readonly #calls: Calls;
   readonly #queries: Queries;
-  readonly #mesh: Pick<CurrentMesh, 'allowsSteal'>;
+  readonly #context: Pick<PeerContext, 'mesh' | 'warner'>;
+  readonly #unknownOptions = new Set<string>();
 
-  constructor(calls: Calls, queries: Queries, mesh: Pick<CurrentMesh, 'allowsSteal'>) {
+  constructor(calls: Calls, queries: Queries, context: Pick<PeerContext, 'mesh' | 'warner'>) {
     this.#calls = calls;
     this.#queries = queries;
-    this.#mesh = mesh;
+    this.#context = context;
     bindMethods(this, ['request', 'query']);
   }
 
   request<T>(name: string, first: unknown, second?: unknown): Promise<Awaited<T>> {
     const callSite = this.#calls.scope.sampleCallSite();
-    return unawaited(() => this.#request<T>(name, [first, second], callSite));
+    return unawaited(() => {
+      const { options, callback } = callbackOf<Lock | null, T>(first, second);
+      const validated = webLocksRequestOf(name, options);
+      refuseUnsupported(name, validated);
+      const { claim, ifAvailable, raw, steal } = validated;
+      this.#warnOfUnknownOptions(raw);
+      return callWithLock(this.#calls, {
+        claim: steal ? stealing(claim, this.#context.mesh.allowsSteal) : claim,
+        holding: raw.holding,
+        callback,
+        ifBusy: ifAvailable ? () => callback(null) : undefined,
+        callSite,
+      });
+    });
   }
 
-  async #request<T>(
-    name: string,
-    [first, second]: readonly unknown[],
-    callSite: CallSite | null,
-  ): Promise<Awaited<T>> {
-    const { options, callback } = callbackOf<Lock | null, T>(first, second);
-    const validated = webLocksRequestOf(name, options);
-    refuseUnsupported(name, validated);
-    const { scope } = this.#calls;
-    const { claim, ifAvailable, raw, steal } = validated;
-    const request = steal ? stealing(claim, this.#mesh.allowsSteal) : claim;
-    const complete = scope.withHolding(request, raw.holding);
-    const lock = unlessAborted(claim, await this.#calls.obtain(complete, ifAvailable));
-    if (lock === null) return await callback(null);
-    return await scope.runAndRelease(lock, callback, callSite);
+  /** The standard ignores unknown options, but a misspelled `timeout` leaves a call unlimited. */
+  #warnOfUnknownOptions(options: RawOptions): void {
+    const warned = this.#unknownOptions;
+    for (const option of Object.keys(options)) {
+      if (webLocksOptions.includes(option) || warned.has(option)) continue;
+      if (warned.size === unknownOptionsMax) return;
+      warned.add(option);
+      const message =
+        `locks.request() ignores the unknown option ${describeValue(option)}.` +
+        `${suggestOption(option, webLocksOptions)} Valid options: ${webLocksOptions.join(', ')}.`;
+      this.#context.warner.warn({ type: 'unknown-option', message });
+    }
   }
 
   query(options?: QueryOptions): Promise<LocksSnapshot> {

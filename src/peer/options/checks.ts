@@ -83,8 +83,7 @@ export function recordOf(value: unknown, kind: RecordKind): RawOptions {
 }
 
 function refuseKey(name: string, { act, known, options, what }: RecordKind): never {
-  const closest = nearest(name, known);
-  const meant = closest === undefined ? '' : ` Did you mean ${closest}?`;
+  const meant = suggestOption(name, known);
   const hint = options?.includes(name) ? ' Move it to the options argument.' : meant;
   const shown = describeValue(name);
   const fault =
@@ -92,6 +91,22 @@ function refuseKey(name: string, { act, known, options, what }: RecordKind): nev
       ? `unknown option ${shown}.${hint} Valid options`
       : `unknown property ${shown} in ${what}.${hint} Valid properties`;
   throw new TypeError(`Cannot ${act}: ${fault}: ${known.join(', ')}`);
+}
+
+/** Patterns for the names that other lock libraries give to our options. */
+const foreignOptions: readonly (readonly [option: string, pattern: RegExp])[] = [
+  ['maxHold', /ttl|expir|duration|^lease|^(lock|hold)_?time/i],
+  ['timeout', /timeout|wait/i],
+  ['signal', /signal|abort/i],
+];
+
+/** Returns a sentence that names the intended option, with a leading space, or `''`. */
+export function suggestOption(name: string, known: readonly string[]): string {
+  const foreign = foreignOptions.find(([option, pattern]) => {
+    return known.includes(option) && pattern.test(name);
+  });
+  const meant = foreign?.[0] ?? nearest(name, known);
+  return meant === undefined ? '' : ` Did you mean ${meant}?`;
 }
 
 /**

@@ -55,7 +55,7 @@ export function readOperations(lines: readonly JsonLine[]): HistoryOperation[] {
  * import { formatHistory, HistoryRecorder, recordPeer } from 'lockmesh/sim';
  *
  * const recorder = new HistoryRecorder({ now: () => performance.now() });
- * await recordPeer(peer, recorder).locks.request('invoice:42', () => work());
+ * await recordPeer(peer, recorder).withLock('invoice:42', () => work());
  * console.log(formatHistory(recorder.operations)); // one line of JSON for each operation
  * ```
  */

@@ -24,6 +24,7 @@ import type {
 import { isError } from '../../peer/api/words.ts';
 import { CheckedEmitter } from '../../peer/events/checked-emitter.ts';
 import { peerEvents } from '../../peer/events/emitter.ts';
+import { unawaited } from '../../peer/events/unawaited.ts';
 import { callbackOf, isRecord } from '../../peer/options/checks.ts';
 import { peerMethods, peerParts } from '../../peer/peer-parts.ts';
 import { bindMethods } from '../../peer/runtime/bind-methods.ts';
@@ -55,7 +56,7 @@ export interface RecordPeerOptions {
  * import { checkHistory, HistoryRecorder, recordPeer } from 'lockmesh/sim';
  *
  * const recorder = new HistoryRecorder({ now: () => performance.now() });
- * await recordPeer(peer, recorder).locks.request('invoice:42', () => work());
+ * await recordPeer(peer, recorder).withLock('invoice:42', () => work());
  * console.log(recorder.operations[0]?.op); // => 'acquire'
  * console.log(checkHistory(recorder.operations).verdict); // => 'ok'
  * ```
@@ -111,6 +112,26 @@ class RecordedPeer extends CheckedEmitter implements Peer {
 
   get closing(): AbortSignal {
     return this.#peer.closing;
+  }
+
+  withLock<T>(
+    names: LockRequest,
+    work: (lock: Lock) => T,
+    options?: AcquireOptions,
+  ): Promise<Awaited<T>> {
+    // Let the wrapped peer reject the invalid call.
+    if (typeof work !== 'function') return this.#peer.withLock(names, work, options);
+    const { granted, failed } = this.#begin(options?.timeout === 0, [namesIn(names, options)]);
+    const run = async (lock: Lock): Promise<Awaited<T>> => {
+      const recorded = granted(lock);
+      try {
+        return await work(recorded);
+      } finally {
+        // Leave the release to the wrapped peer, which must first abort the signal of failed work.
+        if (recorded instanceof RecordedLock) void recorded.recordRelease();
+      }
+    };
+    return unawaited(() => this.#peer.withLock(names, run, withOwnLocks(options)).catch(failed));
   }
 
   acquire(request: LockRequest, options?: AcquireOptions): Promise<Lock> {

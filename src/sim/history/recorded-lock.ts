@@ -105,7 +105,12 @@ export class RecordedLock implements Lock, RecordedHold {
   }
 
   async release(): Promise<void> {
-    if (this.#isOver) return await this.#lock.release();
+    await this.recordRelease(() => this.#lock.release());
+  }
+
+  /** Records a release around `release`. Omit that function if the peer is about to release. */
+  recordRelease(release?: () => Promise<void>): Promise<void> | undefined {
+    if (this.#isOver) return release?.();
     // Record the call before checking `held`. If the check passes, the lock was held at the
     // recorded call time, even if the process pauses between the two statements.
     const called = this.#recorder.call({ ...this.#fields, op: 'release' });
@@ -113,12 +118,12 @@ export class RecordedLock implements Lock, RecordedHold {
     if (!this.#lock.held) {
       called.cancel();
       this.#recordLoss();
-      return await this.#lock.release();
+      return release?.();
     }
     this.#unregister();
-    const released = this.#lock.release();
+    const released = release?.();
     called.answer('ok');
-    await released;
+    return released;
   }
 
   throwIfLost(): void {

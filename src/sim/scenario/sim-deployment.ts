@@ -144,7 +144,7 @@ export class SimDeployment {
    * @example
    * ```ts
    * const done = new Set<string>();
-   * sim.deployment.run(({ id, peer }) => peer.locks.request('migration', () => done.add(id)));
+   * sim.deployment.run(({ id, peer }) => peer.withLock('migration', () => done.add(id)));
    * await sim.until(() => done.size === 3);
    * ```
    */

@@ -252,7 +252,7 @@ export class Sim {
    *
    * @example
    * ```ts
-   * await sim.node('a').peer.locks.request('import', () => {});
+   * await sim.node('a').peer.withLock('import', () => {});
    * await sim.sleep(2 * sim.mesh.lease);
    * sim.checkAtRest();
    * ```

@@ -37,7 +37,7 @@ export interface HtmlOptions {
  *
  * let html = ''; // write it to a file
  * await runSim({ trace: (trace) => (html = traceToHtml(trace, { title: 'One grant' })) }, (sim) =>
- *   sim.node('a').peer.locks.request('import', () => {}),
+ *   sim.node('a').peer.withLock('import', () => {}),
  * );
  * console.log(html.includes('One grant')); // => true
  * ```

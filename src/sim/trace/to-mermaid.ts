@@ -30,7 +30,7 @@ const noted = new Set(['call', 'failed', 'fault', 'granted', 'life', 'lost', 'vi
  *
  * let diagram = ''; // paste it into a Markdown page
  * await runSim({ trace: (trace) => (diagram = traceToMermaid(trace)) }, (sim) =>
- *   sim.node('a').peer.locks.request('import', () => {}),
+ *   sim.node('a').peer.withLock('import', () => {}),
  * );
  * console.log(diagram.includes('prepare import')); // => true
  * ```

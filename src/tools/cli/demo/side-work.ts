@@ -23,7 +23,7 @@ export function startSideWork(peer: Peer, signal: AbortSignal): void {
   const scheduler = peer.elect('scheduler');
   const smtp = peer.semaphore('smtp', 2);
   void repeat(() => scheduler.run((lost) => hang({ signal: lost })));
-  void repeat(() => peer.locks.request('import:catalog', { signal }, hang));
+  void repeat(() => peer.withLock('import:catalog', hang, { signal }));
   void repeat(async () => {
     const permit = await smtp.acquire({ signal });
     await sleep(2_000 + Math.random() * 2_000, null, { signal });

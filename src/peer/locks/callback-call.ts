@@ -1,0 +1,26 @@
+/**
+ * Acquires a lock, runs a callback and releases the lock. `peer.withLock` and `locks.request` both
+ * use this, after they have validated their arguments.
+ */
+
+import type { Lock } from '../api/lock.ts';
+import type { RunOptions } from './callback-scope.ts';
+import { type Calls, unlessAborted } from './calls.ts';
+import type { ClaimRequest } from './lock-request.ts';
+
+export interface CallbackCall<T> extends RunOptions {
+  readonly claim: ClaimRequest;
+  /** The caller's `holding` option, not yet validated. */
+  readonly holding: unknown;
+  readonly callback: (lock: Lock) => T;
+  /** If set, it runs instead of `callback` when the claim finds the lock busy. */
+  readonly ifBusy?: (() => T) | undefined;
+}
+
+export async function callWithLock<T>(calls: Calls, call: CallbackCall<T>): Promise<Awaited<T>> {
+  const { callback, claim, holding, ifBusy } = call;
+  const request = calls.scope.withHolding(claim, holding);
+  const lock = unlessAborted(claim, await calls.obtain(request, ifBusy !== undefined));
+  if (lock === null) return (await ifBusy?.()) as Awaited<T>;
+  return await calls.scope.runAndRelease(lock, callback, call);
+}
