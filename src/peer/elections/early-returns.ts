@@ -47,11 +47,10 @@ export class EarlyReturns {
   #warn(name: string, kind: CampaignKind): void {
     const message =
       `The work function of the ${kind} ${describeNames([name])} has returned within ` +
-      `${describeMs(earlyMsMax)} ${warnAtCount} times in a row. Each return aborts its signal and ` +
-      'releases the lock, so another instance can start the same work. To stay running, loop ' +
-      "until the signal aborts. If the function starts a client, await once(signal, 'abort') " +
-      'unless the signal has already aborted, and then stop the client. For periodic work, use ' +
-      'peer.schedule().';
+      `${describeMs(earlyMsMax)} ${warnAtCount} times in a row. Each return aborts its signal ` +
+      'and releases the lock, so another instance can start the same work. To stay running, ' +
+      'loop until the signal aborts. If the function starts a client, wait for the signal to ' +
+      'abort, and then stop the client before you return. For periodic work, use peer.schedule().';
     const job = kind === 'singleton' && { job: name };
     this.#context.warner.warn({ type: 'early-return', message, ...job });
   }

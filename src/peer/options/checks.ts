@@ -95,7 +95,8 @@ function refuseKey(name: string, { act, known, options, what }: RecordKind): nev
 
 /** Patterns for the names that other lock libraries give to our options. */
 const foreignOptions: readonly (readonly [option: string, pattern: RegExp])[] = [
-  ['maxHold', /ttl|expir|duration|^lease|^(lock|hold)_?time/i],
+  ['keep', /ttl|expir/i],
+  ['maxHold', /ttl|expir|duration|^lease/i],
   ['timeout', /timeout|wait/i],
   ['signal', /signal|abort/i],
 ];

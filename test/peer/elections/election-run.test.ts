@@ -245,7 +245,7 @@ describe("release() on a leader's lock", () => {
     expect(b.isLeader).toBe(true);
   });
 
-  test('does not abort the signal once the work has returned', async () => {
+  test('does not change the abort reason once the work has returned', async () => {
     const { world, elections } = await three();
     let seen: AbortSignal | undefined;
     const ran = elections[0].run((signal, lock) => {
@@ -253,7 +253,7 @@ describe("release() on a leader's lock", () => {
       return lock;
     });
     await (await world.run(ran)).release();
-    expect(seen?.aborted).toBe(false);
+    expect(seen?.reason.message).toMatch(/^The work function for .* returned$/);
   });
 
   test("restarts a per: 'always' singleton after a delay", async () => {

@@ -58,7 +58,8 @@ describe("a singleton with per: 'always'", () => {
       message: 'Singleton "poller" failed and will be restarted shortly: no disk',
       cause: { message: 'no disk' },
     });
-    expect(warnings).toHaveLength(Math.floor(starts.length / 2));
+    const failures = warnings.filter(({ type }) => type === 'singleton');
+    expect(failures).toHaveLength(Math.floor(starts.length / 2));
     await running.stop();
     await world.advance(60_000);
     expect(starts).toHaveLength(pauses.length + 1);

@@ -188,7 +188,10 @@ test.each([
     ['x', never, { keep: -1 }],
     'the "keep" option must be a non-negative number of milliseconds, received -1',
   ],
-  [['x', never, { ttl: 5 }], 'unknown option "ttl". Valid options: holding, keep, maxHold, signal'],
+  [
+    ['x', never, { ttl: 5 }],
+    'unknown option "ttl". Did you mean keep? Valid options: holding, keep, maxHold, signal',
+  ],
 ])('invalid arguments are rejected (%#)', async (args, why) => {
   const { peer } = await onePeer();
   const call = peer.runOnce(...(args as Parameters<typeof peer.runOnce>));

@@ -76,14 +76,53 @@ describe.each(['election', 'singleton'] as const)('the work of the %s', (kind) =
     expect(ignored()).toEqual([]);
   });
 
-  test('that blocks a drain is reported', async () => {
+  test.each([20_000, Infinity])(
+    'that finishes within a drain of %d is not reported',
+    async (drain) => {
+      const { world, peer } = await onePeer();
+      const ignored = ignoredBy(peer);
+      const { opened, open } = gate();
+      const stop = start(peer, () => opened);
+      await world.settle();
+      void stop();
+      const closed = peer.close({ drain });
+      await world.advance(19_999);
+      open();
+      await world.run(closed);
+      expect([ignored(), world.timers.size]).toEqual([[], 0]);
+    },
+  );
+
+  test('that outlasts a drain is reported', async () => {
+    const { world, peer } = await onePeer();
+    const ignored = ignoredBy(peer);
+    start(peer, forEver);
+    await world.settle();
+    await world.run(peer.close({ drain: 20_000 }), 21_000);
+    expect(ignored()).toEqual([expect.stringContaining('Closing without releasing "x"')]);
+  });
+
+  test('that loses its lock is logged and emitted with a type', async () => {
+    const logged: object[] = [];
+    const logger = { debug() {}, info() {}, warn: (fields) => logged.push(fields), error() {} };
+    const { world, a } = await meshOfThree({ lease: 1_000, logger });
+    const warnings = warningsOf(a);
+    start(a, untilAborted);
+    await world.settle();
+    world.network.cut('a', 'b', 'c');
+    await world.advance(1_500);
+    expect(logged).toMatchObject([{ type: 'lost-leadership' }]);
+    expect(warnings).toMatchObject([{ type: 'lost-leadership', cause: { reason: 'lease' } }]);
+  });
+
+  test('that blocks an endless drain is reported', async () => {
     const { world, peer } = await onePeer();
     const ignored = ignoredBy(peer);
     const { opened, open } = gate();
     start(peer, (_, lock) => opened.then(() => lock.release()).then(forEver));
     await world.settle();
     const closed = peer.close({ drain: Infinity });
-    await world.advance(1_000);
+    await world.advance(600_000);
     expect(ignored()).toEqual([expect.stringContaining('the peer was closed')]);
     open();
     await world.run(closed);

@@ -21,6 +21,21 @@ test('tryAcquireAny records the name that it acquired, or a busy result', async 
   expect(checkHistory(recorder.operations, { model: 'fenced', strict: true }).verdict).toBe('ok');
 });
 
+test('withLock records a release, and aborts the signal of failed work first', async () => {
+  const { world, a, recorded, recorder } = await recordedMesh();
+  expect(await world.run(recorded.withLock(['x', 'y'], () => 'done'))).toBe('done');
+  const heldAtAbort: number[] = [];
+  const failed = recorded.withLock('x', ({ signal }) => {
+    signal.addEventListener('abort', () => heldAtAbort.push(a.status().held));
+    throw new Error('The work fails');
+  });
+  await expect(world.run(failed)).rejects.toThrow('The work fails');
+  expect(heldAtAbort).toEqual([1]);
+  const results = recorder.operations.map(({ op, result }) => `${op} ${result}`);
+  expect(results).toEqual(['acquire ok', 'release ok', 'acquire ok', 'release ok']);
+  expect(checkHistory(recorder.operations, { strict: true }).verdict).toBe('ok');
+});
+
 test('tryAcquire on a semaphore records its permit, or a busy result', async () => {
   const { world, recorded, recorder } = await recordedMesh();
   const pool = recorded.semaphore('pool', 1);

@@ -1,0 +1,132 @@
+/** Which signals abort when their work returns or throws, and when (rule 15.25). */
+
+import { describe, expect, test } from 'vitest';
+import { errorOf, gate, untilAborted, warningsOf } from '../../support/waiting.ts';
+import { meshOfThree, onePeer } from '../../support/world.ts';
+
+const failure = new Error('The gateway returned 502');
+
+/** Each function runs the work under the lock "x", or under the equivalent for its kind. */
+const calls = {
+  withLock: (peer, work) => peer.withLock('x', work),
+  schedule: (peer, work) => peer.schedule('x', '0 3 * * *', work).run(),
+  election: (peer, work) => peer.elect('x').run(work),
+  always: (peer, work) => peer.singleton('x', work, { per: 'always' }),
+  request: (peer, work) => peer.locks.request('x', work),
+  semaphore: (peer, work) => peer.semaphore('x', 2).request(work),
+  runOnce: (peer, work) => peer.runOnce('x', work),
+  fire: (peer, work) => peer.singleton('x', work, { per: 'fire' })(),
+};
+
+const outcomes = {
+  returns: async () => 'done',
+  rejects: () => Promise.reject(failure),
+  throws: () => {
+    throw failure;
+  },
+};
+
+describe.each(Object.keys(calls))('the work of %s', (kind) => {
+  test('receives { signal, token }', async () => {
+    const { world, peer } = await onePeer();
+    const received = new Promise((resolve) => {
+      calls[kind](peer, ({ signal, token }) => resolve({ signal, token }));
+    });
+    expect(await world.run(received)).toEqual({
+      signal: expect.any(AbortSignal),
+      token: expect.any(Number),
+    });
+  });
+
+  test.each(Object.keys(outcomes))('has the documented signal after it %s', async (outcome) => {
+    const { world, peer } = await onePeer();
+    const signals = [];
+    const call = calls[kind](peer, ({ signal }) => {
+      signals.push(signal);
+      return outcomes[outcome]();
+    });
+    const result = await world.run(errorOf(Promise.resolve(call)));
+    await world.settle();
+    const hasFailed = outcome !== 'returns';
+    const aborts =
+      ['election', 'always'].includes(kind) ||
+      (hasFailed && ['withLock', 'schedule'].includes(kind));
+    const [{ aborted, reason }] = signals;
+    expect(aborted).toBe(aborts);
+    if (aborts) {
+      const message = `The work function for "x" ${hasFailed ? 'threw an error' : 'returned'}`;
+      expect(reason).toMatchObject({ name: 'AbortError', message });
+      expect(reason.cause).toBe(hasFailed ? failure : undefined);
+    }
+    if (kind !== 'always' && hasFailed) expect(result).toBe(failure);
+    if (['withLock', 'election'].includes(kind) && !hasFailed) expect(result).toBe('done');
+  });
+});
+
+describe.each(['withLock', 'schedule', 'election', 'always'])('a failed %s', (kind) => {
+  test('stops its other task before the next holder starts', async () => {
+    const { world, a } = await meshOfThree();
+    const events = [];
+    const { opened, open } = gate();
+    const call = calls[kind](a, ({ signal }) => {
+      signal.addEventListener('abort', () => events.push(`aborted with ${a.status().held} held`));
+      return Promise.all([untilAborted(signal), opened.then(outcomes.throws)]);
+    });
+    void errorOf(Promise.resolve(call));
+    await world.settle();
+    const next = a.acquire('x').then(() => events.push('granted'));
+    open();
+    await world.run(next);
+    expect(events).toEqual(['aborted with 1 held', 'granted']);
+  });
+
+  test('keeps the reason of an earlier loss', async () => {
+    const { world, a } = await meshOfThree({ lease: 1_000 });
+    const signals = [];
+    const call = calls[kind](a, async ({ signal }) => {
+      signals.push(signal);
+      await untilAborted(signal);
+      throw failure;
+    });
+    void errorOf(Promise.resolve(call));
+    await world.settle();
+    world.network.cut('a', 'b', 'c');
+    await world.advance(1_500);
+    expect(signals[0].reason).toMatchObject({ code: 'ERR_LOCK_LOST' });
+  });
+});
+
+test('a task of a failed withLock callback that checks its lock later is stopped too', async () => {
+  const { world, peer } = await onePeer();
+  const locks = [];
+  const fail = (lock) => locks.push(lock) && outcomes.throws();
+  await world.run(errorOf(peer.withLock('x', fail)));
+  await world.run(errorOf(peer.locks.request('x', fail)));
+  expect(locks[0].signal.reason.cause).toBe(failure);
+  expect(() => locks[0].throwIfLost()).toThrow(locks[0].signal.reason);
+  expect(() => locks[1].throwIfLost()).not.toThrow();
+});
+
+test('an abort listener of a failed callback can request the same lock', async () => {
+  const { world, peer } = await onePeer();
+  const warnings = warningsOf(peer);
+  let cleanup: unknown;
+  const failed = peer.withLock('x', ({ signal }) => {
+    signal.addEventListener('abort', () => {
+      cleanup = peer.withLock('x', () => 'cleaned up');
+    });
+    throw failure;
+  });
+  await world.run(errorOf(failed));
+  expect([await world.run(cleanup, 1_000), warnings]).toEqual(['cleaned up', []]);
+});
+
+test("a leader's first argument is still its signal, and can be serialized", async () => {
+  const { world, peer } = await onePeer();
+  const running = peer.elect('x').run((term, lock) => {
+    expect(term).toBeInstanceOf(AbortSignal);
+    expect([term.signal === term, term.token]).toEqual([true, lock.token]);
+    return JSON.stringify(term);
+  });
+  expect(await world.run(running)).toBe('{}');
+});
