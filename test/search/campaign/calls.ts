@@ -40,8 +40,7 @@ export const kinds: Readonly<Record<Kind, (call: Call) => Promise<unknown>>> = {
   try: (call) => hold(call, call.peer.tryAcquire(call.names, tryOptions(call))),
   any: (call) => hold(call, call.peer.acquireAny(call.names, options(call))),
   'try any': (call) => hold(call, call.peer.tryAcquireAny(call.names, tryOptions(call))),
-  request: (call) =>
-    call.peer.locks.request(first(call), options(call), (lock) => work(call, lock.signal)),
+  request,
   permit: async (call) => {
     const { names, peer, signal, timeout } = call;
     const permit = await peer.semaphore('permits', names.length).acquire({ signal, timeout });
@@ -85,6 +84,27 @@ const briefMs = 25;
 /** Works for `holdMs`, or until the signal aborts. */
 export async function work({ holdMs, sleep }: Call, signal: AbortSignal): Promise<void> {
   await sleep(holdMs, holdMs > briefMs ? { signal } : {}).catch(() => {});
+}
+
+export const workError: Error = new Error('The work fails');
+
+/** Throws for a third of the calls. A random draw would change the recorded seeds. */
+export function failSometimes({ holdMs }: Call): void {
+  if (holdMs % 3 === 1) throw workError;
+}
+
+/** Runs a callback under a lock. Half of the calls use `withLock`, and half use `locks.request`. */
+function request(call: Call): Promise<void> {
+  const { holdMs, id: node, peer, run } = call;
+  const name = first(call);
+  const isWithLock = holdMs % 2 === 0;
+  const abortsAfter = isWithLock ? 'an error' : 'no outcome';
+  const callback = run.signals.watch({ node, name, abortsAfter }, async ({ signal }: Lock) => {
+    await work(call, signal);
+    failSometimes(call);
+  });
+  if (isWithLock) return peer.withLock(name, callback, options(call));
+  return peer.locks.request(name, options(call), callback);
 }
 
 async function hold(

@@ -1,7 +1,7 @@
 /** Runs a leader election, and checks the guarantees that applications rely on. */
 
-import type { Election, Lock, Peer } from '../../../src/peer/index.ts';
-import { type Call, work } from './calls.ts';
+import type { Election, LeaderCallback, LeaderTerm, Lock, Peer } from '../../../src/peer/index.ts';
+import { type Call, failSometimes, work, workError } from './calls.ts';
 import type { Run } from './run.ts';
 
 const name = 'leader';
@@ -37,11 +37,12 @@ export class Leaders {
   async campaign(call: Call): Promise<void> {
     const election = this.observe(call.peer);
     let resigns = call.kind === 'resign';
-    const lead = (signal: AbortSignal, lock: Lock): Promise<void> => {
+    const lead = this.#watch(call, async ({ signal }, lock) => {
       if (resigns) void call.sleep(call.holdMs / 4).then(() => election.resign());
       resigns = false;
-      return this.#lead(call, signal, lock);
-    };
+      await this.#lead(call, signal, lock);
+      failSometimes(call);
+    });
     await election.run(lead, { signal: call.signal }).finally(() => election.close());
   }
 
@@ -49,14 +50,19 @@ export class Leaders {
   async runAlways(call: Call): Promise<void> {
     let runs = 0;
     await new Promise((resolve) => {
-      const lead = async (signal: AbortSignal, lock: Lock): Promise<void> => {
+      const lead = this.#watch(call, async ({ signal }, lock) => {
         await this.#lead(call, signal, lock);
         if (++runs === 2) resolve(singleton.stop());
-        throw new Error('The work fails');
-      };
+        throw workError;
+      });
       const singleton = call.peer.singleton(name, lead, { per: 'always' });
       call.signal?.addEventListener('abort', () => resolve(singleton.stop()));
     });
+  }
+
+  #watch(call: Call, lead: LeaderCallback<Promise<void>>): LeaderCallback<Promise<void>> {
+    const holder = { node: call.id, name, abortsAfter: 'any outcome' } as const;
+    return this.#run.signals.watch<[LeaderTerm, Lock]>(holder, lead);
   }
 
   async #lead(call: Call, signal: AbortSignal, lock: Lock): Promise<void> {

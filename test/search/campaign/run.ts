@@ -2,12 +2,13 @@
 
 import { LockLostError, LockmeshError, type Peer } from '../../../src/peer/index.ts';
 import type { PlanMesh, Sim, SimNode, SimProcess, SimRandom } from '../../../src/sim/index.ts';
-import { type Call, kinds, type Wish } from './calls.ts';
+import { type Call, kinds, type Wish, workError } from './calls.ts';
 import { Changes } from './changes.ts';
 import { JudgedRun } from './judged-run.ts';
 import { Leaders } from './leaders.ts';
 import { Permits } from './permits.ts';
 import { Readers } from './readers.ts';
+import { SignalCheck } from './signal-check.ts';
 
 /** What any call may end with while faults are active. */
 const expectedCodes = ['ERR_NO_QUORUM', 'ERR_OVERLOADED', 'ERR_PEER_CLOSED'];
@@ -27,6 +28,7 @@ export class Run extends JudgedRun {
   readonly mesh: PlanMesh;
   readonly random: SimRandom;
   readonly leaders: Leaders = new Leaders(this);
+  readonly signals: SignalCheck = new SignalCheck(this);
   readonly readers: Readers = new Readers(this);
   readonly permits: Permits;
   readonly changes: Changes;
@@ -119,7 +121,7 @@ function abortsAfter(time: Promise<void>): AbortSignal {
 }
 
 function isExpected(error: unknown, { kind, timeout }: Wish): boolean {
-  if (!(error instanceof LockmeshError)) return error === gaveUp;
+  if (!(error instanceof LockmeshError)) return error === gaveUp || error === workError;
   if (error.code === 'ERR_DEADLOCK') return kind.startsWith('nest') && kind !== 'nest, undeclared';
   if (error.code === 'ERR_LOCK_TIMEOUT')
     return timeout !== undefined || kind === 'nest, undeclared';

@@ -5,6 +5,7 @@ import type { Sim, SimNode, SimProcess } from '../../../src/sim/index.ts';
 import { isAlive, reach } from './job-terms.ts';
 import type { JudgedRun } from './judged-run.ts';
 import { periodMs, ScheduleCheck, type Settings } from './schedule-check.ts';
+import { SignalCheck } from './signal-check.ts';
 
 /** The attempt is on its way to the voters, the work has begun, or its end is on its way. */
 export type Moment = 'write' | 'work' | 'end';
@@ -21,11 +22,13 @@ export class ScheduledJobs {
   release: Partial<Settings> = {};
   readonly #jobs: readonly { name: string; settings: Settings; check: ScheduleCheck }[];
   readonly #schedules = new Map<Schedule, SimProcess>();
+  readonly #signals: SignalCheck;
   readonly #ending = new AbortController();
   #aim: { name: string; moment: Moment; hit(node: SimNode): void } | null = null;
 
   constructor(run: JudgedRun) {
     this.sim = run.sim;
+    this.#signals = new SignalCheck(run);
     this.#jobs = Object.entries(jobs).map(([name, settings]) => {
       const check = new ScheduleCheck(run, name, (process) => this.#pass(name, 'write', process));
       return { name, settings, check };
@@ -58,7 +61,11 @@ export class ScheduledJobs {
       };
       check.onCall(process, { second, ...options });
       const when = second === 0 ? periodMs : `${second} * * * * *`;
-      this.#schedules.set(process.peer.schedule(name, when, work, options), process);
+      const watched = this.#signals.watch(
+        { node: process.id, name, abortsAfter: 'an error' },
+        work,
+      );
+      this.#schedules.set(process.peer.schedule(name, when, watched, options), process);
     }
   }
 

@@ -1,0 +1,67 @@
+/**
+ * The check `signals`: when finished work releases its lock, its signal has aborted if and only if
+ * rule 15.25 requires it. The check runs at the release itself, before any next holder is granted.
+ */
+
+import type { Lock } from '../../../src/peer/index.ts';
+import { runStateOfSim } from '../../../src/sim/scenario/sim.ts';
+import type { JudgedRun } from './judged-run.ts';
+
+/** The outcomes of the work after which its signal must abort. */
+export type AbortsAfter = 'any outcome' | 'an error' | 'no outcome';
+
+type Holder = Pick<Lock, 'signal' | 'token'>;
+
+interface Finished {
+  readonly signal: AbortSignal;
+  readonly mustAbort: boolean;
+  /** What the work threw, or `undefined` if it returned. */
+  readonly error: unknown;
+}
+
+export class SignalCheck {
+  readonly #run: JudgedRun;
+  /** The finished work that still has its lock, by node, lock name and token. */
+  readonly #finished = new Map<string, Finished>();
+
+  constructor(run: JudgedRun) {
+    this.#run = run;
+    runStateOfSim.get(run.sim)?.checks?.model.released.push(({ asked, core, grant }) => {
+      const key = `${core.host.name} ${asked.resources[0]?.name} ${grant?.token}`;
+      const finished = this.#finished.get(key);
+      if (finished && this.#finished.delete(key)) this.#onReleased(key, finished);
+    });
+  }
+
+  /** Wraps the work that `node` runs under the lock `name`. */
+  watch<Args extends [Holder, ...unknown[]]>(
+    { node, name, abortsAfter }: { node: string; name: string; abortsAfter: AbortsAfter },
+    work: (...args: Args) => Promise<void>,
+  ): (...args: Args) => Promise<void> {
+    return async (...args) => {
+      const [{ signal, token }] = args;
+      const note = (mustAbort: boolean, error?: unknown): void => {
+        if (signal.aborted) return;
+        this.#finished.set(`${node} ${name} ${token}`, { signal, mustAbort, error });
+      };
+      try {
+        await work(...args);
+        note(abortsAfter === 'any outcome');
+      } catch (error) {
+        note(abortsAfter !== 'no outcome', error);
+        throw error;
+      }
+    };
+  }
+
+  #onReleased(holder: string, { error, mustAbort, signal }: Finished): void {
+    const run = this.#run;
+    // The lock was lost or the peer closed after the work had finished.
+    if (signal.aborted && typeof signal.reason.code === 'string') return;
+    const outcome = `The work of ${holder} ${error === undefined ? 'returned' : 'threw'}`;
+    const state = signal.aborted ? 'has aborted' : 'has not aborted';
+    run.check('signals', signal.aborted === mustAbort, `${outcome}, and its signal ${state}`);
+    if (!signal.aborted) return;
+    run.check('signals', signal.reason.cause === error, `${outcome}, but that is not the cause`);
+  }
+}
