@@ -35,10 +35,10 @@ async function measure(): Promise<Figures> {
   const peer = await createPeer();
   const awaits = (): Promise<number> => nanosecondsOf(200_000, async () => {});
   const before = await awaits();
-  const during = await peer.locks.request('name', awaits);
+  const during = await peer.withLock('name', awaits);
   await sleep(100);
   const after = await awaits();
-  const lock = await nanosecondsOf(5_000, () => peer.locks.request('name', () => {}));
+  const lock = await nanosecondsOf(5_000, () => peer.withLock('name', () => {}));
   await peer.close();
   return { before, during, after, lock };
 }
