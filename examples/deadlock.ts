@@ -22,19 +22,17 @@ await Promise.all([a.close(), b.close(), c.close()]);
 
 async function transfer(peer: Peer, from: string, to: string): Promise<void> {
   for (let isDone = false; !isDone; ) {
-    isDone = await peer.locks.request(from, async (lock) => {
-      await new Promise((resolve) => setTimeout(resolve, 50));
-      try {
-        // Without `holding`, the deadlock is detected only after one lease.
-        return await peer.locks.request(to, { holding: [lock] }, () => true);
-      } catch (error) {
-        if (!(error instanceof DeadlockError)) throw error;
-        for (const { holds, wants } of error.cycle) {
-          console.log(`a caller holds ${holds.join()} and waits for ${wants.join()}`);
-        }
-        return false;
+    await using lock = await peer.acquire(from);
+    await new Promise((resolve) => setTimeout(resolve, 50));
+    try {
+      // Without `holding`, the deadlock is not detected.
+      isDone = await peer.withLock(to, () => true, { holding: [lock] });
+    } catch (error) {
+      if (!(error instanceof DeadlockError)) throw error;
+      for (const { holds, wants } of error.cycle) {
+        console.log(`a caller holds ${holds.join()} and waits for ${wants.join()}`);
       }
-    });
+    }
   }
 }
 

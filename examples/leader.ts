@@ -7,7 +7,7 @@
  */
 
 import { once } from 'node:events';
-import { createPeer, type Election, type Leader, type Lock, type Peer } from 'lockmesh';
+import { createPeer, type Election, type Leader, type LeaderTerm, type Peer } from 'lockmesh';
 
 const firstPort = Number(process.argv[2] ?? 7431);
 const ids = ['a', 'b', 'c'];
@@ -38,7 +38,7 @@ function start(id: string, port: number): Promise<Peer> {
 }
 
 /** Runs on the leader. It must stop when `signal` aborts, and fence its writes with `token`. */
-async function schedule(signal: AbortSignal, { token }: Lock): Promise<number> {
+async function schedule({ signal, token }: LeaderTerm): Promise<number> {
   if (!signal.aborted) await once(signal, 'abort');
   return token;
 }

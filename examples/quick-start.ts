@@ -3,8 +3,8 @@
 import { createPeer } from 'lockmesh';
 
 const peer = await createPeer({ discover: '~/.first-lock' }); // a directory shared by all processes
-await peer.locks.request('invoice:42', async (lock) => {
-  console.log(new Date(), `process ${process.pid} has token ${lock.token}`);
+await peer.withLock('invoice:42', async ({ token }) => {
+  console.log(new Date(), `process ${process.pid} has token ${token}`);
   await new Promise((resolve) => setTimeout(resolve, 1_000)); // your work
 });
 await peer.close();

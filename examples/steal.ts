@@ -23,13 +23,13 @@ const write = (token: number): boolean => {
 };
 
 const steps = new EventEmitter();
-// This work hangs until it loses the lock. It uses the callback form of the Web Locks API.
-const hanging = worker?.locks.request('import', async (lock) => {
+// This work hangs until it loses the lock.
+const hanging = worker?.withLock('import', async ({ signal, token }) => {
   steps.emit('hangs');
-  await once(lock.signal, 'abort');
-  console.log(`the worker's signal aborts: ${lock.signal.reason.code}`);
+  await once(signal, 'abort');
+  console.log(`the worker's signal aborts: ${signal.reason.code}`);
   await once(steps, 'wakes');
-  console.log(`the worker writes late: ${write(lock.token)}`);
+  console.log(`the worker writes late: ${write(token)}`);
 });
 const stopped = hanging?.catch((error: Error) => error.name);
 await once(steps, 'hangs');

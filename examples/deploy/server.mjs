@@ -14,12 +14,13 @@ peer.on('close', (error) => {
 async function answer({ method, url }) {
   if (method !== 'POST' || url !== '/pay') return [404, 'not found'];
   let failure = [503, 'try again later'];
+  async function pay({ signal, token }) {
+    failure = [500, 'the outcome is unknown']; // the work may commit after the lock is lost
+    await sleep(100, undefined, { signal }); // your work
+    return [200, `paid with token ${token}`];
+  }
   try {
-    return await peer.locks.request('invoice:42', { timeout: 5_000 }, async ({ signal, token }) => {
-      failure = [500, 'the outcome is unknown']; // the work may commit after the lock is lost
-      await sleep(100, undefined, { signal }); // your work
-      return [200, `paid with token ${token}`];
-    });
+    return await peer.withLock('invoice:42', pay, { timeout: 5_000 });
   } catch (error) {
     console.error(error.message);
     return failure;

@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fastify } from 'fastify';
-import { createPeer } from 'lockmesh';
+import { createPeer, type Lock } from 'lockmesh';
 import { type Payment, Store } from './store.ts';
 
 const { DATABASE = 'service.db', ID = 'a', SECRET, VOTERS } = process.env;
@@ -23,14 +23,15 @@ const peer = await createPeer({
 app.post<{ Params: { id: string }; Body: Payment }>('/invoices/:id/pay', async (request) => {
   const { id } = request.params;
   const payment = request.body;
-  return await peer.locks.request(`invoice:${id}`, { timeout: 5_000 }, async (lock) => {
+  async function pay({ signal, token }: Lock): Promise<{ paid: number }> {
     const { paid } = store.invoice(id);
     if (store.hasPayment(payment.id)) return { paid };
-    await charge(payment, lock.signal);
+    await charge(payment, signal);
     const total = paid + payment.cents;
-    store.pay(payment, { invoice: id, total, request: request.id, token: lock.token });
+    store.pay(payment, { invoice: id, total, request: request.id, token });
     return { paid: total };
-  });
+  }
+  return await peer.withLock(`invoice:${id}`, pay, { timeout: 5_000 });
 });
 
 app.get<{ Params: { id: string } }>('/invoices/:id', async ({ params }) =>
@@ -48,7 +49,7 @@ peer.schedule('report', '* * * * * *', ({ due }) => store.report(`report@${due.g
 
 // One of the instances keeps the revenue up to date.
 const election = peer.elect('revenue');
-void election.run(async (signal, { token }) => {
+void election.run(async ({ signal, token }) => {
   store.noteLeader('leads', token);
   while (!signal.aborted) {
     store.updateRevenue(token);
