@@ -1,6 +1,10 @@
 /** Declares the parts of the reader's service that the manual's code blocks use. */
 
 export const snippetNames = `
+declare function createClient(lock: { signal: AbortSignal; token: number }): {
+  start(): Promise<void>;
+  stop(): Promise<void>;
+};
 declare const db: { query(sql: string, values: unknown[]): Promise<{ rowCount: number | null }> };
 declare const peer: import('lockmesh').Peer;
 declare function refreshToken(signal: AbortSignal): Promise<string>;

@@ -61,6 +61,8 @@ const kinds = Object.entries({
   recipes: /'(fastify|prom-client)'|FROM billed|const run =|runOnce/,
   // deploy.long.test.ts crashes a process that has this handler.
   crash: /uncaughtException/,
+  // client-worker.long.test.ts runs this with a client that can fail.
+  client: /createClient/,
   unit: /'vitest'/,
   program: /\b(createPeer|runSim)\(/,
   page: /peer\.page\(/,
