@@ -1,6 +1,7 @@
 /** `peer.withLock`, and the warning that `locks.request` gives instead of its validation. */
 
 import { describe, expect, test } from 'vitest';
+import { createPeer } from '../../../src/peer/index.ts';
 import { errorOf, gate, untilAborted, warningsOf } from '../../support/waiting.ts';
 import { isSettled, meshOfThree, onePeer } from '../../support/world.ts';
 
@@ -126,6 +127,14 @@ describe('an unknown option', () => {
     const hint = `"${option}". Did you mean ${meant}?`;
     expect(warnings).toEqual([{ type: 'unknown-option', message: expect.stringContaining(hint) }]);
     await expect(peer.withLock('x', () => {}, { [option]: 5 })).rejects.toThrow(hint);
+  });
+
+  test('is reported to a script that closes its peer within the first turn', async () => {
+    const peer = await createPeer({ logger: false });
+    const warnings = warningsOf(peer);
+    await peer.locks.request('x', { ttl: 5 }, () => {});
+    await peer.close();
+    expect(warnings).toMatchObject([{ type: 'unknown-option' }]);
   });
 
   test('is not confused with any valid option', async () => {
