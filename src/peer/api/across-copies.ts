@@ -21,7 +21,7 @@ export function recognizeAcrossCopies(classes: Readonly<Record<string, ErrorClas
 
 function hasInstance(this: ErrorClass, value: unknown): boolean {
   if (Function.prototype[Symbol.hasInstance].call(this, value)) return true;
-  // An application's subclass inherits this function, but has no name of its own.
+  // An application's subclass inherits this function, but has no `classKey` of its own.
   const wanted = ownValue(this.prototype, classKey);
   if (wanted === undefined || typeof value !== 'object' || value === null) return false;
   const prototypes: object[] = [];

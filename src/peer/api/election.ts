@@ -58,9 +58,14 @@ export interface LeaderTerm extends AbortSignal {
  * @param term the leader's `signal` and `token`
  * @param lock the leader's lock, which is held while the work runs and released afterward. If you
  * call `release()` early, the peer steps down: `signal` aborts and the result of the work is
- * discarded. Calling `downgrade()` rejects with an `InvalidStateError`
+ * discarded. Calling `downgrade()` rejects with an `InvalidStateError`. Give your tasks the signal
+ * from `term`, because `lock.signal` aborts only if the lock is lost or revoked
  */
-export type LeaderCallback<T> = (term: LeaderTerm, lock: Lock) => T;
+export type LeaderCallback<T> = ((term: LeaderTerm, lock: Lock) => T) & {
+  // With a property, TypeScript lets a mock of `run` or `singleton` declare a `LeaderWork` instead.
+  /** @hidden */
+  readonly name?: string;
+};
 
 /**
  * A {@link LeaderCallback} that uses its first argument only as a signal, so you can also call it

@@ -283,7 +283,7 @@ export interface DeadlockedClaim {
  * locks in a single call, or always acquire them in the same order.
  *
  * Deadlock detection works only if lockmesh knows which locks the caller already holds. The call
- * must either list them in the `holding` option or run inside a `withLock` callback. Deadlocks
+ * must either list them in the `holding` option or run inside a callback that holds them. Deadlocks
  * between an `acquireAny` call and other callers are not detected. Set a `timeout` on any call that
  * deadlock detection does not cover.
  */
@@ -343,7 +343,7 @@ export class PeerClosedError extends LockmeshError {
  * lock object instead. The error occurs in two cases:
  *
  * - The requested lock is listed in the call's `holding` option.
- * - The call has waited for one lease period inside a `withLock` callback that holds the same
+ * - The call has waited for one lease period inside a callback that holds the same
  *   lock. If the callback does not await this call, there is no real deadlock, and you can pass
  *   `{ holding: [] }` to let the call keep waiting.
  */

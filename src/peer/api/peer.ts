@@ -102,6 +102,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * call does not wait for those tasks. If `work` succeeds, the signal does not abort, because the
    * result may be a stream that is still being read.
    *
+   * A nested call has its own signal. To stop it together with the outer work, pass the outer
+   * signal in its `signal` option, and combine both signals with `AbortSignal.any()`.
+   *
    * If the lock is lost (or revoked by `close()`) while the callback is running, its `signal`
    * aborts and the call rejects immediately. The callback may keep running and commit its changes,
    * even if you use fencing tokens, so a rejection does not mean that the operation failed. Retry
@@ -180,7 +183,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @throws {PeerClosedError} if the peer is closed before or during the call
    * @throws {DeadlockError} if the call is part of a deadlock
    * @throws {ReentrantError} if the call would wait for a lock listed in `options.holding`. A call
-   * made inside a `withLock` callback that holds the same lock also throws this error, after
+   * made inside a callback that holds the same lock also throws this error, after
    * waiting for one lease period. See {@link AcquireOptions.holding}
    * @throws {InternalError} if lockmesh detects an internal bug
    * @throws the abort reason if `options.signal` aborts

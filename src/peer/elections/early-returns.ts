@@ -11,10 +11,10 @@ import type { CampaignKind } from './term.ts';
 /** Longest run that counts as an early return. Joining a Kafka consumer group takes about 3 s. */
 const earlyMsMax = 5_000;
 
-/** Longest interval between early returns in a row. A leader for an hourly task is no mistake. */
+/** Maximum gap within a series of early returns. Longer gaps suggest an intended periodic task. */
 const intervalMsMax = 60_000;
 
-/** Number of early returns in a row that cause the warning. */
+/** Number of early returns in a series that cause the warning. */
 const warnAtCount = 3;
 
 /** Maximum number of names to track. */
@@ -46,11 +46,11 @@ export class EarlyReturns {
 
   #warn(name: string, kind: CampaignKind): void {
     const message =
-      `The work function of the ${kind} ${describeNames([name])} has returned within ` +
-      `${describeMs(earlyMsMax)} ${warnAtCount} times in a row. Each return aborts its signal ` +
-      'and releases the lock, so another instance can start the same work. To stay running, ' +
-      'loop until the signal aborts. If the function starts a client, wait for the signal to ' +
-      'abort, and then stop the client before you return. For periodic work, use peer.schedule().';
+      `The work function of the ${kind} ${describeNames([name])} keeps returning less than ` +
+      `${describeMs(earlyMsMax)} after it starts. Each return aborts its signal and releases the ` +
+      'lock, so another instance can start the same work. To keep it running, loop until the ' +
+      'signal aborts. If the function starts a client, wait for the signal to abort, and then ' +
+      'stop the client before you return. For periodic work, use peer.schedule().';
     const job = kind === 'singleton' && { job: name };
     this.#context.warner.warn({ type: 'early-return', message, ...job });
   }

@@ -18,8 +18,8 @@ export type CampaignKind = 'election' | 'singleton';
 /** Delays before the first warnings about an ignored signal. */
 const warnAfterMs = [1_000, 60_000, 600_000];
 
-/** The same delays for `drain: Infinity`, which never expires and would otherwise hide a hang. */
-const warnInEndlessDrainMs = [600_000];
+/** Delay before the first warning with `drain: Infinity`, which would otherwise hide a hang. */
+const warnInInfiniteDrainAfterMs = [600_000];
 
 /** The calls that wait for the work, as named in the warning. `peer.close()` does not wait. */
 const blockedCalls: Readonly<Record<CampaignKind, string>> = {
@@ -72,7 +72,7 @@ export class Term {
     if (life.state !== 'open') {
       this.#reminder?.cancel();
       const canHang = life.state === 'draining' && life.drainMs === Infinity && this.lock.held;
-      if (canHang) this.#reminder = new Reminder(runtime, warnInEndlessDrainMs, warn);
+      if (canHang) this.#reminder = new Reminder(runtime, warnInInfiniteDrainAfterMs, warn);
     } else if (!this.signal.aborted) {
       this.#reminder = new Reminder(runtime, warnAfterMs, warn);
     }

@@ -116,7 +116,7 @@ export class HeldLock implements Lock {
     const grant = this.#grant;
     grant.endIfExpired();
     if (typeof grant.state === 'object') throw grant.state;
-    // Stop the remaining tasks of failed work, which did not choose to release the lock.
+    // A released lock has an aborted signal only if its work threw. Stop that work's other tasks.
     if (grant.state === 'released' && grant.controller?.signal.aborted) throw this.signal.reason;
   }
 

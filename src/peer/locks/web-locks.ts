@@ -43,7 +43,7 @@ export class WebLocks implements Locks {
       const validated = webLocksRequestOf(name, options);
       refuseUnsupported(name, validated);
       const { claim, ifAvailable, raw, steal } = validated;
-      this.#warnOfUnknownOptions(raw);
+      this.#warnAboutUnknownOptions(raw);
       return callWithLock(this.#calls, {
         claim: steal ? stealing(claim, this.#context.mesh.allowsSteal) : claim,
         holding: raw.holding,
@@ -54,8 +54,8 @@ export class WebLocks implements Locks {
     });
   }
 
-  /** The standard ignores unknown options, but a misspelled `timeout` leaves a call unlimited. */
-  #warnOfUnknownOptions(options: RawOptions): void {
+  /** The standard ignores unknown options, but a misspelled `timeout` can make a call hang. */
+  #warnAboutUnknownOptions(options: RawOptions): void {
     const warned = this.#unknownOptions;
     for (const option of Object.keys(options)) {
       if (webLocksOptions.includes(option) || warned.has(option)) continue;

@@ -95,10 +95,10 @@ function refuseKey(name: string, { act, known, options, what }: RecordKind): nev
 
 /** Patterns for the names that other lock libraries give to our options. */
 const foreignOptions: readonly (readonly [option: string, pattern: RegExp])[] = [
-  ['keep', /ttl|expir/i],
-  ['maxHold', /ttl|expir|duration|^lease/i],
+  ['keep', /^ttl|ttl(ms)?$|expir/i],
+  ['maxHold', /^ttl|ttl(ms)?$|expir|duration|^lease|hold.*time/i],
   ['timeout', /timeout|wait/i],
-  ['signal', /signal|abort/i],
+  ['signal', /signal/i],
 ];
 
 /** Returns a sentence that names the intended option, with a leading space, or `''`. */

@@ -1,5 +1,5 @@
 /**
- * Tracks which locks the current `withLock` callback holds. Only within such a callback can
+ * Tracks which locks the current lock callback holds. Only within such a callback can
  * the peer distinguish a reentrant request from an unrelated call.
  */
 

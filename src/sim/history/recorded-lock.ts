@@ -108,7 +108,7 @@ export class RecordedLock implements Lock, RecordedHold {
     await this.recordRelease(() => this.#lock.release());
   }
 
-  /** Records a release around `release`. Omit that function if the peer is about to release. */
+  /** Records a release, and calls `release` to perform it. Omit it if the peer will release. */
   recordRelease(release?: () => Promise<void>): Promise<void> | undefined {
     if (this.#isOver) return release?.();
     // Record the call before checking `held`. If the check passes, the lock was held at the

@@ -15,7 +15,7 @@ test.each([0, 3_000])('a worker that keeps returning after %i ms is reported onc
   const { world, peer, sleep, warnings } = await watched();
   peer.singleton('queue', () => sleep(ms), { per: 'always' });
   await world.advance(300_000);
-  const message = expect.stringMatching(/singleton "queue" has returned .* To stay running/);
+  const message = expect.stringMatching(/singleton "queue" keeps returning .* To keep it running/);
   expect(warnings()).toEqual([{ type: 'early-return', job: 'queue', message }]);
 });
 

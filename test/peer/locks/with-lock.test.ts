@@ -116,6 +116,7 @@ describe('an unknown option', () => {
     ['ttl', 'maxHold'],
     ['lockTimeout', 'timeout'],
     ['duration', 'maxHold'],
+    ['holdTimeout', 'maxHold'],
     ['maxhold', 'maxHold'],
     ['abortSignal', 'signal'],
   ])('%s is reported once by locks.request, which suggests %s', async (option, meant) => {
