@@ -109,6 +109,19 @@ export const releases: readonly Release[] = [
     api: 'src/peer/api',
     skipped: [],
   },
+  {
+    commit: '29054ce6',
+    canReport: true,
+    canDiscover: true,
+    canTakeOver: true,
+    canAskKubernetes: true,
+    canCarryLocks: true,
+    canRenewExited: true,
+    hasHeldFile: true,
+    model: 'src/protocol/model',
+    api: 'src/peer/api',
+    skipped: [],
+  },
 ];
 
 /** How much of the output of a failed program is shown. */
