@@ -4,7 +4,7 @@
  */
 
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -14,7 +14,12 @@ import type * as Simulator from '../../../src/sim/index.ts';
 import { projectRoot } from '../../support/project-root.ts';
 import { releases, run, unpack } from '../../support/released.ts';
 import { printAndExit } from '../../support/run-cases.ts';
-import { recordFixedVoters, recordSimulation, recordSingleHost } from './scenarios.ts';
+import {
+  recordFixedVoters,
+  recordSavedRuns,
+  recordSimulation,
+  recordSingleHost,
+} from './scenarios.ts';
 
 const usage = 'Usage: npm run record-release -- COMMIT, as listed in test/support/released.ts';
 const [commit, ...extra] = process.argv.slice(2);
@@ -46,6 +51,10 @@ const files = {
   'plan.json.gz': gzipSync(JSON.stringify(drawPlan(1, {}))),
   'simulation.ndjson.gz': gzipSync(await recordSimulation(sim)),
 };
+const directories = {
+  'failed-runs': await recordSavedRuns(build, 'fail'),
+  'succeeded-runs': await recordSavedRuns(build, 'complete'),
+};
 const { format, grants } = summaryOf(trace);
 const folder = summaryOf(singleHost.trace);
 const { incarnation, mark, kept } = decode(state);
@@ -63,10 +72,13 @@ const entry = {
       processes: folder.processes,
     },
   ],
+  hasSavedRuns: true,
 };
 
 mkdirSync(target);
 for (const [name, content] of Object.entries(files)) writeFileSync(join(target, name), content);
+for (const [name, path] of Object.entries(directories))
+  cpSync(path, join(target, name), { recursive: true });
 console.log(`Wrote ${target}. Add this entry to \`releases\` in stored.long.test.ts:`);
 console.dir(entry, { depth: null });
 

@@ -3,12 +3,15 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import type * as Lockmesh from '../../../src/peer/index.ts';
 import type * as Simulator from '../../../src/sim/index.ts';
 import { freePorts } from '../../support/free-ports.ts';
+import { JobService } from '../../support/machine/job-service.ts';
 import { Machine, settled } from '../../support/machine/machine.ts';
 import { temporaryFolder } from '../../support/released.ts';
 import { until } from '../../support/until.ts';
+import { storedDue, storedJob } from './stored-job.ts';
 
 /** Three voters and a member take locks, elect a leader and run jobs. Then c restarts. */
 export async function recordFixedVoters(
@@ -96,7 +99,8 @@ async function retryJob(peer: Lockmesh.Peer): Promise<void> {
 
 /**
  * The voter is killed while it holds x, and the survivor bootstraps a new mesh with its own lock.
- * Then a member is killed while it holds x.
+ * That lock is an orphan, which the survivor renews (rule 13.21). Then a member is killed while it
+ * holds x.
  *
  * @param build the directory of the bundled package
  */
@@ -126,10 +130,34 @@ export async function recordSingleHost(
   const member = await start('member');
   await takeOverFrom(member);
   await survivor.holder.ask('close');
+  assert.match(read('survivor'), /"type":"renew","exited":\["/);
+  assert.match(read('survivor'), /"isOrphan":true/);
   return {
     holders: [voter.id, survivor.id, member.id, survivor.id],
     trace: [voter, survivor, member].map(({ role }) => read(role)).join(''),
   };
+}
+
+/**
+ * A single instance makes one attempt, and shuts down. A failed attempt leaves a pending retry.
+ *
+ * @param build the directory of the bundled package
+ * @returns the directory of saved runs
+ */
+export function recordSavedRuns(build: string, work: 'complete' | 'fail'): Promise<string> {
+  const directory = temporaryFolder();
+  return JobService.run(directory, async (service) => {
+    service.job = storedJob;
+    service.work = work;
+    service.due = storedDue;
+    service.runClock();
+    await service.start(1, pathToFileURL(join(build, 'index.cjs')).href);
+    await service.waitFor(work === 'fail' ? 'failed' : 'completed');
+    // An attempt that fails while its peer is closing would be saved as interrupted.
+    await service.settle();
+    await service.stop('close');
+    return join(directory, 'runs');
+  });
 }
 
 /** a holds x and is paused, b gets x and crashes, c gets x, and the scenario throws. */

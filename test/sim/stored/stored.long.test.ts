@@ -3,14 +3,19 @@
  * never write them again with a later version. record.ts writes them for a new release.
  */
 
-import { readFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { DurableState } from '../../../src/peer/driver/durable-state.ts';
 import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
 import * as sim from '../../../src/sim/index.ts';
 import { timelineOf } from '../../../src/sim/trace/timeline.ts';
+import { createObserver } from '../../../src/tools/observer/index.ts';
+import { JobService } from '../../support/machine/job-service.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { Disk } from '../../support/world.ts';
+import { storedDue, storedJob } from './stored-job.ts';
 
 const [voter, member, survivor] = ['vm-728dda1472', 'vm-9cc88b1d5e', 'vm-a408dedf87'];
 
@@ -93,6 +98,37 @@ const releases = [
         ],
       },
     ],
+  },
+  {
+    commit: '29054ce6',
+    format: 3,
+    grants: 12,
+    state: {
+      incarnation: 387666479807038,
+      mark: 387666506399828,
+      kept: {
+        state: {
+          configuration: { leaseMs: 2000, members: true, voters: ['a', 'b', 'c'] },
+        },
+      },
+    },
+    more: [
+      {
+        name: 'folder',
+        grants: 5,
+        holders: 'vm-011a436a9avm-8531426514vm-7f68df25aevm-8531426514',
+        processes: [
+          'vm-011a436a9a',
+          'vm-011a436a9a#2',
+          'vm-7f68df25ae',
+          'vm-7f68df25ae#2',
+          'vm-8531426514',
+          'vm-8531426514#2',
+          'vm-8531426514#3',
+        ],
+      },
+    ],
+    hasSavedRuns: true,
   },
 ];
 
@@ -194,10 +230,75 @@ test.each([
   ['folder', 'ff235ef4', 'carry'],
   ['folder', 'ff235ef4', 'peer-ended'],
   ['folder', 'ff235ef4', 'open'],
+  ['folder', '29054ce6', 'renew'],
 ])('the trace of %s that %s stored has the input %s', (name, commit, input) => {
   const bytes = readFileSync(new URL(`${commit}/${name}.ndjson.gz`, import.meta.url));
   const trace = sim.readTrace(String(gunzipSync(bytes)));
   expect(trace.map((event) => event.type === 'step' && event.input.type)).toContain(input);
+});
+
+test('the trace of folder that 29054ce6 stored carries an orphan', () => {
+  const bytes = readFileSync(new URL('29054ce6/folder.ndjson.gz', import.meta.url));
+  const carried = sim.readTrace(String(gunzipSync(bytes))).flatMap((event) => {
+    return event.type === 'step' && event.input.type === 'carry' ? event.input.locks : [];
+  });
+  expect(carried).toMatchObject([{ resources: [{ name: 'own' }], isOrphan: true }]);
+});
+
+const savingReleases = releases.filter(({ hasSavedRuns }) => hasSavedRuns);
+
+// Real processes read these files, so the tests do not depend on how a peer accesses the disk.
+describe.each(savingReleases)('the runs that $commit saved', ({ commit }) => {
+  const minuteMs = 60_000;
+
+  /** Starts an instance on a copy of the files. Without them, `catchUp` would start a run. */
+  function restart(name: string, use: (service: JobService, discover: string) => Promise<void>) {
+    const discover = temporaryFolder();
+    const stored = new URL(`${commit}/${name}`, import.meta.url);
+    cpSync(stored, join(discover, 'runs'), { recursive: true });
+    return JobService.run(discover, async (service) => {
+      service.job = storedJob;
+      service.due = storedDue;
+      service.runClock(30 * minuteMs);
+      await service.start(1);
+      await service.settle();
+      await use(service, discover);
+      expect(service.warnings).toEqual([]);
+    });
+  }
+
+  test.each([
+    ['succeeded-runs', { outcome: 'succeeded', retrying: false }],
+    ['failed-runs', { outcome: 'failed', error: 'The database is down', retrying: true }],
+  ])('the last of %s is reported with its details', (name, expected) => {
+    return restart(name, async (_service, discover) => {
+      const [hash = ''] = readdirSync(new URL(`${commit}/${name}`, import.meta.url));
+      const log = readFileSync(new URL(`${commit}/${name}/${hash}/1`, import.meta.url), 'utf8');
+      const { run } = JSON.parse(log.trim().split('\n').at(-1) ?? '');
+      const { attempt, fire, intervalMs, lock, next, peer, startedAt } = run;
+      await using observer = await createObserver({ discover });
+      const [job] = (await observer.jobs()).jobs;
+      expect(job).toMatchObject({ attempt, fire, intervalMs, lock, next, peer, startedAt });
+      expect(job).toMatchObject({ ...expected, tookMs: run.end.afterMs });
+    });
+  });
+
+  test('a succeeded run is not repeated', () => {
+    return restart('succeeded-runs', async (service) => {
+      expect(service.events('started')).toEqual([]);
+    });
+  });
+
+  test('a failed run is retried, but only after its backoff of an hour', () => {
+    return restart('failed-runs', async (service) => {
+      expect(service.events('started')).toEqual([]);
+      await service.stop('close');
+      service.runClock(61 * minuteMs);
+      await service.start(1);
+      await service.waitFor('completed');
+      expect(service.events('started').map(({ attempt }) => attempt)).toEqual([2]);
+    });
+  });
 });
 
 test('a replay token of wire 2 is refused with the reason, and nothing runs', async () => {

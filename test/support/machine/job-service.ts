@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
 import { runInNewContext } from 'node:vm';
 import { timetableOf } from '../../../src/peer/jobs/timetable.ts';
 import { Child } from '../child.ts';
@@ -14,13 +15,14 @@ import type { AttemptEvent, Clock, Job, JobNews, JobOrders, JobSetup } from './j
 type Instance = Child<JobOrders, JobNews>;
 type Event = AttemptEvent & { readonly instance: Instance };
 
-const program = new URL('./job-program.js', import.meta.url);
+const program = pathToFileURL(join(projectRoot(), 'dist/test/support/machine/job-program.js'));
 
 /** Longer than the backoff before a first retry. */
 const quietMs = 1_600;
 
 export class JobService {
-  readonly job: Job = readmeJob();
+  /** What the next instances schedule. */
+  job: Job = readmeJob();
   readonly instances: Set<Instance> = new Set();
   readonly warnings: string[] = [];
   /** What the next attempts do. */
