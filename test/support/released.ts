@@ -25,6 +25,8 @@ export interface Release {
   readonly canCarryLocks: boolean;
   /** Whether its holders renew the votes of exited voters (rule 13.21). */
   readonly canRenewExited: boolean;
+  /** Whether it saves job runs to disk in single-host mode (rule 15.20). */
+  readonly canSaveRuns: boolean;
   /** Whether its peers on macOS write and read `NAME.held`, which proves an exit. */
   readonly hasHeldFile: boolean;
   /** The folder of ids.ts, input.ts and output.ts. */
@@ -50,6 +52,7 @@ export const releases: readonly Release[] = [
     canAskKubernetes: false,
     canCarryLocks: false,
     canRenewExited: false,
+    canSaveRuns: false,
     hasHeldFile: false,
     model: 'src/protocol',
     api: 'src/peer',
@@ -65,6 +68,7 @@ export const releases: readonly Release[] = [
     canAskKubernetes: false,
     canCarryLocks: false,
     canRenewExited: false,
+    canSaveRuns: false,
     hasHeldFile: false,
     model: 'src/protocol/model',
     api: 'src/peer/api',
@@ -78,6 +82,7 @@ export const releases: readonly Release[] = [
     canAskKubernetes: false,
     canCarryLocks: false,
     canRenewExited: false,
+    canSaveRuns: false,
     hasHeldFile: false,
     model: 'src/protocol/model',
     api: 'src/peer/api',
@@ -91,6 +96,7 @@ export const releases: readonly Release[] = [
     canAskKubernetes: true,
     canCarryLocks: false,
     canRenewExited: false,
+    canSaveRuns: false,
     hasHeldFile: false,
     model: 'src/protocol/model',
     api: 'src/peer/api',
@@ -104,6 +110,7 @@ export const releases: readonly Release[] = [
     canAskKubernetes: true,
     canCarryLocks: true,
     canRenewExited: false,
+    canSaveRuns: false,
     hasHeldFile: true,
     model: 'src/protocol/model',
     api: 'src/peer/api',
@@ -117,6 +124,7 @@ export const releases: readonly Release[] = [
     canAskKubernetes: true,
     canCarryLocks: true,
     canRenewExited: true,
+    canSaveRuns: true,
     hasHeldFile: true,
     model: 'src/protocol/model',
     api: 'src/peer/api',

@@ -27,7 +27,7 @@ import { requirePrograms, requireTypes } from './programs.ts';
 import { requireReports } from './reports.ts';
 import { requireRollouts } from './rollout.ts';
 import { requireRoundTrip, ways } from './round-trip.ts';
-import { requireSavedRuns } from './saved-runs.ts';
+import { requireSavedRuns, requireSharedRuns } from './saved-runs.ts';
 import { requireSemaphore } from './semaphore.ts';
 
 type Version = Pick<BuiltRelease, 'canReport' | 'commit' | 'entry'>;
@@ -81,6 +81,7 @@ function addCases(release: Release): void {
     }
     // The last release that saves no runs.
     if (release.commit === 'ff235ef4') add('saved runs work beside its peers', requireSavedRuns);
+    if (release.canSaveRuns) add('saved runs are read by either version', requireSharedRuns);
     add('kills of either version in a folder', requireKills);
     add('foundings of either version in a folder', requireFoundings);
     add('stalled bootstraps of either version on a single host', requireStalledBootstraps);
