@@ -44,9 +44,10 @@ export class Term {
 
   constructor(context: PeerContext, lock: HeldLock, kind: CampaignKind) {
     this.lock = lock;
-    // The properties are not enumerable, so that serializing the signal does not hit a cycle.
+    // `signal` is not enumerable, so that serializing the signal does not hit a cycle.
     const { signal } = this.#end;
-    const properties = { signal: { value: signal }, token: { value: lock.token } };
+    const token = { value: lock.token, enumerable: true };
+    const properties = { signal: { value: signal }, token };
     this.signal = Object.defineProperties(signal, properties) as LeaderTerm;
     this.#context = context;
     this.#kind = kind;

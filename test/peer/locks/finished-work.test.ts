@@ -128,5 +128,5 @@ test("a leader's first argument is still its signal, and can be serialized", asy
     expect([term.signal === term, term.token]).toEqual([true, lock.token]);
     return JSON.stringify(term);
   });
-  expect(await world.run(running)).toBe('{}');
+  expect(await world.run(running)).toMatch(/^{"token":\d+}$/);
 });
