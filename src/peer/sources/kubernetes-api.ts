@@ -5,6 +5,7 @@ import { ClientRequest, type IncomingMessage } from 'node:http';
 import { Agent } from 'node:https';
 import { isIPv6 } from 'node:net';
 import { checkServerIdentity, type PeerCertificate, TLSSocket } from 'node:tls';
+import type { HostedPod } from '../../protocol/discovery/own-pod.ts';
 import { printable } from '../api/printable.ts';
 import { messageOf } from '../api/words.ts';
 import { isRecord } from '../options/checks.ts';
@@ -12,7 +13,7 @@ import { addressOf } from '../options/ip-addresses.ts';
 import type { KubernetesSource } from '../options/resolve-discovery.ts';
 import { unmocked } from '../sockets/unmocked.ts';
 import { withTimeout } from './lookup-timing.ts';
-import { type HostedPod, readPods } from './pod-objects.ts';
+import { readPods } from './pod-objects.ts';
 import {
   KubernetesError,
   readAccountFile,

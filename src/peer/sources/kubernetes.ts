@@ -2,7 +2,8 @@
 
 import { hostname } from 'node:os';
 import { listGapMsMax } from '../../protocol/discovery/look-ups.ts';
-import { evaluatePods, type Pod } from '../../protocol/discovery/pods.ts';
+import { readPodList } from '../../protocol/discovery/own-pod.ts';
+import type { Pod } from '../../protocol/discovery/pods.ts';
 import { describeMs } from '../api/words.ts';
 import { describeSource } from '../options/resolve-discovery.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
@@ -10,7 +11,6 @@ import { wallNow } from '../runtime/node-runtime.ts';
 import { containerStart } from './container-start.ts';
 import { fetchPods, type PodQuery } from './kubernetes-api.ts';
 import type { OwnAddresses } from './own-addresses.ts';
-import type { HostedPod } from './pod-objects.ts';
 
 /** Read once, because the wall clock may jump later. */
 const startedAt = containerStart(wallNow());
@@ -22,18 +22,8 @@ export async function listPods(
 ): Promise<SourceAnswer> {
   const wall = wallNow();
   const all = await fetchPods(query);
-  const isHere = (pod: Pod): boolean => pod.addresses.some((at) => own.all.includes(at));
-  const named = all.find(({ name }) => name === hostname());
-  // A terminating pod may still show the IP that this pod has now. Drop that entry, so that it
-  // cannot qualify this peer as a voter.
-  const pods = all.filter((pod) => named === undefined || pod === named || !isHere(pod));
-  // With `hostNetwork`, several pods have this address, and the newest is most likely this one.
-  const here = pods
-    .filter(isHere)
-    .sort((one, other) => (other.startedAt ?? 0) - (one.startedAt ?? 0));
-  const pod =
-    named ?? here.find(({ container }) => container !== null) ?? unambiguousPod(here, pods);
-  const facts = evaluatePods(pods, { pod, startedAt, wall });
+  const identity = { hostname: hostname(), addresses: own.all, startedAt, wall };
+  const { likelyPod, pod, pods, result: facts } = readPodList(all, identity);
   const { list } = facts;
   const answer = { ...facts, ...own.checkListing({ list }, describeSource(query)), pods };
   if (answer.blocker) return answer;
@@ -48,8 +38,7 @@ export async function listPods(
       `${query.port}. Check the pods' labels and ports`;
     return list.length > 0 ? answer : { ...answer, blocker };
   }
-  const self = named ?? all.find(isHere) ?? all.find(mayBeThisPod);
-  const blocker = whyUnlisted(self, selector, query.port);
+  const blocker = whyUnlisted(likelyPod, selector, query.port);
   // An unlisted member may just be a Job. But if this peer has a quorum and the list is empty, the
   // voters are unlisted too, so the discovery source is misconfigured.
   const isWrong = hasQuorum && blocker && list.length === 0;
@@ -69,20 +58,6 @@ function whyTooSlow(ms: number): string | undefined {
     `needs a new pod list at least every ${describeMs(listGapMsMax)}. Either reduce the load ` +
     'on the API server, or create a FlowSchema that gives this service account a higher priority'
   );
-}
-
-/**
- * Returns the first pod with this peer's address, or `undefined` if a pod without that address
- * could be this peer's own pod. A peer must not pick the wrong pod, because it stops its lookups if
- * its pod omits the port.
- */
-function unambiguousPod(here: readonly HostedPod[], all: readonly HostedPod[]): Pod | undefined {
-  return all.some((pod) => mayBeThisPod(pod) && !here.includes(pod)) ? undefined : here[0];
-}
-
-function mayBeThisPod(pod: HostedPod): boolean {
-  if (pod.hostname === null) return pod.addresses.length === 0;
-  return pod.hostname === hostname().split('.')[0];
 }
 
 /**

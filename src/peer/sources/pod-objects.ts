@@ -1,6 +1,7 @@
 /** Validates and parses a pod list from the Kubernetes API, which omits all empty fields. */
 
-import type { ContainerState, Pod } from '../../protocol/discovery/pods.ts';
+import type { HostedPod } from '../../protocol/discovery/own-pod.ts';
+import type { ContainerState } from '../../protocol/discovery/pods.ts';
 import { isRecord } from '../options/checks.ts';
 import { addressOf } from '../options/ip-addresses.ts';
 import {
@@ -75,11 +76,6 @@ const isPodList = objectOf({
 type Validated<Test> = Test extends Shape<infer Fields> ? Fields : never;
 
 type PodObject = Validated<typeof isPod>;
-
-export interface HostedPod extends Pod {
-  /** The host name inside the pod, without a domain, or `null` if the pod uses the node's. */
-  readonly hostname: string | null;
-}
 
 /** Returns the pods that have not terminated, or `null` if `body` is not a complete pod list. */
 export function readPods(body: unknown, port: number): readonly HostedPod[] | null {
