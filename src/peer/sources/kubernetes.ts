@@ -11,6 +11,7 @@ import { wallNow } from '../runtime/node-runtime.ts';
 import { containerStart } from './container-start.ts';
 import { fetchPods, type PodQuery } from './kubernetes-api.ts';
 import type { OwnAddresses } from './own-addresses.ts';
+import { podNameIn, readAccountFile } from './service-account.ts';
 
 /** Read once, because the wall clock may jump later. */
 const startedAt = containerStart(wallNow());
@@ -21,8 +22,9 @@ export async function listPods(
   hasQuorum = false,
 ): Promise<SourceAnswer> {
   const wall = wallNow();
+  const podName = podNameIn(readAccountFile('token'));
   const all = await fetchPods(query);
-  const identity = { hostname: hostname(), addresses: own.all, startedAt, wall };
+  const identity = { podName, hostname: hostname(), addresses: own.all, startedAt, wall };
   const { likelyPod, pod, pods, result: facts } = readPodList(all, identity);
   const { list } = facts;
   const answer = { ...facts, ...own.checkListing({ list }, describeSource(query)), pods };

@@ -81,3 +81,16 @@ export function readAccountFile(name: 'ca.crt' | 'namespace' | 'token'): string 
     );
   }
 }
+
+/** Returns the name of the pod that a token is bound to. A token from a Secret names no pod. */
+export function podNameIn(token: string): string | undefined {
+  const [, payload = ''] = token.split('.');
+  try {
+    const claims = JSON.parse(Buffer.from(payload, 'base64url').toString());
+    const name: unknown = claims?.['kubernetes.io']?.pod?.name;
+    return typeof name === 'string' && name !== '' ? name : undefined;
+  } catch {
+    // The API server also accepts tokens that are not JSON Web Tokens.
+    return undefined;
+  }
+}

@@ -10,6 +10,8 @@ export interface HostedPod extends Pod {
 
 /** What a peer knows about itself without the pod list. */
 export interface PodIdentity extends Omit<PodReader, 'pod'> {
+  /** The pod that the service account token is bound to. A token from a Secret names no pod. */
+  readonly podName?: string | undefined;
   readonly hostname: string;
   /** The addresses at which the peer listens. */
   readonly addresses: readonly string[];
@@ -31,10 +33,12 @@ export function readPodList(all: readonly HostedPod[], own: PodIdentity): PodLis
     if (pod.hostname === null) return pod.addresses.length === 0;
     return pod.hostname === own.hostname.split('.')[0];
   };
-  const named = all.find(({ name }) => name === own.hostname);
-  // A terminating pod may still show the IP that this pod has now. Drop that entry, so that it
-  // cannot qualify this peer as a voter.
-  const pods = all.filter((pod) => named === undefined || pod === named || !isHere(pod));
+  const named = all.find(({ name }) => name === (own.podName ?? own.hostname));
+  // If the token names a pod that the list omits, no entry is this peer's own.
+  const isIdentified = own.podName !== undefined || named !== undefined;
+  // A dead or terminating pod may still show the IP that this pod has now. Drop that entry, so that
+  // it cannot qualify this peer as a voter.
+  const pods = all.filter((pod) => !isIdentified || pod === named || !isHere(pod));
   // With `hostNetwork`, several pods have this address, and the newest is most likely this one.
   const here = pods
     .filter(isHere)
@@ -47,6 +51,6 @@ export function readPodList(all: readonly HostedPod[], own: PodIdentity): PodLis
     result: evaluatePods(pods, { pod, startedAt: own.startedAt, wall: own.wall }),
     pods,
     pod,
-    likelyPod: named ?? all.find(isHere) ?? all.find(mayBeOwn),
+    likelyPod: isIdentified ? named : (all.find(isHere) ?? all.find(mayBeOwn)),
   };
 }
