@@ -1,8 +1,8 @@
 /**
  * Plays a bootstrap trace: a script that drives pure `Discovery` state machines, whose queries get
  * immediate results. The lines below `----` are the output of the commands above it. A mesh's only
- * voter is the peer that bootstrapped it, and the lease is 10 s. Lines that start with `#` are
- * comments. In the syntax below, `·` separates commands.
+ * voter is the peer that bootstrapped it until `vote` moves the vote, and the lease is 10 s. Lines
+ * that start with `#` are comments. In the syntax below, `·` separates commands.
  *
  * Discovery source:
  *
@@ -10,6 +10,7 @@
  *     list a b · list a b for c     set the lookup result, for all peers or only for c
  *     extra a b · extra a6          set the extra addresses; a6 is a second address of a
  *     stopped a b                   Kubernetes reports that these containers are not running
+ *     partly a                      a different container runs in the stopped pod a
  *     booting a b                   Kubernetes reports that these containers have just restarted
  *     obstacle a · clear a          add or remove a bootstrap blocker in a's lookup results
  *     fail a [no]                   a's lookups fail; with `no`, they succeed again
@@ -27,6 +28,7 @@
  *     crash a                       a exits, and its address refuses connections
  *     pause a 60000                 pauses a for that many milliseconds
  *     leave a                       a is closing, and has finished its work
+ *     vote a                        the only vote of a's mesh moves to a
  *     hold a · release a            a acquires or releases a lock
  *     interfaces a lo a             a now has the addresses lo and a
  *     unlink a · relink a           delete a's socket file, which then refuses, or restore it
@@ -45,6 +47,7 @@
  *     run 1000                      advances time by that many milliseconds
  *     questions                     prints who has queried whom since the last `questions`
  *     lookups a                     prints the times of a's lookups, and a's address
+ *     offer a                       prints whether a is a candidate for a vote
  *     successor a                   prints whether an unlinked peer could take over a's vote
  */
 
@@ -107,6 +110,11 @@ export function playTrace(text: string): string {
   return `${played.join('\n\n')}\n`;
 }
 
+function offerOf({ discovery, id }: Peer): string {
+  if (discovery.address === null) return `${id} offers no address`;
+  return `${id} is a candidate${discovery.avoidsVote ? ' only as a last resort' : ''}`;
+}
+
 class Player {
   readonly #peers = new Map<string, Peer>();
   readonly #noted = new Map<string, Report>();
@@ -115,6 +123,7 @@ class Player {
   #list: readonly string[] = [];
   #extra: readonly string[] = [];
   #stopped: readonly string[] = [];
+  #partlyRunning: readonly string[] = [];
   #booting: readonly { address: string; startedAt: number }[] = [];
   #mute: readonly string[] = [];
   readonly #muted: (() => void)[] = [];
@@ -151,6 +160,9 @@ class Player {
     else if (command === 'list') set({ list: words.slice(0, -2) }, words.at(-1));
     else if (command === 'extra') this.#extra = words;
     else if (command === 'stopped') this.#stopped = words;
+    else if (command === 'partly') this.#partlyRunning = words;
+    else if (command === 'vote') this.#moveVote(this.#peer(id));
+    else if (command === 'offer') return [offerOf(this.#peer(id))];
     else if (command === 'obstacle') set({ blocker: 'other instances see another list' });
     else if (command === 'clear') set({ blocker: undefined });
     else if (command === 'hide' || command === 'show') set({ isHidden: command === 'hide' });
@@ -220,6 +232,7 @@ class Player {
     const lists = { list: peer.list ?? this.#list, extra: this.#extra, stopped: this.#stopped };
     const answer = {
       ...lists,
+      partlyRunning: this.#partlyRunning,
       booting: this.#booting,
       lacksPort: peer.isWorker,
       blocker: peer.blocker,
@@ -247,6 +260,7 @@ class Player {
   #move(peer: Peer, output: DiscoveryOutput): void {
     if (output.type === 'list' || output.type === 'ask') return;
     if (output.type === 'two-meshes') return this.#print(peer, 'reports two meshes');
+    if (output.type === 'unlisted') return this.#print(peer, 'must give up its vote');
     if (output.type === 'survivor-ended') return this.#print(peer, `does without ${output.peer}`);
     const keeps = ['gather', 'follow', 'open'].includes(output.type);
     if (peer.holdsLocks && output.type !== 'open') {
@@ -280,10 +294,19 @@ class Player {
     return { foundedAt: this.#now, state };
   }
 
+  #moveVote({ id, mesh }: Peer): void {
+    if (mesh === null) throw new Error(`${id} has no mesh`);
+    const configuration = { ...mesh.state.configuration, voters: [peerId(id)], addresses: [id] };
+    const moved = { ...mesh, state: { ...mesh.state, epoch: mesh.state.epoch + 1, configuration } };
+    for (const peer of this.#peers.values()) {
+      if (peer.mesh?.state.origin === mesh.state.origin) peer.mesh = moved;
+    }
+  }
+
   #ask(peer: Peer, address: string): Result {
     const other = this.#peers.get(address.replace(/6$/, ''));
     if (other === undefined || other.refuses) return { kind: 'refuses' };
-    if (!this.#reaches(peer, other)) return { kind: 'silent', detail: '' };
+    if (!this.#reaches(peer, other)) return { kind: 'silent', detail: '', cause: 'timeout' };
     if (peer.isForeign !== other.isForeign) return { kind: 'silent', detail: '', cause: 'mesh' };
     const report = this.#reportOf(other);
     const question = this.#reportOf(peer);

@@ -80,6 +80,19 @@ export class DiscoveryLog {
     this.#hasWarnedIsolation = true;
   }
 
+  onUnlisted(): void {
+    const fix =
+      this.#source.kind === 'kubernetes'
+        ? "If this is not intended, check the pod's labels, and that containerPort is declared " +
+          'on the container that runs the peer.'
+        : 'If new instances take longer than discoveryDelay to be listed, increase that option.';
+    const message =
+      `This peer is giving up its vote because discovery (${describeSource(this.#source)}) does ` +
+      'not list it, so new instances cannot find it. It can still acquire locks, and can vote ' +
+      `again once it is listed. ${fix}`;
+    this.#warnSeldom('unlisted', { type: 'not-listed', message });
+  }
+
   onMismatch(address: string, detail: string): void {
     const message =
       `The discovered peer at ${address} cannot join this mesh: ${detail}. Use the same ` +
@@ -141,10 +154,14 @@ export class DiscoveryLog {
         `it cannot recreate its socket file in ${describeSource(this.#source)}. Without that ` +
         'file, other instances cannot find this peer. Check the directory. The peer will ' +
         'rejoin once the directory is writable.',
+      unlisted:
+        'discovery does not list it, and no listed instance took over its vote in time. It will ' +
+        'join a mesh as soon as a listed instance forms one.',
     }[reason];
     const message = `This peer is leaving its mesh and losing its locks because ${why}`;
-    if (reason === 'pause' || reason === 'hidden') warner.warn({ type: 'restarted', message });
-    else log.write('info', `Left the mesh because ${why}`);
+    const isRoutine = reason === 'bootstrap' || reason === 'newer-mesh';
+    if (isRoutine) log.write('info', `Left the mesh because ${why}`);
+    else warner.warn({ type: 'restarted', message });
   }
 
   onJoin({ foundedAt }: BootstrappedMesh): void {

@@ -70,7 +70,7 @@ export interface DiscoveryHooks {
   /** Called when a link has closed or a dial has finished. */
   onNews(): void;
   /** Returns whether the next `checkPause` call will replace the core. */
-  hasSlept(): boolean;
+  isResignDue(): boolean;
   /** Replaces the core after a long pause (rule 13.9). Called before each use of the core. */
   checkPause(): void;
 }

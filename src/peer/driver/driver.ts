@@ -493,7 +493,7 @@ export class Driver implements WatchedCore {
    * driver, because reading `lock.held` must not call any listener.
    */
   get #mayHold(): boolean {
-    return !this.#hasEnded && this.#context.discoveryHooks()?.hasSlept() !== true;
+    return !this.#hasEnded && this.#context.discoveryHooks()?.isResignDue() !== true;
   }
 
   /**

@@ -80,7 +80,11 @@ export function dependsOnOneZone({ members, voters }: Electorate): boolean {
 }
 
 function chooseVoters({ members, voters }: Electorate, phase: Note['phase']): readonly Chosen[] {
-  const staying = voters.filter((it) => it.link !== 'gone' && (it.note?.phase ?? 'open') === phase);
+  const staying = voters.filter(({ link, note }) => {
+    // An unlisted pod is about to resign, so even a draining peer is a better voter (rule 13.22).
+    if (note?.phase === 'draining' && note.address === null) return false;
+    return link !== 'gone' && (note?.phase ?? 'open') === phase;
+  });
   const spare = members.filter((it) => isCandidate(it.note, phase) && !it.isUnreachable);
   // Growing needs a proven member, so that two instances that crash early cannot form a quorum.
   const mayBeMany = phase === 'open' && (voters.length > 1 || spare.some((it) => it.isProven));

@@ -30,6 +30,11 @@ export class LookUps {
   #answeredAt = longAgo;
   #failures = 0;
 
+  /** Time at which the latest lookup was sent. */
+  get askedAt(): number {
+    return this.#askedAt;
+  }
+
   get isPending(): boolean {
     return this.#serial > this.endedSerial;
   }

@@ -53,6 +53,8 @@ export interface LookUpResult {
   readonly extra?: readonly string[] | undefined;
   /** The listed addresses whose containers are reported as stopped (rule 13.19). */
   readonly stopped?: readonly string[] | undefined;
+  /** The stopped addresses whose pods have a different container that runs (rule 13.22). */
+  readonly partlyRunning?: readonly string[] | undefined;
   /** The listed addresses at which a process has just been restarted (rule 13.19). */
   readonly booting?:
     | readonly { readonly address: string; readonly startedAt: number }[]
@@ -72,7 +74,7 @@ export interface LookUpResult {
   readonly blocker?: string | undefined;
 }
 
-export type ResignReason = 'bootstrap' | 'pause' | 'newer-mesh' | 'hidden';
+export type ResignReason = 'bootstrap' | 'pause' | 'newer-mesh' | 'hidden' | 'unlisted';
 
 export type DiscoveryInput =
   | { readonly type: 'wake' }
@@ -110,4 +112,6 @@ export type DiscoveryOutput =
     }
   | Open
   | SurvivorEnded
+  /** This voter has found that it must give up its vote (rule 13.22). */
+  | { readonly type: 'unlisted' }
   | { readonly type: 'two-meshes'; readonly since: number };

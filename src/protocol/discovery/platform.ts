@@ -97,6 +97,9 @@ export const singleHost: Platform = {
 /** Lookup interval when no list is urgently needed, because each lookup loads the API server. */
 const slowPollMs = 5_000;
 
+/** Lookup interval of a voter in Kubernetes, which must notice a removed label (rule 13.22). */
+export const voterLookUpMs = 2_000;
+
 /** Kubernetes. The API server lists every pod that has a `podIP`, untruncated (rule 13.18). */
 export const kubernetes: Platform = {
   ...network,
@@ -108,5 +111,8 @@ export const kubernetes: Platform = {
   memberLookUpMsMax: slowPollMs,
   // Back off without limit, because there may be hundreds of workers that the selector omits.
   blockerLookUpMsMax: Infinity,
-  lookUpMs: ({ awaitsList }) => (awaitsList ? pollMs : slowPollMs),
+  lookUpMs: ({ awaitsList, hasQuorum }) => {
+    if (awaitsList) return pollMs;
+    return hasQuorum ? voterLookUpMs : slowPollMs;
+  },
 };

@@ -69,6 +69,7 @@ export function evaluatePods(pods: readonly Pod[], reader: PodReader): LookUpRes
     list,
     extra: [...new Set(pods.flatMap((pod) => pod.addresses))].filter((it) => !listed.has(it)),
     stopped: whereAll((pod) => pod.container === 'stopped' || (pod === own && isStale(reader))),
+    partlyRunning: whereAll((pod) => pod.container === 'stopped' && pod.startedAt !== undefined),
     booting: pods.flatMap(({ addresses: [address = ''], container, startedAt = -Infinity }) => {
       return container !== null && booting.has(address) ? { address, startedAt } : [];
     }),

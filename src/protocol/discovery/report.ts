@@ -26,7 +26,10 @@ export interface Note extends Instance {
   /** The sender's machine, if `zone` comes from the platform (rule 13.20). */
   readonly machine?: string | undefined;
   readonly wish: DesiredOptions;
-  /** `draining` after `close()` or the pod's deletion, and `leaving` once the work has finished. */
+  /**
+   * `draining` after `close()`, after the pod's deletion, or while the peer is unlisted
+   * (rule 13.22). `leaving` once the work has finished.
+   */
   readonly phase: 'open' | 'draining' | 'leaving';
   /**
    * Whether the sender knows that the receiver is leaving, and will not give it a vote

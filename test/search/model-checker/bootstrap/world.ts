@@ -200,6 +200,7 @@ export class World {
       // The model has no records. A late report can cause the warning without a split brain.
       case 'survivor-ended':
       case 'two-meshes':
+      case 'unlisted':
         return;
       default:
         return unreachable(output);
