@@ -343,6 +343,8 @@ export interface PeerOptions {
    * milliseconds. A peer waits this long before it bootstraps a new mesh. A lower value shortens
    * cold starts, but a value that is too low can cause split brain during a network partition.
    *
+   * With DNS or a function, a peer that has never been listed after this time gives up its vote.
+   *
    * In single-host mode, this option also sets how long the mesh waits after a holder crashes
    * before it passes the lock to the next waiter. A higher value gives the crashed holder's pending
    * writes and child processes more time to finish. Use the same value in every process.

@@ -184,6 +184,32 @@ test.each([
   expect((await list()).pods).toMatchObject([fields]);
 });
 
+function tokenWith(claims: unknown): string {
+  return ['header', Buffer.from(JSON.stringify(claims)).toString('base64url'), 'sig'].join('.');
+}
+
+const boundTo = (name: unknown) => tokenWith({ 'kubernetes.io': { pod: { name } } });
+
+test.each([
+  ['its own pod', boundTo('billing-1'), [address]],
+  ['a pod outside the selector', boundTo('worker'), []],
+  ['no pod', tokenWith({ 'kubernetes.io': { namespace: 'shop' } }), [address]],
+  ['a pod without a name', boundTo(7), [address]],
+  ['nothing', tokenWith(null), [address]],
+])('a peer whose token names %s uses the entry at its address or not', async (_, text, listed) => {
+  const { folder } = await mockApi(pods(pod(ip, { name: 'billing-1' })));
+  writeFileSync(`${folder}/token`, text);
+  const answer = await list();
+  expect(answer.list).toEqual(listed);
+  expect(answer.blocker?.includes('does not match this pod') ?? false).toBe(listed.length === 0);
+});
+
+test('the token takes precedence over a host name that a different pod has', async () => {
+  const { folder } = await mockApi(pods(pod(ip, { name: hostname() })));
+  writeFileSync(`${folder}/token`, boundTo('worker'));
+  expect((await list()).list).toEqual([]);
+});
+
 test('an unlisted member is warned only if no pod is listed', async () => {
   const api = await mockApi(pods(pod('127.0.0.3')));
   expect((await list(true)).warning).toBeUndefined();

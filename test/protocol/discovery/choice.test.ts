@@ -66,6 +66,8 @@ describe('the first linked voter proposes', () => {
     ['no closing peer', 'a:leaving', 'b:draining c', 'c'],
     ['one draining peer if all close', 'a:leaving', 'b:draining c:draining d:draining', 'b'],
     ['nothing while the only voter drains too', 'a:draining', 'b:draining', null],
+    ['a draining peer instead of an unlisted pod', 'a:draining:portless', 'b:draining', 'b'],
+    ['nothing for an unlisted pod without a successor', 'a:draining:portless', 'b:portless', null],
     ['nothing if all peers have finished their work', 'a:leaving', 'b:leaving', null],
     ['a proven successor before an older unproven one', 'a b c:gone', 'd:new e', 'a b e'],
     ['nothing for a voter whose link has just broken', 'a b c:down', 'd', null],
