@@ -110,6 +110,8 @@ class Fixture {
     while (this.accepted.length === 0) await setImmediate();
     const last = this.accepted.at(-1);
     if (last === undefined) throw new Error('Nothing was accepted');
+    near.markAuthenticated?.();
+    last.connection.markAuthenticated?.();
     return { near, nearEvents, far: last.connection, farEvents: last.events };
   }
 }

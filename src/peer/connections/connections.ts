@@ -299,7 +299,10 @@ export class Connections {
         if (!remote.isDialing(connection)) return;
         const step = handshake.receive(bytes);
         if (step.send !== null) connection.send(step.send);
-        if (step.state === 'linked') this.#onLinked(connection, step);
+        if (step.state === 'linked') {
+          connection.markAuthenticated?.();
+          this.#onLinked(connection, step);
+        }
         if (step.state !== 'refused') return;
         connection.close(step.objection.code);
         this.#onDialRefused(remote, connection, step);

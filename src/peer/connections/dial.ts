@@ -88,6 +88,8 @@ export class Dial {
   /** Authenticates this side. @throws {DialError} */
   async prove(): Promise<void> {
     assert(this.#proof !== null, 'a dial proves only to an authenticated listener');
+    // The listener is already authenticated. After `welcome`, this method would resume too late.
+    this.connection.markAuthenticated?.();
     this.connection.send(this.#proof);
     const step = await this.#next();
     if (step.state === 'linked') this.connection = withEncryption(this.connection, step.encryption);

@@ -87,6 +87,7 @@ export class Inbound {
     if (step.send !== null) connection.send(step.send);
     if (step.state === 'linked') {
       this.#clients.delete(client);
+      connection.markAuthenticated?.();
       this.#events.onLinked(connection, step);
     } else if (step.state === 'refused') {
       client.refused = true;

@@ -66,6 +66,12 @@ export interface Connection {
   /** Replaces the previous handlers. */
   attach(handlers: ConnectionHandlers): void;
   /**
+   * Lifts the limit on received data. Until this call, a real connection closes as `misused` if the
+   * other end sends more than a handshake needs. Call it before the `onMessage` that completes the
+   * handshake returns, because a large message may follow immediately.
+   */
+  markAuthenticated?(): void;
+  /**
    * Sends a message, or drops it if the connection is not open. Never throws. After the call,
    * neither the sender nor the connection may modify the bytes.
    */

@@ -20,6 +20,7 @@ import { nodeTimers } from '../runtime/node-timers.ts';
 import type { Listener, OnRefused } from '../runtime/transport.ts';
 import { watchClients } from './client-certificates.ts';
 import { checkTls, secureOptions } from './secure-options.ts';
+import { isExtraRequest, SingleRequest } from './single-request.ts';
 
 export type OnUpgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 
@@ -78,7 +79,8 @@ function serve(
   server.on('connection', (socket: Socket) => pending.add(socket));
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     pending.delete(request.socket);
-    onUpgrade(request, socket, head);
+    if (isExtraRequest(request)) socket.destroy();
+    else onUpgrade(request, socket, head);
   });
   // Close after a plain request, so that its socket does not stay pending.
   server.on('request', (_request, response) => {
@@ -101,6 +103,7 @@ function httpLimitsOf({ handshakeTimeoutMs }: PendingLimits): ServerOptions {
   return {
     connectionsCheckingInterval: Math.min(1_000, handshakeTimeoutMs),
     headersTimeout: handshakeTimeoutMs,
+    IncomingMessage: SingleRequest,
     keepAliveTimeout: 1,
     maxHeaderSize: 8 * 1024,
     requestTimeout: handshakeTimeoutMs,

@@ -16,6 +16,7 @@ import { isWebSocketUrl, redactUrl } from '../options/voter-url.ts';
 import type { Cause } from '../runtime/cause.ts';
 import { readCause } from '../runtime/foreign-text.ts';
 import { monotonicNow } from '../runtime/node-runtime.ts';
+import { isOldBun } from '../runtime/other-runtimes.ts';
 import type {
   Connection,
   ConnectionHandlers,
@@ -27,6 +28,7 @@ import { CertificateWatch } from './client-certificates.ts';
 import { faultOfClient, readCaCertificates } from './client-chain.ts';
 import { causeOfDial } from './dial-cause.ts';
 import { delayFailedWrites } from './failed-writes.ts';
+import { limitToHandshake } from './handshake-budget.ts';
 import { HostLookups } from './host-lookups.ts';
 import { listenOnFile, listenOnPort, remoteOf } from './own-port.ts';
 import { checkRenewal, secureOptions } from './secure-options.ts';
@@ -117,7 +119,8 @@ export class WebSocketTransport implements Transport {
     const onUpgrade = createUpgrader(this.#frameOptions(), (webSocket, { socket }) => {
       const connection = new WebSocketConnection(files ? onThisMachine : clientOf(socket));
       delayFailedWrites(socket, this.#limits.closeTimeoutMs);
-      connection.open(webSocket);
+      // In old Bun versions, an accepted WebSocket does not read from this socket.
+      connection.open(webSocket, isOldBun ? null : socket);
       connection.guard(() => onConnection(connection));
     });
     if (files) return files.listen((path) => listenOnFile(path, this.#limits, onUpgrade));
@@ -170,7 +173,7 @@ export class WebSocketTransport implements Transport {
       onUpgraded: (head) => {
         this.localIp = socket.localAddress;
         delayFailedWrites(socket, this.#limits.closeTimeoutMs);
-        connection.open(openClient(socket, head, this.#frameOptions()));
+        connection.open(openClient(socket, head, this.#frameOptions()), socket);
       },
       onFailed: (error) => connection.fail(certificate.causeOf(error) ?? causeOfDial(error)),
     });
@@ -237,6 +240,7 @@ class WebSocketConnection implements Connection {
   #misused = false;
   /** Whether some sent data has not been handed to the operating system yet. */
   #isBehind = false;
+  #liftLimit: (() => void) | undefined;
 
   constructor(end: OtherEnd, dialing?: Socket) {
     this.remote = end.remote;
@@ -248,10 +252,18 @@ class WebSocketConnection implements Connection {
   /**
    * Takes over an upgraded socket. An inbound connection has no handlers yet, so only a dialed
    * connection reports `onOpen`.
+   *
+   * @param stream the socket that the WebSocket reads from
    */
-  open(socket: WebSocket): void {
+  open(socket: WebSocket, stream: Socket | null): void {
     this.#dialing = undefined;
     this.#socket = socket;
+    if (stream !== null) {
+      this.#liftLimit = limitToHandshake(stream, () => {
+        this.#misused = true;
+        this.destroy('The other end sent too much data before authenticating');
+      });
+    }
     socket.on('message', (data, isBinary) => this.#onMessage(data, isBinary));
     socket.on('error', (error) => {
       this.#misused ||= isMisuse(error);
@@ -273,6 +285,10 @@ class WebSocketConnection implements Connection {
 
   attach(handlers: ConnectionHandlers): void {
     this.#handlers = handlers;
+  }
+
+  markAuthenticated(): void {
+    this.#liftLimit?.();
   }
 
   send(bytes: Uint8Array): void {
