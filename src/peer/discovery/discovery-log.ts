@@ -9,7 +9,14 @@ import { describeMs } from '../api/words.ts';
 import type { SharedContext } from '../driver/core-context.ts';
 import { describeSource, type Source } from '../options/resolve-discovery.ts';
 import { RateLimit } from '../runtime/rate-limit.ts';
-import { isMismatch, portFix, unresponsivePodFix, zoneFix } from './explanations.ts';
+import {
+  isMismatch,
+  oneVoterFix,
+  oneVoterHarm,
+  portFix,
+  unresponsivePodFix,
+  zoneFix,
+} from './explanations.ts';
 
 /**
  * Minimum duration of a problem before a warning. Brief problems are normal while instances
@@ -29,6 +36,12 @@ const podMsMin = 60_000;
  */
 const oneZoneDelayMs = 300_000;
 
+/**
+ * Delay before the `one-voter` warning. A service with one or three instances often has two during
+ * a rolling update.
+ */
+const oneVoterDelayMs = 300_000;
+
 type UnresponsiveResult = Extract<Result, { kind: 'silent' }> & { readonly since: number };
 
 export class DiscoveryLog {
@@ -43,6 +56,9 @@ export class DiscoveryLog {
   readonly #loggedCauses = new Set<string | undefined>();
   /** Due time of the `one-zone` warning. Infinity once sent, `null` while the voters are spread. */
   #oneZoneDueMs: number | null = null;
+  /** Time since which the mesh has had exactly two candidates, or Infinity. */
+  #twoCandidatesSinceMs = Infinity;
+  #hasWarnedOneVoter = false;
   #hasWarnedPortInUse = false;
   #hasWarnedIsolation = false;
 
@@ -129,6 +145,20 @@ export class DiscoveryLog {
       'Most voters are in the same zone. If that zone fails, no locks can be granted until a new ' +
       `mesh has formed. ${zoneFix}.`;
     this.#warnSeldom('one-zone', { type: 'one-zone', message });
+  }
+
+  /** @param isOnlyVoter false while a long `lockmesh run` command makes three voters possible */
+  onCandidates(hasTwo: boolean, isOnlyVoter: boolean): void {
+    // In single-host mode, a third process would not help if the host failed.
+    if (this.#hasWarnedOneVoter || this.#source.kind === 'folder') return;
+    const now = this.#context.runtime.monotonic();
+    this.#twoCandidatesSinceMs = hasTwo ? Math.min(this.#twoCandidatesSinceMs, now) : Infinity;
+    if (!isOnlyVoter || now - this.#twoCandidatesSinceMs < oneVoterDelayMs) return;
+    this.#hasWarnedOneVoter = true;
+    const message =
+      'This peer is the only voter, because the mesh has only two instances that can vote. ' +
+      `${oneVoterHarm}. ${oneVoterFix}.`;
+    this.#context.warner.warn({ type: 'one-voter', message });
   }
 
   onSplitBrain(since: number): void {

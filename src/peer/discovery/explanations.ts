@@ -191,6 +191,12 @@ export const zoneFix: string =
   '"zone" option to the availability zone of each instance. If you use Kubernetes and the pods ' +
   'have a zone label, spread the pods across three availability zones';
 
+export const oneVoterHarm: string =
+  "If the voter's host fails, no locks can be granted and no jobs can run until discovery stops " +
+  'listing that host, which can take ten minutes or more';
+
+export const oneVoterFix = 'Run a third instance, or a peer that only votes, on a third host';
+
 const eitherSide =
   'Either side may be misconfigured. If only one side is granting locks, fix the options on ' +
   'the side that is not';

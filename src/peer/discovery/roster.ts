@@ -7,6 +7,7 @@ import {
   chooseTarget,
   dependsOnOneZone,
   type Electorate,
+  hasTwoCandidates,
   isSettled,
   type Voter,
 } from '../../protocol/discovery/choice.ts';
@@ -75,6 +76,8 @@ export class Roster {
   hasLostVoters = false;
   /** Whether one zone held a quorum of the voters when this peer last had nothing to propose. */
   isOneZone = false;
+  /** Whether this peer votes, and saw exactly two candidates when no change was in progress. */
+  hasTwoCandidates = false;
   readonly #context: DiscoveryContext;
   readonly #proposals: Proposals;
   readonly #onNews: () => void;
@@ -181,6 +184,8 @@ export class Roster {
     this.#openedAtMs = isVoter ? Math.min(this.#openedAtMs, now) : Infinity;
     if (this.#mayAddVotersAtMs > now) this.wakeAt = Math.min(this.wakeAt, this.#mayAddVotersAtMs);
     const electorate = isVoter && target === null ? this.#electorate(own, links) : null;
+    if (electorate !== null) this.hasTwoCandidates = hasTwoCandidates(electorate);
+    else if (!isVoter) this.hasTwoCandidates = false;
     this.#settledEpoch = electorate && isSettled(electorate) ? epoch : 0;
     if (electorate && this.#proposal === null && this.#retryAt <= now) this.#choose(electorate);
     // Delay the first note, for a limited time, until discovery lists this peer. Voters count a

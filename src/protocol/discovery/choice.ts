@@ -79,6 +79,18 @@ export function dependsOnOneZone({ members, voters }: Electorate): boolean {
   return isCrowded && members.every((member) => sharesZone(member, voters));
 }
 
+/**
+ * Returns whether exactly two instances can vote, so that only one of them does. `lockmesh run`
+ * commands do not count, because they come and go.
+ */
+export function hasTwoCandidates({ members, voters }: Electorate): boolean {
+  const peers = [...voters.filter(({ link }) => link !== 'gone'), ...members];
+  const instances = peers.filter(({ note }) => {
+    return note === null || (isCandidate(note, 'open') && !note.isCommand);
+  });
+  return instances.length === 2;
+}
+
 function chooseVoters({ members, voters }: Electorate, phase: Note['phase']): readonly Chosen[] {
   const staying = voters.filter(({ link, note }) => {
     // An unlisted pod is about to resign, so even a draining peer is a better voter (rule 13.22).

@@ -1,4 +1,4 @@
-/** When voters warn about their zones, and about an unresponsive pod (rule 13.20). */
+/** When voters warn about their zones, their number and an unresponsive pod (rule 13.20). */
 
 import { expect, test, vi } from 'vitest';
 import { DiscoveryLog } from '../../../src/peer/discovery/discovery-log.ts';
@@ -19,6 +19,16 @@ test('voters in one availability zone warn once, and not during a rolling update
     return warn.mock.calls.length;
   });
   expect(counts).toEqual([0, 0, 0, 0, 0, 1, 1]);
+});
+
+test('a command that votes for a while postpones one-voter, but does not restart its delay', () => {
+  const { clock, log, warn } = open();
+  const counts = [true, false, false, true, true].map((isOnlyVoter) => {
+    log.onCandidates(true, isOnlyVoter);
+    clock.now += 200_000;
+    return warn.mock.calls.length;
+  });
+  expect(counts).toEqual([0, 0, 0, 1, 1]);
 });
 
 test.each([

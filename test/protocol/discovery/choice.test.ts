@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import {
   chooseTarget,
   dependsOnOneZone,
+  hasTwoCandidates,
   isSettled,
 } from '../../../src/protocol/discovery/choice.ts';
 import { leavesAt } from '../../../src/protocol/discovery/handoff.ts';
@@ -108,6 +109,24 @@ test.each([
   ['a', 'b:zone=a', false],
 ])('the voters %s with the members %j depend on one zone: %s', (voters, members, expected) => {
   expect(dependsOnOneZone(electorateOf(voters, members))).toBe(expected);
+});
+
+test.each([
+  ['a', 'b', true],
+  ['a', 'b:new', true],
+  ['a', '', false],
+  ['a', 'b c:new', false],
+  ['a b c', '', false],
+  ['a b c:gone', '', true],
+  ['a:draining', 'b', false],
+  ['a', 'b:draining', false],
+  ['a', 'b c:portless', true],
+  ['a', 'b:run', false],
+  ['a:run', 'b', false],
+  ['a', 'b c:run', true],
+  ['a b c:run', '', true],
+])('the voters %s with the members %j are two candidates: %s', (voters, members, expected) => {
+  expect(hasTwoCandidates(electorateOf(voters, members))).toBe(expected);
 });
 
 test.each([

@@ -46,7 +46,9 @@ describe('a healthy mesh', { timeout: 120_000 }, () => {
     const { codes, text } = await examine(service.discover, { secret, timeout: 40_000 });
     expect(codes, text).toEqual([]);
     expect(text).toMatch(new RegExp(`^No problems found. ${count} of ${count} peers? responded`));
-    expect(text).not.toMatch(/^\?|state ?file|its "?voters/im);
+    const oneVoter = /^\? \S+ is the only voter/m;
+    expect(oneVoter.test(text)).toBe(count === 2);
+    expect(text.replace(oneVoter, '')).not.toMatch(/^\?|state ?file|its "?voters/im);
   });
 
   test('in single-host mode has no findings, although it has one zone', async () => {
