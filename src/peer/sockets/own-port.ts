@@ -20,7 +20,7 @@ import { nodeTimers } from '../runtime/node-timers.ts';
 import type { Listener, OnRefused } from '../runtime/transport.ts';
 import { watchClients } from './client-certificates.ts';
 import { checkTls, secureOptions } from './secure-options.ts';
-import { isExtraRequest, SingleRequest } from './single-request.ts';
+import { ExtraRequest, SingleRequest } from './single-request.ts';
 
 export type OnUpgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 
@@ -79,7 +79,7 @@ function serve(
   server.on('connection', (socket: Socket) => pending.add(socket));
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     pending.delete(request.socket);
-    if (isExtraRequest(request)) socket.destroy();
+    if (request instanceof ExtraRequest) socket.destroy();
     else onUpgrade(request, socket, head);
   });
   // Close after a plain request, so that its socket does not stay pending.

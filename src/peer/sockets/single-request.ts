@@ -9,24 +9,23 @@ import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 
 const usedSockets = new WeakSet<Socket>();
-const extraRequests = new WeakSet<IncomingMessage>();
 
-/** A class for the server's `IncomingMessage` option. */
-export class SingleRequest extends IncomingMessage {
-  constructor(...args: ConstructorParameters<typeof IncomingMessage>) {
-    super(...args);
-    const [socket] = args;
-    // Other runtimes may have their own parser, which passes different arguments.
-    if (!(socket instanceof Socket)) return;
-    if (usedSockets.has(socket)) {
-      extraRequests.add(this);
-      Object.defineProperty(this, 'upgrade', { get: () => true, set() {} });
-    }
-    usedSockets.add(socket);
+/** A request that is not its socket's first. The server must destroy that socket. */
+export class ExtraRequest extends IncomingMessage {
+  get upgrade(): boolean {
+    return true;
   }
+
+  set upgrade(_: boolean) {}
 }
 
-/** Returns whether a request is not its socket's first. The caller must then destroy the socket. */
-export function isExtraRequest(request: IncomingMessage): boolean {
-  return extraRequests.has(request);
-}
+/** The server's `IncomingMessage` option. A socket's first request keeps Node's own class. */
+export const SingleRequest: typeof IncomingMessage = new Proxy(IncomingMessage, {
+  construct(target, args): IncomingMessage {
+    const [socket] = args;
+    if (usedSockets.has(socket)) return new ExtraRequest(socket);
+    // Other runtimes may have their own parser, which passes different arguments.
+    if (socket instanceof Socket) usedSockets.add(socket);
+    return Reflect.construct(target, args);
+  },
+});
