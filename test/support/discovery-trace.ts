@@ -47,6 +47,7 @@
  *     run 1000                      advances time by that many milliseconds
  *     questions                     prints who has queried whom since the last `questions`
  *     lookups a                     prints the times of a's lookups, and a's address
+ *     handoff a                     prints to which peers the voter a may pass its vote
  *     offer a                       prints whether a is a candidate for a vote
  *     successor a                   prints whether an unlinked peer could take over a's vote
  */
@@ -115,6 +116,10 @@ function offerOf({ discovery, id }: Peer): string {
   return `${id} is a candidate${discovery.avoidsVote ? ' only as a last resort' : ''}`;
 }
 
+function handoffOf({ discovery: { successorsLinkedBy: at }, id }: Peer): string {
+  return `${id} may choose ${at === Infinity ? 'any peer' : `peers linked by ${at / 1_000} s`}`;
+}
+
 class Player {
   readonly #peers = new Map<string, Peer>();
   readonly #noted = new Map<string, Report>();
@@ -162,6 +167,7 @@ class Player {
     else if (command === 'stopped') this.#stopped = words;
     else if (command === 'partly') this.#partlyRunning = words;
     else if (command === 'vote') this.#moveVote(this.#peer(id));
+    else if (command === 'handoff') return [handoffOf(this.#peer(id))];
     else if (command === 'offer') return [offerOf(this.#peer(id))];
     else if (command === 'obstacle') set({ blocker: 'other instances see another list' });
     else if (command === 'clear') set({ blocker: undefined });

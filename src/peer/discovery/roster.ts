@@ -11,6 +11,7 @@ import {
   isSettled,
   type Voter,
 } from '../../protocol/discovery/choice.ts';
+import type { Discovery } from '../../protocol/discovery/discovery.ts';
 import { type Departure, leavesAt } from '../../protocol/discovery/handoff.ts';
 import type { Note } from '../../protocol/discovery/report.ts';
 import { stepMsAfter } from '../../protocol/discovery/step-time.ts';
@@ -28,7 +29,10 @@ import { Takeovers } from './takeovers.ts';
 
 export type DiscoveryContext = PeerContext & { readonly settings: ResolvedDiscovery };
 
+type DiscoveryView = Pick<Discovery, 'answer' | 'successorsLinkedBy'>;
+
 interface Linked {
+  readonly linkedAtMs: number;
   /** Upper bound on the peer's start time, on this peer's monotonic clock. */
   startedAtMs: number;
   note: Note | null;
@@ -89,6 +93,7 @@ export class Roster {
   /** Address at which this peer offers to vote. */
   #address: string | null = null;
   #terminating: ReadonlySet<string | null> = new Set();
+  #successorsLinkedBy = Infinity;
   /** The current epoch if this peer is a voter and considers the mesh settled, and otherwise 0. */
   #settledEpoch = 0;
   #proposal: MeshOptions | null = null;
@@ -146,8 +151,8 @@ export class Roster {
   }
 
   onLinkUp(peer: PeerId): void {
-    const startedAtMs = this.#context.runtime.monotonic();
-    this.#linked.set(peer, { startedAtMs, note: null, sent: '' });
+    const now = this.#context.runtime.monotonic();
+    this.#linked.set(peer, { linkedAtMs: now, startedAtMs: now, note: null, sent: '' });
     this.#takeovers.onLinkUp(peer);
   }
 
@@ -167,15 +172,15 @@ export class Roster {
    * each change, and about once a second.
    *
    * @param own this peer's note
-   * @param terminating the addresses whose processes the platform is about to terminate
    */
-  review(own: Note & Sender, hasQuorum: boolean, terminating: readonly string[]): void {
+  review(own: Note & Sender, hasQuorum: boolean, discovery: DiscoveryView): void {
     const { core, mesh, runtime } = this.#context;
     const { epoch, target } = mesh.state;
     const now = runtime.monotonic();
     const links = new Map(core.driver.linkStatus().map((link) => [link.peer, link]));
     this.#address = own.address;
-    this.#terminating = new Set(terminating);
+    this.#terminating = new Set(discovery.answer.terminating);
+    this.#successorsLinkedBy = discovery.successorsLinkedBy;
     this.#updatePeers(links);
     this.#updateVotes(links, now);
     this.wakeAt = Math.min(...[this.#retryAt, this.#stuckAtMs].filter((at) => at > now));
@@ -330,8 +335,10 @@ export class Roster {
       return { ...voter, link: this.#linkOf(links.get(id), note !== null, now), note };
     });
     const mayGrow = now >= this.#mayAddVotersAtMs;
-    const members = [...this.#linked].flatMap(([id, { note, startedAtMs }]) => {
+    const members = [...this.#linked].flatMap(([id, { linkedAtMs, note, startedAtMs }]) => {
       if (note === null || configuration.voters.includes(id)) return [];
+      // An unlisted voter must not pass its vote to a peer that a rival may overlook (rule 13.22).
+      if (linkedAtMs > this.#successorsLinkedBy) return [];
       // A `lockmesh run` process is proven only after a lease, even in single-host mode, so that
       // killing two such commands does not destroy a service's mesh (rule 13.10).
       const leases = note.isCommand ? 1 : this.#context.settings.platform.probationLeases;

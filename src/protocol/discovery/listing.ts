@@ -3,8 +3,9 @@
  *
  * A bootstrapping peer, the *rival*, cannot find an unlisted voter. That voter therefore reports
  * itself as draining, so that any other candidate replaces it. If none does, it resigns before the
- * rival can open a mesh. The deadline counts from the last moment at which no rival can have begun
- * its wait, and not from the moment at which the voter notices, because the voter may be paused.
+ * rival can open a mesh. The deadline counts from the last *safe moment*, before which no rival can
+ * have begun its wait. It does not count from the moment at which the voter notices, because the
+ * voter may be busy.
  *
  *     listed ──▶ unlisted: hands off its vote ──deadline──▶ resigns
  *        ▲──────────────────── listed again ──────────────────┘
@@ -32,40 +33,50 @@ export interface Listing {
   readonly unlistedAt: number;
   /** Time at which this peer resigns, unless it is listed or loses its vote first. */
   readonly resignAt: number;
-  /** Records the result of this peer's own lookup, which it sent at `askedAt`. */
+  /**
+   * Only a peer that has been linked since this time may get the vote. While a rival may be
+   * running, a later peer could be one that the rival has cleared or has not listed (rule 13.6).
+   */
+  readonly successorsLinkedBy: number;
+  /** Time from which this peer's lookups as a member back off. */
+  readonly seeksSince: number;
+  /** Records the result of this peer's own lookup. */
   onList(list: OwnList, own: OwnState): void;
   review(view: ListingView): void;
 }
 
 interface OwnList {
   readonly askedAt: number;
-  /** The listed addresses, without those of stopped containers. */
-  readonly running: readonly string[];
+  /** The addresses that count as listed. */
+  readonly listed: readonly string[];
   readonly extra: readonly string[];
 }
 
 export function createListing({ delayMs, platform }: DiscoveryOptions, now: number): Listing {
-  if (!platform.votesUnlisted) return new PodListing();
-  return new NameListing(delayMs, platform.hasUnlistedPeers ? now : Infinity);
+  if (!platform.votesUnlisted) return new PodListing(delayMs, now);
+  return new NameListing(delayMs, now, !platform.hasUnlistedPeers);
 }
 
 /**
  * With DNS or a function, a result may be old or truncated, so a missing address proves nothing.
- * Only a peer that has never been listed counts as unlisted.
+ * Only a peer that has never seen itself in a list counts as unlisted.
  */
 class NameListing implements Listing {
   unlistedAt: number;
   resignAt = Infinity;
+  successorsLinkedBy = Infinity;
+  seeksSince: number;
   readonly #delayMs: number;
-  /** The last time at which a rival had to start its wait of `discoveryDelay` afresh. */
   #safeAt: number;
 
-  /** @param startedAt `Infinity` in single-host mode, where every peer is listed */
-  constructor(delayMs: number, startedAt: number) {
+  /** @param isAlwaysListed true in single-host mode */
+  constructor(delayMs: number, now: number, isAlwaysListed: boolean) {
     this.#delayMs = delayMs;
-    this.#safeAt = startedAt;
+    this.#safeAt = now;
+    this.seeksSince = now;
     // A peer that gets a vote as soon as it starts needs time to hand it off before its deadline.
-    this.unlistedAt = startedAt + delayMs - handoffMs;
+    this.unlistedAt = now + delayMs - handoffMs;
+    if (isAlwaysListed) this.#onListed();
   }
 
   onList({ extra }: OwnList, { addresses }: OwnState): void {
@@ -73,19 +84,27 @@ class NameListing implements Listing {
     if (addresses.some((address) => extra.includes(address))) this.#onListed();
   }
 
-  review({ contacts, isListed, isVoter, own }: ListingView): void {
+  review(view: ListingView): void {
+    const { contacts, isListed, isVoter, own } = view;
     if (isListed) this.#onListed();
     if (this.unlistedAt === Infinity) return;
-    // A listed peer that gives this member a vote has a quorum, which restarts every rival's wait
-    // (rule 13.5). The further wait of one lease covers the locks that this peer renews as a voter.
-    const hasListedLink = contacts.list.some((address) => own.linked.has(address));
-    if (hasListedLink && !isVoter) this.#safeAt = own.now;
-    this.resignAt = isVoter ? this.#safeAt + this.#delayMs : Infinity;
+    // A listed voter must take part in the change that ends this state. It has a quorum then, which
+    // restarts every rival's wait (rule 13.5).
+    const isSafe = needsListedVoter(own, contacts.list);
+    if (isSafe && own.hasQuorum) this.#safeAt = own.now;
+    // If the list omits the voters, it may be outdated, so restart the backoff of the lookups.
+    if (!isSafe) this.seeksSince = Math.max(this.seeksSince, this.#safeAt);
+    const isExposed = isVoter && !isSafe;
+    // The rival waits for the delay and then for a lease, in which this voter's locks expire.
+    this.resignAt = isExposed ? this.#safeAt + this.#delayMs : Infinity;
+    const isWary = isExposed && own.now >= this.unlistedAt && mayHaveRival(view);
+    this.successorsLinkedBy = isWary ? this.#safeAt : Infinity;
   }
 
   #onListed(): void {
     this.unlistedAt = Infinity;
     this.resignAt = Infinity;
+    this.successorsLinkedBy = Infinity;
     this.#safeAt = Infinity;
   }
 }
@@ -94,39 +113,68 @@ class NameListing implements Listing {
 class PodListing implements Listing {
   unlistedAt = Infinity;
   resignAt = Infinity;
+  successorsLinkedBy = Infinity;
+  readonly seeksSince: number;
+  readonly #delayMs: number;
   #wasListed = false;
-  /** The last time at which no rival can have been listed without finding this mesh. */
   #safeAt = -Infinity;
+  /** The last lookup that returned no pod. A rival may have begun its wait, but was not listed. */
+  #emptyAt = -Infinity;
   /** Time since which a listed address may have been hiding a rival. */
   #doubtsSince = Infinity;
 
-  onList({ askedAt, running }: OwnList, { addresses, now }: OwnState): void {
-    const isListed = addresses.some((address) => running.includes(address));
-    // An empty list shows neither a rival nor a successor, so it is no reason to move the vote.
-    if (isListed || running.length === 0) this.#safeAt = Math.max(this.#safeAt, askedAt);
-    else if (this.#wasListed) this.unlistedAt = Math.min(this.unlistedAt, now);
-    if (!isListed) return;
-    this.#wasListed = true;
-    this.unlistedAt = Infinity;
+  constructor(delayMs: number, now: number) {
+    this.#delayMs = delayMs;
+    this.seeksSince = now;
   }
 
-  review({ contacts, isVoter, leaseMs, own }: ListingView): void {
+  onList({ askedAt, listed }: OwnList, own: OwnState): void {
+    const isListed = own.addresses.some((address) => listed.includes(address));
+    if (isListed || needsListedVoter(own, listed)) this.#safeAt = Math.max(this.#safeAt, askedAt);
+    this.#wasListed ||= isListed;
+    if (isListed) this.unlistedAt = Infinity;
+    // An empty list shows neither a rival nor a successor, so it is no reason to move the vote.
+    else if (listed.length === 0) this.#emptyAt = askedAt;
+    else if (this.#wasListed) this.unlistedAt = Math.min(this.unlistedAt, own.now);
+  }
+
+  review(view: ListingView): void {
+    const { contacts, isVoter, leaseMs, own } = view;
     // A member reads no lists, so it can get a vote after it has lost its label. Until then, the
     // voters that give it a quorum obey this rule in its place.
     if (own.hasQuorum && !isVoter) this.#safeAt = own.now;
-    if (!isVoter || this.unlistedAt === Infinity) {
-      this.#doubtsSince = Infinity;
-      this.resignAt = Infinity;
-      return;
-    }
-    const hasDoubt = contacts.list.some((address) => mayHideRival(contacts.ensure(address), own));
+    const isUnlistedVoter = isVoter && this.unlistedAt !== Infinity;
+    const isExposed = isUnlistedVoter && !needsListedVoter(own, contacts.list);
+    const hasDoubt = isExposed && mayHaveRival(view);
     this.#doubtsSince = hasDoubt ? Math.min(this.#doubtsSince, own.now) : Infinity;
-    // A refusal usually means that a successor is booting. But a firewall may refuse on behalf of a
-    // running rival, which can open its mesh one lease after it was listed (rule 13.7).
-    const lastAt = this.#safeAt + Math.max(leaseMs, voterLookUpMs + handoffMs);
-    // Resign earlier beside an unresponsive address, so that the members' locks expire in time too.
-    this.resignAt = Math.min(lastAt, this.#doubtsSince + handoffMs);
+    this.successorsLinkedBy = hasDoubt ? Math.max(this.#safeAt, this.#emptyAt) : Infinity;
+    // Resign early beside an unresponsive address, so that the members' locks expire in time too.
+    const earlyAt = this.#doubtsSince + handoffMs;
+    this.resignAt = isExposed ? Math.min(earlyAt, this.#lastAt(leaseMs)) : Infinity;
   }
+
+  /**
+   * A refusal usually means that a successor is booting. But a firewall may refuse on behalf of a
+   * running rival, which can open its mesh one lease after it was listed (rule 13.7).
+   */
+  #lastAt(leaseMs: number): number {
+    // A short lease leaves no time for a handoff, so also use the rival's delay where it applies.
+    const waitMs = Math.min(Math.max(leaseMs, voterLookUpMs + handoffMs), leaseMs + this.#delayMs);
+    return Math.max(this.#safeAt + waitMs, this.#emptyAt + leaseMs);
+  }
+}
+
+/** Returns whether every quorum contains a listed voter, which a rival must find. */
+function needsListedVoter({ mesh }: OwnState, list: readonly string[]): boolean {
+  if (mesh === null) return false;
+  const { configuration, target } = mesh.state;
+  return [configuration, target ?? configuration].every(({ addresses, quorum }) => {
+    return addresses.filter((url) => !list.includes(url.replace(/^wss?:\/\//, ''))).length < quorum;
+  });
+}
+
+function mayHaveRival({ contacts, own }: ListingView): boolean {
+  return contacts.list.some((address) => mayHideRival(contacts.ensure(address), own));
 }
 
 /** Returns whether an unlinked address has neither responded nor refused promptly. */

@@ -20,7 +20,7 @@ export interface PacingView {
   readonly contacts: Pick<Contacts, 'isExtra' | 'list'>;
   readonly bootstrap: Pick<Bootstrap, 'hasResigned' | 'isAnnounced' | 'needsAnswerOf'>;
   readonly survivors: Pick<Survivors, 'isAt'>;
-  /** The time since this peer was created or, in Kubernetes, since it became unlisted. */
+  /** The time since this peer was created, or since it last restarted its backoff (rule 13.22). */
   readonly ageMs: number;
   /**
    * The serial number of the last query or lookup sent before this closing peer finished its work.
