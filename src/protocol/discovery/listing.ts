@@ -150,17 +150,19 @@ class PodListing implements Listing {
     this.successorsLinkedBy = hasDoubt ? Math.max(this.#safeAt, this.#emptyAt) : Infinity;
     // Resign early beside an unresponsive address, so that the members' locks expire in time too.
     const earlyAt = this.#doubtsSince + handoffMs;
-    this.resignAt = isExposed ? Math.min(earlyAt, this.#lastAt(leaseMs)) : Infinity;
+    this.resignAt = isExposed ? Math.min(earlyAt, this.#lastAt(leaseMs, own)) : Infinity;
   }
 
   /**
    * A refusal usually means that a successor is booting. But a firewall may refuse on behalf of a
    * running rival, which can open its mesh one lease after it was listed (rule 13.7).
    */
-  #lastAt(leaseMs: number): number {
+  #lastAt(leaseMs: number, { mesh }: OwnState): number {
     // A short lease leaves no time for a handoff, so also use the rival's delay where it applies.
     const waitMs = Math.min(Math.max(leaseMs, voterLookUpMs + handoffMs), leaseMs + this.#delayMs);
-    return Math.max(this.#safeAt + waitMs, this.#emptyAt + leaseMs);
+    // The rival's clock may run faster than this peer's.
+    const rate = 1 - (mesh?.state.configuration.maxClockDrift ?? 0);
+    return Math.max(this.#safeAt + rate * waitMs, this.#emptyAt + rate * leaseMs);
   }
 }
 
