@@ -4,6 +4,7 @@ import type { Result } from '../../../../src/protocol/discovery/report.ts';
 import type { Step } from '../traverse.ts';
 import { type Peer, stages } from './peer.ts';
 import { type Budget, budgetNames } from './scope.ts';
+import { statuses } from './source.ts';
 import type { World } from './world.ts';
 
 interface Action extends Step {
@@ -12,9 +13,10 @@ interface Action extends Step {
 
 /** The actions of the scope. Each one checks and spends its budget. */
 export function actionsOf(world: World): readonly Step[] {
-  const actions = [beatOf(world)];
+  const actions = [beatOf(world), partitionOf(world)];
   for (const peer of world.peers) {
     actions.push(...processActions(world, peer), ...coreActions(world, peer));
+    if (world.scope.platform === 'kubernetes') actions.push(...podActions(world, peer));
     if (peer.isActive) actions.push(...lookUpActions(world, peer));
     for (const other of world.peers.filter((it) => it !== peer)) {
       actions.push(...meshActions(world, peer, other));
@@ -45,8 +47,14 @@ function beatOf(world: World): Action {
     isPossible() {
       let pending = 0;
       for (const peer of world.peers) {
+        // The budget is not spent yet, so `now` is the time before this beat.
+        if (peer.has('lookUpDeadline') && peer.get('lookUpDeadline') === world.now) return false;
         if (peer.get('lookUp') === stages.requested) pending += 1;
-        for (const stage of peer.stages) if (stage === stages.requested) pending += 1;
+        const mayHang = world.scope.hanging?.includes(peer.id);
+        for (const to of world.peers) {
+          if (mayHang && !peer.reaches(to)) continue;
+          if (peer.stages[to.index] === stages.requested) pending += 1;
+        }
       }
       return pending <= (world.scope.slowMax ?? 0);
     },
@@ -54,9 +62,9 @@ function beatOf(world: World): Action {
       const running = world.peers.filter((peer) => peer.has('isRunning'));
       for (const peer of running) {
         if (peer.get('listingDeadline') === world.now) world.publish(peer);
-        if (peer.get('lockDeadline') !== world.now) continue;
+        if (!peer.has('lockDeadline')) continue;
         if (world.isServed(peer)) world.grant(peer);
-        else {
+        else if (peer.get('lockDeadline') === world.now) {
           peer.dropLock();
           world.reached.add('lock expires');
         }
@@ -65,6 +73,26 @@ function beatOf(world: World): Action {
       if (running.filter((peer) => world.isAnnounced(peer)).length > 1) {
         world.reached.add('rival announcements');
       }
+      if (world.scope.apart !== undefined) noteHiddenVoters(world, running);
+    },
+  };
+}
+
+function noteHiddenVoters(world: World, running: readonly Peer[]): void {
+  for (const peer of running.filter(({ isActive }) => isActive)) {
+    if (!running.some((other) => other.isVoter && !peer.reaches(other))) continue;
+    if (world.isAnnounced(peer)) world.reached.add('announcement beside a hidden voter');
+    if (world.isBlocked(peer)) world.reached.add(`${peer.id} waits for a hidden voter`);
+  }
+}
+
+function partitionOf({ peers, scope }: World): Action {
+  return {
+    name: 'partition',
+    spends: 'partitions',
+    isPossible: () => true,
+    take() {
+      for (const peer of peers) if (scope.apart?.includes(peer.id)) peer.set('isCutOff', 1);
     },
   };
 }
@@ -78,7 +106,11 @@ function processActions(world: World, peer: Peer): readonly Action[] {
     },
     {
       name: `publish ${peer.id}`,
-      isPossible: () => peer.has('listingDeadline'),
+      isPossible() {
+        if (world.scope.platform !== 'kubernetes') return peer.has('listingDeadline');
+        // A pod may be listed before its peer listens, or arbitrarily late.
+        return !peer.has('isListed') && !peer.has('isOmitted') && !peer.hasExited;
+      },
       take: () => world.publish(peer),
     },
     {
@@ -90,8 +122,43 @@ function processActions(world: World, peer: Peer): readonly Action[] {
     },
     {
       name: `unlist ${peer.id}`,
-      isPossible: () => !peer.has('isRunning') && peer.has('isListed'),
+      isPossible: () => peer.hasExited && peer.has('isListed'),
       take: () => peer.set('isListed', 0),
+    },
+  ];
+}
+
+function podActions(world: World, peer: Peer): readonly Action[] {
+  const { sidecars = '', unlabeled = '' } = world.scope;
+  return [
+    {
+      name: `status ${peer.id}`,
+      isPossible() {
+        const status = peer.get('status');
+        if (!peer.has('isListed') || status === statuses.stopped) return false;
+        return status !== statuses.runs || peer.hasExited || sidecars.includes(peer.id);
+      },
+      take() {
+        const status = peer.get('status') + 1;
+        peer.set('status', status);
+        if (status !== statuses.runs && peer.has('isRunning')) {
+          world.reached.add(`${peer.id} is reported as stopped while it runs`);
+        }
+        world.onPodChange(peer);
+      },
+    },
+    {
+      name: `unlabel ${peer.id}`,
+      isPossible: () => unlabeled.includes(peer.id) && peer.has('isListed'),
+      take() {
+        peer.set('isListed', 0);
+        peer.set('isOmitted', 1);
+      },
+    },
+    {
+      name: `dead-pod ${peer.id}`,
+      isPossible: () => peer.has('deadPod'),
+      take: () => peer.set('deadPod', peer.get('deadPod') - 1),
     },
   ];
 }
@@ -106,7 +173,11 @@ function coreActions(world: World, peer: Peer): readonly Action[] {
     },
     {
       name: `no-quorum ${peer.id}`,
-      isPossible: () => peer.has('hasQuorum'),
+      isPossible() {
+        // No one queries a passive peer that is never listed, so its quorum does not matter.
+        if (!peer.has('hasQuorum') || (peer.has('isOmitted') && !peer.isActive)) return false;
+        return !world.scope.isHealthy || !world.isServed(peer);
+      },
       take: () => world.setQuorum(peer, false),
     },
     {
@@ -137,14 +208,19 @@ function meshActions(world: World, from: Peer, to: Peer): readonly Action[] {
     {
       name: `late-report ${pair}`,
       spends: 'lateReports',
-      isPossible: () => from.isVoter && to.has('isRunning') && !shareMesh(),
+      isPossible: () => from.isVoter && to.has('isRunning') && !shareMesh() && from.reaches(to),
       take: () => world.hear(to, world.reportOf(from), true),
     },
     {
       name: `vote ${pair}`,
       spends: 'moves',
-      isPossible: () => from.isVoter && shareMesh(),
+      isPossible() {
+        if (!from.isVoter || !shareMesh() || !from.reaches(to)) return false;
+        if (world.scope.successors?.includes(to.id) === false) return false;
+        return !world.scope.isHealthy || (to.has('hasQuorum') && world.offersAddress(to));
+      },
       take() {
+        if (world.isUnlistable(from)) world.reached.add('unlisted voter hands off its vote');
         for (const peer of world.peers.filter((it) => it.isActive && it !== from && it !== to)) {
           if (world.isInDelay(peer)) world.reached.add('vote moves during the wait');
           if (world.isAnnounced(peer)) world.reached.add('vote moves after the announcement');
@@ -163,8 +239,7 @@ function meshActions(world: World, from: Peer, to: Peer): readonly Action[] {
 }
 
 function lookUpActions(world: World, peer: Peer): readonly Action[] {
-  const read = (): number =>
-    world.peers.reduce((bits, it) => (it.has('isListed') ? bits | it.bit : bits), 0);
+  const { lookUpMsMax } = world.scope;
   return [
     {
       name: `delay-list ${peer.id}`,
@@ -172,18 +247,14 @@ function lookUpActions(world: World, peer: Peer): readonly Action[] {
       isPossible: () => peer.get('lookUp') === stages.requested,
       take() {
         peer.set('lookUp', stages.answered);
-        peer.set('list', read());
+        peer.set('list', world.source.read(peer, world.now));
+        if (lookUpMsMax !== undefined) peer.set('lookUpDeadline', world.now + lookUpMsMax);
       },
     },
     {
       name: `list ${peer.id}`,
       isPossible: () => peer.has('lookUp'),
-      take() {
-        const bits = peer.get('lookUp') === stages.answered ? peer.get('list') : read();
-        peer.set('lookUp', stages.none);
-        peer.set('list', 0);
-        world.step(peer, `listed ${bits}`, () => ({ type: 'listed', list: world.idsIn(bits) }));
-      },
+      take: () => world.list(peer),
     },
   ];
 }
@@ -193,12 +264,14 @@ function questionActions(world: World, from: Peer, to: Peer): readonly Action[] 
   const pair = `${from.id}>${to.id}`;
   const { index } = to;
   const isAt = (stage: number): boolean => from.stages[index] === stage;
+  const isOpen = (): boolean => to.has('isRunning') && from.reaches(to);
   const finish = (key: string, result: Result): void => {
     from.endQuestion(index);
     if (!from.has('isRunning')) return;
     world.step(from, `${pair} ${key}`, () => ({ type: 'result', address: to.id, result }));
   };
-  const timeOut = (): void => finish('silent', { kind: 'silent', detail: 'no answer' });
+  const timeOut = (): void =>
+    finish('silent', { kind: 'silent', detail: 'no answer', cause: 'timeout' });
   const send = (): void => {
     from.stages[index] = stages.sent;
     from.questions[index] = world.reportOf(from);
@@ -221,7 +294,8 @@ function questionActions(world: World, from: Peer, to: Peer): readonly Action[] 
       name: `ask ${pair}`,
       isPossible: () => isAt(stages.requested),
       take() {
-        if (!to.has('isRunning')) return finish('refuses', { kind: 'refuses' });
+        if (!from.reaches(to) && !world.scope.isFirewall) return timeOut();
+        if (!isOpen()) return finish('refuses', { kind: 'refuses' });
         send();
         deliverQuestion();
         deliverAnswer();
@@ -230,7 +304,7 @@ function questionActions(world: World, from: Peer, to: Peer): readonly Action[] 
     {
       name: `send ${pair}`,
       spends: 'delays',
-      isPossible: () => isAt(stages.requested) && to.has('isRunning'),
+      isPossible: () => isAt(stages.requested) && isOpen(),
       take: send,
     },
     { name: `question ${pair}`, isPossible: () => isAt(stages.sent), take: deliverQuestion },

@@ -4,6 +4,7 @@ import { join, relative } from 'node:path';
 import { compileFunction } from 'node:vm';
 import { build } from 'rolldown';
 import type { Discovery } from '../../../../src/protocol/discovery/discovery.ts';
+import type { readPodList } from '../../../../src/protocol/discovery/own-pod.ts';
 import type {
   DiscoveryInput,
   DiscoveryOutput,
@@ -14,7 +15,10 @@ import { projectRoot } from '../../../support/project-root.ts';
 import type { Changes } from '../../mutation/mutate.ts';
 import { Numbering } from '../numbering.ts';
 
-export type Code = typeof platforms & { readonly Discovery: typeof Discovery };
+export type Code = typeof platforms & {
+  readonly Discovery: typeof Discovery;
+  readonly readPodList: typeof readPodList;
+};
 
 /** Bundles `Discovery` with each `#field` renamed to `_field`, so that it can be cloned. */
 export async function loadDiscovery(changes: Changes = new Map()): Promise<Code> {
@@ -27,7 +31,8 @@ export async function loadDiscovery(changes: Changes = new Map()): Promise<Code>
         load: (id) => changes.get(relative(projectRoot(), id).replaceAll('\\', '/')),
         transform(code, id) {
           const opened = code.replace(/#(?=[a-z])/g, '_');
-          return id === input ? `${opened}\nexport * from './platform.ts';` : opened;
+          if (id !== input) return opened;
+          return `${opened}\nexport * from './platform.ts';\nexport * from './own-pod.ts';`;
         },
       },
     ],
@@ -78,9 +83,10 @@ export class Discoveries {
     return { next: this.add(discovery), outputs };
   }
 
-  /** Registers an immutable JSON value. Clones share it, and keys contain only its number. */
+  /** Registers immutable data. Clones share it, and keys contain only its number. */
   constant<Value extends object>(value: Value): Value {
-    const number = this.#constants.numberOf(JSON.stringify(value), () => value);
+    const key = JSON.stringify(value, (_, item) => (item instanceof Set ? [...item] : item));
+    const number = this.#constants.numberOf(key, () => value);
     const shared = this.#constants.at(number);
     this.#constantNumbers.set(shared, number);
     return shared as Value;

@@ -23,13 +23,23 @@ const offsets = {
   lockDeadline: 9,
   meshesCreated: 10,
   lookUp: 11,
-  /** One bit for each peer in the result of a delayed look-up. */
+  /** The result of a delayed look-up, as a number in `Source.results`. */
   list: 12,
-  isRunning: 13,
-  hasStarted: 14,
-  isListed: 15,
+  /** When that result must arrive, if the scope limits the delay. */
+  lookUpDeadline: 13,
+  isRunning: 14,
+  hasStarted: 15,
+  isListed: 16,
   /** When the list must include it. */
-  listingDeadline: 16,
+  listingDeadline: 17,
+  /** Whether it will never be listed, or not again. */
+  isOmitted: 18,
+  /** One of `statuses`. */
+  status: 19,
+  /** One of `deadStatuses`. */
+  deadPod: 20,
+  /** Whether it is behind the partition. */
+  isCutOff: 21,
 };
 
 type Field = keyof typeof offsets;
@@ -76,6 +86,20 @@ export class Peer {
   /** Whether it may grant locks. Its quorum can return at any time, so it need not have one. */
   get isVoter(): boolean {
     return this.has('origin') && this.get('voter') === this.index && !this.has('isGathering');
+  }
+
+  get hasExited(): boolean {
+    return this.has('hasStarted') && !this.has('isRunning');
+  }
+
+  /** Everything that the discovery source knows about this peer. */
+  get listingKey(): number {
+    const bits = this.get('isListed') + 2 * this.get('isOmitted') + 4 * Number(this.hasExited);
+    return bits + 8 * this.get('status') + 32 * this.get('deadPod');
+  }
+
+  reaches(other: Peer): boolean {
+    return this.get('isCutOff') === other.get('isCutOff');
   }
 
   /** The words that its `OwnState` depends on, with six bits for each. */

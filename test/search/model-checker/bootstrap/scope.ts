@@ -1,8 +1,9 @@
 /** The bounds of one search in the bootstrap model. */
 
 /**
- * How a peer begins. A voter, member or holder has just lost the quorum of the old mesh. In a
- * scope without a voter, the voter has exited. A `later` peer may start at any time.
+ * How a peer begins. A voter, member or holder has just lost the quorum of the old mesh, unless
+ * the scope `isHealthy`. In a scope without a voter, the voter has exited. A `later` peer may start
+ * at any time.
  */
 export type Kind = 'voter' | 'member' | 'holder' | 'new' | 'later';
 
@@ -17,6 +18,7 @@ export const budgetNames = [
   'quorums',
   'locks',
   'moves',
+  'partitions',
 ] as const;
 
 export type Budget = (typeof budgetNames)[number];
@@ -34,7 +36,14 @@ export type Goal =
   | 'unlisted voter'
   | `${string} gets the vote`
   | 'bootstrapping peer joins the old mesh'
-  | 'lock expires';
+  | 'lock expires'
+  | `${string} resigns as unlisted`
+  | `${string} reads an empty list`
+  | `${string} is reported as stopped while it runs`
+  | `${string} waits for a hidden voter`
+  | 'unlisted voter hands off its vote'
+  | 'announcement beside a hidden voter'
+  | 'overlap with an unlisted holder';
 
 export interface BootstrapScope {
   readonly name: string;
@@ -45,14 +54,43 @@ export interface BootstrapScope {
   readonly active?: string;
   /** The peers that may crash or time out. Default: all but a. */
   readonly victims?: string;
-  /** The peers that have just started, so that DNS may still omit them. */
+  /** The peers that may get the vote. Default: all. */
+  readonly successors?: string;
+  /** The peers that have just started, so that the list may still omit them. */
   readonly unlisted?: string;
+  /** The peers that DNS never lists, or that the selector does not match. */
+  readonly neverListed?: string;
+  /** The pods that may lose their label. */
+  readonly unlabeled?: string;
+  /** The pods whose containers have just restarted. The API still shows the previous ones. */
+  readonly restarted?: string;
+  /** The pods whose peers run in a sidecar, and so outlive the container with the port. */
+  readonly sidecars?: string;
+  /** The peers whose IP addresses the API still shows for dead pods. */
+  readonly reusedAddresses?: string;
+  readonly tokenNamesNoPod?: boolean;
+  /** The peers that the `partition` action separates from the others, for the rest of the path. */
+  readonly apart?: string;
+  /** The peers whose queries across the partition may take any time. The others fail promptly. */
+  readonly hanging?: string;
+  /** Whether the partition is a firewall that refuses connections. By default, they time out. */
+  readonly isFirewall?: boolean;
+  /**
+   * Whether the old mesh begins with its quorum. A voter then keeps its quorum, and a member keeps
+   * its own while it reaches the voter. Peers with a quorum are linked, and a vote moves only over
+   * a link, to a peer that offers an address.
+   */
+  readonly isHealthy?: boolean;
+  /** How long an unlisted holder's lock may outlast an opening (rule 13.22). Default: 0. */
+  readonly overlapMsMax?: number;
+  /** How late a delayed look-up may arrive. By default, there is no limit. */
+  readonly lookUpMsMax?: number;
   /** How often each kind of action may happen, including the prelude. */
   readonly budgets: Partial<Record<Budget, number>>;
   /** How many questions and look-ups may be pending at a beat, besides `delays`. Default: 0. */
   readonly slowMax?: number;
-  /** `discoveryDelay`, in place of the value in `timings`. A multiple of the beat. */
-  readonly delayMs?: number;
+  /** Replaces values in `timings`. Each must be a multiple of the beat. */
+  readonly timing?: Partial<Timing>;
   /** By default, a path with only one active peer ends when that peer opens its mesh. */
   readonly continuesAfterOpening?: boolean;
   /** The first actions, separated by commas. */
@@ -68,8 +106,9 @@ export interface Timing {
   readonly leaseMs: number;
 }
 
-export const timings: Readonly<Record<'directory' | 'dns', Timing>> = {
+export const timings: Readonly<Record<'directory' | 'dns' | 'kubernetes', Timing>> = {
   directory: { beatMs: 250, delayMs: 250, leaseMs: 10_000 },
   // With a lease as long as the delay, the wait for old locks would mask errors in the delay.
   dns: { beatMs: 2_000, delayMs: 4_000, leaseMs: 2_000 },
+  kubernetes: { beatMs: 2_000, delayMs: 2_000, leaseMs: 2_000 },
 };

@@ -1,5 +1,6 @@
 /** The bootstrap scopes that `npm run test:model` searches. */
 
+import { listingScopes } from './listing-scopes.ts';
 import type { BootstrapScope } from './scope.ts';
 
 /** During a slow look-up, c passes its vote to d and exits. Then a announces, unaware of d. */
@@ -169,7 +170,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
     platform: 'dns',
     peers: ['new', 'voter', 'later'],
     victims: 'b',
-    delayMs: 6_000,
+    timing: { delayMs: 6_000 },
     budgets: { beats: 5, lateReports: 1, moves: 1, timeouts: 1 },
     prelude: `${inDelay}, ${inDelay}`,
     goals: ['unlisted voter', 'vote moves during the wait', 'a opens'],
@@ -204,4 +205,5 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
       start d, late-report c>d, vote c>d, crash c`,
     goals: ['unlisted voter', 'bootstrapping peer joins the old mesh'],
   },
+  ...listingScopes,
 ];

@@ -17,6 +17,7 @@ import { State } from '../state.ts';
 import { type Code, Discoveries, type Transition } from './discoveries.ts';
 import { Peer, stages } from './peer.ts';
 import { type BootstrapScope, budgetNames, type Goal, type Timing, timings } from './scope.ts';
+import { deadStatuses, Source, statuses, wallAtStart } from './source.ts';
 
 const oldOrigin = 1;
 const oldToken = 1;
@@ -34,6 +35,7 @@ export class World {
   readonly timing: Timing;
   readonly state: State = new State();
   readonly peers: readonly Peer[];
+  readonly source: Source;
   /** How much of each budget is spent, in the order of `budgetNames`. */
   readonly spent: Int32Array = this.state.reserve(budgetNames.length);
   readonly reports: Numbering<Report> = new Numbering();
@@ -42,27 +44,35 @@ export class World {
   onOutput: ((peer: Peer, output: DiscoveryOutput) => void) | undefined;
   readonly #code: Code;
   readonly #discoveries: Discoveries;
-  readonly #views = new Numbering<View>();
+  /** The outer key is the peer, the time and the links. The inner key is `Peer.coreKey`. */
+  readonly #views = new Map<number, Map<number, View>>();
 
   constructor(scope: BootstrapScope, code: Code, discoveries: Discoveries = new Discoveries()) {
     const { active = 'a', peers: kinds, unlisted = '' } = scope;
     this.scope = scope;
-    const timing = timings[scope.platform];
-    this.timing = { ...timing, delayMs: scope.delayMs ?? timing.delayMs };
+    this.timing = { ...timings[scope.platform], ...scope.timing };
     this.#code = code;
     this.#discoveries = discoveries;
     this.peers = kinds.map((_, index) => new Peer(this.state, index, kinds.length, active));
+    this.source = new Source(scope, code, this.peers);
     for (const peer of this.peers) {
+      const isRestarted = scope.restarted?.includes(peer.id) === true;
+      peer.set('status', isRestarted ? statuses.previousRuns : statuses.runs);
+      peer.set('isListed', Number(isRestarted));
+      if (scope.neverListed?.includes(peer.id)) peer.set('isOmitted', 1);
+      if (scope.reusedAddresses?.includes(peer.id)) peer.set('deadPod', deadStatuses.runs);
       if (kinds[peer.index] === 'later') continue;
       this.start(peer);
-      if (!unlisted.includes(peer.id)) this.publish(peer);
+      if (!unlisted.includes(peer.id) && !peer.has('isOmitted')) this.publish(peer);
       if (!this.#isSurvivor(peer)) continue;
       peer.enter(oldOrigin, 1, kinds.indexOf('voter'));
       peer.set('clock', oldToken);
       if (kinds[peer.index] === 'holder') this.grant(peer);
       this.setQuorum(peer, true);
-      this.setQuorum(peer, false);
+      if (!scope.isHealthy) this.setQuorum(peer, false);
     }
+    // The peers of a working mesh have read a list before.
+    for (const peer of this.peers) if (peer.isActive && peer.has('hasQuorum')) this.list(peer);
   }
 
   get now(): number {
@@ -71,29 +81,57 @@ export class World {
 
   start(peer: Peer): void {
     const { delayMs, leaseMs } = this.timing;
-    const { Discovery, singleHost, network } = this.#code;
-    const platform = this.scope.platform === 'dns' ? network : singleHost;
+    const { Discovery, kubernetes, network, singleHost } = this.#code;
+    const platform = { directory: singleHost, dns: network, kubernetes }[this.scope.platform];
     const options = { id: peer.id, startedAt: peer.index, delayMs, leaseMs, platform };
     const discovery = new Discovery(this.#discoveries.constant(options), this.now);
     peer.set('discovery', this.#discoveries.add(discovery));
     peer.set('isRunning', 1);
     peer.set('hasStarted', 1);
-    if (this.scope.platform === 'dns') peer.set('listingDeadline', this.now + delayMs);
-    else this.publish(peer);
+    if (platform === singleHost) this.publish(peer);
     this.wake(peer);
+    if (platform === network && !peer.has('isOmitted')) {
+      peer.set('listingDeadline', this.now + delayMs);
+      // Its own resolver may list it first. That is the worst case, because it then keeps its vote.
+      if (!peer.isActive) this.list(peer);
+    }
+    this.onPodChange(peer);
   }
 
   /** Adds the peer to the list. */
   publish(peer: Peer): void {
     peer.set('isListed', 1);
     peer.set('listingDeadline', 0);
+    this.onPodChange(peer);
+  }
+
+  /** A passive pod reads its own entry at once, but only until it offers its address. */
+  onPodChange(peer: Peer): void {
+    if (this.scope.platform !== 'kubernetes' || peer.isActive || !peer.has('isRunning')) return;
+    if (!this.offersAddress(peer)) this.list(peer);
+  }
+
+  /** Completes the peer's look-up. */
+  list(peer: Peer): void {
+    const isDelayed = peer.get('lookUp') === stages.answered;
+    const number = isDelayed ? peer.get('list') : this.source.read(peer, this.now);
+    const result = this.source.results.at(number);
+    peer.set('lookUp', stages.none);
+    peer.set('list', 0);
+    peer.set('lookUpDeadline', 0);
+    if (peer.isVoter && result.list.length === 0)
+      this.reached.add(`${peer.id} reads an empty list`);
+    this.step(peer, `listed ${number}`, () => {
+      return this.#discoveries.constant<DiscoveryInput>({ type: 'listed', ...result });
+    });
   }
 
   /** Grants or renews a lock. */
   grant(peer: Peer): void {
     peer.set('lock', peer.get('origin'));
     // In single-host mode no lock expires, because an exited voter may count as renewing it.
-    if (this.scope.platform === 'dns') peer.set('lockDeadline', this.now + this.timing.leaseMs);
+    if (this.scope.platform === 'directory') return;
+    peer.set('lockDeadline', this.now + this.timing.leaseMs);
   }
 
   setQuorum(peer: Peer, hasQuorum: boolean): void {
@@ -101,9 +139,25 @@ export class World {
     this.wake(peer);
   }
 
-  /** Whether the mesh of this peer is open, and still has its voter. */
+  /** Whether the mesh of this peer is open, and still has a voter that this peer reaches. */
   isServed(peer: Peer): boolean {
-    return this.peers.some((other) => other.isVoter && other.get('origin') === peer.get('origin'));
+    const origin = peer.get('origin');
+    return this.peers.some((it) => it.isVoter && it.get('origin') === origin && peer.reaches(it));
+  }
+
+  offersAddress(peer: Peer): boolean {
+    return this.reports.at(this.reportOf(peer)).address !== null;
+  }
+
+  /** Whether the list omits the peer for good, or shows its container as stopped for good. */
+  isUnlistable(peer: Peer): boolean {
+    return peer.has('isOmitted') || peer.get('status') === statuses.stopped;
+  }
+
+  /** Whether a listed peer has no mesh, because an unresponsive address blocks its bootstrap. */
+  isBlocked(peer: Peer): boolean {
+    const { wait } = this.#discoveries.at(peer.get('discovery'));
+    return !peer.has('origin') && wait?.code === 'silent-address';
   }
 
   isAnnounced(peer: Peer): boolean {
@@ -182,6 +236,7 @@ export class World {
         peer.stages[this.#indexOf(output.address)] = stages.requested;
         return;
       case 'resign':
+        if (output.reason === 'unlisted') this.reached.add(`${peer.id} resigns as unlisted`);
         peer.dropLock();
         return peer.enter(0, 0, 0);
       case 'join':
@@ -238,9 +293,13 @@ export class World {
       if (other === peer || !other.has('isRunning')) continue;
       if (other.isVoter) throw new Violation(`${peer.id} opens beside the voter ${other.id}`);
       if (other.has('lock') && other.get('lock') !== peer.get('origin')) {
-        throw new Violation(`${peer.id} opens without the lock of ${other.id}`);
+        const overlapMs = other.get('lockDeadline') - this.now;
+        const isKnownGap = other.has('isOmitted') && overlapMs <= (this.scope.overlapMsMax ?? 0);
+        if (!isKnownGap) throw new Violation(`${peer.id} opens without the lock of ${other.id}`);
+        this.reached.add('overlap with an unlisted holder');
       }
-      if (this.#isSurvivor(other) && peer.get('clock') < oldToken) {
+      // Only the wall clock keeps tokens above those of an unlisted peer (rule 13.7).
+      if (this.#isSurvivor(other) && !this.isUnlistable(other) && peer.get('clock') < oldToken) {
         throw new Violation(`${peer.id} opens with a clock below the tokens of ${other.id}`);
       }
       if (other.has('lock')) this.reached.add('opens with a carried lock');
@@ -268,20 +327,36 @@ export class World {
 
   #viewOf(peer: Peer): View {
     const moments = (this.scope.budgets.beats ?? 0) + 1;
-    const key =
-      (peer.coreKey * this.peers.length + peer.index) * moments + this.now / this.timing.beatMs;
-    const create = (): View => ({
-      own: this.#ownStateOf(peer),
-      reports: new Map(),
-      transitions: new Map(),
-    });
-    return this.#views.at(this.#views.numberOf(key, create));
+    const links = this.#linksOf(peer);
+    const key = (links * this.peers.length + peer.index) * moments + this.now / this.timing.beatMs;
+    let views = this.#views.get(key);
+    if (views === undefined) {
+      views = new Map();
+      this.#views.set(key, views);
+    }
+    const { coreKey } = peer;
+    let view = views.get(coreKey);
+    if (view === undefined) {
+      view = { own: this.#ownStateOf(peer, links), reports: new Map(), transitions: new Map() };
+      views.set(coreKey, view);
+    }
+    return view;
   }
 
-  #ownStateOf(peer: Peer): OwnState {
+  /** One bit for each linked peer. A link lasts until the member loses its quorum. */
+  #linksOf(peer: Peer): number {
+    if (!this.scope.isHealthy || !peer.has('hasQuorum')) return 0;
+    if (!peer.isVoter) return 1 << peer.get('voter');
+    const isMember = (it: Peer): boolean =>
+      it !== peer && it.has('hasQuorum') && it.get('origin') === peer.get('origin');
+    return this.peers.reduce((bits, it) => (isMember(it) ? bits | it.bit : bits), 0);
+  }
+
+  #ownStateOf(peer: Peer, links: number): OwnState {
+    const linked = this.idsIn(links);
     return this.#discoveries.constant<OwnState>({
       now: this.now,
-      wall: this.now,
+      wall: wallAtStart + this.now,
       addresses: [peer.id],
       phase: 'open',
       isHidden: false,
@@ -290,8 +365,8 @@ export class World {
       clock: stamp(peer.get('clock')),
       holdsLocks: peer.has('lock'),
       gathered: this.idsIn(peer.get('gathered')),
-      linked: new Set(),
-      linkedIds: new Set(),
+      linked: new Set(linked),
+      linkedIds: new Set(linked),
     });
   }
 

@@ -1,0 +1,200 @@
+/** The bootstrap scopes in which the list omits a peer, or describes it wrongly. */
+
+import type { BootstrapScope } from './scope.ts';
+
+/** The only voter may lose its label at any time, and cannot reach the pod that replaces it. */
+const removedLabel = {
+  platform: 'kubernetes',
+  // The deadline of rule 13.22 is one lease only if the lease is at least 3 s.
+  timing: { beatMs: 1_000, leaseMs: 3_000 },
+  isHealthy: true,
+  peers: ['voter', 'later'],
+  active: 'ab',
+  unlabeled: 'a',
+  apart: 'b',
+  prelude: 'partition',
+} as const;
+
+/** The same, with a Job that holds a lock. With this lease, the early resignation matters. */
+const unlistedHolder = {
+  ...removedLabel,
+  timing: { beatMs: 1_000, leaseMs: 5_000 },
+  peers: ['voter', 'later', 'holder'],
+  neverListed: 'c',
+  hanging: 'a',
+  goals: ['a resigns as unlisted', 'overlap with an unlisted holder'],
+} as const;
+
+/** A pod has the IP address of a dead pod that is still listed, and cannot reach the next pod. */
+const reusedAddress = {
+  platform: 'kubernetes',
+  timing: { leaseMs: 4_000 },
+  isHealthy: true,
+  peers: ['new', 'later'],
+  active: 'ab',
+  reusedAddresses: 'a',
+  apart: 'b',
+  prelude: 'partition, list a, beat, list a, beat, list a, beat',
+} as const;
+
+/** One new peer joins the old mesh and gets its vote. */
+const handoff = { lateReports: 1, quorums: 1, moves: 1 };
+
+export const listingScopes: readonly BootstrapScope[] = [
+  {
+    name: 'bootstrap-k8s-late-listing',
+    platform: 'kubernetes',
+    isHealthy: true,
+    // The answer of c offsets the refusal of b, which would otherwise block a (rule 13.8).
+    peers: ['new', 'later', 'later'],
+    active: 'ab',
+    unlisted: 'a',
+    apart: 'b',
+    budgets: { beats: 5, partitions: 1 },
+    prelude: 'publish b, list a, ask a>b, beat, list a, ask a>b, partition, start b',
+    goals: ['b opens', 'a waits for a hidden voter'],
+  },
+  {
+    name: 'bootstrap-k8s-old-list',
+    platform: 'kubernetes',
+    isHealthy: true,
+    // The answer of b offsets the refusal of c.
+    peers: ['new', 'new', 'voter', 'later', 'holder'],
+    neverListed: 'e',
+    victims: 'cd',
+    budgets: { ...handoff, beats: 3, delays: 1, crashes: 2 },
+    prelude: `list a, start d, publish d, late-report c>d, quorum d, vote c>d, crash c, unlist c,
+      ask a>b, ask a>c`,
+    goals: ['lock expires', 'opens after all delays', 'opens after all crashes'],
+  },
+  {
+    name: 'bootstrap-k8s-late-status',
+    platform: 'kubernetes',
+    isHealthy: true,
+    peers: ['later', 'voter', 'new'],
+    restarted: 'c',
+    victims: 'b',
+    apart: 'a',
+    budgets: { ...handoff, beats: 2, delays: 1, crashes: 1, partitions: 1 },
+    prelude: 'partition, late-report b>c, quorum c, start a, publish a',
+    goals: [
+      'c is reported as stopped while it runs',
+      'c gets the vote',
+      'a waits for a hidden voter',
+      'a opens',
+    ],
+  },
+  {
+    ...reusedAddress,
+    name: 'bootstrap-k8s-reused-ip',
+    neverListed: 'a',
+    budgets: { beats: 6, delays: 1, partitions: 1 },
+    goals: ['b opens', 'opens after all delays'],
+  },
+  {
+    ...reusedAddress,
+    name: 'bootstrap-k8s-reused-ip-late',
+    unlisted: 'a',
+    budgets: { beats: 6, delays: 1, partitions: 1 },
+    // The dead pod is removed before this pod is listed.
+    prelude: `${reusedAddress.prelude}, list a, dead-pod a, dead-pod a`,
+    goals: ['a opens', 'b opens', 'opens after all delays'],
+  },
+  {
+    ...reusedAddress,
+    name: 'bootstrap-k8s-no-pod-name',
+    // The peer takes the dead pod's entry for its own, so only rule 13.22 protects the next mesh.
+    tokenNamesNoPod: true,
+    neverListed: 'a',
+    budgets: { beats: 6, partitions: 1 },
+    goals: ['a opens', 'a resigns as unlisted', 'b opens'],
+  },
+  {
+    ...removedLabel,
+    name: 'bootstrap-k8s-removed-label',
+    budgets: { beats: 7, partitions: 1 },
+    // The partition may begin at any later time.
+    prelude: 'beat',
+    goals: [
+      'a reads an empty list',
+      'announcement beside a hidden voter',
+      'a resigns as unlisted',
+      'b opens',
+    ],
+  },
+  {
+    ...removedLabel,
+    name: 'bootstrap-k8s-firewall',
+    // The voter lists every 2 s, and must have the result before its deadline.
+    timing: { beatMs: 1_000, leaseMs: 4_000 },
+    lookUpMsMax: 1_000,
+    isFirewall: true,
+    budgets: { beats: 7, delays: 1, partitions: 1 },
+    goals: [
+      'announcement beside a hidden voter',
+      'a resigns as unlisted',
+      'opens after all delays',
+    ],
+  },
+  {
+    ...removedLabel,
+    name: 'bootstrap-k8s-unlabeled-member',
+    peers: ['member', 'later', 'voter'],
+    successors: 'a',
+    victims: 'c',
+    isFirewall: true,
+    budgets: { beats: 6, moves: 1, crashes: 1, partitions: 1 },
+    prelude: `partition, unlabel a, start b, publish b,
+      list b, ask b>c, beat, list b, ask b>c, beat`,
+    goals: ['unlisted voter', 'a resigns as unlisted', 'opens after all moves'],
+  },
+  {
+    ...unlistedHolder,
+    name: 'bootstrap-k8s-job',
+    overlapMsMax: 1_000,
+    budgets: { beats: 8, partitions: 1 },
+    prelude: 'publish b, unlabel a',
+  },
+  {
+    ...unlistedHolder,
+    name: 'bootstrap-k8s-job-empty-list',
+    overlapMsMax: 3_000,
+    budgets: { beats: 8, partitions: 1 },
+    prelude: 'partition, unlabel a',
+  },
+  {
+    ...removedLabel,
+    name: 'bootstrap-k8s-sidecar',
+    unlabeled: '',
+    sidecars: 'a',
+    isFirewall: true,
+    budgets: { beats: 6, partitions: 1 },
+    goals: ['a is reported as stopped while it runs', 'a resigns as unlisted', 'b opens'],
+  },
+  {
+    name: 'bootstrap-k8s-busy-sidecar',
+    platform: 'kubernetes',
+    isHealthy: true,
+    // The passive voter stands for one that is too busy to read a list.
+    peers: ['later', 'voter'],
+    sidecars: 'b',
+    apart: 'a',
+    hanging: 'a',
+    budgets: { beats: 4, delays: 1, partitions: 1 },
+    goals: ['b is reported as stopped while it runs', 'a waits for a hidden voter'],
+  },
+  {
+    name: 'bootstrap-dns-never-listed',
+    platform: 'dns',
+    isHealthy: true,
+    peers: ['later', 'voter', 'member', 'holder'],
+    active: 'ac',
+    neverListed: 'cd',
+    successors: 'c',
+    victims: 'b',
+    apart: 'a',
+    budgets: { beats: 6, moves: 1, crashes: 1, partitions: 1 },
+    prelude: 'partition, beat, list c, beat, list c',
+    goals: ['c gets the vote', 'c resigns as unlisted', 'lock expires', 'opens after all moves'],
+  },
+];
