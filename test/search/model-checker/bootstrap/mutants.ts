@@ -1,12 +1,13 @@
 /** The bootstrap mutants, each with a scope in which the model checker kills it. */
 
 import { type Mutant, mutantNamed, parseMutant } from '../../mutation/mutants.ts';
+import { listingMutants } from './listing-mutants.ts';
 import type { BootstrapScope } from './scope.ts';
 import { bootstrapScopes } from './scopes.ts';
 
 export interface BootstrapMutant {
   readonly name: string;
-  /** Absent if the scope itself mutates the modelled driver. */
+  /** Absent if the scope itself mutates the modelled driver, or breaks an assumption. */
   readonly mutant?: Mutant;
   readonly scopes: readonly BootstrapScope[];
 }
@@ -33,6 +34,14 @@ const namesByScope = {
   'dns-vote-moves': ['past-quorum-is-ignored'],
   'dns-voter-crash': ['end-in-a-mesh-is-ignored'],
   'dns-silent-crash': ['silence-restarts-nothing'],
+  'dns-never-listed': ['never-listed-voter-waits-longer'],
+  'k8s-late-listing': ['clear-before-listed'],
+  'k8s-old-list': ['lease-starts-from-an-old-list'],
+  'k8s-late-status': ['stale-status-gives-a-vote', 'stopped-pod-votes', 'unlisted-pod-votes'],
+  'k8s-removed-label': ['unlisted-voter-stays'],
+  'k8s-firewall': ['refusals-keep-the-vote'],
+  'k8s-job': ['unresponsive-rival-is-ignored'],
+  'k8s-busy-sidecar': ['busy-sibling-is-stopped'],
 };
 
 /** The model does not run the real driver, so this makes the same mistake in `Discovery`. */
@@ -61,9 +70,34 @@ export const bootstrapMutants: readonly BootstrapMutant[] = [
   { name: joinCarriesLocks.name, mutant: joinCarriesLocks, scopes: [scopeNamed('late-report')] },
   { name: lateExitIsIgnored.name, mutant: lateExitIsIgnored, scopes: [scopeNamed('late-exit')] },
   { name: lateVoteIsIgnored.name, mutant: lateVoteIsIgnored, scopes: [scopeNamed('late-voter')] },
+  ...listingMutants.map(({ mutant, scope }) => {
+    return { name: mutant.name, mutant, scopes: [scopeNamed(scope)] };
+  }),
   {
     name: 'model-repeats-origin',
     scopes: [{ ...scopeNamed('twice'), repeatsOrigin: true }],
+  },
+  // The known gaps of rule 13.22. Each shows that the scopes need the limit that it lifts.
+  {
+    name: 'gap-late-list',
+    scopes: [{ ...scopeNamed('k8s-firewall'), lookUpMsMax: 2_000 }],
+  },
+  {
+    name: 'gap-job-behind-a-firewall',
+    scopes: [{ ...scopeNamed('k8s-job'), isFirewall: true, hanging: '' }],
+  },
+  {
+    name: 'gap-relayed-vote',
+    scopes: [
+      {
+        ...scopeNamed('k8s-unlabeled-member'),
+        // The passive voter stands for an unlisted pod that hands off its vote before its deadline.
+        unlabeled: 'ac',
+        budgets: { beats: 5, moves: 1, partitions: 1 },
+        prelude: `partition, unlabel a, unlabel c, start b, publish b,
+          list b, beat, list b, beat, list b, beat, vote c>a`,
+      },
+    ],
   },
 ];
 

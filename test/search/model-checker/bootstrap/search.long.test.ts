@@ -6,6 +6,7 @@ import { mutate } from '../../mutation/mutate.ts';
 import { findPossible } from '../traverse.ts';
 import { actionsOf } from './actions.ts';
 import { Discoveries, loadDiscovery } from './discoveries.ts';
+import { bootstrapMutants } from './mutants.ts';
 import type { BootstrapScope } from './scope.ts';
 import { bootstrapScopes } from './scopes.ts';
 import { searchBootstrap } from './search.ts';
@@ -32,6 +33,16 @@ test('a search fails only with a mutant, and prints the path', async () => {
 test('a search fails if it misses a goal', () => {
   const { failure } = searchBootstrap({ ...small, budgets: {} }, code, 10_000);
   expect(failure).toBe('goals not reached: opens with a carried lock');
+});
+
+test.each([
+  ['clear-before-listed', 'a opens beside the voter b'],
+  ['lease-starts-from-an-old-list', 'a opens without the lock of e'],
+])('a Kubernetes scope finds the bug %s, which 0.4.0 fixed', async (name, expected) => {
+  const scopes = bootstrapMutants.find((mutant) => mutant.name === name)?.scopes ?? [];
+  const mutated = await loadDiscovery(mutate(mutantNamed(name)));
+  const failures = scopes.map((scope) => searchBootstrap(scope, mutated, 20_000).failure);
+  expect(failures).toEqual([expected]);
 });
 
 test.each(bootstrapScopes)('merging states changes no random path of $name', (scope) => {

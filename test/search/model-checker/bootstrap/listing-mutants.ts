@@ -1,0 +1,79 @@
+/** Mutants of rule 13.22 and of a pod's identity that only the model checker runs, by scope. */
+
+import { type Mutant, parseMutant } from '../../mutation/mutants.ts';
+
+const textsByScope = {
+  'k8s-reused-ip': `
+token-is-ignored: check model-checker, rules 13.18
+A pod ignores the name in its token, and takes a dead pod's entry for its own.
+@ src/protocol/discovery/own-pod.ts
+- own.podName !== undefined || named !== undefined
++ named !== undefined`,
+
+  'k8s-reused-ip-late': `
+dead-pod-is-kept: check model-checker, rules 13.18
+A pod that is not listed yet counts a dead pod's entry with its address as its own listing.
+@ src/protocol/discovery/own-pod.ts
+- !isIdentified || pod === named || !isHere(pod)
++ true`,
+
+  'k8s-removed-label': `
+every-list-is-safe: check model-checker, rules 13.22
+A list that shows only other pods counts like an empty list.
+@ src/protocol/discovery/listing.ts
+- isListed || running.length === 0
++ true`,
+
+  'k8s-firewall': `
+deadline-follows-the-response: check model-checker, rules 13.22
+The safe moment is the arrival of a list, and not the start of its lookup.
+@ src/protocol/discovery/listing.ts
+- Math.max(this.#safeAt, askedAt)
++ Math.max(this.#safeAt, now)
+
+voter-is-safe-with-a-quorum: check model-checker, rules 13.22
+An unlisted voter's own quorum postpones its deadline.
+@ src/protocol/discovery/listing.ts
+- own.hasQuorum && !isVoter
++ own.hasQuorum`,
+
+  'k8s-unlabeled-member': `
+pod-deadline-is-late: check model-checker, rules 13.22
+An unlisted pod resigns 1 s after its deadline.
+@ src/protocol/discovery/listing.ts
+- Math.max(leaseMs, voterLookUpMs + handoffMs)
++ Math.max(leaseMs, voterLookUpMs + handoffMs) + 1_000`,
+
+  'k8s-job': `
+voters-list-slowly: check model-checker, rules 13.22
+A voter lists the pods every 5 s.
+@ src/protocol/discovery/platform.ts
+- hasQuorum ? voterLookUpMs : slowPollMs
++ slowPollMs
+
+new-address-is-no-doubt: check model-checker, rules 13.22
+An address that has no result yet counts as harmless until its query is slow.
+@ src/protocol/discovery/listing.ts
+- result === null || result.kind === 'silent'
++ result?.kind === 'silent'`,
+
+  'k8s-sidecar': `
+stopped-pod-counts-as-listed: check model-checker, rules 13.19 13.22
+A voter keeps its vote although its pod is reported as stopped.
+@ src/protocol/discovery/discovery.ts
+- running: list
++ running: answer.list`,
+
+  'dns-never-listed': `
+name-deadline-is-late: check model-checker, rules 13.22
+A voter that was never listed resigns just after its deadline.
+@ src/protocol/discovery/listing.ts
+- this.#safeAt + this.#delayMs
++ this.#safeAt + this.#delayMs + 1`,
+};
+
+export const listingMutants: readonly { readonly scope: string; readonly mutant: Mutant }[] =
+  Object.entries(textsByScope).flatMap(([scope, texts]) => {
+    const paragraphs = texts.trim().split('\n\n');
+    return paragraphs.map((text) => ({ scope, mutant: parseMutant(text) }));
+  });
