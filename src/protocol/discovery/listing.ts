@@ -13,10 +13,13 @@
 
 import type { Contact, Contacts } from './contacts.ts';
 import type { DiscoveryOptions, OwnState } from './own-state.ts';
-import { pollMs, voterLookUpMs } from './platform.ts';
+import { pollMs } from './platform.ts';
 
 /** Time for a handoff, which takes milliseconds on a healthy network. */
 const handoffMs = 1_000;
+
+/** Time for a platform to publish an address and for the next lookup, on top of a DNS cache. */
+const publishMs = 3_000;
 
 export interface ListingView {
   readonly own: OwnState;
@@ -53,7 +56,7 @@ interface OwnList {
 }
 
 export function createListing({ delayMs, platform }: DiscoveryOptions, now: number): Listing {
-  if (!platform.votesUnlisted) return new PodListing(delayMs, now);
+  if (!platform.votesUnlisted) return new PodListing(now);
   return new NameListing(delayMs, now, !platform.hasUnlistedPeers);
 }
 
@@ -85,7 +88,7 @@ class NameListing implements Listing {
   }
 
   review(view: ListingView): void {
-    const { contacts, isListed, isVoter, own } = view;
+    const { contacts, isListed, isVoter, leaseMs, own } = view;
     if (isListed) this.#onListed();
     if (this.unlistedAt === Infinity) return;
     // A listed voter must take part in the change that ends this state. It has a quorum then, which
@@ -95,8 +98,11 @@ class NameListing implements Listing {
     // If the list omits the voters, it may be outdated, so restart the backoff of the lookups.
     if (!isSafe) this.seeksSince = Math.max(this.seeksSince, this.#safeAt);
     const isExposed = isVoter && !isSafe;
-    // The rival waits for the delay and then for a lease, in which this voter's locks expire.
-    this.resignAt = isExposed ? this.#safeAt + this.#delayMs : Infinity;
+    // The rival waits for the delay, and then for a lease in which the members' locks expire. A
+    // voter that was young at its safe moment uses part of that lease, because it is probably about
+    // to be listed: DNS caches often keep a result for exactly the default delay.
+    const graceMs = this.#safeAt < this.unlistedAt ? Math.min(publishMs, Math.floor(leaseMs / 2)) : 0;
+    this.resignAt = isExposed ? this.#safeAt + this.#delayMs + graceMs : Infinity;
     const isWary = isExposed && own.now >= this.unlistedAt && mayHaveRival(view);
     this.successorsLinkedBy = isWary ? this.#safeAt : Infinity;
   }
@@ -115,27 +121,24 @@ class PodListing implements Listing {
   resignAt = Infinity;
   successorsLinkedBy = Infinity;
   readonly seeksSince: number;
-  readonly #delayMs: number;
   #wasListed = false;
   #safeAt = -Infinity;
-  /** The last lookup that returned no pod. A rival may have begun its wait, but was not listed. */
-  #emptyAt = -Infinity;
   /** Time since which a listed address may have been hiding a rival. */
   #doubtsSince = Infinity;
 
-  constructor(delayMs: number, now: number) {
-    this.#delayMs = delayMs;
+  constructor(now: number) {
     this.seeksSince = now;
   }
 
   onList({ askedAt, listed }: OwnList, own: OwnState): void {
     const isListed = own.addresses.some((address) => listed.includes(address));
-    if (isListed || needsListedVoter(own, listed)) this.#safeAt = Math.max(this.#safeAt, askedAt);
+    // An empty list shows neither a rival nor a successor, so it is no reason to move the vote.
+    const isEmpty = listed.length === 0;
+    const isSafe = isListed || isEmpty || needsListedVoter(own, listed);
+    if (isSafe) this.#safeAt = Math.max(this.#safeAt, askedAt);
     this.#wasListed ||= isListed;
     if (isListed) this.unlistedAt = Infinity;
-    // An empty list shows neither a rival nor a successor, so it is no reason to move the vote.
-    else if (listed.length === 0) this.#emptyAt = askedAt;
-    else if (this.#wasListed) this.unlistedAt = Math.min(this.unlistedAt, own.now);
+    else if (this.#wasListed && !isEmpty) this.unlistedAt = Math.min(this.unlistedAt, own.now);
   }
 
   review(view: ListingView): void {
@@ -147,22 +150,14 @@ class PodListing implements Listing {
     const isExposed = isUnlistedVoter && !needsListedVoter(own, contacts.list);
     const hasDoubt = isExposed && mayHaveRival(view);
     this.#doubtsSince = hasDoubt ? Math.min(this.#doubtsSince, own.now) : Infinity;
-    this.successorsLinkedBy = hasDoubt ? Math.max(this.#safeAt, this.#emptyAt) : Infinity;
+    this.successorsLinkedBy = hasDoubt ? this.#safeAt : Infinity;
+    // A refusal usually means that a successor is booting. But a firewall may refuse on behalf of a
+    // running rival, which can open its mesh one lease after it was listed (rule 13.7).
+    const drift = own.mesh?.state.configuration.maxClockDrift ?? 0;
+    const lastAt = this.#safeAt + Math.floor(leaseMs * (1 - drift));
     // Resign early beside an unresponsive address, so that the members' locks expire in time too.
     const earlyAt = this.#doubtsSince + handoffMs;
-    this.resignAt = isExposed ? Math.min(earlyAt, this.#lastAt(leaseMs, own)) : Infinity;
-  }
-
-  /**
-   * A refusal usually means that a successor is booting. But a firewall may refuse on behalf of a
-   * running rival, which can open its mesh one lease after it was listed (rule 13.7).
-   */
-  #lastAt(leaseMs: number, { mesh }: OwnState): number {
-    // A short lease leaves no time for a handoff, so also use the rival's delay where it applies.
-    const waitMs = Math.min(Math.max(leaseMs, voterLookUpMs + handoffMs), leaseMs + this.#delayMs);
-    // The rival's clock may run faster than this peer's.
-    const rate = 1 - (mesh?.state.configuration.maxClockDrift ?? 0);
-    return Math.max(this.#safeAt + rate * waitMs, this.#emptyAt + rate * leaseMs);
+    this.resignAt = isExposed ? Math.min(earlyAt, lastAt) : Infinity;
   }
 }
 

@@ -1,7 +1,7 @@
 /**
- * Decides when discovery sends its queries and lookups. Nothing here affects mutual exclusion: the
- * conditions in bootstrap.ts require responses, and a late response only delays or restarts a
- * bootstrap.
+ * Decides when discovery sends its queries and lookups. The conditions in bootstrap.ts require
+ * responses, so a late response only delays or restarts a bootstrap. Only the lookups of a voter
+ * affect mutual exclusion, because it must notice in time that it is unlisted (rule 13.22).
  */
 
 import type { Bootstrap } from './bootstrap.ts';
@@ -120,7 +120,8 @@ export function lookUpMs(view: PacingView): number {
   }
   const queriesAll = role === 'bootstrapping' || role === 'searching';
   const awaitsList = queriesAll || !view.knowsAddress || own.phase !== 'open';
-  const peer = { hasQuorum: own.hasQuorum, awaitsList, listed: contacts.list.length };
+  const leaseMs = own.mesh?.state.configuration.leaseMs ?? Infinity;
+  const peer = { hasQuorum: own.hasQuorum, awaitsList, listed: contacts.list.length, leaseMs };
   return Math.max(platform.lookUpMs(peer), backoffMs(view));
 }
 

@@ -45,7 +45,16 @@ export interface Platform {
   /** Maximum interval between the lookups of a member that only an operator can get listed. */
   readonly blockerLookUpMsMax: number;
   /** Returns the interval between the lookups of a voter, or of a peer without a quorum. */
-  lookUpMs(peer: { hasQuorum: boolean; awaitsList: boolean; listed: number }): number;
+  lookUpMs(peer: LookUpView): number;
+}
+
+interface LookUpView {
+  readonly hasQuorum: boolean;
+  readonly awaitsList: boolean;
+  /** The number of listed addresses. */
+  readonly listed: number;
+  /** The lease of the peer's mesh, or `Infinity` if it has none. */
+  readonly leaseMs: number;
 }
 
 /** Discovery through a DNS name or a function. */
@@ -98,7 +107,7 @@ export const singleHost: Platform = {
 const slowPollMs = 5_000;
 
 /** Lookup interval of a voter in Kubernetes, which must notice a removed label (rule 13.22). */
-export const voterLookUpMs = 2_000;
+const voterLookUpMs = 2_000;
 
 /** Kubernetes. The API server lists every pod that has a `podIP`, untruncated (rule 13.18). */
 export const kubernetes: Platform = {
@@ -111,8 +120,9 @@ export const kubernetes: Platform = {
   memberLookUpMsMax: slowPollMs,
   // Back off without limit, because there may be hundreds of workers that the selector omits.
   blockerLookUpMsMax: Infinity,
-  lookUpMs: ({ awaitsList, hasQuorum }) => {
-    if (awaitsList) return pollMs;
-    return hasQuorum ? voterLookUpMs : slowPollMs;
+  lookUpMs: ({ awaitsList, hasQuorum, leaseMs }) => {
+    if (!hasQuorum) return awaitsList ? pollMs : slowPollMs;
+    // An unlisted voter must read a list, and hand off its vote, within a lease (rule 13.22).
+    return Math.min(awaitsList ? pollMs : voterLookUpMs, Math.ceil(leaseMs / 2));
   },
 };

@@ -21,15 +21,22 @@ A pod that is not listed yet counts a dead pod's entry with its address as its o
 every-list-is-safe: check model-checker, rules 13.22
 A list that shows only other pods counts like an empty list.
 @ src/protocol/discovery/listing.ts
-- isListed || running.length === 0
-+ true`,
+- listed.length === 0
++ listed.length >= 0`,
+
+  'k8s-short-lease': `
+lookups-ignore-the-lease: check model-checker, rules 13.22
+A voter lists the pods only every 2 s, even if its lease is no longer than that.
+@ src/protocol/discovery/platform.ts
+- Math.ceil(leaseMs / 2)
++ leaseMs`,
 
   'k8s-firewall': `
 deadline-follows-the-response: check model-checker, rules 13.22
 The safe moment is the arrival of a list, and not the start of its lookup.
 @ src/protocol/discovery/listing.ts
 - Math.max(this.#safeAt, askedAt)
-+ Math.max(this.#safeAt, now)
++ Math.max(this.#safeAt, own.now)
 
 voter-is-safe-with-a-quorum: check model-checker, rules 13.22
 An unlisted voter's own quorum postpones its deadline.
@@ -41,15 +48,15 @@ An unlisted voter's own quorum postpones its deadline.
 pod-deadline-is-late: check model-checker, rules 13.22
 An unlisted pod resigns 1 s after its deadline.
 @ src/protocol/discovery/listing.ts
-- Math.max(leaseMs, voterLookUpMs + handoffMs)
-+ Math.max(leaseMs, voterLookUpMs + handoffMs) + 1_000`,
+- lastAt = this.#safeAt
++ lastAt = 1_000 + this.#safeAt`,
 
   'k8s-job': `
 voters-list-slowly: check model-checker, rules 13.22
 A voter lists the pods every 5 s.
 @ src/protocol/discovery/platform.ts
-- hasQuorum ? voterLookUpMs : slowPollMs
-+ slowPollMs
+- Math.min(awaitsList ? pollMs : voterLookUpMs, Math.ceil(leaseMs / 2))
++ awaitsList ? pollMs : slowPollMs + 0 * leaseMs * voterLookUpMs
 
 new-address-is-no-doubt: check model-checker, rules 13.22
 An address that has no result yet counts as harmless until its query is slow.
@@ -61,8 +68,8 @@ An address that has no result yet counts as harmless until its query is slow.
 stopped-pod-counts-as-listed: check model-checker, rules 13.19 13.22
 A voter keeps its vote although its pod is reported as stopped.
 @ src/protocol/discovery/discovery.ts
-- running: list
-+ running: answer.list`,
+- listed: list,
++ listed: answer.list,`,
 
   'dns-never-listed': `
 name-deadline-is-late: check model-checker, rules 13.22

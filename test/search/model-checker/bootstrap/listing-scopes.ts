@@ -5,7 +5,6 @@ import type { BootstrapScope } from './scope.ts';
 /** The only voter may lose its label at any time, and cannot reach the pod that replaces it. */
 const removedLabel = {
   platform: 'kubernetes',
-  // The deadline of rule 13.22 is one lease only if the lease is at least 3 s.
   timing: { beatMs: 1_000, leaseMs: 3_000 },
   isHealthy: true,
   peers: ['voter', 'later'],
@@ -121,6 +120,14 @@ export const listingScopes: readonly BootstrapScope[] = [
       'a resigns as unlisted',
       'b opens',
     ],
+  },
+  {
+    ...removedLabel,
+    name: 'bootstrap-k8s-short-lease',
+    timing: { beatMs: 1_000, leaseMs: 2_000 },
+    budgets: { beats: 7, partitions: 1 },
+    prelude: 'beat',
+    goals: ['a reads an empty list', 'a resigns as unlisted', 'b opens'],
   },
   {
     ...removedLabel,
