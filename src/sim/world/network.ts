@@ -97,6 +97,10 @@ export class Network {
     return this.#poweredOff.has(machine);
   }
 
+  isListening(url: string): boolean {
+    return this.#listeners.get(url)?.actor.isAlive === true;
+  }
+
   /** Returns all links that have been created so far. */
   links(): Iterable<Link> {
     return this.#links.values();

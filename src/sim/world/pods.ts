@@ -1,50 +1,63 @@
 /**
- * Simulates a Kubernetes pod. Each status is a snapshot of the container when it started or
- * stopped. It reaches the API after a delay, but always after the pod's earlier statuses
- * (rule 13.19). Probes are not simulated.
+ * Simulates a Kubernetes pod. Its main container declares the port, and it may have a sidecar. Each
+ * status is a snapshot of both when one started or stopped. It reaches the API after a delay, but
+ * always after the pod's earlier statuses (rule 13.19). Probes are not simulated.
  */
 
 import type { SourceAnswer } from '../../peer/runtime/discovery-source.ts';
-import { evaluatePods, type Pod, requestMsMax } from '../../protocol/discovery/pods.ts';
+import { type HostedPod, readPodList } from '../../protocol/discovery/own-pod.ts';
+import { type Pod, requestMsMax } from '../../protocol/discovery/pods.ts';
 import type { Kernel } from './kernel.ts';
 import { wallAtZeroMs } from './machine-clock.ts';
 
 type Status = Pick<Pod, 'container' | 'startedAt'>;
 
+export type Container = 'main' | 'sidecar';
+
 export class SimPod {
   /** The pod as the API reports it, once the `podIP` is known. */
-  shown: Pod;
+  shown: HostedPod;
+  /** Whether the selector matches the pod. */
+  hasLabel = true;
+  /** Whether the service account token names the pod. A token from a Secret does not. */
+  hasBoundToken = true;
   /** Returns the delay of the next status, in milliseconds. */
   drawLag: () => number;
   readonly #kernel: Kernel;
   /** The statuses in transit to the API, oldest first. */
   readonly #sent: { status: Status; sentUs: number; dueUs: number }[] = [];
-  /** Start time of the latest container, by its node's wall clock. */
-  #startedAt = -Infinity;
-  #state: 'new' | 'runs' | 'ended' = 'new';
+  /** Start time of each running container, by its node's wall clock. */
+  readonly #startedAt = new Map<Container, number>();
+  /** How many times the main container has started. */
+  #starts = 0;
 
   constructor(kernel: Kernel, pod: Pick<Pod, 'addresses' | 'name'>, drawLag: () => number) {
     this.#kernel = kernel;
-    this.shown = { ...pod, container: 'stopped' };
+    this.shown = { ...pod, hostname: pod.name, container: 'stopped' };
     this.drawLag = drawLag;
   }
 
-  /** Starts a container, unless one is running. Its peer may start listening much later. */
-  start(wall: number): void {
-    if (this.#state === 'runs') return;
-    this.#startedAt = wall;
-    const startedAt = Math.floor(wall / 1_000) * 1_000;
-    // Set the first status without a delay. It becomes visible together with the `podIP`, whose
-    // delay `Discovery` simulates.
-    if (this.#state === 'new') this.shown = { ...this.shown, container: 'running', startedAt };
-    else this.#send({ container: 'restarted', startedAt });
-    this.#state = 'runs';
+  /** The pod as the API reports it until the `podIP` is known. */
+  get pending(): HostedPod {
+    return { ...this.shown, addresses: [], container: 'stopped', startedAt: undefined };
   }
 
-  /** Stops the container. `isReported` is false if the node has failed, including its kubelet. */
-  stop(isReported: boolean): void {
-    this.#state = 'ended';
-    if (isReported) this.#send({ container: 'stopped', startedAt: undefined });
+  /** Starts a container, unless it is running. Its peer may start listening much later. */
+  start(wall: number, container: Container = 'main'): void {
+    if (this.#startedAt.has(container)) return;
+    const isFirstStatus = this.#starts === 0;
+    this.#startedAt.set(container, wall);
+    if (container === 'main') this.#starts += 1;
+    // Set the first status without a delay. It becomes visible together with the `podIP`, whose
+    // delay `Discovery` simulates.
+    if (isFirstStatus) this.shown = { ...this.shown, ...this.#status() };
+    else this.#send(this.#status());
+  }
+
+  /** Stops a container. `isReported` is false if the node has failed, including its kubelet. */
+  stop(isReported: boolean, container: Container = 'main'): void {
+    this.#startedAt.delete(container);
+    if (isReported) this.#send(this.#status());
   }
 
   /** Marks the pod as Terminating. There is no lag, because the API server sets this itself. */
@@ -52,10 +65,26 @@ export class SimPod {
     this.shown = { deletedAt: wallAtZeroMs + this.#kernel.nowUs / 1_000 + graceMs, ...this.shown };
   }
 
-  /** Converts a pod list into the discovery response for the peer in this pod. */
-  read(pods: readonly Pod[], wall: number): SourceAnswer {
-    const pod = pods.find(({ name }) => name === this.shown.name);
-    return { ...evaluatePods(pods, { pod, startedAt: this.#startedAt, wall }), pods };
+  /** Converts a pod list into the discovery response for the peer in one container. */
+  read(all: readonly HostedPod[], wall: number, container: Container): SourceAnswer {
+    const { addresses, name } = this.shown;
+    const podName = this.hasBoundToken ? name : undefined;
+    const startedAt = this.#startedAt.get(container) ?? wall;
+    const identity = { podName, hostname: name, addresses, startedAt, wall };
+    const { likelyPod, pods, result } = readPodList(all, identity);
+    if (this.hasLabel || likelyPod !== undefined) return { ...result, pods };
+    return { ...result, pods, blocker: 'the selector does not match this pod' };
+  }
+
+  /** Returns the current status, as `readPods` would parse it. */
+  #status(): Status {
+    const truncate = (wall: number): number => Math.floor(wall / 1_000) * 1_000;
+    const starts = [...this.#startedAt.values()].map(truncate);
+    const startedAt = starts.length > 0 ? Math.max(...starts) : undefined;
+    const main = this.#startedAt.get('main');
+    if (main === undefined) return { container: 'stopped', startedAt };
+    const isRestart = this.#starts > 1 && truncate(main) === startedAt;
+    return { container: isRestart ? 'restarted' : 'running', startedAt };
   }
 
   #send(status: Status): void {
