@@ -29,6 +29,12 @@ const retryMs = 4_000;
 /** A new peer needs a look-up and two questions to follow a founder, and to say so (rule 13.6). */
 const followMs = 3 * promptMs;
 
+/**
+ * A bootstrap needs a new list before its wait, after its announcement, and before it opens
+ * (rule 13.7). Each of these lookups may have to wait for an earlier one.
+ */
+const lookUpsPerBootstrap = 6;
+
 /** The budget of one time without a grant. */
 export class Budget {
   readonly sinceMs: number;
@@ -142,6 +148,8 @@ export class Budget {
   /** A silent address restarts the wait, unless it is clear (rules 13.5, 13.6). */
   #lookAtAddress(host: Host): void {
     const [around, { now }] = [this.#effects, this.#run.sim];
+    if (host.instance !== null && around.discovery.isPortInUse(host.instance))
+      this.#restart(promptMs + lookMs, `the port of ${host.name} is in use`);
     if (around.lives.some((life) => around.isCut(life.host, host)))
       this.#restart(askAgainMs, `${host.name} is cut off`);
     else if (around.isSilent(host)) {
@@ -187,7 +195,8 @@ export class Budget {
   #hold(afterMs: number, reason: string): void {
     const { isFolder, sim } = this.#run;
     const openingMs = isFolder ? promptMs / 2 : this.#effects.leaseMs + promptMs + lookMs;
-    this.#allow(sim.now + afterMs + openingMs, reason);
+    const transitMs = lookUpsPerBootstrap * (this.#effects.discovery.faults.transitMsMax ?? 0);
+    this.#allow(sim.now + afterMs + openingMs + transitMs, reason);
   }
 
   #allow(untilMs: number, reason: string): void {

@@ -13,6 +13,7 @@ import type {
   SimOptions,
   SimPeerOptions,
 } from '../../../src/sim/index.ts';
+import type { PlatformFaults } from '../../../src/sim/world/discovery.ts';
 import { Stream } from '../../../src/sim/world/random.ts';
 import { Budget, lookMs, promptMs } from './budget.ts';
 import type { JobGoal } from './job-terms.ts';
@@ -34,6 +35,10 @@ export type Severity = 'orderly' | 'mild' | 'minor' | 'any';
 export interface DeployedStory
   extends Pick<SimOptions, 'discovery' | 'faults' | 'network' | 'nodes'> {
   readonly peer?: SimPeerOptions;
+  /** The seed picks the `lease` option from these. */
+  readonly leases?: readonly number[];
+  /** These apply to the instances that the story adds. */
+  readonly platformFaults?: PlatformFaults;
   /** By default, `any`. */
   readonly severity?: Severity;
   /** The run ends as soon as a mesh runs. Otherwise, the last faults first get 90 s to do harm. */
@@ -64,7 +69,9 @@ export function deployedSetup(
   options: SimOptions;
   play(sim: Sim, fail: (error: unknown) => void): Promise<Measures>;
 } {
-  const { discovery = {}, faults, nodes = 0, peer } = story;
+  const { discovery = {}, faults, leases, nodes = 0 } = story;
+  const lease = leases && 1_000 * Stream.of(seed, 'lease').pick(leases);
+  const peer = lease === undefined ? story.peer : { ...story.peer, lease };
   const networks = ['local', 'local', 'region', 'jittery'] as const;
   const network =
     discovery.source === 'folder' ? 'loopback' : Stream.of(seed, 'network').pick(networks);
@@ -104,6 +111,7 @@ export class DeployedRun extends JudgedRun {
     const usualMs = isKubernetes ? 2_000 : 30_000;
     this.delayMs = story.peer?.discoveryDelay ?? (this.isFolder ? 250 : usualMs);
     this.platformEffects = new PlatformEffects(sim, isKubernetes ? 6_000 : 3_000);
+    this.platformEffects.discovery.faults = story.platformFaults ?? {};
     this.severity = story.severity ?? 'any';
   }
 

@@ -5,7 +5,9 @@
 
 import type { Sim, SimNode } from '../../../src/sim/index.ts';
 import { runStateOfSim } from '../../../src/sim/scenario/sim.ts';
+import type { Discovery } from '../../../src/sim/world/discovery.ts';
 import type { Host } from '../../../src/sim/world/host.ts';
+import type { Link, Parcel } from '../../../src/sim/world/link.ts';
 import type { World } from '../../../src/sim/world/world.ts';
 
 /** The process of an instance. */
@@ -31,6 +33,8 @@ export class PlatformEffects {
   troubledAt: number = -Infinity;
   /** The nodes whose lists lack their own socket file. */
   readonly unlisted: Set<string> = new Set();
+  /** The simulated discovery source, whose faults are not in the public API. */
+  readonly discovery: Discovery;
   readonly #world: World;
   /** Oldest first. */
   readonly #lives = new Map<Host, Life>();
@@ -41,8 +45,9 @@ export class PlatformEffects {
 
   constructor(sim: Sim, freshMs: number) {
     this.#freshMs = freshMs;
-    const world = runStateOfSim.get(sim)?.world;
-    if (world === undefined) throw new Error('The simulation has no world');
+    const { discovery, world } = runStateOfSim.get(sim) ?? {};
+    if (!discovery || !world) throw new Error('The simulation has no discovery source');
+    this.discovery = discovery;
     this.#world = world;
     for (const host of world.hosts.values()) if (host.isUp) this.#onStart(host);
     let pausedAt: number | null = null;
@@ -108,6 +113,31 @@ export class PlatformEffects {
     return () => {
       this.#stalls.delete(id);
       for (const begin of waiting) begin();
+    };
+  }
+
+  /**
+   * Simulates a network policy that does not admit this node to any peer port. Its open connections
+   * stay, and others can still dial it. @returns what ends that
+   */
+  blockDials({ id }: SimNode, how: 'drops' | 'rejects'): () => void {
+    const { network } = this.#world;
+    const blocked: Link[] = [];
+    const passes = ({ kind }: Parcel): boolean => kind !== 'dial';
+    const block = (link: Link): void => {
+      if (link.from !== id || link.to === id) return;
+      blocked.push(link);
+      if (how === 'drops') link.holdEach(passes);
+      else link.refuse();
+    };
+    for (const link of [...network.links()]) block(link);
+    network.onLink.add(block);
+    return () => {
+      network.onLink.delete(block);
+      for (const link of blocked) {
+        if (how === 'drops') link.releaseEach(passes);
+        else link.accept();
+      }
     };
   }
 

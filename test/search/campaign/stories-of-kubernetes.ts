@@ -16,7 +16,7 @@ import {
 } from './stories-of-bootstrap.ts';
 
 /** The API learns of each `podIP`, status and deletion within so many seconds. */
-function pods(lag: number, reuse = 0): Pick<DeployedStory, 'discovery' | 'isBrief'> {
+export function pods(lag: number, reuse = 0): Pick<DeployedStory, 'discovery' | 'isBrief'> {
   return { discovery: { source: 'kubernetes', lag: lag * 1_000, reuse, zones: 5 }, isBrief: true };
 }
 
@@ -26,7 +26,11 @@ const exact = { ...pods(0), holdsNothing: true } as const;
 /** Far longer than a whole founding. */
 const lateMs = 60_000;
 
-function firstLock(run: DeployedRun, nodes: readonly SimNode[], seconds: number): Promise<void> {
+export function firstLock(
+  run: DeployedRun,
+  nodes: readonly SimNode[],
+  seconds: number,
+): Promise<void> {
   const calls = nodes.map((node) => node.run(({ peer }) => peer.locks.request('first', () => {})));
   return run.within(seconds, Promise.race(calls));
 }
@@ -159,14 +163,14 @@ async function holderIsUnlisted(run: DeployedRun): Promise<void> {
   run.sim.heal();
 }
 
-function podOf(node: SimNode): SimPod {
+export function podOf(node: SimNode): SimPod {
   const pod = hostOfNode.get(node)?.instance?.pod;
   if (pod === undefined) throw new Error(`${node.id} is no pod`);
   return pod;
 }
 
 /** The next statuses of the pod are so many seconds late. Further ones only keep their order. */
-function delayStatuses(node: SimNode, ...seconds: number[]): void {
+export function delayStatuses(node: SimNode, ...seconds: number[]): void {
   podOf(node).drawLag = () => 1_000 * (seconds.shift() ?? 0);
 }
 
@@ -282,6 +286,14 @@ const pair = { ...pods(2), holdsNothing: true, warm: 2 } as const;
 
 const anyChaos = (run: DeployedRun) => chaos(run, [...ofPlatforms, ...ofMachines]);
 
+/** Every fault that `lockmesh/sim` leaves out. */
+const platformFaults = {
+  earlyReuse: 0.5,
+  portInUseMsMax: 3_000,
+  sidecars: 0.5,
+  transitMsMax: 1_500,
+};
+
 export const storiesOfKubernetes: Readonly<Record<string, DeployedStory>> = {
   'kubernetes-cold': { ...pods(2), play: coldStart },
   'kubernetes-recreate': { ...pods(2), play: recreate },
@@ -323,6 +335,21 @@ export const storiesOfKubernetes: Readonly<Record<string, DeployedStory>> = {
   'kubernetes-chaos-listed-late': { ...pods(40, 0.5), play: anyChaos },
   'kubernetes-chaos-of-restarts': { ...pods(40), play: chaosOfRestarts },
   'kubernetes-chaos-in-order': { ...pods(2), severity: 'orderly', warm: 2, play: orderlyChaos },
+  'kubernetes-platform-faults': { ...pods(10, 0.8), platformFaults, play: anyChaos },
+  'kubernetes-platform-faults-in-order': {
+    ...pods(10, 0.8),
+    platformFaults,
+    severity: 'orderly',
+    share: 1 / 2,
+    warm: 2,
+    play: orderlyChaos,
+  },
+  'kubernetes-unusual-leases': {
+    ...pods(2, 0.5),
+    leases: [2, 3, 30, 60],
+    share: 1 / 2,
+    play: (run) => chaos(run, ofPlatforms, [1, 3, 10]),
+  },
   'kubernetes-swarm': {
     ...pods(20),
     nodes: 4,

@@ -22,6 +22,7 @@ import { deployedSchedules, storiesOfSchedules } from './stories-of-schedules.ts
 import { storiesOfStops } from './stories-of-stops.ts';
 import { storiesOfSurvivors } from './stories-of-survivors.ts';
 import { storiesOfTakeover } from './stories-of-takeover.ts';
+import { storiesOfUnlistedPeers } from './stories-of-unlisted-peers.ts';
 import { storiesOfUse } from './stories-of-use.ts';
 import type { Story } from './story.ts';
 import { traffic } from './traffic.ts';
@@ -56,6 +57,7 @@ export const ofDiscovery: Stories<DeployedStory> = gather<DeployedStory>([
   [1 / 4, deployedResults],
   [1, deployedSchedules],
   [1, storiesOfKubernetes],
+  [1, storiesOfUnlistedPeers],
   [1, storiesOfTakeover],
   [1, storiesOfSurvivors],
   [1, storiesOfExitedVoters],
