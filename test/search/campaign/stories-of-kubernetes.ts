@@ -201,8 +201,11 @@ async function rollWithoutClose(run: DeployedRun): Promise<void> {
 async function terminatingVoterIsHidden(run: DeployedRun): Promise<void> {
   const voter = run.pick('voter');
   run.deployment.isolate([voter.id]);
+  // The partition also hides the API, so rule 13.22 cannot make the voter resign.
+  const endStall = run.platformEffects.stallLookUps(voter);
   podOf(voter).terminate(5_000);
   await run.pass(45);
+  endStall();
   run.sim.heal();
 }
 
@@ -233,7 +236,10 @@ async function successorCountsAsStopped(run: DeployedRun, late: number): Promise
   const refuses = run.sim.random.chance(0.5);
   run.deployment.isolate([next.id], { from: 'zone-5', refuses });
   await remove(run, old);
+  // If the pod read the late status, rule 13.22 would make it give up a vote that it must not have.
+  const endStall = late > 0 ? run.platformEffects.stallLookUps(next) : () => {};
   await firstLock(run, [start(run, 5)], 45);
+  endStall();
   run.sim.heal();
   await run.until(() => podOf(next).shown.container === 'restarted', 55);
 }
