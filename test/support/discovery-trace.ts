@@ -350,7 +350,8 @@ class Player {
     const own = { addresses, mesh, hasQuorum, holdsLocks, gathered, isHidden };
     const ids = new Set(linked.map((it) => it.id));
     const phase = peer.isLeaving ? 'leaving' : 'open';
-    return { ...times, ...own, phase, linked: ids, linkedIds: ids };
+    const linkedIds = new Set([...ids].filter((id) => id !== peer.id));
+    return { ...times, ...own, phase, linked: ids, linkedIds };
   }
 
   #print({ id }: Peer, what: string): void {

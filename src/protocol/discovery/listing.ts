@@ -98,10 +98,11 @@ class NameListing implements Listing {
     // If the list omits the voters, it may be outdated, so restart the backoff of the lookups.
     if (!isSafe) this.seeksSince = Math.max(this.seeksSince, this.#safeAt);
     const isExposed = isVoter && !isSafe;
-    // The rival waits for the delay, and then for a lease in which the members' locks expire. A
-    // voter that was young at its safe moment uses part of that lease, because it is probably about
-    // to be listed: DNS caches often keep a result for exactly the default delay.
-    const graceMs = this.#safeAt < this.unlistedAt ? Math.min(publishMs, Math.floor(leaseMs / 2)) : 0;
+    // The rival waits for the delay, and then for a lease in which the members' locks expire.
+    // DNS caches often keep a result for exactly the default delay, so use part of that lease if
+    // there are no members, or if this peer and its members are probably new instances.
+    const mayUseLease = own.linkedIds.size === 0 || this.#safeAt < this.unlistedAt;
+    const graceMs = mayUseLease ? Math.min(publishMs, Math.floor(leaseMs / 2)) : 0;
     this.resignAt = isExposed ? this.#safeAt + this.#delayMs + graceMs : Infinity;
     const isWary = isExposed && own.now >= this.unlistedAt && mayHaveRival(view);
     this.successorsLinkedBy = isWary ? this.#safeAt : Infinity;

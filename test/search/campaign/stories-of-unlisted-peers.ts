@@ -191,6 +191,27 @@ async function restartBesideBatchProgram(run: DeployedRun): Promise<void> {
   sim.heal();
 }
 
+/**
+ * A batch program has the vote. Two new instances clear the address of a third while it boots, and
+ * a partition then leaves that third instance with the batch program.
+ */
+async function offerVoteToClearedPeer(run: DeployedRun): Promise<void> {
+  const { deployment, sim } = run;
+  const old = run.pick('voter');
+  await startBatchProgram(run);
+  await run.pass(35);
+  deployment.isolate('zone-1', { from: 'zone-5' });
+  await old.stop();
+  deployment.kill(old.id, { lag: 0 });
+  const rivals = [start(run, 5), start(run, 5)];
+  run.add(2, { boot: run.ms(8, 20), lag: 0 });
+  await run.pass(6);
+  deployment.isolate('zone-2', { from: 'zone-5' });
+  await firstLock(run, rivals, 60);
+  await run.pass(5);
+  sim.heal();
+}
+
 /** An operator removes one pod's label to examine the pod, and later restores it. */
 async function removeAndRestoreLabel(run: DeployedRun, role: 'voter' | 'member'): Promise<void> {
   const { deployment, service, sim } = run;
@@ -301,6 +322,7 @@ export const storiesOfUnlistedPeers: Readonly<Record<string, DeployedStory>> = {
     peer: { discoveryDelay: 2_000 },
     play: restartBesideBatchProgram,
   },
+  'unlisted-successor-is-cleared': { ...exactDns, play: offerVoteToClearedPeer },
   'unlisted-healthy-voter-of-1': labelOf('voter', 1),
   'unlisted-healthy-voter-of-2': labelOf('voter', 2),
   'unlisted-healthy-voter-of-3': labelOf('voter', 3),
