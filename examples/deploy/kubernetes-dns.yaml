@@ -14,8 +14,10 @@
 #   3. Run `kubectl delete service billing-peers`.
 #
 # To switch back to DNS, which you must also do before rolling back to an older lockmesh version:
-#   1. Run `kubectl apply -f kubernetes-dns.yaml`.
-#   2. Run `kubectl delete role,rolebinding billing-peers`. Keep the service account, because the
+#   1. If you have voter pods, run `kubectl delete -f kubernetes-voter-pods.yaml`, and wait until
+#      they are gone. The headless Service does not list them, which could cause split brain.
+#   2. Run `kubectl apply -f kubernetes-dns.yaml`.
+#   3. Run `kubectl delete role,rolebinding billing-peers`. Keep the service account, because the
 #      Deployment still refers to it.
 #
 # A pod that uses DNS can start voting before the Kubernetes API reports its address, for example
@@ -47,13 +49,15 @@ metadata:
   name: billing
 spec:
   podSelector:
-    matchLabels: { app: billing }
+    matchExpressions:
+      - { key: app, operator: In, values: [billing, billing-voter] }
   ingress:
     - ports: [{ port: 3000 }] # add your other ports, or this policy will block them
     - ports: [{ port: 7400 }]
       from:
         - podSelector: # must match every pod that uses locks, in every version
-            matchLabels: { app: billing }
+            matchExpressions:
+              - { key: app, operator: In, values: [billing, billing-voter] }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -63,9 +67,9 @@ spec:
   maxUnavailable: 1 # during a node drain, keep enough pods to take over as voters
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
-    matchLabels: { app: billing }
-    matchExpressions: # exclude Job pods, which would block every node drain
-      - { key: pod-template-hash, operator: Exists }
+    matchExpressions:
+      - { key: app, operator: In, values: [billing, billing-voter] }
+      - { key: pod-template-hash, operator: Exists } # Job pods would block every node drain
 ---
 apiVersion: apps/v1
 kind: Deployment

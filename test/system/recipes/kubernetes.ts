@@ -24,7 +24,7 @@ interface Manifest {
     replicas: number;
     selector: object;
     serviceName?: string;
-    template: { metadata: { labels: object }; spec: { containers: [ContainerSpec] } };
+    template: { metadata: { labels: { app: string } }; spec: { containers: [ContainerSpec] } };
   };
 }
 
@@ -64,6 +64,7 @@ export function onKubernetes(): Promise<void> {
       assert.equal(schemaErrors(recipes, manifests), '');
       requireOpenPorts(manifests);
     }
+    assert.equal(schemaErrors(recipes, parse(recipes.read('kubernetes-voter-pods.yaml'))), '');
     assert.match(recipes.read('Dockerfile'), /^USER [1-9]\d*:\d+$/m, 'runAsNonRoot needs a number');
     const shared = (file: string) => {
       const [, rest = assert.fail()] = recipes.read(file).split('kind: NetworkPolicy');
@@ -88,7 +89,8 @@ function requireOpenPorts(manifests: readonly Manifest[]): void {
   const { metadata, spec } = find(manifests, 'Deployment', 'billing').spec.template;
   const [{ targetPort }] = find(manifests, 'Service', 'billing').spec.ports;
   const { ingress, podSelector } = find(manifests, 'NetworkPolicy', 'billing').spec;
-  assert.deepEqual(podSelector, { matchLabels: metadata.labels });
+  const values = [metadata.labels.app, 'billing-voter'];
+  assert.deepEqual(podSelector, { matchExpressions: [{ key: 'app', operator: 'In', values }] });
   assert.deepEqual(ingress, [
     { ports: [{ port: targetPort }] },
     { ports: [{ port: spec.containers[0].ports[0].containerPort }], from: [{ podSelector }] },
