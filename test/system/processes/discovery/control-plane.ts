@@ -67,10 +67,11 @@ export class ControlPlane {
     return server;
   }
 
-  /** @returns its output */
+  /** @param args are split at spaces, except in single quotes @returns its output */
   kubectl(args: string, input?: string): Promise<string> {
+    const words = [...args.matchAll(/'([^']*)'|\S+/g)].map(([word, quoted]) => quoted ?? word);
     const flags = ['--kubeconfig=kubeconfig', '--cache-dir=cache'];
-    return this.#site.run(this.#site.hub, ['kubectl', ...flags, ...args.split(' ')], input);
+    return this.#site.run(this.#site.hub, ['kubectl', ...flags, ...words], input);
   }
 
   /** Asks in the namespace `default`. Each start of kubectl would add to the measured times. */

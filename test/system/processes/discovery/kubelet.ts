@@ -27,6 +27,7 @@ interface Pod {
 interface Container {
   readonly name: string;
   readonly image: string;
+  readonly command?: readonly ['node', string];
   readonly env?: readonly { readonly name: string; readonly value: string }[];
   readonly envFrom?: readonly { readonly secretRef: { readonly name: string } }[];
   readonly lifecycle?: { readonly preStop: { readonly sleep: { readonly seconds: number } } };
@@ -65,7 +66,7 @@ interface Running {
   reported: string;
 }
 
-/** Each other image runs the program. */
+/** Each other image runs a program in the project's directory. */
 const images: Readonly<Record<string, string[]>> = {
   broken: ['false'],
   report: ['sleep', 'infinity'],
@@ -79,19 +80,21 @@ export class Kubelet {
   audiences: readonly string[] = [];
   /** While set, SIGTERM does not reach the program, as under a shell. SIGKILL then ends it. */
   losesSignal = false;
+  /** By image, the program that runs instead of server.mjs. */
+  readonly programs: Map<string, string> = new Map();
   /** For how long the API has shown no pod that a Service would use. */
   unreadyMs = 0;
   readonly #site: Site;
   readonly #logbook: Logbook;
   readonly #plane: ControlPlane;
-  readonly #program: string;
+  readonly #project: string;
   readonly #pods = new Map<string, Running>();
 
-  constructor(parts: { site: Site; logbook: Logbook; plane: ControlPlane; program: string }) {
+  constructor(parts: { site: Site; logbook: Logbook; plane: ControlPlane; project: string }) {
     this.#site = parts.site;
     this.#logbook = parts.logbook;
     this.#plane = parts.plane;
-    this.#program = parts.program;
+    this.#project = parts.project;
   }
 
   async addNode(name: string): Promise<void> {
@@ -138,6 +141,10 @@ export class Kubelet {
     return { pod: metadata.name, node: spec.nodeName ?? assert.fail() };
   }
 
+  podOf(pid: number): string {
+    return this.#runningAs(pid).pod.metadata.name;
+  }
+
   #runningAs(pid: number): Running {
     const found = [...this.#pods.values()].findLast(({ life }) => life.child.pid === pid);
     return found ?? assert.fail(`No pod has the process ${pid}`);
@@ -164,9 +171,11 @@ export class Kubelet {
 
   async #launch(pod: Pod, host: Host, bootMs: number): Promise<Life> {
     const [env, container] = await Promise.all([this.#environment(pod), this.#contain(pod)]);
-    const other = images[pod.spec.containers[0].image];
+    const [{ image, command: [, file] = [] }] = pod.spec.containers;
+    const program = join(this.#project, file ?? this.programs.get(image) ?? 'server.mjs');
+    const other = images[image];
     const boot = ['sh', '-c', `sleep ${bootMs / 1_000} && exec "$@"`, 'sh'];
-    const command = [...container, ...boot, ...(other ?? [process.execPath, this.#program])];
+    const command = [...container, ...boot, ...(other ?? [process.execPath, program])];
     const child = this.#site.start(host, command, { env, stdio: ['ignore', 'ignore', 'inherit'] });
     const startedAt = new Date().toISOString();
     const life: Life = { child, startedAt, probes: new Map(), hasStarted: false, isReady: false };

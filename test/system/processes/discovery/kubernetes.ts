@@ -3,8 +3,10 @@
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { build, releases } from '../../../support/released.ts';
 import { Recipes } from '../../recipes/recipes.ts';
 import type { Case } from '../case.ts';
 import { now } from '../messages.ts';
@@ -37,6 +39,7 @@ const { lease } = times.defaults;
 const cacheWarnings = ['no-list', 'not-listed', 'one-zone'];
 const scale = 'scale deployment/billing --replicas';
 const setImage = 'set image deployment/billing billing';
+const voterPods = 'kubernetes-voter-pods.yaml';
 /** What the level `restricted` asks of each container. */
 const securityContext = {
   runAsNonRoot: true,
@@ -56,6 +59,14 @@ export const deployments: readonly Case[] = [
     outage,
   ]),
   caseOf('failures of pods, with the API', [admission, withoutClose, slowBoot, deadNode]),
+  caseOf('voter pods and a removed label, with the API', [
+    releasedManifest,
+    skippedStep,
+    addVoterPods,
+    updatesWithVoterPods,
+    removeVoterPods,
+    removedLabel,
+  ]),
   caseOf('pods that ask the DNS', [byName]),
 ];
 
@@ -63,10 +74,10 @@ function caseOf(name: string, steps: readonly Step[]): Case {
   const play = async (recipes: Recipes, site: Site): Promise<string> => {
     const logbook = new Logbook(site.folder, 300_000);
     recipes.write('server.mjs', recipes.read('server.mjs') + logbook.snippet());
+    recipes.write('voter.mjs', recipes.read('voter.mjs') + logbook.snippet('watch'));
     const plane = new ControlPlane(site, logbook);
     const apiServer = await plane.start();
-    const program = join(recipes.folder, 'server.mjs');
-    const kubelet = new Kubelet({ site, logbook, plane, program });
+    const kubelet = new Kubelet({ site, logbook, plane, project: recipes.folder });
     for (const node of ['node-1', 'node-2', 'node-3']) await kubelet.addNode(node);
     const secret = `--from-literal=LOCKMESH_SECRET=${randomUUID()}`;
     await plane.kubectl(`create secret generic billing ${secret}`);
@@ -83,7 +94,7 @@ async function admission({ plane, recipes }: Cluster): Promise<void> {
   const admit = (text: string) => {
     return plane.kubectl('apply --dry-run=server --warnings-as-errors -f -', text);
   };
-  for (const variant of ['', '-dns', '-voters', '-members']) {
+  for (const variant of ['', '-dns', '-voter-pods', '-voters', '-members']) {
     const text = recipes.read(`kubernetes${variant}.yaml`);
     const asRoot = text.replace('runAsNonRoot: true', '');
     await assert.rejects(admit(asRoot), /violate PodSecurity "restricted.*runAsNonRoot/);
@@ -96,7 +107,7 @@ async function admission({ plane, recipes }: Cluster): Promise<void> {
 
 /** Later rollouts go without `minReadySeconds`. That is quicker, and harder for the mesh. */
 function hurry({ recipes }: Cluster): void {
-  for (const file of ['kubernetes.yaml', 'kubernetes-dns.yaml']) {
+  for (const file of ['kubernetes.yaml', 'kubernetes-dns.yaml', voterPods]) {
     recipes.write(file, recipes.read(file).replace(/minReadySeconds: \d+/, 'minReadySeconds: 0'));
   }
 }
@@ -334,6 +345,128 @@ async function outage({ apiServer, logbook, plane }: Cluster): Promise<void> {
   await logbook.runStep(name, 'nothing', step, msMax.noCost);
 }
 
+/** Starts two pods with the manifest and the peer of 0.4.0, whose selector omits voter pods. */
+async function releasedManifest(cluster: Cluster): Promise<void> {
+  const { kubelet, logbook, recipes } = cluster;
+  const release = releases.find(({ commit }) => commit === '29054ce6') ?? assert.fail();
+  const { entry, folder } = await build(release);
+  recipes.write('released.mjs', recipes.read('server.mjs').replace("'lockmesh'", `'${entry}'`));
+  kubelet.programs.set('billing:0.4.0', 'released.mjs');
+  const manifest = readFileSync(join(folder, 'examples/deploy/kubernetes.yaml'), 'utf8');
+  const forTwo = (text: string) => text.replace('replicas: 3', 'replicas: 2');
+  recipes.write('released.yaml', forTwo(manifest).replace('billing:1', 'billing:0.4.0'));
+  recipes.write('kubernetes.yaml', forTwo(recipes.read('kubernetes.yaml')));
+  const start = () => rollOut(cluster, 2, apply(cluster, 'released.yaml'));
+  await logbook.runStep('a cold start of 2 pods of 0.4.0', 'nothing', start);
+}
+
+/** The new selector lists the old pods, which refuse the new ones. That blocks a bootstrap. */
+async function skippedStep(cluster: Cluster): Promise<void> {
+  const { kubelet, logbook, plane } = cluster;
+  const old = logbook.running();
+  const step = async () => {
+    for (const file of ['kubernetes.yaml', voterPods]) await plane.kubectl(apply(cluster, file));
+    await kubelet.until('both new pods run', () => logbook.running().length === 4);
+    const end = now() + 2.5 * lease;
+    await kubelet.until('a bootstrap is overdue', () => now() > end);
+    const ready = logbook.running().filter(({ readyAt }) => readyAt < Infinity);
+    assert.deepEqual(ready, old, 'Only the old pods may be ready');
+  };
+  const name = 'the new manifests without the first step stall';
+  await logbook.runStep(name, 'some locks', step, msMax.noCost);
+  await plane.kubectl('delete deployment/billing-voter');
+  await rollOut(cluster, 2, apply(cluster, 'released.yaml'));
+}
+
+/** Runs the commands in the manifest's header comment. */
+async function addVoterPods(cluster: Cluster): Promise<void> {
+  const { kubelet, logbook, plane, recipes } = cluster;
+  const text = recipes.read(voterPods).replaceAll(/\\\n# +/g, '');
+  const commands = text.match(/(?<=^# +kubectl ).+/gm) ?? [];
+  assert.equal(commands.length, 3);
+  for (const command of commands) {
+    const count = command.includes(voterPods) ? 3 : 2;
+    const step = () => rollOut(cluster, count, command.replace('-f ', `-f ${recipes.folder}/`));
+    await logbook.runStep(`kubectl ${command}`, 'nothing', step, msMax.noCost);
+  }
+  await requireThreeNodes(cluster);
+  const get = (what: string, path: string) => plane.kubectl(`get ${what} -o=jsonpath=${path}`);
+  await kubelet.until('the budget allows one eviction among three pods', async () => {
+    return (await get('pdb billing', '{..expectedPods},{..disruptionsAllowed}')) === '3,1';
+  });
+  const served = await get('endpointslices', '{..targetRef.name}');
+  assert.match(served, /^billing-(?!voter)\S+ billing-(?!voter)\S+$/);
+  // No component enforces the policy here. The update must have left none of its old selectors.
+  const selectors = await get('networkpolicy billing', '{..podSelector}');
+  const both = { key: 'app', operator: 'In', values: ['billing', 'billing-voter'] };
+  assert.equal(
+    selectors,
+    Array(2)
+      .fill(JSON.stringify({ matchExpressions: [both] }))
+      .join(' '),
+  );
+}
+
+/** The scheduler must leave the pods on three nodes, although an update adds a fourth pod. */
+async function updatesWithVoterPods(cluster: Cluster): Promise<void> {
+  const { logbook, plane } = cluster;
+  for (const name of ['billing', 'billing-voter']) {
+    await plane.request('PATCH', `deployments/${name}`, { spec: { minReadySeconds: 0 } });
+  }
+  const update = async (sizes: string) => {
+    for (const name of ['billing', 'billing-voter']) {
+      const step = () => rollOut(cluster, 3, `rollout restart deployment/${name}`);
+      await logbook.runStep(`an update of ${name}, ${sizes} pods`, 'nothing', step, msMax.noCost);
+      await requireThreeNodes(cluster);
+    }
+  };
+  await update('2 + 1');
+  const resize = async () => {
+    await rollOut(cluster, 2, `${scale}=1`);
+    return rollOut(cluster, 3, 'scale deployment/billing-voter --replicas=2');
+  };
+  await logbook.runStep('2 + 1 → 1 + 2 pods', 'nothing', resize, msMax.noCost);
+  await update('1 + 2');
+}
+
+async function requireThreeNodes({ plane }: Cluster): Promise<void> {
+  const nodes = await plane.kubectl('get pods -o=jsonpath={..nodeName}');
+  assert.deepEqual(nodes.split(' ').sort(), ['node-1', 'node-2', 'node-3']);
+}
+
+/** The first step of a move to DNS. Two of the three voters close at the same time. */
+function removeVoterPods(cluster: Cluster): Promise<void> {
+  const step = () => rollOut(cluster, 1, `delete -f ${join(cluster.recipes.folder, voterPods)}`);
+  return cluster.logbook.runStep('both voter pods are deleted', 'nothing', step, msMax.noCost);
+}
+
+/** The ReplicaSet replaces the running pod, which must lose only its vote (rule 13.22). */
+async function removedLabel(cluster: Cluster): Promise<void> {
+  const { kubelet, logbook, plane } = cluster;
+  for (const count of [1, 3]) {
+    await rollOut(cluster, count, `${scale}=${count}`);
+    const voter = first(logbook.voters());
+    const pod = kubelet.podOf(voter.pid);
+    const step = async () => {
+      const since = now();
+      await plane.kubectl(`label pod ${pod} app-`);
+      await kubelet.until('the unlisted pod has warned, and others vote', () => {
+        const hasWarned = voter.incidents.some((it) => it.code === 'not-listed' && it.at > since);
+        const voters = logbook.voters();
+        return hasWarned && voters.length === count && !voters.includes(voter);
+      });
+      const end = now() + 1.5 * lease;
+      await kubelet.until('its deadline to resign has passed', () => now() > end);
+      assert(logbook.members().includes(voter), 'The unlisted pod has become a voter again');
+      await logbook.settled(count + 1);
+      await rollOut(cluster, count, `delete pod ${pod} --wait=false`);
+      // A single pod may get an empty list before its replacement exists.
+      return { warnings: ['isolated', 'not-listed', 'one-zone'] };
+    };
+    await logbook.runStep(`a voter of ${count} loses its label`, 'nothing', step, msMax.noCost);
+  }
+}
+
 async function byName(cluster: Cluster): Promise<void> {
   const tell = (name: string, count: number, command: string): Promise<void> => {
     return cluster.logbook.runStep(name, 'nothing', async () => {
@@ -356,10 +489,12 @@ function apply({ recipes }: Cluster, file: string): string {
 async function rollOut({ kubelet, logbook, plane }: Cluster, count: number, command: string) {
   await plane.kubectl(command);
   await kubelet.until('the rollout has ended', async (pods) => {
-    const { metadata, status } = await plane.request<Deployment>('GET', 'deployments/billing');
+    const { items } = await plane.request<{ items: Deployment[] }>('GET', 'deployments');
+    const total = (field: string) => items.reduce((sum, it) => sum + (it.status[field] ?? 0), 0);
     const own = pods.filter((pod) => pod.metadata.name.startsWith('billing-'));
-    const counts = [own.length, status.replicas, status.updatedReplicas, status.readyReplicas];
-    return status.observedGeneration === metadata.generation && counts.every((it) => it === count);
+    const counts = [own.length, ...['replicas', 'updatedReplicas', 'readyReplicas'].map(total)];
+    const isObserved = items.every((it) => it.status.observedGeneration === it.metadata.generation);
+    return isObserved && counts.every((it) => it === count);
   });
   await logbook.settled(count);
   return { warnings: ['one-zone'] }; // two voters may share a node for a time

@@ -13,6 +13,8 @@ export interface Page {
   readonly pid: number;
   readonly incidents: (Incident & { readonly at: number })[];
   view: View | null;
+  /** Whether the process takes no locks, and so has no home lock. */
+  onlyVotes: boolean;
   /** When the process last saw that it held its home lock, and for how much longer. */
   home: { readonly at: number; readonly leftMs: number };
   /** When `peer.ready()` resolved. */
@@ -143,7 +145,8 @@ export class Logbook {
     await this.formed(count, absent);
     const since = now();
     await this.until('each instance holds its home lock', () => {
-      return this.running().every((page) => absent.includes(page) || page.home.at > since);
+      const holders = this.running().filter((page) => !absent.includes(page) && !page.onlyVotes);
+      return holders.every((page) => page.home.at > since);
     });
   }
 
@@ -241,6 +244,7 @@ export class Logbook {
           pid,
           incidents: [],
           view: null,
+          onlyVotes: false,
           home: { at: 0, leftMs: 0 },
           readyAt: Infinity,
           calledAt: 0,
@@ -277,6 +281,7 @@ export class Logbook {
       this.#fires.add(message);
     } else if (entry.type === 'home') page.home = entry;
     else if (entry.type === 'ready') page.readyAt = entry.at;
+    else if (entry.type === 'only votes') page.onlyVotes = true;
     else if (entry.type === 'called') page.calledAt = entry.at;
     else page.incidents.push(entry);
   }

@@ -35,6 +35,8 @@ export type News =
   | { readonly type: 'view'; readonly view: View }
   /** `peer.ready()` has resolved. */
   | { readonly type: 'ready' }
+  /** The process takes no locks. */
+  | { readonly type: 'only votes' }
   | { readonly type: 'run'; readonly job: string; readonly due: number | string }
   /** A call of the job `once` has ended. */
   | { readonly type: 'called' }
@@ -44,7 +46,7 @@ export type News =
 export type Entry = News & { readonly at: number };
 
 /** The method of the probe that an instance calls. */
-export type Load = 'idle' | 'light' | 'work';
+export type Load = 'idle' | 'light' | 'watch' | 'work';
 
 export class Probe {
   readonly #peer: Peer;
@@ -82,6 +84,12 @@ export class Probe {
   async idle(): Promise<void> {
     setInterval(() => this.#look(), 2_000).unref();
     await this.#hold(await this.#peer.acquire(`home of ${this.#pid}`), () => false);
+  }
+
+  /** Takes no locks, and only reports its view. */
+  watch(): void {
+    this.#note({ type: 'only votes' });
+    setInterval(() => this.#look(), 100).unref();
   }
 
   /** Works until SIGINT or SIGTERM. Waiting calls begin before the peer is ready. */
