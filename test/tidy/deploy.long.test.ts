@@ -67,6 +67,23 @@ test('the server in deploy.md pays, reports an unknown outcome, and exits on SIG
   });
 });
 
+test('voter.mjs gives two instances three voters, and hands off its vote on SIGTERM', async () => {
+  const [port] = await freePorts(1);
+  await Recipes.use([], async (recipes) => {
+    const discover = `${recipes.folder}/locks`;
+    const env = { HOST: '127.0.0.1', PORT: `${port}`, LOCKMESH_DISCOVER: discover };
+    const voter = recipes.start(['voter.mjs'], env);
+    await answers(`http://127.0.0.1:${port}/joined`);
+    await using peer = await createPeer({ discover, logger: false, mesh: 'billing' });
+    await using other = await createPeer({ discover, logger: false, mesh: 'billing' });
+    await until('three peers vote', () => other.status().voters.length === 3);
+    const lock = await peer.acquire('survivor');
+    await terminate(voter);
+    await until('one peer votes', () => other.status().voters.length === 1);
+    expect(lock.held).toBe(true);
+  });
+});
+
 const handler = deploy.find(({ code }) => code.includes('uncaughtException'))?.code;
 
 test.concurrent.each([

@@ -1,5 +1,6 @@
-/** The shipped Kubernetes manifest. Only the probe's volume is added. */
+/** The shipped Kubernetes manifests. Only the probe's volume is added. */
 
+import assert from 'node:assert/strict';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { startCluster } from './cluster.ts';
 import { Service } from './service.ts';
@@ -18,10 +19,10 @@ export function kubernetesEvents(): Promise<void> {
     await startCluster(['billing:1', 'billing:2']);
     const secret = '"$(docker run --rm billing:1 npx lockmesh keygen)"';
     await sh(`kubectl create secret generic billing --from-literal=LOCKMESH_SECRET=${secret}`);
-    mountProbe(service);
     try {
       await deploy(service);
       await injectFaults(service);
+      await addVoterPod(service);
     } catch (error) {
       console.log(await sh('kubectl get pods && kubectl events --types=Warning'));
       throw error;
@@ -30,18 +31,22 @@ export function kubernetesEvents(): Promise<void> {
   });
 }
 
-function mountProbe({ mount }: Service): void {
+function applyWithProbe({ mount }: Service, file: string, container: string): Promise<string> {
   const spec = {
     volumes: [{ name: 'probe', hostPath: { path: mount } }],
-    containers: [{ name: 'billing', volumeMounts: [{ name: 'probe', mountPath: '/probe' }] }],
+    containers: [{ name: container, volumeMounts: [{ name: 'probe', mountPath: '/probe' }] }],
   };
-  const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'billing' } };
-  const patches = [{ patch: JSON.stringify({ ...deployment, spec: { template: { spec } } }) }];
-  writeFileSync('kustomization.yaml', JSON.stringify({ resources: ['kubernetes.yaml'], patches }));
+  const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'any' } };
+  const patch = JSON.stringify({ ...deployment, spec: { template: { spec } } });
+  const patches = [{ patch, target: { kind: 'Deployment' } }];
+  writeFileSync('kustomization.yaml', JSON.stringify({ resources: [file], patches }));
+  return sh('kubectl apply --kustomize .');
 }
 
 async function deploy(service: Service): Promise<void> {
-  await service.step('a cold start', outage, () => sh('kubectl apply --kustomize .'));
+  await service.step('a cold start', outage, () => {
+    return applyWithProbe(service, 'kubernetes.yaml', 'billing');
+  });
   await service.step('scaling to five and back', calm, async () => {
     await scale(5);
     await service.logbook.settled(5);
@@ -75,6 +80,35 @@ async function injectFaults(service: Service): Promise<void> {
   // The pod's own grace period would add 60 s.
   await service.step('the voter of two hangs', { ...outage, count: 2, gap: 70 }, () => {
     return service.crash(logbook.voters(), 'SIGSTOP');
+  });
+}
+
+/** With a third voter, the faults that stopped two pods must cost no running process a lock. */
+async function addVoterPod(service: Service): Promise<void> {
+  const { logbook } = service;
+  const voters = (onlyVotes: boolean) =>
+    logbook.voters().filter((it) => it.onlyVotes === onlyVotes);
+  await service.step('a voter pod joins two pods', calm, () => {
+    return applyWithProbe(service, 'kubernetes-voter-pods.yaml', 'voter');
+  });
+  // The voter pod keeps the mesh and its job history. The gap is the new pods' startup time.
+  await service.step(
+    '2 + 1 pods: both service pods are replaced',
+    { ...calm, gap: 45 },
+    async () => {
+      await scale(0);
+      await logbook.settled(1);
+      await scale(2);
+    },
+  );
+  await service.step('2 + 1 pods: the voter pod crashes', calm, () => service.crash(voters(true)));
+  const [one = assert.fail(), other = assert.fail()] = voters(false);
+  await service.step('2 + 1 pods: a service pod crashes', calm, () => service.crash([one]));
+  await service.step('2 + 1 pods: a service pod hangs', calm, () => {
+    return service.crash([other], 'SIGSTOP');
+  });
+  await service.step('2 + 1 pods: the voter pod hangs', calm, () => {
+    return service.crash(voters(true), 'SIGSTOP');
   });
 }
 

@@ -47,5 +47,6 @@ cd project
 npm pack --silent --ignore-scripts "$1" > /dev/null
 npm init --yes > /dev/null
 npm install --silent --omit-lockfile-registry-resolved=false --cache ../image/root/.npm ./*.tgz
-cp node_modules/lockmesh/examples/deploy/{Dockerfile,compose.yaml,kubernetes.yaml,server.mjs} .
+cp node_modules/lockmesh/examples/deploy/{Dockerfile,compose.yaml,kubernetes{,-voter-pods}.yaml} .
+cp node_modules/lockmesh/examples/deploy/{server,voter}.mjs .
 rm -r node_modules

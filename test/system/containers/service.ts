@@ -1,4 +1,4 @@
-/** The shipped server with a probe in it, and the events that both platforms share. */
+/** The shipped programs with a probe in them, and the events that both platforms share. */
 
 import assert from 'node:assert/strict';
 import {
@@ -17,10 +17,12 @@ import { now } from '../processes/messages.ts';
 import { sandbox } from './shell.ts';
 
 /** Each server is process 1 in its container, so it shows a unique number as its title. */
-const probe = `const number = Math.floor(1e9 * Math.random());
+const probe = (
+  load: 'service' | 'watch',
+): string => `const number = Math.floor(1e9 * Math.random());
 process.title = String(number);
 const { Probe } = await import('/probe/probe.mjs');
-new Probe(peer, '/probe/logbook', number).service();
+new Probe(peer, '/probe/logbook', number).${load}();
 `;
 
 export class Service {
@@ -35,12 +37,15 @@ export class Service {
     const input = fileURLToPath(new URL('../processes/discovery/probe.js', import.meta.url));
     await build({ input, platform: 'node', output: { file: `${mount}/probe.mjs` } });
     for (const path of [mount, logbook.folder]) chmodSync(path, 0o777);
-    const shipped = readFileSync('server.mjs', 'utf8');
-    writeFileSync('server.mjs', shipped + probe);
+    const server = readFileSync('server.mjs', 'utf8');
+    const voter = readFileSync('voter.mjs', 'utf8');
+    writeFileSync('server.mjs', server + probe('service'));
+    writeFileSync('voter.mjs', voter + probe('watch'));
     try {
       await play(service);
     } finally {
-      writeFileSync('server.mjs', shipped);
+      writeFileSync('server.mjs', server);
+      writeFileSync('voter.mjs', voter);
       logbook.close();
     }
   }
