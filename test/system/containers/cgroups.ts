@@ -5,6 +5,9 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { until } from '../../support/until.ts';
 
+/** About how many processes in the sandbox need the CPU at the same time. */
+const busyProcesses = 8;
+
 export class Cgroups {
   readonly #paths: readonly string[];
 
@@ -25,6 +28,9 @@ export class Cgroups {
         const own = join(path, file);
         if (existsSync(own)) writeFileSync(own, readFileSync(join(path, '..', file)));
       }
+      // By default, all the daemons and containers together would get the CPU time of one process.
+      const shares = join(path, 'cpu.shares');
+      if (existsSync(shares)) writeFileSync(shares, `${busyProcesses * 1_024}`);
     }
   }
 
