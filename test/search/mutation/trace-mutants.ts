@@ -193,8 +193,8 @@ Each pod without the port keeps fetching all pods for as long as it runs.
     ...parseMutant(`voters-strain-the-api: check kubernetes, rules 13.18
 Each voter lists the pods every second.
 @ src/protocol/discovery/platform.ts
-- awaitsList ? pollMs : slowPollMs
-+ pollMs`),
+- voterLookUpMs = 2_000
++ voterLookUpMs = 1_000`),
   },
   {
     wrong: /b founds/,
