@@ -50,8 +50,10 @@ export class Application {
     peer.on('warning', ({ type, message }) => {
       // A mesh with members has no quorum for one lease after its start. One kind causes overlaps.
       if (type === 'no-quorum' || type === 'job-skipped') return;
-      // Many callers of this process campaign for one name.
-      if (type === 'same-name') return;
+      // Many callers of this process campaign for one name, and each leads only briefly.
+      if (type === 'same-name' || type === 'early-return') return;
+      // The `lost` listener below reports each lost lock, including a leader's.
+      if (type === 'lost-leadership') return;
       parent.report({ type: 'incident', what: message });
     });
     peer.on('voter', (voter, state) => {
