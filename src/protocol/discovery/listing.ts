@@ -100,9 +100,8 @@ class NameListing implements Listing {
     const isExposed = isVoter && !isSafe;
     // The rival waits for the delay, and then for a lease in which the members' locks expire.
     // DNS caches often keep a result for exactly the default delay, so use part of that lease if
-    // there are no members, or if this peer and its members are probably new instances.
-    const mayUseLease = own.linkedIds.size === 0 || this.#safeAt < this.unlistedAt;
-    const graceMs = mayUseLease ? Math.min(publishMs, Math.floor(leaseMs / 2)) : 0;
+    // there are no members.
+    const graceMs = own.linkedIds.size === 0 ? Math.min(publishMs, Math.floor(leaseMs / 2)) : 0;
     this.resignAt = isExposed ? this.#safeAt + this.#delayMs + graceMs : Infinity;
     const isWary = isExposed && own.now >= this.unlistedAt && mayHaveRival(view);
     this.successorsLinkedBy = isWary ? this.#safeAt : Infinity;
