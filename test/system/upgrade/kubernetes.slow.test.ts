@@ -115,6 +115,8 @@ test.each(releases.filter(({ canDiscover }) => canDiscover))(
     expect([votes(), lock.held]).toEqual([false, true]);
 
     await listed[1].close();
-    await eventually(() => expect(lock.signal.reason).toMatchObject({ reason: 'restarted' }));
+    // The peer resigns its vote. A closing 0.1.0 voter does not pass it on, so the lock expires.
+    const reason = release.commit === '4c293409' ? 'lease' : 'restarted';
+    await eventually(() => expect(lock.signal.reason).toMatchObject({ reason }));
   },
 );
