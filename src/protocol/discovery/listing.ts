@@ -91,8 +91,8 @@ class NameListing implements Listing {
     const { contacts, isListed, isVoter, leaseMs, own } = view;
     if (isListed) this.#onListed();
     if (this.unlistedAt === Infinity) return;
-    // A listed voter must take part in the change that ends this state. It has a quorum then, which
-    // restarts every rival's wait (rule 13.5).
+    // Unlisted voters can gain a quorum only through a change that a listed voter accepts. That
+    // voter has a quorum at the time, which restarts every rival's wait (rule 13.5).
     const isSafe = needsListedVoter(own, contacts.list);
     if (isSafe && own.hasQuorum) this.#safeAt = own.now;
     // If the list omits the voters, it may be outdated, so restart the backoff of the lookups.
@@ -103,8 +103,8 @@ class NameListing implements Listing {
     // there are no members.
     const graceMs = own.linkedIds.size === 0 ? Math.min(publishMs, Math.floor(leaseMs / 2)) : 0;
     this.resignAt = isExposed ? this.#safeAt + this.#delayMs + graceMs : Infinity;
-    const isWary = isExposed && own.now >= this.unlistedAt && mayHaveRival(view);
-    this.successorsLinkedBy = isWary ? this.#safeAt : Infinity;
+    const restrictsHandoff = isExposed && own.now >= this.unlistedAt && mayHaveRival(view);
+    this.successorsLinkedBy = restrictsHandoff ? this.#safeAt : Infinity;
   }
 
   #onListed(): void {
