@@ -12,6 +12,7 @@
  */
 
 import type { Contact, Contacts } from './contacts.ts';
+import type { LookUps } from './look-ups.ts';
 import type { DiscoveryOptions, OwnState } from './own-state.ts';
 import { pollMs } from './platform.ts';
 
@@ -24,6 +25,7 @@ const publishMs = 3_000;
 export interface ListingView {
   readonly own: OwnState;
   readonly contacts: Pick<Contacts, 'ensure' | 'list'>;
+  readonly lookUps: Pick<LookUps, 'answeredAt' | 'isFailing'>;
   /** Whether this peer is a voter of the configuration in force or of its target. */
   readonly isVoter: boolean;
   /** Whether the address list contains this peer. Outside Kubernetes, it includes shared lists. */
@@ -70,11 +72,16 @@ class NameListing implements Listing {
   successorsLinkedBy = Infinity;
   seeksSince: number;
   readonly #delayMs: number;
+  /** Time by which an ordinary instance has appeared in every DNS cache. */
+  readonly #publishedAt: number;
+  /** Whether a lookup result from after `#publishedAt` has omitted this peer. */
+  #isConfirmed = false;
   #safeAt: number;
 
   /** @param isAlwaysListed true in single-host mode */
   constructor(delayMs: number, now: number, isAlwaysListed: boolean) {
     this.#delayMs = delayMs;
+    this.#publishedAt = now + delayMs + publishMs;
     this.#safeAt = now;
     this.seeksSince = now;
     // A peer that gets a vote as soon as it starts needs time to hand it off before its deadline.
@@ -88,7 +95,7 @@ class NameListing implements Listing {
   }
 
   review(view: ListingView): void {
-    const { contacts, isListed, isVoter, leaseMs, own } = view;
+    const { contacts, isListed, isVoter, leaseMs, lookUps, own } = view;
     if (isListed) this.#onListed();
     if (this.unlistedAt === Infinity) return;
     // Unlisted voters can gain a quorum only through a change that a listed voter accepts. That
@@ -102,7 +109,11 @@ class NameListing implements Listing {
     // DNS caches often keep a result for exactly the default delay, so use part of that lease if
     // there are no members.
     const graceMs = own.linkedIds.size === 0 ? Math.min(publishMs, Math.floor(leaseMs / 2)) : 0;
-    this.resignAt = isExposed ? this.#safeAt + this.#delayMs + graceMs : Infinity;
+    // A new instance cannot see its address appear while lookups fail. If it resigned, a DNS outage
+    // during a deploy would stop the service, because no mesh can bootstrap without a list.
+    this.#isConfirmed ||= lookUps.answeredAt >= this.#publishedAt;
+    const hasDeadline = isExposed && (this.#isConfirmed || !lookUps.isFailing);
+    this.resignAt = hasDeadline ? this.#safeAt + this.#delayMs + graceMs : Infinity;
     const restrictsHandoff = isExposed && own.now >= this.unlistedAt && mayHaveRival(view);
     this.successorsLinkedBy = restrictsHandoff ? this.#safeAt : Infinity;
   }

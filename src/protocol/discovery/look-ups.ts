@@ -26,7 +26,6 @@ export class LookUps {
   blocker: Wait | null = null;
   #serial = 0;
   #askedAt = longAgo;
-  /** Time at which the discovery source last returned a list or "no such name". */
   #answeredAt = longAgo;
   #failures = 0;
 
@@ -37,6 +36,16 @@ export class LookUps {
 
   get isPending(): boolean {
     return this.#serial > this.endedSerial;
+  }
+
+  /** Time at which the discovery source last returned a list or "no such name". */
+  get answeredAt(): number {
+    return this.#answeredAt;
+  }
+
+  /** Whether the latest lookup returned neither a list nor "no such name". */
+  get isFailing(): boolean {
+    return this.#failures > 0;
   }
 
   nextAt(usualMs: number): number {
