@@ -3,7 +3,7 @@
 import type { Peer } from './api/peer.ts';
 import type { PeerContext } from './driver/peer-context.ts';
 import type { Proposals } from './driver/proposals.ts';
-import type { Schedules } from './jobs/schedules.ts';
+import type { Schedules } from './jobs/schedules/schedules.ts';
 import type { Calls } from './locks/calls.ts';
 import type { ChangeWatch } from './status/change-watch.ts';
 

@@ -47,7 +47,7 @@ function importsUpwards(sources: readonly Source[], rankOf: (path: string) => nu
 
 describe('src', () => {
   test.each([
-    ['croner', ['src/peer/jobs/timetable.ts']],
+    ['croner', ['src/peer/jobs/schedules/timetable.ts']],
     ['fast-check', ['src/sim/commands/lock-commands.ts', 'src/sim/deprecated/plan-arbitrary.ts']],
     ['msgpackr', ['src/peer/codec/msgpack.ts']],
     ['pino', ['src/peer/events/log.ts']],
@@ -90,7 +90,7 @@ describe('src', () => {
     [
       'src/peer',
       'api codec options runtime sockets sources trace handshake connections events driver ' +
-        'status discovery locks elections jobs',
+        'status discovery locks elections jobs/records jobs/singletons jobs/schedules jobs',
     ],
   ])('a directory in %s imports only the directories before it: %s', (root, folders) => {
     // Top-level files rank last. Type imports count, too.

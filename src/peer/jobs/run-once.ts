@@ -18,9 +18,15 @@ import type { HeldLock } from '../locks/held-lock.ts';
 import { type ClaimRequest, maxHoldOf } from '../locks/lock-request.ts';
 import { lockName, msOf, nameOf, optionsOf, requireWork, signalOf } from '../options/checks.ts';
 import { wait } from '../runtime/wait.ts';
-import { hiddenWarning, resultRoomWarning, unsharedWarning } from './job-warnings.ts';
-import { type CallStart, claimOn, type JobContext, keptMs, withLock } from './record-access.ts';
-import { recordName } from './record-names.ts';
+import {
+  type CallStart,
+  claimOn,
+  type JobContext,
+  keptMs,
+  withLock,
+} from './records/record-access.ts';
+import { recordName } from './records/record-names.ts';
+import { hiddenWarning, resultRoomWarning, unsharedWarning } from './singletons/job-warnings.ts';
 
 interface Call {
   readonly name: string;

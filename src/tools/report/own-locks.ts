@@ -1,6 +1,6 @@
 /** Describes the internal locks that lockmesh acquires for jobs and for `runOnce`. */
 
-import type { RecordKind } from '../../peer/jobs/record-names.ts';
+import type { RecordKind } from '../../peer/jobs/records/record-names.ts';
 
 export interface Purpose {
   /** Short description of what the holder is doing, for a table cell. */

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { withTime } from '../../../src/peer/jobs/due-times.ts';
+import { withTime } from '../../../src/peer/jobs/singletons/due-times.ts';
 import { due } from './job-world.ts';
 import { dayMs, RecordedJob } from './recorded-job.ts';
 

@@ -1,7 +1,7 @@
 /** The pacer on the real event loop, with a manual clock. */
 
 import { expect, test } from 'vitest';
-import { JobPacer } from '../../../src/peer/jobs/job-pacer.ts';
+import { JobPacer } from '../../../src/peer/jobs/schedules/job-pacer.ts';
 import { World } from '../../support/world.ts';
 
 test.each([

@@ -1,9 +1,9 @@
 /** One job's calls, with a `Map` in place of the voters, so that weeks of runs take seconds. */
 
 import { Pauses } from '../../../src/peer/events/journal.ts';
-import { CallTally } from '../../../src/peer/jobs/call-tally.ts';
-import { createCall, type Verdict } from '../../../src/peer/jobs/job-call.ts';
-import type { JobContext } from '../../../src/peer/jobs/record-access.ts';
+import type { JobContext } from '../../../src/peer/jobs/records/record-access.ts';
+import { CallTally } from '../../../src/peer/jobs/singletons/call-tally.ts';
+import { createCall, type Verdict } from '../../../src/peer/jobs/singletons/job-call.ts';
 import type { HeldLock } from '../../../src/peer/locks/held-lock.ts';
 import type { RecordContent, StoredRecord } from '../../../src/protocol/model/record.ts';
 import { due } from './job-world.ts';

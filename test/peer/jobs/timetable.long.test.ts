@@ -1,8 +1,8 @@
 /** The due times of a schedule, including when daylight saving time starts or ends. */
 
 import { describe, expect, test } from 'vitest';
-import { ambiguityOf } from '../../../src/peer/jobs/cron-dialects.ts';
-import { timetableOf } from '../../../src/peer/jobs/timetable.ts';
+import { ambiguityOf } from '../../../src/peer/jobs/schedules/cron-dialects.ts';
+import { timetableOf } from '../../../src/peer/jobs/schedules/timetable.ts';
 
 function dueTimes(when: string | number, zone: string | undefined, from: string, count: number) {
   let time = Date.parse(from);

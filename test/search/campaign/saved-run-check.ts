@@ -4,7 +4,7 @@
  * neither.
  */
 
-import type { Attempt } from '../../../src/peer/jobs/next-step.ts';
+import type { Attempt } from '../../../src/peer/jobs/schedules/next-step.ts';
 import type { Sim } from '../../../src/sim/index.ts';
 import { runStateOfSim } from '../../../src/sim/scenario/sim.ts';
 import type { RunFiles } from '../../../src/sim/world/run-files.ts';

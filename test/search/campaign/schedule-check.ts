@@ -7,8 +7,8 @@
  */
 
 import type { ScheduledRun } from '../../../src/peer/api/schedule.ts';
-import type { Attempt } from '../../../src/peer/jobs/next-step.ts';
-import { recordName } from '../../../src/peer/jobs/record-names.ts';
+import { recordName } from '../../../src/peer/jobs/records/record-names.ts';
+import type { Attempt } from '../../../src/peer/jobs/schedules/next-step.ts';
 import { peerParts } from '../../../src/peer/peer-parts.ts';
 import type { SimProcess } from '../../../src/sim/index.ts';
 import type { Claim, CoreView } from '../../../src/sim/model/core-view.ts';

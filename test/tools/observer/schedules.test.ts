@@ -4,7 +4,7 @@ import { Registry } from 'prom-client';
 import { assert, expect, test, vi } from 'vitest';
 import { observerMark } from '../../../src/peer/connections/observer-gate.ts';
 import type { Peer } from '../../../src/peer/index.ts';
-import type { RunEnd } from '../../../src/peer/jobs/last-run.ts';
+import type { RunEnd } from '../../../src/peer/jobs/records/last-run.ts';
 import { peerParts } from '../../../src/peer/peer-parts.ts';
 import { showJob } from '../../../src/tools/cli/jobs.ts';
 import { registerMetrics } from '../../../src/tools/metrics/index.ts';

@@ -1,7 +1,7 @@
 /** How the CLI and the dashboard describe jobs and their locks. */
 
 import { expect, test, vi } from 'vitest';
-import { recordName } from '../../../src/peer/jobs/record-names.ts';
+import { recordName } from '../../../src/peer/jobs/records/record-names.ts';
 import { listJobs, showJob } from '../../../src/tools/cli/jobs.ts';
 import type { CommandResult } from '../../../src/tools/cli/output.ts';
 import { observePeer } from '../../../src/tools/observer/index.ts';

@@ -1,8 +1,8 @@
 /** Formats and parses the lines of a job's run log (see docs/internals/formats.md). */
 
-import { describeValue } from '../api/words.ts';
-import { isCount, isTime, objectOf, orNull } from '../options/shapes.ts';
-import { isLastRun, type LastRun } from './last-run.ts';
+import { describeValue } from '../../api/words.ts';
+import { isCount, isTime, objectOf, orNull } from '../../options/shapes.ts';
+import { isLastRun, type LastRun } from '../records/last-run.ts';
 
 export interface SavedRun {
   /** The latest sequence number that the writer read under the job's lock, plus one. */

@@ -2,9 +2,9 @@
 
 import { createRequire } from 'node:module';
 import type * as Croner from 'croner';
-import { describeValue, messageOf } from '../api/words.ts';
-import { refuse } from '../options/checks.ts';
-import { dateOf } from '../runtime/iso-time.ts';
+import { describeValue, messageOf } from '../../api/words.ts';
+import { refuse } from '../../options/checks.ts';
+import { dateOf } from '../../runtime/iso-time.ts';
 import { type CronExpression, expressionOf } from './cron-dialects.ts';
 
 /** The due times before and after a given time, in milliseconds since the Unix epoch. */

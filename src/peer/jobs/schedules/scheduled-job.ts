@@ -1,9 +1,9 @@
 /** Types shared by the classes that implement a schedule. */
 
-import type { ScheduledRun } from '../api/schedule.ts';
+import type { ScheduledRun } from '../../api/schedule.ts';
+import type { JobContext } from '../records/record-access.ts';
 import type { JobPacer } from './job-pacer.ts';
 import type { RunPolicy } from './next-step.ts';
-import type { JobContext } from './record-access.ts';
 import type { SavedRuns } from './saved-runs.ts';
 import type { Timetable } from './timetable.ts';
 

@@ -5,16 +5,16 @@
  *     sleep ─▶ lock ─▶ one step of `ScheduleRunner` ─▶ unlock ─▶ sleep …
  */
 
-import type { RunnableSchedule } from '../api/schedule.ts';
-import { describeNames } from '../api/words.ts';
-import { unawaited } from '../events/unawaited.ts';
-import type { HeldLock } from '../locks/held-lock.ts';
-import type { ClaimRequest } from '../locks/lock-request.ts';
-import { bindMethods } from '../runtime/bind-methods.ts';
-import { dateOf } from '../runtime/iso-time.ts';
-import { isWithin, runHoldingNothing } from '../runtime/reentrancy.ts';
-import { wait } from '../runtime/wait.ts';
-import type { LastRun } from './last-run.ts';
+import type { RunnableSchedule } from '../../api/schedule.ts';
+import { describeNames } from '../../api/words.ts';
+import { unawaited } from '../../events/unawaited.ts';
+import type { HeldLock } from '../../locks/held-lock.ts';
+import type { ClaimRequest } from '../../locks/lock-request.ts';
+import { bindMethods } from '../../runtime/bind-methods.ts';
+import { dateOf } from '../../runtime/iso-time.ts';
+import { isWithin, runHoldingNothing } from '../../runtime/reentrancy.ts';
+import { wait } from '../../runtime/wait.ts';
+import type { LastRun } from '../records/last-run.ts';
 import { whileOverdue } from './overdue.ts';
 import { ScheduleRecord } from './schedule-record.ts';
 import { type ManualRun, ScheduleRunner, type Sleep } from './schedule-runner.ts';

@@ -1,7 +1,7 @@
 /** Pure functions that choose a schedule's next step, such as an attempt, from its last run. */
 
-import type { LastRun } from './last-run.ts';
-import { aheadMsMax } from './occurrence.ts';
+import type { LastRun } from '../records/last-run.ts';
+import { aheadMsMax } from '../singletons/occurrence.ts';
 
 /** The last run, as a schedule writes it. */
 export interface Attempt extends LastRun {

@@ -1,7 +1,7 @@
 /** Detects when a run, or the wait for its lock, lasts past the job's next due time. */
 
-import { Reminder } from '../events/reminder.ts';
-import type { Runtime, Timer } from '../runtime/runtime.ts';
+import { Reminder } from '../../events/reminder.ts';
+import type { Runtime, Timer } from '../../runtime/runtime.ts';
 
 /** Tolerated delay, such as from a deployment. `lockmesh jobs` uses the same value. */
 const toleranceMs = 60_000;

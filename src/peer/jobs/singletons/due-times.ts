@@ -8,8 +8,8 @@
  *                                               └──no room──▶ only their range is known
  */
 
-import type { RecordContent } from '../../protocol/model/record.ts';
-import { OverloadedError } from '../api/errors.ts';
+import type { RecordContent } from '../../../protocol/model/record.ts';
+import { OverloadedError } from '../../api/errors.ts';
 import { aheadMsMax } from './occurrence.ts';
 
 /** Evenly spaced due times. A single time has a step of 0. */

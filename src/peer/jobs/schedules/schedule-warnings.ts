@@ -1,8 +1,8 @@
 /** Builds the warnings and errors about schedules. */
 
-import type { PeerWarning } from '../api/events.ts';
-import { describeMs, describeNames, describeValue, messageOf } from '../api/words.ts';
-import { dateOf, isoOf } from '../runtime/iso-time.ts';
+import type { PeerWarning } from '../../api/events.ts';
+import { describeMs, describeNames, describeValue, messageOf } from '../../api/words.ts';
+import { dateOf, isoOf } from '../../runtime/iso-time.ts';
 import type { Attempt } from './next-step.ts';
 
 /** The total number of attempts for a due time. */

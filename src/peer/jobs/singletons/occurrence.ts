@@ -1,8 +1,8 @@
 /** Parses the argument that identifies an occurrence: a due time, a string or none (rule 15.2). */
 
-import type { DateLike, Fire, UntimedFire } from '../api/singleton.ts';
-import { describeValue } from '../api/words.ts';
-import { isRecord } from '../options/checks.ts';
+import type { DateLike, Fire, UntimedFire } from '../../api/singleton.ts';
+import { describeValue } from '../../api/words.ts';
+import { isRecord } from '../../options/checks.ts';
 
 export type Occurrence =
   | { readonly kind: 'untimed' }

@@ -5,11 +5,11 @@
  */
 
 import { createHash } from 'node:crypto';
-import { codeOf } from '../api/words.ts';
-import type { PeerContext } from '../driver/peer-context.ts';
-import type { Directory } from '../runtime/runtime.ts';
-import { dayMs } from './job-record.ts';
-import type { LastRun } from './last-run.ts';
+import { codeOf } from '../../api/words.ts';
+import type { PeerContext } from '../../driver/peer-context.ts';
+import type { Directory } from '../../runtime/runtime.ts';
+import type { LastRun } from '../records/last-run.ts';
+import { dayMs } from '../singletons/job-record.ts';
 import { formatSavedRun, latestSavedRun, type SavedRun } from './saved-run-format.ts';
 import { unsavedWarning } from './schedule-warnings.ts';
 

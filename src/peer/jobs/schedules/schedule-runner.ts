@@ -4,11 +4,11 @@
  *     read the last run ──an attempt is due──▶ write ─▶ save ─▶ work ─▶ save ─▶ write the outcome
  */
 
-import { unreachable } from '../../protocol/model/assert.ts';
-import type { Lock } from '../api/lock.ts';
-import type { HeldLock } from '../locks/held-lock.ts';
-import { dateOf } from '../runtime/iso-time.ts';
-import type { LastRun } from './last-run.ts';
+import { unreachable } from '../../../protocol/model/assert.ts';
+import type { Lock } from '../../api/lock.ts';
+import type { HeldLock } from '../../locks/held-lock.ts';
+import { dateOf } from '../../runtime/iso-time.ts';
+import type { LastRun } from '../records/last-run.ts';
 import { type Attempt, type AttemptStep, attemptsAllowed, nextStep } from './next-step.ts';
 import { whileOverdue } from './overdue.ts';
 import { isSameAttempt, type ScheduleRecord } from './schedule-record.ts';

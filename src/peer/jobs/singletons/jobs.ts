@@ -9,15 +9,15 @@
  * job-call.ts interprets the record, and run.ts acquires the locks for the work.
  */
 
-import { Table } from '../../protocol/collections/table.ts';
-import { hashOfText } from '../../protocol/model/hash.ts';
-import { nameBytesMax } from '../../protocol/model/resources.ts';
-import type { LeaderCallback } from '../api/election.ts';
-import { LockLostError } from '../api/errors.ts';
-import type { Lock } from '../api/lock.ts';
-import type { SingletonFire } from '../api/singleton.ts';
-import { unawaited } from '../events/unawaited.ts';
-import { maxHoldOf } from '../locks/lock-request.ts';
+import { Table } from '../../../protocol/collections/table.ts';
+import { hashOfText } from '../../../protocol/model/hash.ts';
+import { nameBytesMax } from '../../../protocol/model/resources.ts';
+import type { LeaderCallback } from '../../api/election.ts';
+import { LockLostError } from '../../api/errors.ts';
+import type { Lock } from '../../api/lock.ts';
+import type { SingletonFire } from '../../api/singleton.ts';
+import { unawaited } from '../../events/unawaited.ts';
+import { maxHoldOf } from '../../locks/lock-request.ts';
 import {
   flagOf,
   isRecord,
@@ -28,14 +28,14 @@ import {
   recordOf,
   refuse,
   requireWork,
-} from '../options/checks.ts';
-import { wait } from '../runtime/wait.ts';
+} from '../../options/checks.ts';
+import { wait } from '../../runtime/wait.ts';
+import { type JobContext, keptMs } from '../records/record-access.ts';
 import { CallTally } from './call-tally.ts';
 import { type Decided, Decision } from './decision.ts';
 import { createCall, type JobCall, type JobOccurrence } from './job-call.ts';
 import { futureWarning } from './job-warnings.ts';
 import { aheadMsMax, occurrenceOf } from './occurrence.ts';
-import { type JobContext, keptMs } from './record-access.ts';
 import { type Run, RunLocks } from './run.ts';
 
 const act = 'create a singleton';

@@ -1,14 +1,14 @@
 /** Implements node-cron's run coordinator, which decides which instance runs an occurrence. */
 
-import { nameBytesMax } from '../../protocol/model/resources.ts';
-import type { RunCoordinator, RunCoordinatorOptions } from '../api/singleton.ts';
-import { isClosedByProgram } from '../events/unawaited.ts';
-import { flagOf, isMs, type NameKind, nameOf, optionsOf, refuse } from '../options/checks.ts';
-import { after } from '../runtime/alarm.ts';
-import { timeOfIso } from '../runtime/iso-time.ts';
+import { nameBytesMax } from '../../../protocol/model/resources.ts';
+import type { RunCoordinator, RunCoordinatorOptions } from '../../api/singleton.ts';
+import { isClosedByProgram } from '../../events/unawaited.ts';
+import { flagOf, isMs, type NameKind, nameOf, optionsOf, refuse } from '../../options/checks.ts';
+import { after } from '../../runtime/alarm.ts';
+import { timeOfIso } from '../../runtime/iso-time.ts';
+import { keptMs } from '../records/record-access.ts';
 import type { JobOccurrence } from './job-call.ts';
 import type { Jobs } from './jobs.ts';
-import { keptMs } from './record-access.ts';
 
 const cronPrefix = 'cron:';
 

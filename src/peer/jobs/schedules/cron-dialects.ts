@@ -1,7 +1,7 @@
 /** Converts Unix, Spring, Quartz and AWS EventBridge cron expressions to patterns for croner. */
 
-import { describeValue } from '../api/words.ts';
-import { refuse } from '../options/checks.ts';
+import { describeValue } from '../../api/words.ts';
+import { refuse } from '../../options/checks.ts';
 
 export interface CronExpression {
   /** Five fields, six that begin with the second, or a nickname such as `@daily`. */

@@ -1,6 +1,6 @@
 /** Parses and updates a job's JSON record of due times and recent runs (rules 15.1 and 15.3). */
 
-import type { RecordContent, StoredRecord } from '../../protocol/model/record.ts';
+import type { RecordContent, StoredRecord } from '../../../protocol/model/record.ts';
 import { type DueTimes, noDueTimes, type Range, withRange, withTime } from './due-times.ts';
 import type { Occurrence } from './occurrence.ts';
 

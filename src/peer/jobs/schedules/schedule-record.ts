@@ -1,11 +1,11 @@
 /** Reads and writes a schedule's last run on the voters and, in single-host mode, in a file. */
 
-import type { HeldLock } from '../locks/held-lock.ts';
-import { dayMs } from './job-record.ts';
-import type { LastRun } from './last-run.ts';
+import type { HeldLock } from '../../locks/held-lock.ts';
+import type { LastRun } from '../records/last-run.ts';
+import { keptMs } from '../records/record-access.ts';
+import { recordName } from '../records/record-names.ts';
+import { dayMs } from '../singletons/job-record.ts';
 import type { Situation } from './next-step.ts';
-import { keptMs } from './record-access.ts';
-import { recordName } from './record-names.ts';
 import type { RunLog } from './saved-runs.ts';
 import { unreadableWarning } from './schedule-warnings.ts';
 import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';

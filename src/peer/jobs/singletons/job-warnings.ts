@@ -1,9 +1,15 @@
 /** Builds the warnings and errors about singletons, `runOnce` results and records. */
 
-import { OverloadedError } from '../api/errors.ts';
-import type { PeerWarning } from '../api/events.ts';
-import { describeList, describeNames, describeValue, messageOf, truncate } from '../api/words.ts';
-import { dateOf, isoOf } from '../runtime/iso-time.ts';
+import { OverloadedError } from '../../api/errors.ts';
+import type { PeerWarning } from '../../api/events.ts';
+import {
+  describeList,
+  describeNames,
+  describeValue,
+  messageOf,
+  truncate,
+} from '../../api/words.ts';
+import { dateOf, isoOf } from '../../runtime/iso-time.ts';
 import { pageBytesMax, pagesMax } from './due-times.ts';
 import type { Occurrence } from './occurrence.ts';
 

@@ -1,7 +1,7 @@
 /** Builds the names of job records and locks. A prefix separates them from application names. */
 
 import { createHash } from 'node:crypto';
-import { nameBytesMax } from '../../protocol/model/resources.ts';
+import { nameBytesMax } from '../../../protocol/model/resources.ts';
 
 /**
  * - `job`: a job's recent runs, and the lock under which a call reads them.

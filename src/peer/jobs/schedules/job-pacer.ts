@@ -3,8 +3,8 @@
  * would block the application's requests and the peer's keep-alives (rule 15.24).
  */
 
-import { Table } from '../../protocol/collections/table.ts';
-import type { Runtime } from '../runtime/runtime.ts';
+import { Table } from '../../../protocol/collections/table.ts';
+import type { Runtime } from '../../runtime/runtime.ts';
 
 /**
  * The stages in priority order, which is the reverse of the order in which a job passes them. A job

@@ -4,24 +4,24 @@
  * holder sees each write (rule 14.2).
  */
 
-import { Table } from '../../protocol/collections/table.ts';
-import type { ClaimId } from '../../protocol/model/ids.ts';
-import type { ReadRecord, WriteRecord } from '../../protocol/model/input.ts';
-import type { Recorded } from '../../protocol/model/output.ts';
+import { Table } from '../../../protocol/collections/table.ts';
+import type { ClaimId } from '../../../protocol/model/ids.ts';
+import type { ReadRecord, WriteRecord } from '../../../protocol/model/input.ts';
+import type { Recorded } from '../../../protocol/model/output.ts';
 import {
   compareVersions,
   type RecordContent,
   type StoredRecord,
-} from '../../protocol/model/record.ts';
-import { NoQuorumError, OverloadedError } from '../api/errors.ts';
-import { describeNames } from '../api/words.ts';
-import type { PeerContext } from '../driver/peer-context.ts';
-import type { Calls } from '../locks/calls.ts';
-import { lostError } from '../locks/failures.ts';
-import type { HeldLock } from '../locks/held-lock.ts';
-import type { ClaimRequest } from '../locks/lock-request.ts';
-import { Alarm } from '../runtime/alarm.ts';
-import { wait } from '../runtime/wait.ts';
+} from '../../../protocol/model/record.ts';
+import { NoQuorumError, OverloadedError } from '../../api/errors.ts';
+import { describeNames } from '../../api/words.ts';
+import type { PeerContext } from '../../driver/peer-context.ts';
+import type { Calls } from '../../locks/calls.ts';
+import { lostError } from '../../locks/failures.ts';
+import type { HeldLock } from '../../locks/held-lock.ts';
+import type { ClaimRequest } from '../../locks/lock-request.ts';
+import { Alarm } from '../../runtime/alarm.ts';
+import { wait } from '../../runtime/wait.ts';
 
 export interface JobContext extends PeerContext {
   readonly calls: Calls;

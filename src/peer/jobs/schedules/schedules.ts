@@ -1,17 +1,17 @@
 /** Validates `peer.schedule` calls, tracks a peer's schedules, and stops them when it closes. */
 
-import { Table } from '../../protocol/collections/table.ts';
-import type { Peer } from '../api/peer.ts';
-import type { RunnableSchedule } from '../api/schedule.ts';
-import { describeNames } from '../api/words.ts';
-import { maxHoldOf } from '../locks/lock-request.ts';
-import { lockName, msOf, nameOf, optionsOf, refuse, requireWork } from '../options/checks.ts';
-import { isAmount } from '../options/shapes.ts';
+import { Table } from '../../../protocol/collections/table.ts';
+import type { Peer } from '../../api/peer.ts';
+import type { RunnableSchedule } from '../../api/schedule.ts';
+import { describeNames } from '../../api/words.ts';
+import { maxHoldOf } from '../../locks/lock-request.ts';
+import { lockName, msOf, nameOf, optionsOf, refuse, requireWork } from '../../options/checks.ts';
+import { isAmount } from '../../options/shapes.ts';
+import type { JobContext } from '../records/record-access.ts';
 import { ambiguityOf } from './cron-dialects.ts';
 import { JobPacer } from './job-pacer.ts';
 import { MeshSchedule } from './mesh-schedule.ts';
 import { defaultRetryDelayMs } from './next-step.ts';
-import type { JobContext } from './record-access.ts';
 import { SavedRuns } from './saved-runs.ts';
 import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
 import { type Timetable, timetableOf } from './timetable.ts';

@@ -3,17 +3,17 @@
  * record. Singletons never read that record, so they do not wait for its writes (rule 15.7).
  */
 
-import type { RecordContent } from '../../protocol/model/record.ts';
-import { downgradeToShared } from '../../protocol/model/resources.ts';
-import type { HeldLock } from '../locks/held-lock.ts';
-import type { ClaimRequest } from '../locks/lock-request.ts';
-import { Alarm } from '../runtime/alarm.ts';
-import type { Runtime } from '../runtime/runtime.ts';
+import type { RecordContent } from '../../../protocol/model/record.ts';
+import { downgradeToShared } from '../../../protocol/model/resources.ts';
+import type { HeldLock } from '../../locks/held-lock.ts';
+import type { ClaimRequest } from '../../locks/lock-request.ts';
+import { Alarm } from '../../runtime/alarm.ts';
+import type { Runtime } from '../../runtime/runtime.ts';
+import type { LastRun, RunOutcome } from '../records/last-run.ts';
+import { claimOn, type JobContext } from '../records/record-access.ts';
+import { recordName } from '../records/record-names.ts';
 import type { JobCall, JobOccurrence } from './job-call.ts';
 import { lateWarning } from './job-warnings.ts';
-import type { LastRun, RunOutcome } from './last-run.ts';
-import { claimOn, type JobContext } from './record-access.ts';
-import { recordName } from './record-names.ts';
 
 export interface Run {
   readonly lock: HeldLock;

@@ -9,16 +9,16 @@
  *        └──busy──▶ wait for a shared lock ─▶ read ──────────────┴──recorded──▶ skip
  */
 
-import type { Recorded } from '../../protocol/model/output.ts';
-import type { StoredRecord } from '../../protocol/model/record.ts';
-import { downgradeToShared } from '../../protocol/model/resources.ts';
-import { LockLostError, NoQuorumError, PeerClosedError } from '../api/errors.ts';
-import type { HeldLock } from '../locks/held-lock.ts';
-import type { ClaimRequest } from '../locks/lock-request.ts';
+import type { Recorded } from '../../../protocol/model/output.ts';
+import type { StoredRecord } from '../../../protocol/model/record.ts';
+import { downgradeToShared } from '../../../protocol/model/resources.ts';
+import { LockLostError, NoQuorumError, PeerClosedError } from '../../api/errors.ts';
+import type { HeldLock } from '../../locks/held-lock.ts';
+import type { ClaimRequest } from '../../locks/lock-request.ts';
+import { claimOn, type JobContext, withLock } from '../records/record-access.ts';
+import { recordName } from '../records/record-names.ts';
 import type { JobCall, Verdict } from './job-call.ts';
 import { noRoomError, ownClockWarning, type Skip, skippedWarning } from './job-warnings.ts';
-import { claimOn, type JobContext, withLock } from './record-access.ts';
-import { recordName } from './record-names.ts';
 import { type AcquiredLocks, type Run, type RunLocks, startRun } from './run.ts';
 
 /** The started run, `null` to skip the occurrence, or the name of a lock to wait for first. */

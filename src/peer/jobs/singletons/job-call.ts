@@ -4,8 +4,10 @@
  * record. All other occurrences share the job's record.
  */
 
-import type { RecordContent, StoredRecord } from '../../protocol/model/record.ts';
-import type { HeldLock } from '../locks/held-lock.ts';
+import type { RecordContent, StoredRecord } from '../../../protocol/model/record.ts';
+import type { HeldLock } from '../../locks/held-lock.ts';
+import type { CallStart, JobContext } from '../records/record-access.ts';
+import { recordName } from '../records/record-names.ts';
 import type { CallTally } from './call-tally.ts';
 import { findInPages, hasTime, type Loss, type Pages, withRoom } from './due-times.ts';
 import {
@@ -20,8 +22,6 @@ import {
 } from './job-record.ts';
 import { noRoomError } from './job-warnings.ts';
 import type { Occurrence } from './occurrence.ts';
-import type { CallStart, JobContext } from './record-access.ts';
-import { recordName } from './record-names.ts';
 
 export interface Job {
   readonly name: string;

@@ -7,7 +7,7 @@
  *     calls of this peer     ✓   ✓   ↑ the next call matches run 3, unless that run is too old
  */
 
-import type { Pauses } from '../events/journal.ts';
+import type { Pauses } from '../../events/journal.ts';
 import { mayHave } from './due-times.ts';
 import { dayMs, type JobRecord, numberAt, type RecentRun } from './job-record.ts';
 import { clockReadingToleranceMs, isRound } from './occurrence.ts';
