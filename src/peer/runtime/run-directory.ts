@@ -1,24 +1,20 @@
 /**
- * Stores saved job runs in a directory on disk. Only `flush` waits for the disk. The other methods
- * use synchronous calls, which take less CPU time and work even when the thread pool is full.
+ * Stores saved job runs in a directory on disk. No call blocks the event loop, and all peers in a
+ * thread together use at most two threads of the pool: one to flush, and one for everything else.
  */
 
-import {
-  closeSync,
-  existsSync,
-  fdatasync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  rmdirSync,
-  unlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { open } from 'node:fs/promises';
+import { appendFile, mkdir, readdir, readFile } from 'node:fs';
+import { open, rmdir, unlink } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import { codeOf } from '../api/words.ts';
+import { DiskQueue } from './disk-queue.ts';
+import { nodeTimers } from './node-timers.ts';
 import type { Directory } from './runtime.ts';
+
+const disk = new DiskQueue((ms, callback) => nodeTimers.setTimeout(callback, ms).unref());
+
+/** Flushes have no time limit, because no job waits for them, and a healthy one can be slow. */
+let lastFlush: Promise<unknown> = Promise.resolve();
 
 export class RunDirectory implements Directory {
   readonly path: string;
@@ -30,59 +26,68 @@ export class RunDirectory implements Directory {
 
   async list(name: string): Promise<readonly string[]> {
     try {
-      return readdirSync(this.#pathOf(name));
+      return await enqueue<string[]>((done) => readdir(this.#pathOf(name), done));
     } catch (error) {
       if (codeOf(error) === 'ENOENT') return [];
       throw error;
     }
   }
 
-  async read(name: string): Promise<string> {
-    return readFileSync(this.#pathOf(name), 'utf8');
+  read(name: string): Promise<string> {
+    return enqueue<string>((done) => readFile(this.#pathOf(name), 'utf8', done));
   }
 
   /** Never creates the discovery directory, because only discovery checks its owner and mode. */
   async createDirectory(name: string): Promise<void> {
-    for (const path of [this.path, this.#pathOf(name)]) {
-      try {
-        if (!existsSync(path)) mkdirSync(path, 0o700);
-      } catch (error) {
-        if (codeOf(error) !== 'EEXIST') throw error;
-      }
-    }
-  }
-
-  async append(name: string, text: string): Promise<void> {
-    writeFileSync(this.#pathOf(name), text, { encoding: 'utf8', flag: 'a', mode: 0o600 });
-  }
-
-  async flush(name: string): Promise<void> {
-    const path = this.#pathOf(name);
-    // Windows flushes only a file that is open for writing.
-    const file = openSync(path, 'r+');
     try {
-      await new Promise<void>((resolve, reject) => {
-        fdatasync(file, (error) => (error ? reject(error) : resolve()));
-      });
+      await createIfMissing(this.#pathOf(name));
     } catch (error) {
-      if (codeOf(error) !== 'ERR_ACCESS_DENIED') throw error;
-      // Node's permission model allows only this slower call.
-      const handle = await open(path, 'r+');
-      await handle.sync().finally(() => handle.close());
-    } finally {
-      closeSync(file);
+      if (codeOf(error) !== 'ENOENT') throw error;
+      await createIfMissing(this.path);
+      await createIfMissing(this.#pathOf(name));
     }
   }
 
-  async remove(name: string): Promise<void> {
-    unlinkSync(this.#pathOf(name));
+  append(name: string, text: string): Promise<void> {
+    return enqueue<void>((done) => appendFile(this.#pathOf(name), text, { mode: 0o600 }, done));
   }
 
-  async removeDirectory(name: string): Promise<void> {
-    rmdirSync(this.#pathOf(name));
+  flush(name: string): Promise<void> {
+    const flushing = lastFlush.then(async () => {
+      // Windows flushes only a file that is open for writing.
+      const file = await open(this.#pathOf(name), 'r+');
+      await file.datasync().finally(() => file.close());
+    });
+    lastFlush = flushing.catch(() => {});
+    return flushing;
+  }
+
+  remove(name: string): Promise<void> {
+    return disk.run(() => unlink(this.#pathOf(name)));
+  }
+
+  removeDirectory(name: string): Promise<void> {
+    return disk.run(() => rmdir(this.#pathOf(name)));
   }
 
   #pathOf(name: string): string {
     return `${this.path}${sep}${name}`;
   }
+}
+
+async function createIfMissing(path: string): Promise<void> {
+  try {
+    await enqueue<void>((done) => mkdir(path, 0o700, done));
+  } catch (error) {
+    if (codeOf(error) !== 'EEXIST') throw error;
+  }
+}
+
+/** Queues a call of Node's callback API, which takes less CPU time than its promise API. */
+function enqueue<T>(call: (done: (error: Error | null, value: T) => void) => void): Promise<T> {
+  return disk.run(() => {
+    return new Promise((resolve, reject) => {
+      call((error, value) => (error ? reject(error) : resolve(value)));
+    });
+  });
 }

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { JobPacer } from '../../../src/peer/jobs/schedules/job-pacer.ts';
+import { gate } from '../../support/waiting.ts';
 import { World } from '../../support/world.ts';
 
 test.each([
@@ -23,4 +24,16 @@ test.each([
   };
   await Promise.all(Array.from({ length: 200 }, job));
   expect(counts.inTurnMax).toBe(expected);
+});
+
+test('claims wait while the disk has a backlog, but lock holders do not', async () => {
+  const pacer = new JobPacer({ ...new World().runtime('a'), endOfTurn: setImmediate });
+  const disk = gate();
+  for (let task = 0; task < 16; task++) void pacer.onDisk(disk.opened);
+  const claim = pacer.admit('claim').then(() => 'admitted');
+  await pacer.admit('work');
+  await new Promise(setImmediate);
+  expect(await Promise.race([claim, 'waiting'])).toBe('waiting');
+  disk.open();
+  expect(await claim).toBe('admitted');
 });

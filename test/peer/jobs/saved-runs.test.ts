@@ -3,13 +3,12 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import type { ScheduleOptions } from '../../../src/peer/api/schedule.ts';
 import { RunDirectory } from '../../../src/peer/runtime/run-directory.ts';
 import { isWindows } from '../../support/systems.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { gate } from '../../support/waiting.ts';
 import { onePeer } from '../../support/world.ts';
-import { fail, hour, scheduleOn, type Work } from './schedule-on.ts';
+import { fail, hour, scheduleOn } from './schedule-on.ts';
 
 const hang = () => gate().opened;
 
@@ -18,17 +17,26 @@ function host() {
   const { path } = runDirectory;
   const flush = vi.spyOn(runDirectory, 'flush');
   const append = vi.spyOn(runDirectory, 'append');
+  const others = ['list', 'read', 'createDirectory', 'remove', 'removeDirectory'];
+  const spies = [append, flush, ...others.map((name) => vi.spyOn(runDirectory, name))];
+  const calls = () => spies.flatMap(({ mock }) => mock.results.map(({ value }) => value));
   let clockMs = 0;
   /** Runs an hourly job for a minute. The peer is then abandoned, as in a crash. */
-  const start = async (options: ScheduleOptions & { work?: Work } = {}, mesh = 'billing') => {
+  const start = async ({ when = hour, ...options } = {}, mesh = 'billing') => {
     const { peer, world } = await onePeer({ mesh }, { runDirectory });
+    // The disk is real, so the manual clock must wait for it.
+    const settle = world.settle.bind(world);
+    world.settle = async () => {
+      for (let count = -1; count !== calls().length; await settle()) {
+        count = calls().length;
+        await Promise.allSettled(calls());
+      }
+    };
     world.wallAtZero += clockMs;
     clockMs += 60_000;
-    const job = scheduleOn({ peer, world }, hour, { catchUp: hour, ...options });
+    const job = scheduleOn({ peer, world }, when, { catchUp: hour, ...options });
     await world.advance(59_000);
-    for (const { value } of flush.mock.results)
-      await value.catch(() => {}).then(() => world.settle());
-    return job;
+    return { ...job, world };
   };
   const pass = (ms: number) => {
     clockMs += ms;

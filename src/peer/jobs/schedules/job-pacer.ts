@@ -20,11 +20,20 @@ const slotsMax = 48;
 /** Time after which a turn admits no more stages. */
 const turnMsMax = 10;
 
+/**
+ * No claims are admitted from when `max` reads and saves are pending until only `min` are left. The
+ * gap lets claims start in batches, which share their frames.
+ */
+const diskTasks = { min: 4, max: 16 };
+
 export class JobPacer {
   readonly #runtime: Runtime;
   readonly #queues = stages.map(() => new Table<number, () => void>());
   #lastId = 0;
   #isScheduled = false;
+  #diskTasks = 0;
+  /** The queues from which stages are admitted. */
+  #openQueues = this.#queues;
 
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
@@ -38,13 +47,26 @@ export class JobPacer {
     });
   }
 
+  /** Counts a read or save, so that jobs wait for a slow disk before their `maxHold` starts. */
+  async onDisk<T>(task: Promise<T>): Promise<T> {
+    if (++this.#diskTasks === diskTasks.max) this.#openQueues = this.#queues.slice(0, -1);
+    try {
+      return await task;
+    } finally {
+      if (--this.#diskTasks === diskTasks.min) {
+        this.#openQueues = this.#queues;
+        this.#scheduleTurn();
+      }
+    }
+  }
+
   /**
    * Schedules a turn's slots, each of which admits one stage. Microtasks run between slots, so they
    * count toward `turnMsMax`.
    */
   #scheduleTurn(): void {
     if (this.#isScheduled) return;
-    const waiting = this.#queues.reduce((sum, { size }) => sum + size, 0);
+    const waiting = this.#openQueues.reduce((sum, { size }) => sum + size, 0);
     const slots = Math.min(waiting * stages.length, slotsMax);
     this.#isScheduled = slots > 0;
     let deadline: number | undefined;
@@ -61,7 +83,7 @@ export class JobPacer {
   }
 
   #admitNext(): void {
-    const queue = this.#queues.find(({ size }) => size > 0);
+    const queue = this.#openQueues.find(({ size }) => size > 0);
     const id = queue?.firstKey();
     if (id === undefined) return;
     queue?.delete(id)?.();

@@ -29,7 +29,7 @@ const unflushedMax = 100;
 const removedAfterMs = 35 * dayMs;
 
 /** Error codes that do not indicate a damaged file. */
-const transientCodes: readonly unknown[] = ['EBUSY', 'EMFILE', 'ENFILE', 'ENOMEM'];
+const transientCodes: readonly unknown[] = ['EBUSY', 'EMFILE', 'ENFILE', 'ENOMEM', 'ETIMEDOUT'];
 
 /** The result of reading one job's files. */
 export interface RunLog {

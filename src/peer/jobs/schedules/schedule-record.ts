@@ -40,7 +40,7 @@ export class ScheduleRecord {
     const { pacer, savedRuns } = this.#context;
     if (savedRuns === null) return false;
     await pacer.admit('claim');
-    const { latest, unreadable } = await savedRuns.read(this.#hash);
+    const { latest, unreadable } = await pacer.onDisk(savedRuns.read(this.#hash));
     this.saved ??= latest?.run ?? null;
     return unreadable !== null;
   }
@@ -50,8 +50,8 @@ export class ScheduleRecord {
    * 0.4.0 save nothing (rule 15.20).
    */
   async read(lock: HeldLock, signal: AbortSignal): Promise<Pick<Situation, 'ageMs' | 'last'>> {
-    const { records, runtime, savedRuns, warner } = this.#context;
-    const log = savedRuns && (await savedRuns.read(this.#hash));
+    const { pacer, records, runtime, savedRuns, warner } = this.#context;
+    const log = savedRuns && (await pacer.onDisk(savedRuns.read(this.#hash)));
     // If the lock is still held, the log cannot contain a later holder's line.
     lock.throwIfLost();
     this.#lastRead = log && { token: lock.token, log };
@@ -83,10 +83,10 @@ export class ScheduleRecord {
 
   /** Saves the run if it is not in the file. Call `read` first, under this lock. Never rejects. */
   async save(lock: HeldLock, run: LastRun | null): Promise<void> {
-    const { savedRuns } = this.#context;
+    const { pacer, savedRuns } = this.#context;
     if (savedRuns === null || this.#lastRead?.token !== lock.token) return;
     const hasRun = isSameAttempt(run, this.saved) && run?.end?.outcome === this.saved?.end?.outcome;
-    if (hasRun || (await savedRuns.save(this.#lastRead.log, lock, run))) {
+    if (hasRun || (await pacer.onDisk(savedRuns.save(this.#lastRead.log, lock, run)))) {
       this.saved = run;
       this.#failedSaves = 0;
     } else this.#failedSaves += 1;
